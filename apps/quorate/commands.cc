@@ -139,7 +139,8 @@ int manual_command(std::span<const std::string> args) {
     return *ended;
   }
   const std::string word(kManualCommand);
-  // Write the overview first, because each command then overwrites its stub page with the full one.
+  // Write the top-level man page first. That also writes a stub page for each command, which the command then
+  // overwrites with its full page.
   const bool is_written = handle_usage_request(usage_of_quorate(), std::vector{word, folder}) == 0 &&
                           std::ranges::all_of(kMainCommands, [&](const MainCommand& command) {
                             return (command.run == nullptr && simulator_program().empty()) ||
@@ -160,7 +161,7 @@ bool is_command_of_dev(const std::string& word) {
   return std::ranges::find(kOfDev, word) != std::end(kOfDev);
 }
 
-/// The hint for a command line that starts with a flag.
+/// Returns the error hint for a command line that starts with a flag instead of a command.
 std::string hint_for_leading_flag(const std::vector<std::string>& args) {
   const std::string& flag = args.front();
   if (flag == "-v" || flag == "-V" || flag == "-version") {
@@ -207,7 +208,7 @@ int run_quorate(std::vector<std::string> args) {
     if (args.size() == 2 || find_main_command(args[1]) == nullptr) {
       return handle_usage_request(usage_of_quorate(), args);
     }
-    std::swap(args[0], args[1]);  // the command handles the query itself
+    std::swap(args[0], args[1]);  // pass the usage query on to the named command
   }
   if (!args.empty() && args[0] == "help") {
     args.erase(args.begin());

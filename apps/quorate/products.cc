@@ -53,7 +53,8 @@ Usage usage_of_serve(const server::Program& program) {
   return usage;
 }
 
-/// serve_command_for_file() of the first configuration file that is not the value of a flag. Empty if there is none.
+/// Detects a configuration file given as a positional argument, and returns the correct command line for it (see
+/// serve_command_for_file()). Empty if there is no such argument.
 std::string correct_bare_file(std::span<const std::string> arguments) {
   bool may_be_value = false;
   for (const std::string& word : arguments) {

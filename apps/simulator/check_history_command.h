@@ -6,7 +6,7 @@
 
 namespace quorate {
 
-/// Exit code 0: clean, 1: a violation, 2: the file is unreadable or incomplete.
+/// Exit codes: 0 no violation, 1 a violation was found, 2 the file is unreadable or incomplete.
 int check_history_command(std::span<const std::string> args);
 
 }  // namespace quorate

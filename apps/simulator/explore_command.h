@@ -6,7 +6,8 @@
 
 namespace quorate {
 
-/// Exit codes: 0 complete and clean, 1 a violation, 2 usage error, 3 a limit was reached before completion.
+/// Exit codes: 0 the search completed without a violation, 1 a violation was found, 2 usage error, 3 a limit was
+/// reached before completion.
 [[nodiscard]] int explore_command(std::span<const std::string> arguments);
 
 }  // namespace quorate

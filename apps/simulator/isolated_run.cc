@@ -15,7 +15,7 @@
 namespace quorate {
 namespace {
 
-// The child sends one line for each message. The first letter is its kind.
+// The child reports to the parent in lines of text. The first letter of a line gives the message type.
 constexpr char kFault = 'F';
 constexpr char kScenario = 'S';
 constexpr char kChecker = 'C';
@@ -29,7 +29,8 @@ void send_to_parent(char what, std::string_view text) {
   std::fprintf(g_report_pipe, "%s\n", line.c_str());
 }
 
-/// Uses only the assertion's location as the checker, because its values differ from run to run.
+/// Reports a failed assertion to the parent and exits. Only the assertion's file and line serve as the checker name,
+/// because the values in its message differ from run to run.
 void on_assert_failed(std::string_view report) {
   const std::size_t line = report.find(':', report.find(':') + 1);
   send_to_parent(kChecker, report.substr(0, line));

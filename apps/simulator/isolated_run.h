@@ -13,8 +13,8 @@
 namespace quorate {
 
 struct IsolatedResult {
-  std::string violation;      ///< empty: clean
-  std::string checker;        ///< the checker that found the violation; equal values mean the same fault
+  std::string violation;      ///< empty if no violation was found
+  std::string checker;        ///< the checker that found the violation; runs with the same checker fail in the same way
   sim::FaultSchedule faults;  ///< the faults that were injected
   double cpu_seconds = 0;
 };

@@ -23,7 +23,7 @@ constexpr std::uint64_t kMaxPlaySteps = 20'000;
 constexpr std::size_t kCachedRuns = 4;
 constexpr std::uint64_t kDefaultCount = 200;
 
-/// The number after "NAME=" in the query.
+/// Returns the numeric value of the query parameter `name` ("NAME="), or `otherwise` if it is missing.
 std::uint64_t number_in(std::string_view query, std::string_view name, std::uint64_t otherwise) {
   const std::size_t at = query.find(name);
   if (at == std::string_view::npos) {
@@ -34,7 +34,7 @@ std::uint64_t number_in(std::string_view query, std::string_view name, std::uint
   return value;
 }
 
-/// All protocols with their scenarios.
+/// Returns a JSON list of all protocols and their scenarios.
 std::string list_all() {
   std::vector<std::string> protocols;
   for (const consensus::Protocol* protocol : simulated_protocols()) {

@@ -12,7 +12,7 @@
 namespace quorate {
 namespace {
 
-/// "  412.5 ms  n2   power loss"
+/// Formats one fault event, such as "  412.5 ms  n2   power loss".
 std::string line_of(const sim::FaultEvent& event) {
   std::string name(sim::fault_name(event.fault));
   std::ranges::replace(name, '_', ' ');

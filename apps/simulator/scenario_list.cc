@@ -41,7 +41,8 @@ int list_scenarios(std::string_view protocol) {
 int play_scenarios(std::string_view name_or_id, std::string_view protocol) {
   std::vector<EmbeddedText> found = scenarios::find_scenarios(name_or_id, protocol);
   if (found.empty()) {
-    found = scenarios::find_scenarios(name_or_id);  // a scenario of another protocol, played by this one
+    // Fall back to another protocol's scenario, and run it with `protocol`.
+    found = scenarios::find_scenarios(name_or_id);
   }
   std::erase_if(found, [](const auto& scenario) { return find_simulated(scenario.folder) == nullptr; });
   if (found.empty()) {

@@ -25,7 +25,7 @@ using std::chrono::milliseconds;
 
 constexpr std::string_view kDefaultUiAddress = "127.0.0.1:7007";
 
-/// A library run draws its remaining settings itself.
+/// The settings for simulating the library. Such a run derives its remaining settings from the seed itself.
 sim::RunSettings library_settings(std::uint64_t seed, consensus::CoreFactory factory) {
   sim::RunSettings settings = sim::default_settings(seed, std::move(factory));
   settings.services = sim::Services::library;

@@ -10,7 +10,7 @@
 namespace quorate {
 namespace {
 
-constexpr std::size_t kShownEntries = 40;  // as many as logs.js shows
+constexpr std::size_t kShownEntries = 40;  // matches the number of log entries that logs.js displays
 
 std::string digits(std::uint64_t value) { return std::to_string(value); }
 
@@ -53,7 +53,7 @@ std::string to_json(const scenarios::NodeEvent& one) {
   return object.text("text", one.text).done();
 }
 
-/// A command, "no-op", or members such as "{n1 n2} learners {n3}".
+/// Describes a log entry's content: the command, "no-op", or a membership such as "{n1 n2} learners {n3}".
 std::string content_of(const consensus::Entry& entry) {
   if (entry.kind == consensus::EntryKind::configuration) {
     if (const auto configuration = consensus::decode_configuration(entry.payload.view())) {
@@ -69,8 +69,8 @@ std::string values_json(const scenarios::Cluster& cluster, NodeId node, LogIndex
   const auto& log = cluster.written(node).log;
   std::map<std::string_view, std::string_view> values;
   for (const auto& [index, committed] : cluster.committed()) {
-    // Entries covered by a snapshot are not in the log. Without consensus, a node's entry may differ from the committed
-    // one.
+    // Prefer the node's own entry, which may differ from the committed one under a protocol without consensus. Fall
+    // back to the committed entry if a snapshot has replaced that part of the log.
     const consensus::Entry& entry = log.contains(index) ? log.at(index) : committed;
     if (index <= commit && entry.kind == consensus::EntryKind::command) {
       const std::string_view command = entry.payload.view();
@@ -86,7 +86,7 @@ std::string values_json(const scenarios::Cluster& cluster, NodeId node, LogIndex
   return object.done();
 }
 
-/// The content of a node's memory or disk.
+/// Encodes a node's in-memory or on-disk state as JSON.
 std::string to_json(const scenarios::Disk& disk, const consensus::Protocol& protocol) {
   json::Object object;
   object.text("state", protocol.describe_state(disk.state.view()));
@@ -157,7 +157,8 @@ bool StepWriter::add_if_new(json::Object& object, const std::string& name, std::
   return true;
 }
 
-/// Adds the node if it has changed. Its memory and disk make up most of the text, so each is omitted if unchanged.
+/// Adds the node's state if it has changed since the previous step. Its memory and disk contents make up most of the
+/// JSON, so each is omitted if unchanged.
 void StepWriter::add_node(json::Object& nodes, NodeId node) {
   const scenarios::Cluster& cluster = playground_.cluster();
   const std::string name = digits(node.value());

@@ -1,7 +1,7 @@
 #pragma once
 // Encodes the steps of a playground run as JSON, each as a diff from the previous one. page/runs/run.js reads them.
 //
-// Used for one response.
+// A StepWriter is used for one response only.
 
 #include <cstdint>
 #include <map>

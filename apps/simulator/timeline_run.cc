@@ -69,9 +69,10 @@ std::optional<std::string> timeline_of_run(std::string_view run) {
   if (error != 0) {
     return std::nullopt;
   }
-  writing = posix::Descriptor(-1);  // now only the child has the pipe open, so the text ends when it exits
+  // Close our write end, so that the read reaches end of file when the child exits.
+  writing = posix::Descriptor(-1);
   std::string text = read_output(reading.get());
-  ::kill(child, SIGKILL);  // the child has already exited, or its output was truncated
+  ::kill(child, SIGKILL);  // in case we stopped reading at a limit and the child is still running
   ::waitpid(child, nullptr, 0);
   return text;
 }

@@ -7,7 +7,7 @@
 namespace quorate {
 namespace {
 
-AssertHook g_hook = nullptr;  // set once at start-up
+AssertHook g_hook = nullptr;  // set once at start-up, by set_assert_hook()
 
 }  // namespace
 

@@ -1,5 +1,5 @@
 #pragma once
-// Bytes: views, and immutable reference-counted buffers.
+// Byte strings: borrowed views (ByteView) and immutable, reference-counted buffers (Buffer).
 //
 // A Buffer is a slice of a block that never changes once it is complete. The bytes of a request are copied once into a
 // block. The log, the peer links and the state machine then share that block.

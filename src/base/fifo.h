@@ -89,7 +89,7 @@ class Fifo {
   }
 
   std::vector<T> items_;
-  std::size_t head_ = 0;  ///< how many elements at the front were removed
+  std::size_t head_ = 0;  ///< the number of already popped elements at the front of items_
 };
 
 }  // namespace quorate

@@ -14,7 +14,7 @@
 
 namespace quorate {
 
-/// Upper bounds, each twice the one before.
+/// Returns kCount bucket upper bounds that start at `first` and double each time.
 template <std::size_t kCount>
 consteval std::array<std::int64_t, kCount> doubling_bounds(std::int64_t first) {
   std::array<std::int64_t, kCount> bounds{};
@@ -29,7 +29,7 @@ consteval std::array<std::int64_t, kCount> doubling_bounds(std::int64_t first) {
 inline constexpr auto kLatencyBounds = doubling_bounds<14>(1'000'000);
 /// Nanoseconds, 62.5 us to 262 s: for durations that are often below 1 ms.
 inline constexpr auto kFineLatencyBounds = doubling_bounds<23>(62'500);
-/// Bounds from 1 to 8 million, for histograms of counts.
+/// Bucket bounds from 1 to 8 million, for histograms that record counts rather than durations.
 inline constexpr auto kCountBounds = doubling_bounds<24>(1);
 
 class Histogram {

@@ -9,7 +9,7 @@ namespace {
 
 std::string& active() {
   static std::string name = [] {
-    const char* const chosen = std::getenv("QUORATE_INJECTED_BUG");  // so that any unit test can run with a bug
+    const char* const chosen = std::getenv("QUORATE_INJECTED_BUG");  // lets any unit test enable an injected bug
     return chosen == nullptr ? "" : chosen;
   }();
   return name;

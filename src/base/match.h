@@ -1,5 +1,6 @@
 #pragma once
-// One handler per alternative of a variant: std::visit(Match{[](const A&) {...}, [](const B&) {...}}, one).
+// Overload set for std::visit, with one handler per alternative of the variant:
+// std::visit(Match{[](const A&) {...}, [](const B&) {...}}, value).
 
 namespace quorate {
 

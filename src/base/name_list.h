@@ -7,7 +7,7 @@
 
 namespace quorate {
 
-/// "n1", "n1 and n2", "n1, n2 and n3"
+/// Returns "n1", "n1 and n2", or "n1, n2 and n3".
 [[nodiscard]] inline std::string list_of_names(const std::vector<std::string>& names) {
   std::string text;
   for (std::size_t i = 0; i < names.size(); ++i) {

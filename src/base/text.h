@@ -12,7 +12,8 @@
 
 namespace quorate {
 
-/// The parts point into `text`. An empty text gives no parts. A separator at the end adds no empty part.
+/// Splits `text` at each separator. The parts are views into `text`. An empty text gives no parts, and a trailing
+/// separator adds no empty part.
 [[nodiscard]] std::vector<std::string_view> split(std::string_view text, char separator);
 /// Like split(), but trims spaces and tabs from each part, and leaves out empty parts.
 [[nodiscard]] std::vector<std::string_view> split_items(std::string_view list, char separator = ',');
@@ -24,7 +25,7 @@ namespace quorate {
 /// Compares two texts, ignoring case.
 [[nodiscard]] bool equals_ignore_case(std::string_view one, std::string_view other);
 
-/// `text_of` turns an item into text.
+/// Joins the items with `separator` between them. `text_of` converts an item to text.
 template <class Items, class TextOf = std::identity>
 [[nodiscard]] std::string join(const Items& items, std::string_view separator, TextOf text_of = {}) {
   std::string text;
@@ -47,7 +48,7 @@ template <std::integral Number = std::uint64_t>
 [[nodiscard]] std::string hex(std::uint64_t number);
 /// Two hexadecimal digits for each byte.
 [[nodiscard]] std::string bytes_to_hex(std::string_view bytes);
-/// Stops at the first pair that is not two hexadecimal digits.
+/// Decodes pairs of hexadecimal digits into bytes. Stops at the first invalid pair.
 [[nodiscard]] std::string bytes_from_hex(std::string_view digits);
 
 }  // namespace quorate

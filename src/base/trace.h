@@ -8,12 +8,13 @@
 namespace quorate {
 
 struct TraceEvent {
-  std::string_view name;  ///< a literal such as "peer.refused": folder, dot, event
+  std::string_view name;  ///< a string literal of the form "folder.event", such as "peer.refused"
   std::uint64_t a = 0;    ///< `a` and `b` are the event's numbers; each trace point defines their meaning
   std::uint64_t b = 0;
 };
 
-/// Receives the events of objects above the cores. Cores emit them as effects instead.
+/// Receives trace events from the layers above the consensus cores. The cores emit their trace events as effects
+/// instead.
 class TraceSink {
  public:
   virtual ~TraceSink() = default;

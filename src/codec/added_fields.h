@@ -23,10 +23,10 @@ namespace quorate::codec {
 /// A critical field that this program does not know.
 struct UnknownField {
   std::uint64_t number = 0;   ///< the field's number; 0: no unknown critical field was found
-  std::uint64_t version = 0;  ///< the version that added it
+  std::uint64_t version = 0;  ///< the format version that added the field
 
   [[nodiscard]] bool is_present() const { return number != 0; }
-  /// For errors: "field 3, which version 2 has added; this program knows version 1".
+  /// Describes the field for an error message: "field 3, which version 2 has added; this program knows version 1".
   [[nodiscard]] std::string text() const;
 };
 
@@ -39,7 +39,7 @@ class AddedFields {
   /// Skips the remaining fields. False if they do not follow the layout, or one of them is critical.
   [[nodiscard]] bool finish(Reader& reader) {
     if (!reader.at_end()) {
-      (void)find(reader, UINT64_MAX);  // no field has this number
+      (void)find(reader, UINT64_MAX);  // no field has this number, so find() skips all remaining fields
     }
     return reader.ok();
   }
@@ -59,7 +59,8 @@ class AddedFields {
 [[nodiscard]] bool skip_sized_added_fields(Reader& reader, UnknownField* unknown = nullptr);
 
 void write_added_field(Writer& writer, std::uint64_t number, ByteView bytes);
-/// `version`: the version that adds the field. Readers of an earlier version refuse the message or record.
+/// Writes a field that readers must not skip. `version` is the format version that adds the field; readers of an
+/// earlier version reject the whole message or record.
 void write_critical_field(Writer& writer, std::uint64_t number, std::uint64_t version, ByteView bytes);
 
 }  // namespace quorate::codec

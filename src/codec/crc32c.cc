@@ -40,7 +40,7 @@ constexpr std::uint32_t multiply(std::uint32_t a, std::uint32_t b) {
   return product;
 }
 
-/// x^(8 * 2^n): the effect of 2^n more bytes on a checksum.
+/// Entry n is the polynomial x^(8 * 2^n). Multiplying a checksum by it advances the checksum over 2^n zero bytes.
 constexpr std::array<std::uint32_t, 32> make_shifts() {
   std::array<std::uint32_t, 32> shifts{};
   std::uint32_t shift = 1U << (31 - 8);
@@ -60,7 +60,7 @@ constexpr std::size_t kPartLog2 = 7;
 constexpr std::size_t kPartBytes = std::size_t{1} << kPartLog2;
 using ShiftTables = std::array<std::array<std::uint32_t, 256>, 4>;
 
-/// The effect of kPartBytes more bytes on each byte of a checksum.
+/// Builds the lookup tables that advance a checksum over kPartBytes zero bytes: one table per byte of the checksum.
 constexpr ShiftTables make_part_shift() {
   ShiftTables tables{};
   for (std::uint32_t place = 0; place < 4; ++place) {

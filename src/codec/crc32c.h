@@ -12,7 +12,7 @@
 
 namespace quorate::codec {
 
-/// The checksum of `bytes`. `seed` is the checksum of the bytes before them; 0 at the beginning.
+/// Returns the checksum of `bytes`. To continue a checksum, pass the checksum of the preceding bytes as `seed`.
 [[nodiscard]] std::uint32_t crc32c(ByteView bytes, std::uint32_t seed = 0);
 
 /// Computes the checksum of two consecutive parts from their individual checksums, without reading the bytes again.

@@ -17,7 +17,7 @@ template <std::integral Integer, std::endian kOrder = std::endian::little>
   return kOrder == std::endian::native ? value : std::byteswap(value);
 }
 
-/// Returns the address after the integer.
+/// Stores `value` at `to`, and returns the address just past it.
 template <std::endian kOrder = std::endian::little, std::integral Integer>
 inline char* store(char* to, Integer value) {
   const Integer ordered = kOrder == std::endian::native ? value : std::byteswap(value);

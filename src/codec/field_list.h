@@ -92,10 +92,11 @@ class ListEncoder {
   FieldWriter out_;
 };
 
-/// Has the same methods as ListEncoder.
+/// Decodes the fields of a field list. It has the same methods as ListEncoder, so one list serves both directions.
 class ListDecoder {
  public:
-  /// If `block` is given, it contains `bytes`, and decoded Buffers share it. Otherwise they are copies.
+  /// If `block` is not null, it must contain `bytes`, and the decoded Buffers share its memory. Otherwise the decoded
+  /// Buffers are copies.
   template <class Message, class Fields>
   [[nodiscard]] static bool decode(ByteView bytes, const Buffer* block, Message& message, Fields fields) {
     ListDecoder decoder(bytes, block);

@@ -2,7 +2,7 @@
 // Writes the fields of one protobuf message without a schema, the counterpart of FieldReader. Use it for infrequent
 // messages.
 //
-// A value type, owned by one function.
+// A value type, meant to be used as a local variable.
 
 #include <cstdint>
 #include <string>

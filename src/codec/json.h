@@ -27,10 +27,10 @@ namespace quorate::json {
 
 [[nodiscard]] inline std::string boolean(bool value) { return value ? "true" : "false"; }
 
-/// `values` must be JSON.
+/// Returns a JSON array. Each element of `values` must already be valid JSON.
 [[nodiscard]] inline std::string list(const std::vector<std::string>& values) { return "[" + join(values, ",") + "]"; }
 
-/// `as_json` turns an item into JSON.
+/// Returns a JSON array of the items. `as_json` converts an item to JSON.
 template <class Items, class AsJson>
 [[nodiscard]] std::string list(const Items& items, AsJson as_json) {
   return "[" + join(items, ",", as_json) + "]";
@@ -44,7 +44,7 @@ template <class Texts = std::vector<std::string>>
 /// Builds a JSON object. The fields appear in the order in which they were added.
 class Object {
  public:
-  /// `value` must be JSON.
+  /// Adds a field. `value` must already be valid JSON.
   Object& add(std::string_view name, std::string_view value) {
     fields_.append(fields_.empty() ? "" : ",").append(json::text(name)).append(":").append(value);
     return *this;

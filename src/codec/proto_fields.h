@@ -6,7 +6,7 @@
 //                a varint at most ten; excess bits are ignored. Groups are skipped. Field number 0, an end of
 //                group without its start, and the wire types 6 and 7 are malformed.
 //             3. after a failure next() always returns false.
-// A value type, owned by one function.
+// A value type, meant to be used as a local variable.
 
 #include <cstddef>
 #include <cstdint>

@@ -5,7 +5,7 @@
 //             2. after the first failure every read returns zero or an empty view, so a caller can read a whole
 //                structure and check ok() once.
 //             3. allocates nothing; views point into the source.
-// A value type, owned by one function.
+// A value type, meant to be used as a local variable.
 
 #include <bit>
 #include <cstddef>
@@ -55,7 +55,7 @@ class Reader {
     offset_ += taken;
     return value;
   }
-  /// Exactly `size` bytes.
+  /// Reads exactly `size` bytes. The reader fails if fewer remain.
   [[nodiscard]] ByteView bytes(std::uint64_t size) {
     if (size > remaining()) {
       set_failed();
@@ -65,7 +65,7 @@ class Reader {
     offset_ += result.size();
     return result;
   }
-  /// A varint length and that many bytes.
+  /// Reads a varint length, followed by that many bytes.
   [[nodiscard]] ByteView sized_bytes() { return bytes(varint()); }
   /// All remaining bytes. The reader is then at its end.
   [[nodiscard]] ByteView rest() { return bytes(remaining()); }

@@ -108,7 +108,7 @@ void Sha256::add(ByteView bytes) {
   while (!bytes.empty()) {
     if (partial_bytes_ == 0 && bytes.size() >= kBlockBytes) {
 #if defined(__x86_64__)
-      // Partial blocks always use the portable code, so tests cover both on any processor.
+      // Buffered partial blocks always use the portable code, so that tests cover both it and the hardware path.
       static const bool has_instructions = __builtin_cpu_supports("sha") != 0;
       has_instructions ? add_block_by_instructions(state_, bytes.data()) : add_block(bytes.data());
 #else

@@ -1,8 +1,8 @@
 #pragma once
 // Like Writer, but for a few integers and without allocation. Used for the header of each request or entry.
 //
-// Invariant: at most kCapacity bytes are written. A varint needs kMaxVarintBytes of free space, whatever its value.
-// A value type, owned by one function.
+// Invariant: at most kCapacity bytes are written. A varint needs kMaxVarintBytes of free space, whatever its value. A
+// value type, meant to be used as a local variable.
 
 #include <cstddef>
 #include <cstdint>

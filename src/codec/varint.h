@@ -48,7 +48,7 @@ inline void append_varint(std::string& out, std::uint64_t value) {
   for (std::size_t i = 0; i < limit; ++i) {
     const auto byte = static_cast<unsigned char>(bytes[i]);
     if (i == kMaxVarintBytes - 1 && byte > 1) {
-      return 0;  // bits above the 64th
+      return 0;  // the value does not fit in 64 bits
     }
     result |= static_cast<std::uint64_t>(byte & 0x7FU) << (7 * i);
     if (byte < 0x80) {

@@ -2,7 +2,7 @@
 // Writes little-endian fields, the counterpart of reader.h.
 //
 // Invariant: a Reader reads the fields that a Writer wrote.
-// A value type, owned by one function; appends to its own string.
+// A value type, meant to be used as a local variable. It appends to a string that it owns.
 
 #include <cstddef>
 #include <cstdint>
@@ -25,7 +25,7 @@ class Writer {
   void u64(std::uint64_t value) { fixed(value); }
   void varint(std::uint64_t value) { append_varint(out_, value); }
   void bytes(ByteView value) { out_.append(value); }
-  /// A varint length and the bytes.
+  /// Writes the length of `value` as a varint, followed by its bytes.
   void sized_bytes(ByteView value) {
     varint(value.size());
     bytes(value);

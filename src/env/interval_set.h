@@ -39,7 +39,7 @@ class IntervalSet {
     const Iterator next = ends_.upper_bound(key);
     return next != begin() && key < std::prev(next)->second ? std::prev(next) : next;
   }
-  /// The pairs (from, to), ascending.
+  /// Iterates over the intervals as (from, to) pairs, in ascending order.
   [[nodiscard]] Iterator begin() const { return ends_.begin(); }
   [[nodiscard]] Iterator end() const { return ends_.end(); }
 

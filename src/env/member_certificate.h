@@ -11,14 +11,16 @@ namespace quorate::env {
 class MemberCertificate {
  public:
   virtual ~MemberCertificate() = default;
-  /// True if one of its names or addresses matches the host of "host:port". Does no DNS lookup.
+  /// True if one of the certificate's host names or IP addresses matches the host in `address` ("host:port"). Does no
+  /// DNS lookup.
   [[nodiscard]] virtual bool is_valid_for(std::string_view address) const = 0;
 
   std::string common_name;
-  bool has_hosts = false;  ///< it has a host name or an IP address
+  bool has_hosts = false;  ///< the certificate contains a host name or an IP address
   /// The certificate is not valid for server use, although this node uses one certificate as both server and client.
   bool is_only_for_clients = false;
-  /// The number of allowed names that the operator configured. If it is not 0, the certificate has one of them.
+  /// The number of certificate names in the operator's allow list. If it is not 0, this certificate has one of those
+  /// names.
   std::size_t allowed_names = 0;
   std::string_view exceptions;  ///< for error messages: the settings that relax the check; may be empty
 };

@@ -27,7 +27,8 @@ struct RecordBatch {
     enum class Kind : std::uint8_t { put, erase, erase_range, move };
     Kind kind = Kind::put;
     Buffer key;    ///< for erase_range and move: the first key of the range
-    Buffer value;  ///< for erase_range: the end of the range, not included; for move: the new prefix, then that end
+    /// For erase_range: the exclusive end of the range; for move: the new prefix, followed by the exclusive end.
+    Buffer value;
   };
   std::vector<Op> ops;
 
@@ -51,8 +52,9 @@ struct Selection {
   };
   std::vector<Interval> intervals{};  ///< in visiting order, which need not be sorted
   bool is_backward = false;           ///< each interval is visited in descending key order
-  bool fills_cache = true;            ///< a hint: false for long scans. RocksDB fills it anyway
-  bool may_jump = false;              ///< pins all intervals for jump_to(); forward cursors only
+  bool fills_cache = true;            ///< a hint, false for long scans; the RocksDB store ignores it
+  /// Keeps all intervals pinned so that jump_to() can be used; forward cursors only.
+  bool may_jump = false;
 };
 
 /// The result of a non-blocking read: a value, no record, or "retry after the callback".
@@ -67,7 +69,7 @@ struct Lookup {
 class RecordCursor {
  public:
   virtual ~RecordCursor() = default;
-  /// Check this before any other call.
+  /// True if the cursor is positioned on a record. Check this before any other call.
   [[nodiscard]] virtual bool valid() const = 0;
   [[nodiscard]] virtual ByteView key() const = 0;    ///< valid until next()
   [[nodiscard]] virtual ByteView value() const = 0;  ///< valid until next()
@@ -120,7 +122,7 @@ class RecordStore {
   [[nodiscard]] virtual Result<std::optional<Buffer>> get_blocking(ByteView key) = 0;
   /// The records with from <= key < to at this moment; later batches are not visible.
   [[nodiscard]] virtual std::unique_ptr<RecordCursor> scan(ByteView from, ByteView to) = 0;
-  /// Like scan(), for client reads. Only stores that can hold ranges implement it.
+  /// Like scan(), for client reads. Only stores that can back the ranges service implement it.
   [[nodiscard]] virtual std::unique_ptr<RecordCursor> select(Selection /*selection*/) {
     QUORATE_UNREACHABLE("this store has only scan()");
   }
@@ -129,7 +131,8 @@ class RecordStore {
   /// then only the store may use the cursor.
   virtual void read_page_async(std::shared_ptr<RecordCursor> cursor, std::size_t max_bytes,
                                Callback<Result<RecordPage>> done) = 0;
-  /// Like read_page_async(), for a waiting client: it does not queue behind snapshots and other long scans.
+  /// Like read_page_async(), but for a read that a client is waiting for: it does not queue behind snapshots and other
+  /// long scans.
   virtual void read_page_for_client(std::shared_ptr<RecordCursor> cursor, std::size_t max_bytes,
                                     Callback<Result<RecordPage>> done) {
     read_page_async(std::move(cursor), max_bytes, done);

@@ -256,7 +256,7 @@ class RemappingStore::Writer {
   }
 
  private:
-  /// Maps the whole gap around `key`, within its space, to a new base prefix.
+  /// Adds a row that maps the whole unmapped interval around `key`, within its space, to a newly allocated base prefix.
   const Row& add_row_around(ByteView key) {
     std::string from(space_of_key(key));
     std::string to = space_after(from);
@@ -291,7 +291,8 @@ class RemappingStore::Writer {
     }
   }
 
-  /// A partially erased row is not split. Otherwise clients could make the table grow.
+  /// Erases the records in [from, to). A row is removed only if its whole interval is erased. It is never split,
+  /// because clients could otherwise make the mapping table grow without bound.
   void erase(ByteView from, ByteView to) {
     for (const Extent& extent : owner_.extents_of(from, to)) {
       erase_records(extent);
@@ -301,7 +302,8 @@ class RemappingStore::Writer {
     }
   }
 
-  /// Each range tombstone slows down the engine's reads for a while, so a few cached records are erased individually.
+  /// Each range tombstone slows down the engine's reads for a while. So if the extent has only a few records and they
+  /// are cached, they are erased individually.
   void erase_records(const Extent& extent) {
     constexpr std::size_t kFew = 64;
     const Selection::Interval stored = extent.in_base();

@@ -33,7 +33,8 @@ class RemappingStore final : public RecordStore {
 
   /// Loads the mapping table. Blocking; call it first.
   [[nodiscard]] Status open();
-  /// The groups with id >= 2^32 that have received records and whose spaces were not all erased entirely. Ascending.
+  /// Returns, in ascending order, the groups with id >= 2^32 that have a row in the mapping table: records were written
+  /// to them, and their spaces have not been erased entirely.
   [[nodiscard]] std::vector<GroupId> groups() const;
 
   [[nodiscard]] Lookup get(ByteView key, Callback<> ready) override;
@@ -63,7 +64,7 @@ class RemappingStore final : public RecordStore {
     std::string to;           ///< exclusive end: a key of the same space, or the prefix of the next space
     std::string base_prefix;  ///< the 16-byte prefix of the records in the base store
   };
-  /// Keyed by the first key of the interval.
+  /// The mapping table. Each row is keyed by the first key of its interval.
   using Table = std::map<std::string, Row, std::less<>>;
   /// The intersection of a row with an interval.
   struct Extent {
@@ -74,7 +75,7 @@ class RemappingStore final : public RecordStore {
   class Writer;
   class Cursor;
 
-  /// Null if the key has no row.
+  /// Returns the mapping table row whose interval contains `key`, or null if there is none.
   [[nodiscard]] const Row* row_of(ByteView key) const;
   /// The extents that overlap [from, to), in ascending order.
   [[nodiscard]] std::vector<Extent> extents_of(ByteView from, ByteView to) const;

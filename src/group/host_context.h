@@ -35,21 +35,21 @@ class SnapshotSlots;
 class ReplicaOwner {
  public:
   virtual ~ReplicaOwner() = default;
-  /// The replica has applied entries whose records the engine does not have yet.
+  /// Called when the replica has applied entries whose records are not yet written to the storage engine.
   virtual void on_applied(ReplicaImpl& replica) = 0;
-  /// Called before the replica's own GroupEvents.
+  /// Called when the group's configuration changes, before the group's own GroupEvents are notified.
   virtual void on_configuration_changed(GroupId group, const consensus::ConfigurationChanged& change) = 0;
   [[nodiscard]] virtual std::vector<consensus::MemberUrls> member_urls() const = 0;
-  /// For a replica that waits for payloads: see PayloadRepair.
+  /// Called for snapshots that reach a replica which is waiting for lost payloads; see PayloadRepair.
   [[nodiscard]] virtual bool on_snapshot_offered(GroupId group, EntryId id) = 0;
   [[nodiscard]] virtual bool replace_payloads(GroupId group, const consensus::SnapshotReceived& snapshot) = 0;
   /// Reports a fatal error: every replica must stop.
   virtual void on_fatal(const Error& reason) = 0;
   /// True while the log or the engine cannot keep up: new proposals are refused.
   [[nodiscard]] virtual bool has_backpressure() const = 0;
-  /// The node's log has reached its size limit for members that are catching up.
+  /// True if the node's log has reached the size limit up to which it retains entries for members that are catching up.
   [[nodiscard]] virtual bool is_log_full() const = 0;
-  /// True if the node has been disconnected for longer than a restart takes.
+  /// True if `node` has been disconnected for longer than a restart normally takes.
   [[nodiscard]] virtual bool is_away(NodeId node) const = 0;
 };
 
@@ -67,23 +67,23 @@ struct HostContext {
   TraceSink& traces;
   wal::Log& log;
   env::RecordStore& records;
-  RateLimiter& rate_limiter;  ///< limits the snapshots that this node sends
+  RateLimiter& rate_limiter;  ///< limits the rate at which this node sends snapshots
   ReplicaOwner& owner;
   Version version = kNewestVersion;  ///< the version that this node runs
   Version cluster_version = 0;
   peer::Mesh* mesh = nullptr;
-  std::size_t proposed_bytes = 0;        ///< size of all replicas' proposals that are not applied yet
-  std::uint64_t postponed_appliers = 0;  ///< appliers that continue in the next loop iteration
-  std::vector<wal::LogOp> log_ops;       ///< empty between writes; all replicas reuse its memory
-  MessageBuffers message;                ///< likewise
-  EngineWriter* engine = nullptr;        ///< for flushes that replicas share
+  std::size_t proposed_bytes = 0;        ///< total size of all replicas' proposals that are not applied yet
+  std::uint64_t postponed_appliers = 0;  ///< number of appliers that continue in the next loop iteration
+  std::vector<wal::LogOp> log_ops;       ///< scratch space that all replicas share; empty between writes
+  MessageBuffers message;                ///< scratch space that all replicas share; empty between messages
+  EngineWriter* engine = nullptr;        ///< lets several replicas share one flush of the storage engine
 
   // Shared by the ranges (range_groups.h).
-  std::vector<std::vector<consensus::Effect>> spare_effects;  ///< empty vectors, which a range borrows for an input
+  std::vector<std::vector<consensus::Effect>> spare_effects;  ///< empty vectors that a range borrows for one step
   SliceBudget* slices = nullptr;
   SnapshotSlots* sending_slots = nullptr;
   SnapshotSlots* receiving_slots = nullptr;
-  std::uint64_t snapshot_sessions = 0;  ///< a range that is removed and added again must not reuse session numbers
+  std::uint64_t snapshot_sessions = 0;  ///< node-wide counter, so that a re-added range never reuses a session number
 };
 
 /// Limits for the work and the memory of one replica.
@@ -92,19 +92,20 @@ struct ReplicaLimits {
   /// limit. A replica that uses less than an even share is not refused because of the others.
   std::size_t max_uncommitted_bytes = 64U << 20;
   std::size_t uncommitted_share_bytes = 64U << 20;
-  std::size_t max_attached_bytes = 1U << 20;  ///< payload bytes in one message; at least one entry is sent
-  std::size_t max_parked_sends = 256;         ///< per destination, while entries are read from the disk
-  std::size_t slice_entries = 1024;           ///< applied in one loop iteration, so that heartbeats are not delayed
+  std::size_t max_attached_bytes = 1U << 20;  ///< maximum payload bytes per message; at least one entry is sent
+  std::size_t max_parked_sends = 256;         ///< maximum sends queued per peer while entries are read from disk
+  std::size_t slice_entries = 1024;           ///< maximum entries applied per loop iteration, to not delay heartbeats
   std::size_t slice_bytes = 4U << 20;         ///< maximum payload bytes applied in one loop iteration
   std::uint64_t slice_work = 2048;            ///< maximum Work in one loop iteration; SliceWork adjusts it
-  Duration slice_time = std::chrono::milliseconds(4);  ///< the target duration of a slice
+  Duration slice_time = std::chrono::milliseconds(4);  ///< the target duration of one apply slice
   /// If at least this many committed entries wait, they are applied in the next loop iteration. So the messages and the
   /// log write of the current iteration go out first, and the other nodes and the disk work in parallel.
   std::uint64_t postponed_entries = 8;
   std::uint64_t tail_entries = 250'000;        ///< entries kept in the log for disconnected members
-  std::uint64_t tail_bytes = 64U << 20;        ///< limit of those entries in payload bytes
-  std::uint64_t catch_up_entries = 1'000'000;  ///< entries kept for members that catch up, while the node's log is full
-  std::uint64_t catch_up_bytes = 2ULL << 30;   ///< limit of those entries in payload bytes
+  std::uint64_t tail_bytes = 64U << 20;        ///< maximum payload bytes of the entries kept for disconnected members
+  /// Entries kept for members that are catching up, once the node's log is full.
+  std::uint64_t catch_up_entries = 1'000'000;
+  std::uint64_t catch_up_bytes = 2ULL << 30;   ///< maximum payload bytes kept for members that are catching up
   WriteThrottleLimits throttle;
   SnapshotLimits snapshots;
 };

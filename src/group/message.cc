@@ -26,7 +26,7 @@ void append_term_runs(std::span<const LogEntry> entries, std::string& out) {
   }
 }
 
-/// Reads the terms, each with its count, and gives every entry its id.
+/// Reads the first index and the run-length encoded terms, and gives every entry its id.
 bool read_ids(codec::Reader& reader, std::uint64_t count, GroupMessage& out) {
   const std::uint64_t first = reader.varint();
   if (!reader.ok() || first == 0 || first + count < first) {
@@ -58,7 +58,7 @@ bool read_payloads(codec::Reader& reader, const Buffer& message, GroupMessage& o
     entry.kind = static_cast<EntryKind>(kind);
     total += size;
     if (total > message.size()) {
-      return false;  // check each size, so that the sum cannot overflow
+      return false;  // checked after each addition, so that the sum cannot overflow
     }
   }
   for (Entry& entry : out.entries) {

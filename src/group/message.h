@@ -3,7 +3,7 @@
 // that later versions add.
 //
 // Invariants:
-// 1. Attached indexes have no gaps, so only the first is written. Equal terms are written once, with their count.
+// 1. Attached entries have consecutive indexes, so only the first index is encoded. Terms are run-length encoded.
 // 2. Payloads are never copied: they are sent as separate parts, and arrive as slices of the received buffer.
 // 3. Decoding reads only inside the message, and never allocates more than the received bytes justify.
 // Format: docs/internals/formats/group_message.md. Pure functions, used on the loop.

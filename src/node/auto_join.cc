@@ -18,7 +18,7 @@ using service::MemberChange;
 // Times, in election timeouts.
 constexpr int kTimeToChange = 5;
 constexpr int kTimeToConnect = 3;  // a running member reconnects within this time
-constexpr int kTimeToTakeId = 15;  // longer than an empty server waits with a new id
+constexpr int kTimeToTakeId = 15;  // longer than an empty server waits before it accepts a new id
 constexpr int kTimeBetweenTicks = 5;
 
 bool is_empty(const consensus::CoreStatus& group) { return group.last.is_none() && group.leader.is_none(); }
@@ -72,7 +72,8 @@ JoinStatus AutoJoin::join_status_of(std::string_view urls) {
   }
   const ServerList list = config_.read_list();
   const ListedServer* const server = find_by_url(list, urls);
-  // This node would refuse a member's new data directory if it knows the old one. The leader may not know the old one.
+  // If this node has seen an earlier incarnation of the member, it would refuse the member's new data directory, so it
+  // must not offer the old id. The leader may never have seen that incarnation.
   if (has_not_started && (server == nullptr || !host_.has_known_incarnation(known->node) ||
                           QUORATE_INJECTED_BUG(lost_member_gets_its_old_id))) {
     if (server != nullptr && status.role == consensus::Role::leader && !status.membership.is_voter(known->node)) {
@@ -108,7 +109,8 @@ JoinStatus AutoJoin::join_status_of(std::string_view urls) {
   return JoinStatus::awaited;
 }
 
-/// A member that has never started has no name. If no list entry has its address, it never will, so it may be replaced.
+/// A member that has never started has no name. If no list entry has its address, it will never start, so it may be
+/// replaced.
 NodeId AutoJoin::predecessor_of(const ListedServer& server, const ServerList& list) const {
   NodeId nameless;
   for (const MemberUrls& member : members_.urls()) {
@@ -143,8 +145,8 @@ std::vector<peer::MemberNames> AutoJoin::listed_names() const {
     }
   }
   for (const ListedServer& server : list) {
-    // After a crash a member's name may be only in entries that wait for a leader. Any unmatched list entry may then
-    // belong to it.
+    // After a crash, a member's name may exist only in log entries that cannot be applied until a leader is elected.
+    // Any unmatched list entry may then belong to that member.
     if (!taken.contains(&server)) {
       for (const NodeId member : nameless) {
         names.push_back({member, server.name, server.urls});
@@ -221,7 +223,8 @@ void AutoJoin::on_tick(std::uint64_t) {
   }
 }
 
-/// A single server needs no valid address. Before others join, its member gets the address from its own list entry.
+/// A single-member cluster works without a valid peer address. Before other servers join, this updates the stored
+/// address to the one in this server's own list entry.
 bool AutoJoin::corrects_own_address() {
   const std::vector<MemberUrls> members = members_.urls();
   if (members.size() != 1 || members.front().node != context_.self || is_wildcard(config_.own_urls) ||
@@ -233,7 +236,8 @@ bool AutoJoin::corrects_own_address() {
   return true;
 }
 
-/// A server's own entry says where it listens. Only the entries in the others' lists say how to reach it.
+/// Skips this server: its own list entry says only where it listens. Its reachable address comes from the other
+/// servers' lists.
 bool AutoJoin::corrects_other_address(const ServerList& list) {
   const std::vector<MemberUrls> members = members_.urls();
   bool must_wait = false;

@@ -10,7 +10,7 @@
 //
 // Invariants:
 //   1. Only a server at an address of this server's list is added.
-//   2. A member is replaced only if it has no link, and the server at the listed address says that it has no data.
+//   2. A member is replaced only if it is disconnected, and the server at its listed address reports having no data.
 // The list is reread for each join request. So no server needs a restart when others are added.
 // Owned by `server` or `sim`, on the node's loop.
 
@@ -42,7 +42,8 @@ struct AutoJoinConfig {
   /// stale.
   bool list_decides_addresses = true;
   std::string member_command;  ///< for notices: the command that changes members, without its subcommand and arguments
-  /// Called on the loop if this server has no data and the others refuse it. It must then bootstrap again.
+  /// Called on the loop if this server has no data and the others refuse its links. The owner must then restart the
+  /// bootstrap.
   std::function<void()> restart_bootstrap;
 };
 
@@ -57,29 +58,30 @@ class AutoJoin {
 
   /// Responds to an empty server's join request (see is_name()), and starts the steps that add the server.
   [[nodiscard]] group::JoinResponse consider(std::string_view question);
-  /// Another server has refused this server's link, or vice versa.
+  /// Called when another server has refused this server's link, or vice versa.
   void on_peer_rejected();
-  /// The servers of the list, each with its member if it has one.
+  /// The name and URLs of each listed server, with the id of the corresponding member if there is one.
   [[nodiscard]] std::vector<peer::MemberNames> listed_names() const;
 
  private:
   [[nodiscard]] group::JoinStatus join_status_of(std::string_view urls);
   /// The member that `server` replaces although their addresses differ. None if there is no such member.
   [[nodiscard]] NodeId predecessor_of(const ListedServer& server, const ServerList& list) const;
-  /// The entry of a member: by its name if it has published one, otherwise by its URLs.
+  /// Finds a member's entry in the server list: by its published name, or else by its URLs. Null if there is none.
   [[nodiscard]] const ListedServer* entry_of(const consensus::MemberUrls& member, const ServerList& list) const;
-  /// `timeout`: how many election timeouts to wait after a server first asked to replace `member`.
+  /// Starts replacing the disconnected `member` with `server`, once `timeout` election timeouts have passed since the
+  /// first request to do so.
   void consider_replacing(NodeId member, const ListedServer& server, int timeout);
   void on_server_reported(NodeId member, const ListedServer& server);
   /// True if this server is the only member, and has begun to change its own address.
   bool corrects_own_address();
-  /// True while the address of another member differs from the list. Begins one change.
+  /// Returns true while another member's address differs from the list. Starts at most one address update per call.
   bool corrects_other_address(const ServerList& list);
   void correct_address(NodeId member, const ListedServer& server);
   void change(service::MemberChange wanted, std::string what);
   void on_changed(std::uint64_t, const service::Response& response);
   void on_tick(std::uint64_t);
-  /// Compares the list with the members, once after the start. False if it is too early.
+  /// Compares the server list with the membership, once after startup. Returns false if it must be called again later.
   bool compare();
   void on_rejected_for_long(std::uint64_t);
   [[nodiscard]] Instant after(int election_timeouts) const;
@@ -90,13 +92,14 @@ class AutoJoin {
   service::ClusterMembers& members_;
   group::Host& host_;
   env::Transport& transport_;
-  /// When each member without a link may be replaced by an empty server. The key is the member and the timeout.
+  /// The earliest time at which each disconnected member may be replaced by an empty server. The key is the member and
+  /// the timeout.
   std::map<std::pair<NodeId, int>, Instant> replaceable_at_;
   Instant compare_at_;
   bool has_compared_ = false;
   Ticket changing_ = 0;
   std::string changed_;                                ///< describes `changing_`, for notices
-  std::string refused_;                                ///< the last change that was refused
+  std::string refused_;                                ///< describes the last change that was refused
   std::unique_ptr<peer::MembersQuery> members_query_;  ///< queries the server that seems to have no data
   bool is_querying_ = false;                           ///< `members_query_` is still pending
   env::Timer tick_timer_{context_.loop, Callback<>::to<&AutoJoin::on_tick>(this)};

@@ -15,7 +15,7 @@ using group::JoinStatus;
 constexpr int kTimeForHello = 1;  // the last hello of an earlier disk may still be in flight
 constexpr int kTimeToRespond = 2;
 constexpr int kTimeToBootstrap = 10;  // a server with data may just be restarting
-constexpr int kTimeToJoin = 20;       // after this time something is wrong
+constexpr int kTimeToJoin = 20;       // a join that takes longer is reported as a problem
 constexpr int kRoundsPerElectionTimeout = 4;
 
 }  // namespace
@@ -46,7 +46,8 @@ void Bootstrap::begin_round(std::uint64_t) {
   send_query(name_, urls_timer_);
 }
 
-/// The next step runs from the timer `on_responses`, because it replaces `members_query_`.
+/// The responses are handled from the timer `on_responses`, because the handler may destroy `members_query_`, which is
+/// unsafe inside that query's own callback.
 void Bootstrap::send_query(const std::string& question, env::Timer& on_responses) {
   members_query_ = std::make_unique<peer::MembersQuery>(
       context_.loop, context_.clock, transport_, [this, &on_responses] { on_responses.arm(context_.clock.now()); });
@@ -115,7 +116,7 @@ std::vector<Bootstrap::PeerResponse> Bootstrap::read_responses() {
 std::optional<BootstrapResult> Bootstrap::decide(const std::vector<PeerResponse>& responses) {
   note_old_ids(responses);
   if (!responses.empty() && !knows_own_urls_) {
-    return std::nullopt;  // that server started between the two queries
+    return std::nullopt;  // the responding server started between the URL query and the members query
   }
   const PeerResponse* clearest = nullptr;
   for (const PeerResponse& reported : responses) {
@@ -165,8 +166,9 @@ void Bootstrap::note_old_ids(const std::vector<PeerResponse>& responses) {
   knows_old_ids_ = voters > 0 && 2 * with_data > voters;
 }
 
-/// No earlier disk can have used a new id. For an old id, each member must confirm that it never had a link to it. An
-/// initial member's id is accepted after a wait instead, because the cluster may need its vote to assign a new id.
+/// No earlier disk can have used a new id. For an old id, each member must confirm that it was never connected to that
+/// id. An initial member's id is accepted after a wait instead, because the cluster may need its vote to assign a new
+/// id.
 bool Bootstrap::is_unused(const PeerResponse& offer, const std::vector<PeerResponse>& responses) const {
   const auto has_met_it = [&](const auto& server) { return !server.second.is_none() && server.second == offer.member; };
   const auto has_responded = [&](const std::string& address) {
@@ -230,7 +232,7 @@ void Bootstrap::on_frame(peer::Connection& connection, peer::Frame& frame) {
     connection.send(peer::FrameType::refusal, Incarnation(1), peer::encode_refusal(*refusal));
     return;
   }
-  const group::MembersReply response{.cluster = ClusterId(1),  // there is none yet, but the format needs one
+  const group::MembersReply response{.cluster = ClusterId(1),  // placeholder: no cluster exists yet
                                      .configuration = {},
                                      .join_status = JoinStatus::no_data,
                                      .listed_urls = urls_of(servers_, question)};

@@ -9,8 +9,9 @@
 // Each round first asks for the URLs under which the others list this server. All initial members must agree on them.
 // Meanwhile this server responds to the same queries from the others. Otherwise all would wait for each other.
 //
-// A server that had a link to an earlier disk with some id refuses every other disk with that id forever. So the
-// offered id must be unused (is_unused()). If that cannot be known, this server waits, and the leader assigns a new id.
+// Once a server has been connected to a member id, it permanently refuses any other data directory with that id. So the
+// id that is offered to this server must be unused (is_unused()). If that cannot be verified, this server waits, and
+// the leader assigns a new id.
 //
 // A server whose member was removed also queries the others, but does not ask to be added: it waits until an operator
 // adds it again.
@@ -38,7 +39,7 @@ namespace quorate::node {
 /// The result of the bootstrap.
 struct BootstrapResult {
   std::string own_urls;  ///< this server's URLs in the lists of the other servers
-  /// The response from a member of the cluster that this server joins. None: it bootstraps a new cluster.
+  /// The response from a member of the cluster that this server joins. None if this server bootstraps a new cluster.
   /// With JoinStatus::unknown that cluster does not add servers automatically, and may not have this server as a
   /// member.
   std::optional<peer::MembersQuery::Outcome> reported;
@@ -46,8 +47,8 @@ struct BootstrapResult {
 
 class Bootstrap final : public env::AcceptEvents, private peer::ConnectionOwner {
  public:
-  /// `name`: this server, which is in `servers` too. `context.self`: the removed member; none if this server has no
-  /// data.
+  /// `name`: this server's name, which also appears in `servers`.
+  /// `context.self`: this server's former id if its member was removed; none if this server has no data.
   /// `old_ids`: the members that the removed member knew. A server that is behind may still report one of these ids.
   /// `ended` is called once, on the loop. The caller lets this object accept the connections of other servers.
   Bootstrap(NodeContext context, std::string name, ServerList servers, std::set<NodeId> old_ids,
@@ -70,7 +71,7 @@ class Bootstrap final : public env::AcceptEvents, private peer::ConnectionOwner 
   void on_urls_responses(std::uint64_t);
   void on_members_responses(std::uint64_t);
   [[nodiscard]] std::vector<PeerResponse> read_responses();
-  /// Returns nothing if the servers must be queried again.
+  /// Decides whether to bootstrap or join. Returns nullopt if the servers must be queried again.
   [[nodiscard]] std::optional<BootstrapResult> decide(const std::vector<PeerResponse>& responses);
   [[nodiscard]] std::optional<BootstrapResult> decide_as_removed(const std::vector<PeerResponse>& responses) const;
   void note_old_ids(const std::vector<PeerResponse>& responses);
@@ -88,7 +89,7 @@ class Bootstrap final : public env::AcceptEvents, private peer::ConnectionOwner 
   const NodeContext context_;
   const std::string name_;
   const ServerList servers_;
-  std::set<NodeId> old_ids_;    ///< members that may be older than this object
+  std::set<NodeId> old_ids_;    ///< member ids that may predate this bootstrap attempt
   bool knows_old_ids_ = false;  ///< a majority has responded in one round, so all other ids are newer
   env::Transport& transport_;
   const std::function<void(BootstrapResult)> ended_;
@@ -100,7 +101,8 @@ class Bootstrap final : public env::AcceptEvents, private peer::ConnectionOwner 
   std::set<std::string> empty_servers_;  ///< servers that have reported having no data
   bool has_data_ = false;                ///< another server has data
   std::string silent_;                   ///< the servers that did not respond in the last round, and why
-  /// By server address: the member that had a link to that server from this server's URLs, as last reported.
+  /// For each other server's address: the member id at this server's URLs that was already connected to that server,
+  /// according to its last response.
   std::map<std::string, NodeId> met_;
   std::string reported_;
   std::unique_ptr<peer::MembersQuery> members_query_;

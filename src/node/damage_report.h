@@ -10,7 +10,7 @@ namespace quorate::node {
 
 /// Reports the recovery of the log, with the first few unreadable locations.
 void report_damage(const wal::Recovery& recovery, const Notify& notify);
-/// Reports the group if it has lost data that it once had, and waits for its repair.
+/// Logs an error if this node's replica of `group` has lost data to log damage and has not been repaired yet.
 void report_loss(GroupId group, const consensus::CoreStatus& status, const Notify& notify);
 
 }  // namespace quorate::node

@@ -12,7 +12,7 @@ namespace {
 constexpr std::string_view kRefusedCopyFile = "refused_copy";
 constexpr int kElectionTimeoutsAsNewcomer = 5;
 
-/// The original is refused too, if the copy has connected first.
+/// The advice covers both cases, because the original is the one refused if the copy connected first.
 std::string what_to_do(const std::string& advice_for_copy) {
   return "This directory or that of the other process is a copy. If this is the original, stop both and replace the "
          "member. If this is the copy: " +
@@ -45,8 +45,8 @@ Status DuplicateGuard::check_start() const {
 
 void DuplicateGuard::on_link_up() { first_link_at_ = first_link_at_.value_or(context_.clock.now()); }
 
-/// The original can get the same refusal, from a peer that it could not reach when the copy connected. It must not
-/// stop.
+/// The original member can get the same refusal, from a peer that it could not reach when the copy connected. So a node
+/// whose first link came up a while ago ignores the refusal.
 Status DuplicateGuard::on_peer_rejected(NodeId peer, std::string_view reason) const {
   const bool is_established = first_link_at_ && context_.clock.now() - *first_link_at_ >=
                                                     kElectionTimeoutsAsNewcomer * context_.election_timeout;

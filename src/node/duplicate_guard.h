@@ -1,8 +1,9 @@
 #pragma once
 // Stops a node that runs on a copy of a running member's directory, and keeps it from starting again.
 //
-// The member has made promises that the copy lacks. If a supervisor restarted the copy until the member is briefly
-// down, the copy would take its place. So the refusal is stored: docs/internals/decisions/copied-disks.md.
+// The original member has cast votes and acknowledged entries that the copy does not have. If a supervisor restarted
+// the copy until the member is briefly down, the copy would take its place. So the refusal is stored:
+// docs/internals/decisions/copied-disks.md.
 // Owned by the node, on the loop.
 
 #include <cstdint>
@@ -24,10 +25,11 @@ class DuplicateGuard {
                  const std::string& advice)
       : context_(context), mesh_(mesh), files_(files), advice_(advice) {}
 
-  /// Blocking. ErrorCode::foreign: this directory was refused in an earlier start.
+  /// Fails with ErrorCode::foreign if an earlier start on this directory was refused as a copy. Blocks on file I/O.
   [[nodiscard]] Status check_start() const;
   void on_link_up();
-  /// An error if the node must stop. Blocks in that case.
+  /// Returns an error if the rejection shows that this node is a duplicate and must stop. In that case it blocks while
+  /// it stores the refusal.
   [[nodiscard]] Status on_peer_rejected(NodeId peer, std::string_view reason) const;
 
  private:

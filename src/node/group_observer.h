@@ -22,10 +22,10 @@ class GroupObserver final : public group::GroupEvents {
  public:
   struct Subject {
     GroupId group;
-    bool is_quiet = true;                         ///< see GroupSpec
+    bool is_quiet = true;                         ///< see GroupSpec::is_quiet
     history::NodeHistory* history = nullptr;      ///< null: the history does not track this group
     std::function<void()> on_members_restored{};  ///< called when a snapshot has restored a membership; may be null
-    StopCheck* stop_check = nullptr;              ///< receives stop check messages; null: they use another group
+    StopCheck* stop_check = nullptr;              ///< null unless this group carries the stop check's messages
   };
 
   GroupObserver(const Node& node, Subject subject, const group::StateMachine& state_machine,
@@ -53,7 +53,7 @@ class GroupObserver final : public group::GroupEvents {
   }
 
   [[nodiscard]] const SnapshotCounts& snapshots() const { return snapshots_; }
-  /// How often a new leader became known.
+  /// The number of times that this node has learned of a new leader.
   [[nodiscard]] std::uint64_t leader_changes() const { return leader_changes_; }
 
  private:

@@ -13,7 +13,7 @@ namespace {
 
 constexpr Duration kTickInterval = std::chrono::seconds(1);
 
-/// "2026-02-11T20:18:00Z"
+/// Formats a Unix time as, for example, "2026-02-11T20:18:00Z".
 std::string utc_text(std::int64_t unix_ms) {
   const std::chrono::sys_time<std::chrono::milliseconds> time{std::chrono::milliseconds(unix_ms)};
   const std::chrono::sys_days day = std::chrono::floor<std::chrono::days>(time);

@@ -24,9 +24,9 @@ class HealthMonitor {
  public:
   HealthMonitor(Node& node, NodeEvents& owner);
 
-  /// Until this call, the service fails its readiness check.
+  /// Marks the service as started. Until this call, the service fails its readiness check.
   void on_ready(const Service& service) { ready_.insert(&service); }
-  /// A service that has no group at the moment is left out.
+  /// Builds the node's current report. Services that currently have no group are omitted.
   [[nodiscard]] health::NodeReport report();
   /// One line for each logged condition that still holds, except those that the member list or the alarm list shows.
   [[nodiscard]] std::vector<std::string> warnings() const;
@@ -43,7 +43,9 @@ class HealthMonitor {
   health::Trends trends_;
   health::Conditions conditions_;
   std::set<const Service*> ready_;
-  bool has_begun_ = false;  ///< until the first majority, the publisher logs "waiting for a majority" instead
+  /// False until the node is ready or knows a leader. Until then no conditions are logged, because the publisher
+  /// already logs "waiting for a majority".
+  bool has_begun_ = false;
   env::Timer timer_{context_.loop, Callback<>::to<&HealthMonitor::on_tick>(this)};
 };
 

@@ -24,7 +24,7 @@ namespace quorate::node {
 
 struct MemberIdentity {
   NodeId id;
-  std::string name;  ///< as this node's configuration has it; empty: it has no such member
+  std::string name;  ///< the name in this node's configuration; empty if the member is not listed there
   std::vector<std::string> peer_urls;
   bool votes = true;  ///< True if it was a voter at bootstrap. Unknown if this node joined later
 };
@@ -53,7 +53,7 @@ struct BootstrapMember {
   std::vector<std::string> peer_urls;
   bool votes = true;
   std::uint64_t weight_group = 0;
-  std::uint32_t weight = 0;  ///< 0: none
+  std::uint32_t weight = 0;  ///< the member's voting weight; 0 if it has none
 };
 
 /// Derives an id from bytes. All members must use the same function.
@@ -72,7 +72,7 @@ using NameAt = std::function<std::string(const std::vector<std::string>& peer_ur
 
 /// Chooses the identity at the end of the bootstrap (bootstrap.h). `as_initial_member`: the identity from the
 /// operator's list. `reported`: the identity from a cluster with data, if one has responded. `before`: the identity
-/// from an earlier start that got no data.
+/// stored by an earlier start that ended before any data was received.
 [[nodiscard]] ClusterIdentity choose_identity(const ClusterIdentity& as_initial_member,
                                               const std::optional<ClusterIdentity>& reported,
                                               const std::optional<ClusterIdentity>& before);

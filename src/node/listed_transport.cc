@@ -65,12 +65,12 @@ std::vector<std::string> ListedTransport::candidates_for(std::string_view addres
     }
     is_stored = true;
     if (const ListedServer* const line = line_of(member)) {
-      // The stored URL also says whether the member wants TLS.
+      // Prefer the stored URL if it matches the list entry, because it also says whether the member uses TLS.
       const bool is_same = has_common_url(line->urls, std::string_view(member.urls).substr(0, member.urls.find(',')));
       add(is_same ? std::string(address) : listed_address(*line));
     } else if (!published.contains(member.node)) {
-      // After a crash its name may be only in entries that wait for a leader. The handshake shows which list entry is
-      // right.
+      // After a crash, the member's name may exist only in log entries that cannot be applied until a leader is
+      // elected. So try every unmatched list entry; the handshake shows which one is right.
       for (const ListedServer& server : list) {
         if (std::ranges::find(members, &server, line_of) == members.end()) {
           add(listed_address(server));
@@ -78,7 +78,8 @@ std::vector<std::string> ListedTransport::candidates_for(std::string_view addres
       }
     }
   }
-  // If clients change the members, the list may be older than the data. But it must lead to the same cluster.
+  // If clients change the membership, the list may be stale, so the stored address is tried too. But the list must
+  // contain an address of the original cluster, or this disk may be a copy.
   if ((!is_stored && std::ranges::find(list, address, listed_address) != list.end()) ||
       (!node_.options().auto_join->list_decides_addresses && has_first_address()) ||
       QUORATE_INJECTED_BUG(copy_dials_stored_addresses)) {
@@ -117,8 +118,8 @@ bool ListedTransport::is_listed_alone() {
   if (!others().empty() || std::ranges::all_of(members, [&](NodeId member) { return member == identity.self; })) {
     return false;
   }
-  // A cluster may have grown without a change to the file. Its only entry is then the one from the bootstrap, or the
-  // one that this server got while it was still alone. The cluster has stored that address.
+  // A cluster may have grown without a change to the file. The file's only entry is then the one from the bootstrap, or
+  // the one that this server got while it was still alone. The cluster has stored that address.
   const auto is_own_line = [&](const consensus::MemberUrls& one) {
     return one.node == identity.self && has_common_url(one.urls, config.own_urls);
   };

@@ -24,7 +24,7 @@ class Node;
 
 class ListedTransport final : public env::Transport {
  public:
-  /// `node` has NodeOptions::auto_join. It may still be under construction.
+  /// `node` must have NodeOptions::auto_join set. The node may still be under construction.
   ListedTransport(const Node& node, env::Transport& inner) : node_(node), inner_(inner) {}
 
   [[nodiscard]] Status listen(std::string_view address, env::AcceptEvents& events) override {

@@ -5,9 +5,9 @@
 // The leader of the following group plans each change (MemberChange::Kind::follow). This class requests changes until
 // the memberships are equal. So it needs no stored state, and the work continues after a restart or under a new leader.
 //
-// The leaders of both groups send requests, because either may be unable to. The following group's leader may have been
-// removed, and then cannot know the current members. The membership group's leader may not be in the following group
-// yet.
+// The leaders of both groups send requests, because either leader alone may be unable to do so. The following group's
+// leader may have been removed, and then cannot know the current members. The membership group's leader may not be in
+// the following group yet.
 //
 // Invariant: a member only requests a membership that a read round has confirmed. So a node that is behind never brings
 // back a former member.

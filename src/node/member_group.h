@@ -37,8 +37,8 @@ class MemberGroup final : public Service,
   void shut_down() override { engine_.shut_down(); }
 
   [[nodiscard]] const ListedGroups& listed_groups() const { return state_machine_.table().groups(); }
-  /// Proposes to list `group`, with the current members as its initial members. Only listed_groups() shows the result:
-  /// the members may have changed meanwhile. May be repeated.
+  /// Proposes to list `group`, with the current members as its initial members. Check listed_groups() for the result,
+  /// because the command has no effect if the members change meanwhile. Safe to retry.
   Ticket list_group(GroupId group, Instant deadline, service::ResponseCallback to);
   /// On the leader: true while a command that is not applied yet may list a group.
   [[nodiscard]] bool may_list_more() const;
@@ -75,7 +75,8 @@ class MemberGroup final : public Service,
   service::RequestEngine engine_{context_};
   MemberStateMachine state_machine_;
   std::function<void()> changed_ = [] {};
-  /// Covers the time between the proposal of a listing and its entry in the log.
+  /// may_list_more() is true until this time. This covers the gap between proposing a listing and appending it to the
+  /// log.
   mutable Instant listing_until_{};
 };
 

@@ -2,8 +2,8 @@
 // Finds members that were added while this node was down. A node refuses links from unknown nodes, and learns of new
 // members only from the leader. So if a new member leads, or must be elected, this node would wait forever.
 //
-// While it has no leader, it queries the nodes that it knows for their members. The responses only add links. Votes and
-// members still come from the log alone.
+// While it has no leader, it queries the nodes that it knows for their members. The responses are used only to open
+// links. The membership still comes from the log alone.
 // Owned by `server` or `sim`, on the node's loop.
 
 #include <cstdint>
@@ -45,7 +45,7 @@ class MemberLookup {
   group::Host& host_;
   env::Transport& transport_;
   const std::function<ServerList()> read_list_;
-  bool had_leader_ = true;  ///< at the last check
+  bool had_leader_ = true;  ///< whether a leader was known at the last tick
   std::unique_ptr<peer::MembersQuery> members_query_;
   std::map<NodeId, std::string> reported_urls_;
   env::Timer timer_{context_.loop, Callback<>::to<&MemberLookup::on_tick>(this)};

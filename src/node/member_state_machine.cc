@@ -79,7 +79,8 @@ void MemberStateMachine::apply_command(Buffer command, const group::RequestOrigi
   observer_.on_command_applied(origin);
 }
 
-/// A second table applies the same commands later. This gives the table at `durable`.
+/// `saved_` is a second copy of the table that applies commands only up to `durable`, so that the record never holds a
+/// later state.
 LogIndex MemberStateMachine::collect(LogIndex durable, env::RecordBatch& batch) {
   for (; !unsaved_.empty() && unsaved_.front().first <= durable; unsaved_.pop_front()) {
     saved_.table.apply(unsaved_.front().second.view());

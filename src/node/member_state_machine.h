@@ -22,16 +22,16 @@ class MemberStateMachine final : public group::StateMachine {
   class Observer {
    public:
     virtual ~Observer() = default;
-    /// `origin` is empty for a membership change.
+    /// Called after each applied command. `origin` is empty for a membership change.
     virtual void on_command_applied(const group::RequestOrigin& origin) = 0;
-    /// A snapshot has replaced the table.
+    /// Called when a snapshot has replaced the table.
     virtual void on_replaced() = 0;
   };
 
   MemberStateMachine(GroupId group, env::RecordStore& records, Observer& observer)
       : group_(group), records_(records), observer_(observer) {}
 
-  /// Adds the record that has `table` at `index`.
+  /// Adds to `batch` the record that stores `table` as of log index `index`.
   static void put_record(const group::RecordSpace& space, LogIndex index, const MemberTable& table,
                          env::RecordBatch& batch);
 

@@ -3,13 +3,14 @@
 // the others follow.
 //
 // A script that replaces servers moves to the next one as soon as the new server reports that it is ready. So a member
-// must not report that before it has its votes. Otherwise a group could lose its majority permanently when the next
-// disk is replaced.
+// must not report readiness before it is a voter in every group. Otherwise a group could lose its majority permanently
+// when the next disk is replaced.
 //
 // Invariants:
 //   1. A new member lacks votes until every group has committed its vote and no longer depends on a former member that
 //      is unreachable. A learner that will not be promoted never lacks votes.
-//   2. A member that starts with its votes never lacks them. So a restart never waits for a membership change.
+//   2. A member that is already a voter everywhere at startup never lacks votes. So a restart never waits for a
+//      membership change.
 // Owned by the node, on its loop. It outlives the services; call close() before they are destroyed.
 
 #include <cstdint>
@@ -34,24 +35,24 @@ class MemberSync final : public service::NodeGroups {
   MemberSync(const MemberSync&) = delete;
   MemberSync& operator=(const MemberSync&) = delete;
 
-  /// Not called if the members are fixed.
+  /// Sets the service that owns the membership. Not called if the membership is fixed.
   void set_members(service::ClusterMembers& members) { members_ = &members; }
   using Needs = std::function<std::optional<std::string>(NodeId member)>;
-  /// `needs` covers all services of the node.
+  /// Sets the function behind needs(). It must consult all services of the node.
   void set_needs(Needs needs) { needs_ = std::move(needs); }
-  /// After set_members(). From now on the service's group follows the cluster's members.
+  /// Makes the service's group follow the cluster's membership. Call after set_members().
   void add(FollowingService service);
-  /// Does nothing if the group does not follow.
+  /// Stops syncing the membership of `group`. Does nothing if the group was not added.
   void remove(GroupId group);
-  /// Call it when all groups are added. `joined` is called once, when is_joining() is false; immediately for an old
-  /// member.
+  /// Call it when all groups are added. `joined` is called once, when is_joining() is false; immediately if this node
+  /// is already a member.
   void start(std::function<void()> joined);
   /// Ends all use of the services and their replicas.
   void close();
 
-  /// After set_members().
+  /// The service that owns the membership. Call only after set_members().
   [[nodiscard]] service::ClusterMembers& members() const { return *members_; }
-  /// Empty if the members are fixed.
+  /// The attributes that the members have published. Empty if the membership is fixed.
   [[nodiscard]] service::PublishedMembers published() const;
 
   // service::NodeGroups
@@ -65,7 +66,7 @@ class MemberSync final : public service::NodeGroups {
  private:
   [[nodiscard]] bool is_observer() const;
   [[nodiscard]] bool had_votes_at_start() const;
-  /// Why this member still lacks votes; nothing if it has all.
+  /// Why this member still lacks votes; nullopt if it is a voter wherever it should be.
   [[nodiscard]] std::optional<std::string> missing_vote() const;
   void on_tick(std::uint64_t);
 

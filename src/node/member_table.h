@@ -30,7 +30,8 @@ class MemberTable {
                                           std::span<const consensus::MemberUrls> initial_members);
   /// The command for a membership change; see group::StateMachine::configure().
   [[nodiscard]] static Buffer command_of(std::span<const NodeId> members, std::span<const group::MemberWithUrls> urls);
-  /// The command that lists a group. It does nothing if the group is listed, or if `first` are not the members.
+  /// The command that lists a group. It has no effect if the group is already listed, or if `first` differs from the
+  /// cluster's current members.
   [[nodiscard]] static Buffer listing(GroupId group, const consensus::Membership& first);
 
   void apply(ByteView command);

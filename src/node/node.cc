@@ -73,7 +73,7 @@ Node::~Node() {
   member_sync_.close();
   host_.reset();
   while (!services_.empty()) {
-    services_.pop_back();  // later ones use the first one
+    services_.pop_back();  // destroy in reverse order: later services use the first one
   }
 }
 
@@ -109,7 +109,8 @@ Status Node::open(std::vector<std::unique_ptr<Service>> services) {
   const bool is_member = learn_members();
   if (listed) {
     AutoJoinConfig config = *listed;
-    // Otherwise copied servers with a separate list would give clients the addresses of the originals.
+    // If all addresses are new, take them from the list. Otherwise a cluster started from copied disks would give
+    // clients the addresses of the original servers.
     config.list_decides_addresses = config.list_decides_addresses || listed_transport_->has_only_new_addresses();
     auto_join_ =
         std::make_unique<AutoJoin>(context_, std::move(config), member_sync_, *host_, listed_transport_->inner());
@@ -189,7 +190,8 @@ group::GroupConfig Node::config_of(const GroupSpec& group) const {
     config.core.quorum_sizes = {};  // the sizes belong to the cluster's protocol, and this group runs another one
   }
   if (const std::optional<consensus::Membership>& first = group.first_members) {
-    // A later member learns the members from the log, like a node that has joined.
+    // A node that is not an initial member of the group learns the membership from the log, like a node that has
+    // joined.
     config.core.initial_membership = first->contains(context_.self) ? *first : consensus::Membership();
     config.core.campaigns_at_once = first->voters.front() == context_.self;
   }
@@ -282,8 +284,8 @@ bool Node::any_group(const std::function<bool(const consensus::CoreStatus&)>& is
 
 // ---- members --------------------------------------------------------------------------------------------
 
-/// A removed member stays until all groups have removed it; the host reports that. Another group may need its vote
-/// until the new members have caught up. Also, an uncommitted removal may exist only in this member's log.
+/// A removed member keeps running until the host reports that all groups have removed it. Another group may need its
+/// vote until the new members have caught up. Also, an uncommitted removal may exist only in this member's log.
 bool Node::learn_members() {
   const auto counts_self = [this](const consensus::CoreStatus& status) {
     return status.membership.contains(context_.self) || status.is_changing_members;
@@ -329,7 +331,7 @@ void Node::on_link_event(NodeId peer, peer::LinkEvent event) {
 
 group::JoinResponse Node::on_join_request(std::string_view question) {
   if (is_stopping_ && options_.auto_join) {
-    return {.join_status = group::JoinStatus::awaited};  // another server will handle it
+    return {.join_status = group::JoinStatus::awaited};  // another server will handle the request
   }
   return auto_join_ == nullptr ? events_.on_join_request(question) : auto_join_->consider(question);
 }

@@ -9,7 +9,8 @@
 // Invariants:
 //   1. With a log, one group, the membership group, owns the cluster's members and version. It is the first service's
 //      group, or else a dedicated group (member_group.h).
-//   2. The node is ready when the cluster has committed its start, it has all its votes, and each service is ready.
+//   2. The node is ready when the cluster has committed its start, it is a voter wherever it should be, and each
+//      service is ready.
 //   3. A removed member keeps running while it is still a member of one of its groups.
 // Pure: the server and the simulator run the same object. Owned by them, on the loop.
 
@@ -69,12 +70,13 @@ class NodeEvents {
 
   virtual void on_notice(const Notice& notice) = 0;
   virtual void on_ready() {}
-  /// The node has hit a fatal error. It is still running: destroy it later.
+  /// Called when the node has hit a fatal error. The node is still running, so destroy it only after this call returns.
   virtual void on_failed(const Error& reason) = 0;
-  /// This node is no longer a member. Called once.
+  /// Called once, when this node has been removed from the cluster.
   virtual void on_removed(std::string_view reason) = 0;
   virtual void on_link_event(NodeId /*peer*/, peer::LinkEvent /*event*/) {}
-  /// See group::HostEvents. Not called if the node has NodeOptions::auto_join.
+  /// Handles an empty server's request to join; see group::HostEvents. Not called if the node has
+  /// NodeOptions::auto_join.
   virtual group::JoinResponse on_join_request(std::string_view /*urls*/) { return {}; }
 
   [[nodiscard]] virtual health::DiskReport disk_space() const { return {}; }
@@ -89,7 +91,7 @@ struct GroupSpec {
   std::optional<consensus::CoreFactory> cores{};  ///< none: the cluster's protocol
   bool has_weights = false;                       ///< the group's initial voters have ClusterIdentity::weights
   bool is_quiet = true;  ///< logs no role or membership changes: many groups would flood the log
-  /// Only for the membership group. It outlives the group.
+  /// Set only for the membership group. The object must outlive the group.
   service::ClusterMembers* members = nullptr;
   /// The group's initial members, the same on all nodes (member_group.h). None: the cluster's initial members.
   std::optional<consensus::Membership> first_members{};
@@ -103,12 +105,14 @@ class Node final : private group::HostEvents {
   Node(const Node&) = delete;
   Node& operator=(const Node&) = delete;
 
-  /// Blocking. ErrorCode::foreign: the data belongs to a removed member, or to other services.
+  /// Recovers the log and opens the services; blocks meanwhile. Fails with ErrorCode::foreign if the data belongs to a
+  /// removed member, or to other services.
   [[nodiscard]] Status open(std::vector<std::unique_ptr<Service>> services);
   /// After open(): true if the operator's list has only this server, and the stored membership has other members. The
   /// owner then opens another node instead, with HostConfig::force_new_cluster and a new cluster id.
   [[nodiscard]] bool must_separate() const;
-  /// Listens for peers, and starts the groups and the services. ErrorCode::foreign: see duplicate_guard.h.
+  /// Listens for peers, and starts the groups and the services. Fails with ErrorCode::foreign if this directory was
+  /// refused as a copy (duplicate_guard.h).
   [[nodiscard]] Status start();
   /// The first step of a graceful stop: transfers the leadership of this node's groups to other members.
   void begin_graceful_stop();
@@ -116,25 +120,25 @@ class Node final : private group::HostEvents {
   [[nodiscard]] bool has_pending_requests() const;
   /// True while this node leads a group that another member could lead.
   [[nodiscard]] bool leads_others() const;
-  /// The second step: the services complete their remaining requests with `stopped`.
+  /// The second step of a graceful stop: the services complete their remaining requests with `stopped`.
   void shut_down();
 
   // ---- for services, in Service::open() or at any later time. Errors and lifetimes: see group::Host::add_group().
 
-  /// The objects from which a service for start_following_group() is made.
+  /// The context needed to construct a service for start_following_group().
   [[nodiscard]] service::GroupContext group_context_of(const GroupSpec& group);
   /// Starts a group that follows the cluster's members, and attaches `service` to its replica. It gets a leader only
   /// if a majority of its initial members start it too.
   [[nodiscard]] Status start_following_group(const Service& owner, const GroupSpec& group,
                                              service::ReplicatedService& service);
-  /// Starts a group that changes its members itself, or never.
+  /// Starts a group that manages its own membership, or whose membership is fixed.
   [[nodiscard]] Status start_group(const Service& owner, const GroupSpec& group, group::StateMachine& state_machine,
                                    group::GroupEvents& events);
   /// Like start_group(), for a protocol without a log.
   [[nodiscard]] Status start_cells(const Service& owner, GroupId group, group::CellStateMachine& state_machine,
                                    group::CellEvents& events);
-  /// Stops this node's replica and deletes its data; see group::Host::remove_group(). ErrorCode::invalid: it is the
-  /// membership group.
+  /// Stops this node's replica and deletes its data; see group::Host::remove_group(). Fails with ErrorCode::invalid for
+  /// the membership group.
   [[nodiscard]] Status remove_group(GroupId group, Callback<> removed);
   /// Reports a fatal error that a service has detected.
   void stop_with(const Error& reason) { events_.on_failed(reason); }
@@ -143,33 +147,37 @@ class Node final : private group::HostEvents {
 
   [[nodiscard]] const NodeOptions& options() const { return options_; }
   [[nodiscard]] const ClusterIdentity& identity() const { return options_.identity; }
-  /// Its record store can move the records of groups from 2^32 on (env/remapping_store.h).
+  /// The node's environment. Its record store can remap the records of groups with ids of 2^32 and above
+  /// (env/remapping_store.h).
   [[nodiscard]] const group::Environment& environment() const { return environment_; }
   [[nodiscard]] const NodeContext& context() const { return context_; }
   [[nodiscard]] group::Host& host() const { return *host_; }
   [[nodiscard]] const MemberSync& member_sync() const { return member_sync_; }
-  /// From the services' open() on. Null if a service owns the membership, or if the membership is fixed.
+  /// The dedicated membership group, available once the services are being opened. Null if a service owns the
+  /// membership, or if the membership is fixed.
   [[nodiscard]] MemberGroup* member_group() const { return member_group_; }
   [[nodiscard]] history::NodeHistory& history() { return history_; }
   [[nodiscard]] const std::vector<std::unique_ptr<Service>>& services() const { return services_; }
-  /// Ascending.
+  /// The ids of the service's groups, in ascending order.
   [[nodiscard]] std::vector<GroupId> groups_of(const Service& service) const;
-  /// The groups from 2^32 on that have records, ascending. Reads no data. From the services' open() on.
+  /// The groups with ids of 2^32 and above that have records, in ascending order. Reads no data. Available once the
+  /// services are being opened.
   [[nodiscard]] std::vector<GroupId> groups_with_records() const;
-  /// `group` must have a log.
+  /// The observer of `group`. Only groups with a log have one.
   [[nodiscard]] const GroupObserver& observer_of(GroupId group) const { return *groups_.at(group).observer; }
   /// The name that the member has published. If there is none: its name in the identity, or else its id.
   [[nodiscard]] std::string name_of(NodeId member) const;
-  /// For operators: the group's service, with the group's number if the service has several; or "range 7".
+  /// A group's name for operators: the name of its service, plus the group id if the service has several groups. A
+  /// range is named like "range 7".
   [[nodiscard]] std::string name_of(GroupId group) const;
   [[nodiscard]] quorum::PhaseSizes quorum_sizes_of(GroupId group) const;
-  /// After start(): may `member` stop now? See StopCheck::start_check().
+  /// Checks whether `member` can safely stop now. Call only after start(). See StopCheck::start_check().
   void check_stop(NodeId member, StopCheck::Done done);
 
   /// True once member sync and every service have reported that they are ready, until the node stops.
   [[nodiscard]] bool is_ready() const { return waits_for_ == 0 && !is_stopping_; }
   [[nodiscard]] bool is_stopping() const { return is_stopping_ || is_removed_; }
-  /// After start().
+  /// The health monitor. Call only after start().
   [[nodiscard]] HealthMonitor& health() const { return *health_; }
   /// True if damaged records are the reason why open() or the node has failed.
   [[nodiscard]] bool found_damaged_records() const { return host_ != nullptr && host_->found_damaged_records(); }
@@ -177,7 +185,7 @@ class Node final : private group::HostEvents {
  private:
   struct Group {
     const Service* owner = nullptr;
-    std::unique_ptr<GroupObserver> observer{};  ///< null: it has no log
+    std::unique_ptr<GroupObserver> observer{};  ///< null if the group has no log
     quorum::PhaseSizes quorum_sizes{};
     Callback<> removed{};
     bool is_being_removed = false;
@@ -197,7 +205,7 @@ class Node final : private group::HostEvents {
   [[nodiscard]] bool learn_members();
   void on_members_restored();
   [[nodiscard]] Error removal_error() const;
-  /// True if `is_so` holds for the status of a running group.
+  /// True if the predicate `is_so` holds for the status of any running group.
   [[nodiscard]] bool any_group(const std::function<bool(const consensus::CoreStatus&)>& is_so) const;
   void report_recovery() const;
   void start_services();

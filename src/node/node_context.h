@@ -27,10 +27,10 @@ struct Notice {
 
 using Notify = std::function<void(const Notice&)>;
 
-/// Clock and loop outlive the parts that get a copy of this.
+/// The clock and the loop must outlive every component that holds a copy of this context.
 struct NodeContext {
   NodeId self;
-  Duration election_timeout;  ///< all other times are multiples of it
+  Duration election_timeout;  ///< all other timeouts are derived from this one
   const env::Clock& clock;
   env::Loop& loop;
   Notify notify;

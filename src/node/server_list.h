@@ -13,7 +13,7 @@ namespace quorate::node {
 
 struct ListedServer {
   std::string name;
-  std::string urls;   ///< for other members, separated by commas
+  std::string urls;   ///< peer URLs, separated by commas
   bool votes = true;  ///< false: an observer
 };
 
@@ -26,7 +26,7 @@ using ServerList = std::vector<ListedServer>;
 /// True if a join request carries a name. An empty server sends its name to learn its URLs, or its URLs to be added.
 [[nodiscard]] bool is_name(std::string_view question);
 
-/// Null if there is none.
+/// These two return null if no listed server matches.
 [[nodiscard]] const ListedServer* find_by_name(const ServerList& servers, std::string_view name);
 [[nodiscard]] const ListedServer* find_by_url(const ServerList& servers, std::string_view urls);
 /// The URLs of the server `name`; empty if it is not listed.

@@ -15,27 +15,29 @@
 
 namespace quorate::node {
 
-/// Only a service that owns the membership may have this group.
+/// This group id is reserved for the service that owns the membership.
 inline constexpr GroupId kFirstGroup{1};
 
 class Service {
  public:
   virtual ~Service() = default;
 
-  /// Lower-case letters and hyphens; for operators.
+  /// The name shown to operators. It consists of lower-case letters and hyphens.
   [[nodiscard]] virtual std::string name() const = 0;
-  /// True if its first group is the membership group (GroupSpec::members). It must be the first service.
+  /// True if this service's first group is the membership group (GroupSpec::members). Such a service must be the node's
+  /// first.
   [[nodiscard]] virtual bool owns_membership() const { return false; }
-  /// Starts its initial groups with Node::start_group(). Blocks while they recover.
+  /// Starts the service's initial groups with Node::start_group(). Blocks while they recover.
   [[nodiscard]] virtual Status open() = 0;
-  /// Called when the cluster knows that this member runs. The service calls `ready` once, when it serves requests.
+  /// Called after this member has published its start to the cluster. The service calls `ready` once, when it serves
+  /// requests.
   virtual void start(const std::function<void()>& ready) { ready(); }
 
   /// The reason why this service still needs `member`, if any; its removal is then refused. A `member` of none stands
   /// for removing several members at once.
   [[nodiscard]] virtual std::optional<std::string> needs(NodeId /*member*/) const { return std::nullopt; }
 
-  /// The part of its report that only the service knows. The node adds the name, and the state of its groups.
+  /// The service-specific part of the health report. The node adds the name, and the state of its groups.
   [[nodiscard]] virtual health::ServiceReport health() const = 0;
   /// True while any request is in progress.
   [[nodiscard]] virtual bool has_pending_requests() const = 0;

@@ -9,7 +9,7 @@
 
 namespace quorate::node {
 
-/// Nanoseconds, 0.1 s to 51 s.
+/// Histogram bucket bounds for snapshot durations, in nanoseconds: 0.1 s to 51 s.
 inline constexpr auto kSnapshotBounds = doubling_bounds<10>(100'000'000);
 
 class SnapshotCounts {

@@ -34,7 +34,7 @@ void StopCheck::start_check(NodeId member, Done done) {
   }
 }
 
-/// A caller that comes later waits for the next check, so that no result predates its request.
+/// A request that arrives during a check waits for the next check, so that its result is never older than the request.
 void StopCheck::begin_check() {
   Check& check = check_.emplace(Check{});
   check.findings.member = waiting_.front().first;
@@ -114,7 +114,7 @@ std::string StopCheck::conclude(const Check& check) const {
   return node_.member_sync().needs(findings.member).value_or("");
 }
 
-// ---- the responding nodes - ----------------------------------------------------------------------------------
+// ---- the responding nodes -----------------------------------------------------------------------------------
 
 void StopCheck::on_request(NodeId from, Message request) {
   request.is_response = true;
@@ -178,7 +178,7 @@ bool StopCheck::evaluate(Evaluation& evaluation) const {
   return evaluation.unmet.empty();
 }
 
-/// An uncommitted membership change may be undone. Then the former voters would count.
+/// An uncommitted membership change always blocks the stop: it may be undone, and the former voters would count again.
 std::optional<std::vector<NodeId>> StopCheck::missing_voters(GroupId group, LogIndex index,
                                                              const Message& request) const {
   const service::FollowingGroup evaluated{node_.host().status(group), node_.quorum_sizes_of(group)};

@@ -29,7 +29,7 @@ class Node;
 
 class StopCheck {
  public:
-  /// `blocker` is empty if the member may stop.
+  /// Receives the result of a check. `blocker` says why the member must not stop; it is empty if the member may stop.
   using Done = std::function<void(const std::string& blocker)>;
 
   /// The messages use the service channel of `carrier`, a group with a log that all members run.
@@ -51,7 +51,7 @@ class StopCheck {
     std::set<NodeId> alive{};  ///< empty in the ping round
     std::string blocker{};
     std::set<GroupId> led{};
-    std::set<GroupId> held{};  ///< the member may be a voter of these
+    std::set<GroupId> held{};  ///< groups in which `member` may be a voter
   };
   /// The check that this node is running.
   struct Check {
@@ -61,11 +61,12 @@ class StopCheck {
     Instant deadline{};
     std::vector<Done> done{};
   };
-  /// This node's part of a check.
+  /// This node's evaluation of its own groups, on behalf of the node that runs a check.
   struct Evaluation {
     Message response{};
     std::vector<GroupId> unseen{};
-    std::map<GroupId, LogIndex> unmet{};  ///< led groups, and the index that the other voters still lack
+    /// For each group that this node leads and that is not yet safe: the log index that the other voters must reach.
+    std::map<GroupId, LogIndex> unmet{};
     Instant deadline{};
   };
 
@@ -75,9 +76,10 @@ class StopCheck {
   [[nodiscard]] std::string conclude(const Check& check) const;
   void on_request(NodeId from, Message request);
   void on_response(NodeId from, Message response);
-  /// True if the evaluation is complete.
+  /// Evaluates the next slice of groups. Returns true when the evaluation is complete.
   [[nodiscard]] bool evaluate(Evaluation& evaluation) const;
-  /// The other voters that do not count; nothing if the group can do without the member.
+  /// Returns nullopt if the group keeps a quorum without the member. Otherwise returns the other voters that do not
+  /// count because they did not respond or lack log entries.
   [[nodiscard]] std::optional<std::vector<NodeId>> missing_voters(GroupId group, LogIndex index,
                                                                   const Message& request) const;
   void send(NodeId to, const Message& message);

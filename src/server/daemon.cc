@@ -121,7 +121,7 @@ Result<std::unique_ptr<Daemon>> Daemon::open(const ServerOptions& options, std::
   for (ServiceFrontend* front : daemon->frontends_) {
     QUORATE_TRY(front->listen());
   }
-  if (forces_new_cluster) {  // as late as possible, so that the member can still rejoin its peers after a failed start
+  if (forces_new_cluster) {  // store the new id last, so that a failed start can still rejoin the peers
     QUORATE_TRY(daemon->resources_.directory->change_cluster(identity->cluster));
     log.warn(is_forced ? "--force-new-cluster: this is now the only member"
                        : "zoo.cfg lists no other server: this is now the only member",
@@ -296,7 +296,8 @@ Status Daemon::run() {
 }
 
 void Daemon::on_ready() {
-  // Record this only now: a forced start that stops before the new membership is committed must be repeated.
+  // Record the use of --force-new-cluster only now: a forced start that stops before the new membership is committed
+  // must be repeated.
   if (forces_new_cluster_ && options_.member.force_new_cluster) {
     if (const Status recorded = record_forced_start(*resources_.files, identity_.cluster); !recorded) {
       log_.warn("failed to record the use of --force-new-cluster",

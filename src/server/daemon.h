@@ -23,7 +23,8 @@ namespace quorate::server {
 
 class Daemon final : private node::NodeEvents, private TraceSink {
  public:
-  /// `options` must be complete. All arguments outlive the daemon. An error says what failed, why, and what to do.
+  /// `options` must have passed complete_options(). All arguments outlive the daemon. An error says what failed, why,
+  /// and what to do.
   [[nodiscard]] static Result<std::unique_ptr<Daemon>> open(const ServerOptions& options,
                                                             std::span<Product* const> products, EventLog& log);
   ~Daemon() override { close(); }
@@ -34,7 +35,7 @@ class Daemon final : private node::NodeEvents, private TraceSink {
   [[nodiscard]] Status run();
   /// Requests a graceful stop. Thread-safe and async-signal-safe.
   void stop() noexcept { stop_requested_ = true; }
-  /// Destroys a daemon after run(). Returns true if the process must open a new one. If the node is listed in a
+  /// Destroys a daemon after run(). Returns true if the process must open a new daemon. If the node is listed in a
   /// ServerFile and was removed from the cluster, blocks until it is added again.
   [[nodiscard]] static Result<bool> finish(std::unique_ptr<Daemon> daemon);
 

@@ -49,7 +49,7 @@ class ServiceFrontend {
   virtual void add_metrics(Metrics& metrics) const = 0;
   virtual void add_load(std::vector<ServiceLoad>& /*services*/) const {}
   virtual void add_ui_handlers(ui::ApiHandlers& /*parts*/) const {}
-  /// Called after open(). The member serves the calls on its client port.
+  /// Adds this service's operator calls, which the member serves on its client port. Called after open().
   virtual void add_operator_calls(service::OperatorCalls& /*calls*/) {}
 };
 

@@ -23,7 +23,7 @@ class Product {
   /// The product's flags. They may also set options in `server`, which outlives them.
   [[nodiscard]] virtual Flags flags(ServerOptions& /*server*/) { return {}; }
   /// Called after all flags are parsed. Validates them, and sets the server options derived from them. The data
-  /// directory path is already set. Called again if it returns ErrorCode::not_found.
+  /// directory path is already set. Called again if it returns ErrorCode::not_found (a host name does not resolve yet).
   [[nodiscard]] virtual Status complete(ServerOptions& /*server*/, EventLog& /*log*/) { return {}; }
   /// The product's settings that were given but have no effect. They are included in the warning about such flags.
   [[nodiscard]] virtual std::vector<std::string> without_effect() const { return {}; }
@@ -32,7 +32,7 @@ class Product {
                                        EventLog& /*log*/) {
     return {};
   }
-  /// Null if the product does not run on this node.
+  /// Creates the product's service; null if the product does not run on this node.
   [[nodiscard]] virtual Result<std::unique_ptr<HostedService>> make_service(const ServiceContext& context) = 0;
 
   /// True if this product is configured to run alongside the product that owns the membership.

@@ -36,7 +36,7 @@ int print_error(const Error& error, int code) {
   return code;
 }
 
-/// Scripts that read the log wait for the level `fatal`.
+/// Logs the error at level `fatal`, which scripts watch for, and returns the exit code.
 int end_with(const Error& error, EventLog& log) {
   log.write(Level::fatal, "this node is exiting", {{"error", error.text}});
   return print_error(error, 1);
@@ -96,7 +96,7 @@ Error with_directory(Error error, const std::string& directory) {
   return error;
 }
 
-/// Opens a node and runs it. Returns true if the process must then open another one.
+/// Opens a node and runs it. Returns true if the process must open the node again afterwards.
 Result<bool> run_node(const Program& program, const ServerOptions& options, EventLog& log) {
   Result<std::unique_ptr<Daemon>> daemon = Daemon::open(options, program.products, log);
   QUORATE_TRY(daemon);

@@ -13,7 +13,7 @@ namespace quorate::server {
 struct Program {
   /// The product that owns the membership must come first. If there is none, the node manages the membership.
   std::vector<Product*> products;
-  std::string_view variable_prefix;           ///< "ETCD_": ETCD_DATA_DIR is --data-dir
+  std::string_view variable_prefix;           ///< with "ETCD_", the variable ETCD_DATA_DIR sets --data-dir
   std::string_view data_suffix = ".quorate";  ///< the default --data-dir is "<name><data_suffix>"
   std::string_view help_head{};               ///< the lines of --help before the flags
   std::string_view help_foot{};

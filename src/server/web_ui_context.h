@@ -32,7 +32,8 @@ struct WebUiContext {
 
 using WebUiFactory = std::function<std::unique_ptr<rpc::HttpHandler>(WebUiContext ui_context)>;
 
-/// `options` must be complete. The members trust this node's certificate, as they do for etcd's gateway.
+/// `options` must have passed complete_options(). The web UI connects to the members with this node's certificate, as
+/// etcd's gateway does.
 [[nodiscard]] WebUiContext make_web_ui_context(const ClientOptions& options, posix::EventLoop& loop,
                                                rpc::HttpHandler& next, MemberView member);
 

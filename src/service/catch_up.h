@@ -6,12 +6,12 @@
 //   - The first linearizable read after the start. Its read index covers everything that was committed before, and so
 //     everything that any member has ever served (Ongaro's thesis, 6.4).
 //   - The first write of this incarnation that is applied here.
-// Nothing is written to the log for it. The same rule holds for a member that joins or replaces another.
+// The catch-up writes nothing to the log. The same rule holds for a member that joins or replaces another.
 //
 // Invariants:
-//   1. Once done, it stays done: the applied index never decreases.
-//   2. Requests wait for it until `waits_until` at the latest. Later ones are refused immediately, so that clients try
-//      another member.
+//   1. Once the catch-up is done, it stays done: the applied index never decreases.
+//   2. Requests wait for the catch-up until `waits_until` at the latest. Later requests are refused immediately, so
+//      that clients try another member.
 // Owned by the group's service, on the loop.
 
 #include "base/injected_bug.h"
@@ -19,7 +19,8 @@
 
 namespace quorate::service {
 
-/// How long requests wait after the start, in election timeouts. A starting cluster has a leader by then.
+/// How long after startup requests may wait for the catch-up, in election timeouts. A starting cluster has a leader by
+/// then.
 inline constexpr int kCatchUpTimeouts = 5;
 
 class CatchUp {
@@ -32,7 +33,8 @@ class CatchUp {
   void finish() { is_done_ = true; }
   [[nodiscard]] Instant waits_until() const { return waits_until_; }
 
-  /// True once: the caller must now request the linearizable read that ends the catch-up.
+  /// Returns true only once, on the first call with a known leader. The caller must then request the linearizable read
+  /// that ends the catch-up.
   [[nodiscard]] bool must_query(bool has_leader) {
     const bool asks = has_leader && !has_requested_;
     has_requested_ = has_requested_ || asks;

@@ -40,10 +40,10 @@ class ClusterMembers {
   virtual Ticket change(MemberChange wanted, Instant deadline, ResponseCallback to) = 0;
   /// Runs a read round. After it succeeds, status() reflects every change that was committed before this call.
   virtual Ticket confirm(Instant deadline, ResponseCallback to) = 0;
-  /// Stores `member` for this node, with its running version. The cluster's version rises when all members
+  /// Publishes this node's attributes and the version that it runs. The cluster's version rises when all members
   /// have published a newer one (base/version.h).
   virtual Ticket publish(const PublishedMember& member, Instant deadline, ResponseCallback to) = 0;
-  /// The callback will not be called.
+  /// Cancels the request: its callback will not be called.
   virtual void abandon(Ticket ticket) = 0;
 
   /// The status of this node's replica of the membership group.
@@ -52,14 +52,14 @@ class ClusterMembers {
   [[nodiscard]] virtual std::vector<consensus::MemberUrls> urls() const = 0;
   /// Like published(), this shows only the changes that this node has applied.
   [[nodiscard]] virtual const StoredUrls& stored_urls() const = 0;
-  /// The current members that have started.
+  /// The published attributes of the current members that have started at least once.
   [[nodiscard]] virtual PublishedMembers published() const = 0;
   /// True if this node is connected to `member`. Always true for this node itself.
   [[nodiscard]] virtual bool is_linked(NodeId member) const = 0;
 
   /// The ids of stored_urls().
   [[nodiscard]] std::set<NodeId> all_ids() const;
-  /// Nothing if the member has never started.
+  /// The name that the member published; nullopt if it has never started.
   [[nodiscard]] std::optional<std::string> published_name(NodeId member) const;
 };
 

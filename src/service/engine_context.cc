@@ -26,8 +26,8 @@ void EngineContext::finish(Request& request, Response response) {
   responses.add(request);
 }
 
-/// A node retries a forwarded query that is refused. It first checks the caller against its own state, which will soon
-/// refuse the caller too.
+/// If the request was forwarded, its origin receives only a refusal and retries. Before each retry the origin checks
+/// the caller against its own state, which will soon catch up and reject the caller too.
 bool EngineContext::refuse_if_unauthorized(Request& request) {
   const std::optional<FailureCode> failure = state.check_caller(request);
   if (failure) {

@@ -89,7 +89,7 @@ struct EngineContext {
   /// Adds a request that another node's service forwarded here. Null if the request table is full.
   [[nodiscard]] Request* accept_query(RequestKind kind, NodeId from, Incarnation from_incarnation, const Item& item,
                                       const Buffer& message);
-  /// Notifies the forwarding service that its query had no effect.
+  /// Sends a refusal to the node that forwarded the query. A refused query has had no effect.
   void refuse_query(NodeId from, Incarnation from_incarnation, const Item& item, Refusal reason);
   /// Completes a request without starting it. The ticket can be used to abandon it.
   Ticket respond(ResponseCallback to, Response response);

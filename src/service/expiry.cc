@@ -9,8 +9,9 @@ namespace quorate::service {
 namespace {
 
 /// A read round waits until the committed commands are applied, and one command may take longer than a TTL. A client
-/// may send nothing more until it has its response. So each check renews the ids whose renewals wait, also forwarded
-/// ones. If such a renewal times out, its client has nearly a full TTL to send another one.
+/// may send nothing more until it has its response. So each expiry check renews the leases whose renewal requests,
+/// local or forwarded, are still waiting for a round. If such a renewal times out, its client has nearly a full TTL to
+/// send another one.
 ///
 /// This needs no confirmed leadership: it sends no response and only extends the TTL.
 void renew_waiting(const RequestTable& requests, const ServiceState& state, ExpiryTimes& times, Instant now) {
@@ -50,7 +51,8 @@ void Expiry::route(Request& request) {
   const NodeId leader = context_.leadership.leader();
   if (request.origin.is_none()) {
     if (!context_.catch_up.is_done()) {
-      leave_outside(request, Stage::waiting);  // the response header has this member's revision
+      // Wait for the catch-up: the response header carries this member's revision.
+      leave_outside(request, Stage::waiting);
       return;
     }
     if (context_.refuse_if_unauthorized(request)) {
@@ -249,7 +251,7 @@ void Expiry::end(std::int64_t id) {
     return;  // as if commands above a limit were dropped instead of waiting
   }
   if (!revoking_.insert(id).second) {
-    times_.requeue(id);  // a command from an earlier term is still in progress
+    times_.requeue(id);  // a revoke from an earlier term is still in progress
     return;
   }
   context_.trace(TracePoint::expired, static_cast<std::uint64_t>(id));
@@ -265,7 +267,7 @@ void Expiry::on_revoked(std::uint64_t number, const Response& response) {
   if (response.outcome != Outcome::ok) {
     context_.trace(TracePoint::expiry_failed, number);
   }
-  times_.requeue(id);  // no effect if it was removed
+  times_.requeue(id);  // no effect if the revoke succeeded and removed the lease
 }
 
 }  // namespace quorate::service

@@ -8,7 +8,7 @@
 //      gives the full TTL again (E-03 to E-05 in docs/internals/scenarios.md).
 //   2. For each id at most one revoke command is in progress. That command has an effect only in the term of the leader
 //      that saw the id expire.
-//   3. The number of these commands in progress is bounded.
+//   3. The number of revoke commands in progress is bounded.
 // Owned by the group's request engine, on the loop.
 
 #include <optional>
@@ -31,16 +31,16 @@ class Expiry {
 
   /// `kind`: renew or time_to_live. `bytes`: the service-specific query, which names the id.
   Ticket submit(RequestKind kind, Buffer bytes, Instant deadline, ResponseCallback to);
-  /// On the leader: all ids in order of their expiry. Nothing on other nodes.
+  /// Returns all lease or session ids in order of expiry; nullopt unless this node is the leader.
   [[nodiscard]] std::optional<std::vector<std::int64_t>> by_expiry() const;
-  /// On the leader: the time until `id` expires. Nothing on other nodes.
+  /// Returns the time until `id` expires; nullopt unless this node is the leader.
   [[nodiscard]] std::optional<std::chrono::milliseconds> remaining(std::int64_t id) const;
 
-  /// The state machine created or removed a lease or session.
+  /// Called when the state machine has created or removed a lease or session.
   void on_created(const Expiring& lease);
   void on_removed(std::int64_t id) { times_.remove(id); }
 
-  /// The read round of a query succeeded.
+  /// Called when the read round of a renewal or TTL query has confirmed this node's leadership.
   void on_confirmed(Request& request);
   void on_deadline(Request& request);
   void on_role_changed();

@@ -3,10 +3,10 @@
 // nothing to the log.
 //
 // Invariants:
-//   1. Nothing expires before its whole time to live has passed since it was created or renewed, or since this node
+//   1. No lease expires before its whole time to live has passed since it was created or renewed, or since this node
 //      became leader.
 //   2. A renewal does not touch the heap. The heap is corrected when the old expiry time comes, in O(log n).
-//   3. take_expired() returns an id once, until requeue().
+//   3. take_expired() does not return the same id again until requeue() is called for it.
 // Owned by the group's Expiry, on the loop; reads no clock.
 
 #include <cstdint>
@@ -51,10 +51,10 @@ class ExpiryTimes {
 
   /// Appends up to `max` expired ids and marks them as expiring, the longest overdue first.
   void take_expired(Instant now, std::size_t max, std::vector<std::int64_t>& ids);
-  /// The attempt to revoke `id` failed, so take_expired() may return it again.
+  /// Call when the attempt to revoke `id` has failed, so that take_expired() can return the id again.
   void requeue(std::int64_t id);
-  /// This process was suspended for `lost`, and has not read the renewals that clients sent meanwhile. Leases that
-  /// expired during the pause are extended by `lost`.
+  /// Call when this process was suspended for the duration `lost`, and so has not read the renewals that clients sent
+  /// meanwhile. Leases that expired during the pause are extended by `lost`.
   void extend_after_pause(Instant now, Duration lost);
 
   [[nodiscard]] std::size_t size() const { return leases_.size(); }
@@ -79,7 +79,8 @@ class ExpiryTimes {
   [[nodiscard]] Lease* pop_due(Instant now, std::int64_t& id);
 
   std::map<std::int64_t, Lease> leases_;
-  std::vector<Due> heap_;  ///< the earliest on top; an entry may be earlier than the `due` of its lease, never later
+  /// A min-heap by expiry time. An entry may be earlier than the `due` of its lease, but never later.
+  std::vector<Due> heap_;
 };
 
 }  // namespace quorate::service

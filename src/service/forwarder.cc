@@ -94,7 +94,7 @@ void Forwarder::retry() {
   if (held_count_ == 0) {
     return;
   }
-  // Older refusals are useless: their requests have timed out
+  // Refusals held for longer than the request timeout are useless, because their requests have timed out.
   const Instant old = context_.clock.now() - context_.config.request_timeout;
   for (auto& [node, session] : sessions_) {
     if (session.held.empty()) {

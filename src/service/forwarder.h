@@ -1,5 +1,6 @@
 #pragma once
-// Carries items between the services of one group. The items of a loop iteration for one node go in one message.
+// Carries items between the services of one group. All items for the same node in one loop iteration are batched into
+// one message.
 //
 // Invariants:
 //   1. Nothing is sent to a node until its incarnation is known from a hello exchange. So a delayed duplicate is
@@ -22,11 +23,11 @@ namespace quorate::service {
 class ForwarderEvents {
  public:
   virtual ~ForwarderEvents() = default;
-  /// `message` owns the item's bytes.
+  /// Called for each received item. `message` owns the item's bytes.
   virtual void on_item(NodeId from, Incarnation incarnation, const Item& item, const Buffer& message) = 0;
-  /// Items can be sent to the node from now on.
+  /// Called when the incarnation of `node` becomes known, so that items can be sent to it.
   virtual void on_reachable(NodeId node) = 0;
-  /// This item was certainly not sent.
+  /// Called for an item that was definitely not sent.
   virtual void on_not_sent(NodeId to, const Item& item) = 0;
 };
 
@@ -58,13 +59,13 @@ class Forwarder {
     Incarnation incarnation;          ///< the other node's incarnation; none: unknown
     bool knows_terms = false;         ///< that incarnation accepts propose_in_term
     std::uint64_t next_sequence = 1;  ///< never used twice in this incarnation
-    SequenceWindow seen;              ///< the sequence numbers of its messages to this incarnation
+    SequenceWindow seen;              ///< sequence numbers already received from the other node
     Incarnation seen_of;              ///< the incarnation to which `seen` belongs
     codec::Writer batch;
     std::vector<Item> items;  ///< the items in `batch`, without their bytes
     bool is_queued = false;
     Instant greeted;         ///< time of the last hello, for rate limiting
-    std::vector<Item> held;  ///< refusals for the incarnation `held_for`
+    std::vector<Item> held;  ///< refusals that are held until the incarnation `held_for` has sent a hello
     Incarnation held_for;
     Instant held_since;
   };
@@ -76,8 +77,8 @@ class Forwarder {
   void flush_all(std::uint64_t);
   void hold(NodeId to, Session& session, Incarnation incarnation, const Item& refusal);
   void drop_held(Session& session);
-  /// Records the incarnation of `from`. The message's first item may say which kinds of items it understands. False if
-  /// a newer incarnation of that node is known.
+  /// Records the incarnation of `from`. The message's first item may say which kinds of items the sender understands.
+  /// Returns false if a newer incarnation of the sender is already known.
   [[nodiscard]] bool note_incarnation(NodeId from, Session& session, Incarnation incarnation, codec::Reader items);
 
   EngineContext& context_;

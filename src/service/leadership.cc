@@ -18,7 +18,8 @@ void Leadership::on_role_changed(const consensus::RoleChanged& change, Instant n
   term_ = change.term;
   set_leader(change.leader, now);
   if (change.reason == consensus::kLeaderSuspected) {
-    // At least a quarter of the timeout has passed. Suspecting the leader early must not make requests fail sooner.
+    // The leader is suspected after as little as a quarter of the election timeout. Postpone the recorded time of the
+    // loss by the other three quarters, so that early suspicion does not make requests fail sooner.
     lost_ = now + 3 * election_timeout_ / 4;
   }
 }
@@ -47,7 +48,7 @@ bool Leadership::lost_quorum_since(Instant since) const {
 }
 
 Outcome Leadership::choose_time_out(Instant began) const {
-  // Only a newly elected leader reports this outcome. The other members never lost their links to it.
+  // Only a newly elected leader reports timed_out_leader_lost, for requests that began shortly before its election.
   if (leader_ == self_ && began > elected_ - 2 * election_timeout_ && began < elected_) {
     return Outcome::timed_out_leader_lost;
   }

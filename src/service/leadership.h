@@ -1,7 +1,8 @@
 #pragma once
 // Tracks the group's leader as this node sees it, and chooses the most informative timeout error for a client.
 //
-// Invariant: safety does not depend on it. The core protects writes, and the read round protects reads.
+// Invariant: safety does not depend on this view being current. The core protects writes, and the read round protects
+// reads.
 // Owned by the group's service, on the loop.
 
 #include <algorithm>
@@ -25,7 +26,7 @@ class Leadership {
   void on_term(const consensus::CoreStatus& status) {
     term_ = status.leader == leader_ ? std::max(term_, status.term) : term_;
   }
-  /// The link to `node` went down.
+  /// Records that the link to `node` went down.
   void on_link_down(NodeId node, Instant now) { last_down_[node] = now; }
 
   [[nodiscard]] bool is_leader() const { return role_ == consensus::Role::leader; }
@@ -38,7 +39,7 @@ class Leadership {
   [[nodiscard]] bool is_quiet_since(NodeId node, Instant since) const {
     return elected_ <= since && !was_down_since(node, since);
   }
-  /// How long no leader has been known.
+  /// The time since this node lost its leader; zero if it knows one.
   [[nodiscard]] Duration time_without_leader(Instant now) const { return has_leader() ? Duration() : now - lost_; }
 
   /// The outcome for a request that began at `began` and reached its deadline.
@@ -58,7 +59,7 @@ class Leadership {
   Term last_leader_term_;
   Instant elected_;               ///< when the last known leader became known
   Instant lost_;                  ///< when this node lost its leader
-  std::size_t member_count_ = 0;  ///< voters, as of the last status
+  std::size_t member_count_ = 0;  ///< number of voters, as of the last status
   std::map<NodeId, Instant> last_down_;
 };
 

@@ -4,7 +4,8 @@
 //
 // Invariants:
 //   1. A request succeeds only when its target is the leader.
-//   2. The leader calls its core once for each request. A transfer is not guaranteed to succeed in time (thesis 3.10).
+//   2. The leader starts one transfer for each request, and does not retry. A transfer is not guaranteed to succeed in
+//      time (thesis 3.10).
 // Owned by the group's service, on the loop.
 
 #include <vector>
@@ -22,7 +23,7 @@ class LeadershipTransfer {
 
  private:
   EngineContext& context_;
-  std::vector<Ticket> waiting_;  ///< the target is in each request's `sent_to`
+  std::vector<Ticket> waiting_;  ///< pending transfer requests; the target of each is its `sent_to`
 };
 
 }  // namespace quorate::service

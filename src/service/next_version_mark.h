@@ -15,7 +15,7 @@ namespace quorate::service {
 
 class NextVersionMark {
  public:
-  /// `kind`: the service's command.
+  /// `kind` identifies the service's next-version command.
   NextVersionMark(EngineContext& context, RequestEngine& engine, std::uint8_t kind)
       : context_(context), engine_(engine), kind_(kind) {}
 

@@ -25,7 +25,8 @@ class NodeGroups {
   [[nodiscard]] virtual std::vector<FollowingGroup> following() const = 0;
   /// True while this member is waiting to become a voter in some group. Once false, it stays false.
   [[nodiscard]] virtual bool lacks_votes() const = 0;
-  /// True if it lacks votes, and had none at its start. So it is a new member, and not an old one with a new service.
+  /// True if lacks_votes(), and this member was a voter in no group when it started. This distinguishes a new member
+  /// from an existing member that has just enabled a new service.
   [[nodiscard]] virtual bool is_joining() const = 0;
   /// The reason why a service of this node still needs `member`, if any.
   [[nodiscard]] virtual std::optional<std::string> needs(NodeId member) const = 0;

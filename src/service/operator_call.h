@@ -14,13 +14,13 @@
 
 namespace quorate::service {
 
-/// Any user may call the first method, also on a member without a leader. Only root may call the second.
+/// Any user may call Inspect, even on a member without a leader. Only root may call Command.
 inline constexpr std::string_view kInspectMethod = "/quorate.v1.Operator/Inspect";
 inline constexpr std::string_view kCommandMethod = "/quorate.v1.Operator/Command";
 
 struct OperatorCall {
-  /// Call it at most once, on the loop. If it is destroyed without being called, the client is told that the member is
-  /// stopping.
+  /// The completion callback. Call it at most once, on the loop. If it is destroyed without being called, the client is
+  /// told that the member is stopping.
   using Done = std::function<void(const Result<std::string>&)>;
 
   bool needs_root = true;
@@ -30,7 +30,8 @@ struct OperatorCall {
 using OperatorCalls = std::map<std::string, OperatorCall, std::less<>>;
 
 [[nodiscard]] std::string encode_operator_request(std::string_view name, ByteView request);
-/// Passes an encoded request to its call. ErrorCode::foreign: this member has no such call.
+/// Dispatches an encoded request to the call that it names. Fails with ErrorCode::foreign if this member has no such
+/// call.
 void serve_operator_request(const OperatorCalls& calls, const Buffer& message, bool is_root, OperatorCall::Done done);
 
 [[nodiscard]] std::string encode_operator_response(const Result<std::string>& response);

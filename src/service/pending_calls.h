@@ -31,7 +31,8 @@
 
 namespace quorate::service {
 
-/// Several tables whose tickets go to the same callers. The low bits of a ticket name its table.
+/// Combines several PendingCalls tables that issue tickets to the same callers. The low bits of a ticket identify its
+/// table.
 class CallRegistry {
  public:
   class Table {
@@ -43,14 +44,15 @@ class CallRegistry {
   };
   static constexpr Ticket kMaxTables = 16;
 
-  /// Returns the table's number. A table registers after the tables that its owner calls.
+  /// Registers a table and returns its number. Register a component's table after the tables of the components that it
+  /// calls, because shutdown runs in reverse order.
   [[nodiscard]] Ticket add(Table& table) {
     QUORATE_ASSERT(last_table_ + 1 < kMaxTables, "a ticket has room for the number of its table", last_table_);
     tables_[++last_table_] = &table;
     return last_table_;
   }
   void remove(Ticket any_of_table) { tables_[any_of_table % kMaxTables] = nullptr; }
-  /// A number that differs from all tickets, and from all earlier results.
+  /// Returns a unique id that never collides with a ticket.
   [[nodiscard]] std::uint64_t new_id() { return last_id_ += kMaxTables; }
 
   void abandon(Ticket ticket) {
@@ -79,7 +81,7 @@ class CallRegistry {
   bool is_stopped_ = false;
 };
 
-/// The objects outlive the table.
+/// Options of a PendingCalls table. The objects that they refer to must outlive the table.
 struct CallOptions {
   const env::Clock& clock;
   env::Loop& loop;
@@ -101,7 +103,7 @@ enum class CallStatus : std::uint8_t {
   stopped,   ///< the table is shut down
 };
 
-/// `To` is called with a `const Response&`. It may be empty.
+/// `To` is the type of the completion callback, which takes a `const Response&`. A callback may be empty.
 template <class State, class Response, class To = Callback<const Response&>>
 class PendingCalls final : public CallRegistry::Table {
  public:
@@ -115,13 +117,14 @@ class PendingCalls final : public CallRegistry::Table {
   };
   struct Added {
     Ticket ticket;
-    Call* call;  ///< null if it was not accepted
+    Call* call;  ///< null if the call was not accepted
   };
   using OnSweep = Callback<Call&, CallStatus>;
   using OnAbandon = Callback<Call&>;
 
-  /// `on_sweep` gets each pending call in each sweep, the oldest first. It also gets a call that add() does not accept,
-  /// and must end that call. Without `on_abandon`, an abandoned call is erased. With it, the owner ends the call.
+  /// Each sweep calls `on_sweep` for every pending call, oldest first. `on_sweep` is also called for a call that add()
+  /// does not accept, and must end that call. Without `on_abandon`, an abandoned call is erased. If `on_abandon` is
+  /// set, it is called instead, and the owner must end the call.
   PendingCalls(const CallOptions& options, OnSweep on_sweep, OnAbandon on_abandon = {})
       : options_(options),
         on_sweep_(on_sweep),
@@ -146,7 +149,7 @@ class PendingCalls final : public CallRegistry::Table {
 
   // ---- new calls
 
-  /// `bytes`: the call's memory, for the limits.
+  /// Adds a call. `bytes` is its memory use, which counts toward the limits.
   Added add(State state, Instant deadline, To to, std::size_t bytes = 0) {
     const bool fits = calls_.size() < options_.max_calls && bytes_ + bytes <= options_.max_bytes &&
                       (options_.budget == nullptr || options_.budget->admits(bytes_, bytes));
@@ -177,7 +180,7 @@ class PendingCalls final : public CallRegistry::Table {
 
   // ---- pending calls
 
-  /// Null if it has ended.
+  /// Returns the pending call with this ticket; null if the call has ended.
   [[nodiscard]] Call* find(Ticket ticket) {
     const auto found = calls_.find(ticket);
     return found == calls_.end() || found->second.is_complete ? nullptr : &found->second;
@@ -204,7 +207,7 @@ class PendingCalls final : public CallRegistry::Table {
       one = removals == removals_ ? std::next(one) : calls_.upper_bound(ticket);
     }
   }
-  /// These two include the calls whose responses wait for the end of the loop iteration.
+  /// size() and bytes() include finished calls whose responses will be delivered at the end of the loop iteration.
   [[nodiscard]] std::size_t size() const { return calls_.size(); }
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
   [[nodiscard]] bool has_undelivered_responses() const { return !responses_.empty(); }
@@ -243,6 +246,8 @@ class PendingCalls final : public CallRegistry::Table {
     }
   }
   /// Sweeps with CallStatus::stopped, and delivers all responses now. No call is accepted afterwards.
+  /// A callback must not resubmit its call at once, or this function never returns: the new call is refused, and that
+  /// response runs the callback again.
   void shut_down() override {
     is_stopped_ = true;
     sweep();
@@ -262,7 +267,7 @@ class PendingCalls final : public CallRegistry::Table {
     });
     sweep_later(now);
   }
-  /// The next sweep comes no later than `time`, and never inside this call.
+  /// Schedules a sweep for `time` at the latest. Never sweeps synchronously.
   void sweep_at(Instant time) {
     if (!calls_.empty()) {
       timer_.arm_no_later_than(time);

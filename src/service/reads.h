@@ -21,12 +21,12 @@ class Reads {
   /// `confirmed` is called for each request whose round succeeded and that does not read the state.
   Reads(EngineContext& context, Callback<Request&> confirmed) : context_(context), confirmed_(confirmed) {}
 
-  /// Joins the round of this loop iteration, unless this member may serve the read without one.
+  /// Adds the request to this loop iteration's read round, or serves it immediately if it needs no round.
   void add(Request& request);
   /// Reads the current applied state. The response is delivered at the end of the loop iteration.
   void serve(Request& request);
 
-  /// False if `request_id` does not belong to a round.
+  /// These two handle the result of a read round. They return false if `request_id` does not belong to a round.
   bool on_ready(RequestId request_id);
   bool on_dropped(RequestId request_id);
   /// Retries the rounds that were dropped or have waited too long. Does nothing without a leader, because the core
@@ -46,8 +46,8 @@ class Reads {
 
   EngineContext& context_;
   Callback<Request&> confirmed_;
-  std::vector<Ticket> next_;     ///< for the round that begins at the end of this loop iteration
-  std::deque<Round> rounds_;     ///< in order of their start
+  std::vector<Ticket> next_;     ///< reads for the round that begins at the end of this loop iteration
+  std::deque<Round> rounds_;     ///< rounds in progress, oldest first
   std::vector<Ticket> dropped_;  ///< reads whose round was dropped; they wait for retry()
   bool is_scheduled_ = false;
 };

@@ -23,12 +23,12 @@ class ReplicatedService {
   virtual ~ReplicatedService() = default;
 
   [[nodiscard]] virtual group::StateMachine& state_machine() = 0;
-  /// Must receive the events of the group's replica.
+  /// The listener to which the owner must pass the events of the group's replica.
   [[nodiscard]] virtual group::GroupEvents& events() = 0;
   /// Connects the service to its replica. Call before Host::start().
   virtual void attach(group::Replica& replica) = 0;
 
-  /// As KvService::change_members().
+  /// Changes the group's membership; see KvService::change_members().
   virtual Ticket change_members(MemberChange change, Instant deadline, ResponseCallback to) = 0;
   /// Cancels the request: its callback will not be called.
   virtual void abandon(Ticket ticket) = 0;

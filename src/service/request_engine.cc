@@ -98,8 +98,8 @@ Ticket RequestEngine::add_read(RequestKind kind, std::uint8_t operation, Buffer 
   return ticket;
 }
 
-/// A new member serves no linearizable read before it has its votes. Health checks are such reads, and after a
-/// successful one an operator may stop the next member.
+/// A new member refuses linearizable reads until it is a voter in all groups. Health checks use such reads, and after a
+/// successful check an operator may stop the next member.
 Ticket RequestEngine::read(std::uint8_t kind, Buffer request, ReadConsistency from, Instant deadline,
                            ResponseCallback to) {
   if (from == ReadConsistency::linearizable && context_.config.node_groups != nullptr &&
@@ -306,7 +306,7 @@ void RequestEngine::on_reconfiguration_refused(RequestId request_id, consensus::
 
 void RequestEngine::on_read_ready(RequestId request_id) {
   if (!context_.is_stopped) {
-    context_.catch_up.finish();  // also if no request waits for this round any more
+    context_.catch_up.finish();  // even if no request waits for this round any more
     reads_.on_ready(request_id);
     arm_timers();
   }

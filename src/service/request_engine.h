@@ -49,18 +49,20 @@ class RequestEngine final : public group::GroupEvents, private ForwarderEvents {
   void attach(group::Replica& replica);
 
   // ---- requests. `kind` is the service's own kind of command or read.
-  /// `while_behind`: accepted even while this member is far behind the others.
+  /// Submits a client's write. With `while_behind`, the write is accepted even while this member is far behind the
+  /// others.
   Ticket write(std::uint8_t kind, Buffer request, Instant deadline, ResponseCallback to, bool while_behind = false);
-  /// An internal write of the service, which is always accepted.
+  /// Submits a write that the service itself issues. It is exempt from the request limits.
   void write_internal(std::uint8_t kind, Buffer request, ResponseCallback to);
   Ticket read(std::uint8_t kind, Buffer request, ReadConsistency from, Instant deadline, ResponseCallback to);
-  /// `how`: RequestKind::renew or time_to_live. See ServiceState::id_in.
+  /// Renews a lease or session (`how` is RequestKind::renew), or queries its TTL (time_to_live). See
+  /// ServiceState::id_in.
   Ticket query_expiry(RequestKind how, Buffer query, Instant deadline, ResponseCallback to);
   /// Queries the local state of `member`. Fails immediately if this node has no session with it yet.
   Ticket query_member(NodeId member, Buffer query, Instant deadline, ResponseCallback to);
   /// True if this node has a session with `member`. Otherwise starts to open one.
   [[nodiscard]] bool can_query(NodeId member) { return forwarder_.can_send(member); }
-  /// A read round without a read.
+  /// Completes when a read with this consistency could be served, but reads no data.
   Ticket barrier_read(ReadConsistency from, Instant deadline, ResponseCallback to);
   Ticket move_leader(NodeId to, Instant deadline, ResponseCallback to_whom);
   Ticket change_members(MemberChange change, Instant deadline, ResponseCallback to);
@@ -88,7 +90,8 @@ class RequestEngine final : public group::GroupEvents, private ForwarderEvents {
   /// complete(), now or later.
   [[nodiscard]] Request* on_applied(const group::RequestOrigin& origin);
   void complete(Request& request, Response response) { writes_.on_applied(request, std::move(response)); }
-  /// For a read that the service completes later. Null if it has been completed or abandoned meanwhile.
+  /// Finds a read that the service completes asynchronously. Null if the read has been completed or abandoned
+  /// meanwhile.
   [[nodiscard]] Request* find_waiting(Ticket ticket) { return context_.requests.find_waiting(ticket); }
   void on_state_replaced() { writes_.on_state_replaced(); }
   [[nodiscard]] Expiry& expiry() { return expiry_; }
@@ -123,7 +126,7 @@ class RequestEngine final : public group::GroupEvents, private ForwarderEvents {
   Ticket add_read(RequestKind kind, std::uint8_t operation, Buffer request, ReadConsistency from, Instant deadline,
                   ResponseCallback to);
   void on_member_query(NodeId from, Incarnation incarnation, const Item& item, const Buffer& message);
-  /// A read round succeeded for a request that does not read the state.
+  /// Called when a read round has succeeded for a request that does not read the state.
   void on_confirmed(std::uint64_t, Request& request);
   /// Starts the timers if something waits for them. Call it after any step that may have made a request wait.
   void arm_timers();
@@ -139,7 +142,7 @@ class RequestEngine final : public group::GroupEvents, private ForwarderEvents {
   MemberChanger member_changer_;
   env::Timer deadline_timer_{context_.loop, Callback<>::to<&RequestEngine::on_deadline_timer>(this)};
   env::Timer retry_timer_{context_.loop, Callback<>::to<&RequestEngine::on_retry_timer>(this)};
-  std::vector<Ticket> due_;  ///< a member, to reuse its allocation
+  std::vector<Ticket> due_;  ///< scratch space for on_deadline_timer(), kept to reuse its allocation
 };
 
 }  // namespace quorate::service

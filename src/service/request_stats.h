@@ -9,7 +9,7 @@ namespace quorate::service {
 
 struct RequestStats {
   std::uint64_t pending_writes = 0;
-  std::uint64_t failed_writes = 0;  ///< not appended, or their outcome is unknown
+  std::uint64_t failed_writes = 0;  ///< writes that were not appended, or whose outcome is unknown
   std::uint64_t failed_reads = 0;   ///< linearizable reads that no majority confirmed
   std::uint64_t slow_reads = 0;     ///< linearizable reads that took longer than kSlowRead, or failed
   std::uint64_t renewals = 0;       ///< renewals of leases or sessions; counted on the leader

@@ -174,8 +174,8 @@ void RequestTable::take_due(Instant now, std::vector<Ticket>& due) {
 }
 
 Instant RequestTable::first_bucket_end() const {
-  // A bucket may contain only deadlines of later rounds of the wheel. Checking it then costs one useless call in each
-  // round.
+  // A non-empty bucket might hold only deadlines of later rotations of the wheel. Such a bucket costs one spurious
+  // take_due() call per rotation.
   for (std::int64_t i = 0; i < kBuckets; ++i) {
     if (buckets_[static_cast<std::uint64_t>(checked_until_ + i) % kBuckets] != 0) {
       return Instant((checked_until_ + i + 1) * kBucket);

@@ -6,7 +6,8 @@
 // etcd and ZooKeeper passes through here, so it avoids that table's allocation, tree search and sweep over all calls.
 //
 // Invariants:
-//   1. A number is used once in an incarnation of the service. So a late response cannot match a reused slot.
+//   1. A request number is used only once in an incarnation of the service. So a late response cannot match a reused
+//      slot.
 //   2. The number of requests and their bytes are bounded.
 //   3. take_due() returns a request at most kBucket after its deadline, never before.
 // Owned by the group's service, on the loop.
@@ -27,13 +28,13 @@ namespace quorate::service {
 
 /// The kind of a request; it decides which class handles it.
 enum class RequestKind : std::uint8_t {
-  write,                ///< goes through the log
+  write,                ///< replicated through the log
   read,                 ///< served from the state after a read round, or immediately if it is local
-  barrier,              ///< a read round without a read
+  barrier,              ///< waits for a read round, but reads no data
   renew,                ///< renews a lease or session; on the leader
   time_to_live,         ///< queries the TTL of a lease or session; on the leader
-  transfer_leadership,  ///< the target is the node `sent_to`
-  member_change,        ///< on the leader
+  transfer_leadership,  ///< transfers leadership to the node `sent_to`
+  member_change,        ///< changes the membership; executed on the leader
 };
 
 enum class Stage : std::uint8_t {
@@ -43,9 +44,9 @@ enum class Stage : std::uint8_t {
   forwarded,  ///< sent to the leader's service; it may be appended
   unknown,    ///< the command may have been appended; waits until it is applied or times out
   reading,    ///< waits for a read round
-  fetching,   ///< the state machine reads records from the engine
+  fetching,   ///< the state machine is fetching records from the storage engine
   scanning,   ///< a large read that takes several loop iterations
-  applied,    ///< a write or a membership change that the service completes later
+  applied,    ///< an applied write or membership change, which the service completes later
   completed,  ///< the response is delivered at the end of the loop iteration
 };
 
@@ -59,9 +60,10 @@ struct Request {
   bool was_busy = false;       ///< the last refusal was `busy`
   bool is_local = false;       ///< a read that needs no leader once this member has caught up
   bool had_happened = false;   ///< a member change: the membership already matched it before it was forwarded
-  bool is_queued = false;      ///< in a list of waiting requests, where it stays until that list is checked
+  /// The request is in a retry list, and stays there until that list is next processed.
+  bool is_queued = false;
   Buffer bytes;                ///< the client's message
-  ResponseCallback to;         ///< none for another node's request
+  ResponseCallback to;         ///< empty if another node forwarded the request
   Instant began;
   Instant deadline;
   std::int64_t revision = 0;  ///< the revision at which a multi-step request began
@@ -69,8 +71,8 @@ struct Request {
   std::uint64_t attempt = 0;  ///< number of the forwarding attempt; responses to earlier ones are ignored
   NodeId sent_to;             ///< the leader to which it was forwarded; `tried` says when
   Instant tried;
-  Term term;          ///< local_only: the only term in which it may be proposed
-  Term forwarded_in;  ///< a forwarded write: the only term in which it can be appended; none: not known
+  Term term;          ///< for a `local_only` write: the only term in which it may be proposed
+  Term forwarded_in;  ///< for a forwarded write: the only term in which it can be appended; none if unknown
   // Set if another node's service forwarded the request here.
   NodeId origin;
   Incarnation origin_incarnation;
@@ -94,16 +96,17 @@ class RequestTable {
  public:
   static constexpr Duration kBucket = std::chrono::milliseconds(16);
   static constexpr std::uint32_t kBuckets = 512;
-  static constexpr std::uint32_t kSlotBits = 20;  ///< a number has the slot in its low bits, and a counter above them
+  /// A request number holds the slot index in these low bits, and a counter above them.
+  static constexpr std::uint32_t kSlotBits = 20;
 
-  /// `budget`: null if the group is alone on its node.
+  /// `budget` is shared with the node's other groups; null if there are none.
   RequestTable(std::size_t max_requests, std::size_t max_bytes, RequestBudget* budget = nullptr);
   ~RequestTable();
   RequestTable(const RequestTable&) = delete;
   RequestTable& operator=(const RequestTable&) = delete;
 
   /// Allocates a slot; null if a limit is reached. Internal requests of the service are exempt from the limits.
-  /// With the deadline Instant::max() it never times out. The pointer stays valid until release().
+  /// A request with the deadline Instant::max() never times out. The pointer stays valid until release().
   [[nodiscard]] Request* add(RequestKind kind, Buffer bytes, Instant began, Instant deadline, bool is_internal);
   [[nodiscard]] Request* find(Ticket number);
   [[nodiscard]] const Request* find(Ticket number) const;
@@ -118,7 +121,7 @@ class RequestTable {
   void settle(Request& request);
   void release(Request& request);
 
-  /// A new id for a proposal of `request`. Without a request: for a proposal that no request waits for.
+  /// Returns a new id for a proposal of `request`. The second overload is for a proposal that no request waits for.
   [[nodiscard]] RequestId new_request_id(const Request& request);
   [[nodiscard]] RequestId new_request_id();
   [[nodiscard]] std::uint64_t new_attempt() { return ++last_attempt_; }
@@ -154,9 +157,9 @@ class RequestTable {
   std::size_t bytes_ = 0;
   std::uint64_t sequence_ = 0;
   std::uint64_t last_attempt_ = 0;
-  std::vector<std::uint32_t> buckets_;  ///< first slot of each; allocated with the first request
-  std::size_t timed_ = 0;               ///< requests in buckets
-  std::int64_t checked_until_ = 0;      ///< all ticks before this one are checked
+  std::vector<std::uint32_t> buckets_;  ///< the first slot of each bucket; allocated with the first request
+  std::size_t timed_ = 0;               ///< number of requests in the timer wheel
+  std::int64_t checked_until_ = 0;      ///< take_due() has processed all earlier ticks
   Instant earliest_ = Instant::max();   ///< no bucket is due earlier
 };
 

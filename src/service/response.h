@@ -33,10 +33,10 @@ enum class Outcome : std::uint8_t {
   stopped = 14,
   bad_member_change = 15,  ///< the change cannot be decoded
   member_not_found = 16,
-  peer_url_exists = 17,     ///< another member uses it
-  too_many_members = 18,    ///< consensus::kMaxMembers
-  too_many_learners = 19,   ///< more than the request allowed
-  not_enough_started = 20,  ///< too few started members would remain, or would be needed
+  peer_url_exists = 17,     ///< another member already uses the peer URL
+  too_many_members = 18,    ///< the change would exceed consensus::kMaxMembers
+  too_many_learners = 19,   ///< the change would exceed MemberChange::max_learners
+  not_enough_started = 20,  ///< the members that have started would not be a quorum after the change
   unhealthy_cluster = 21,   ///< too many members are unreachable: the change might stop the group
   not_a_learner = 22,
   learner_not_ready = 23,   ///< the learner has not caught up
@@ -76,8 +76,9 @@ struct Response {
   Term term;                  ///< for the response header
   Buffer body;                ///< the encoded response, without its header
   Duration took{};            ///< time since the request arrived; the clock is read once per loop iteration
-  bool is_read = false;       ///< nothing went through the log
-  /// Only for a write. False: its command is in no log and never will be, so a failed write may be sent again.
+  bool is_read = false;       ///< the request was a read, so nothing went through the log
+  /// Meaningful only for a write. If false, the command is in no log and never will be, so a failed write may be
+  /// retried.
   /// True for a write that timed out or was stopped: its outcome is unknown.
   bool may_be_appended = false;
   /// Only for a large response: produces the response in chunks, and `body` is empty.

@@ -20,7 +20,8 @@ class ResponseQueue {
   ResponseQueue(const env::Clock& clock, env::Loop& loop, RequestTable& requests, RequestStats& stats)
       : clock_(clock), loop_(loop), requests_(requests), stats_(stats) {}
 
-  /// `request` holds its response. Its slot is freed when the response is delivered or the request is abandoned.
+  /// Queues the response that is stored in `request`. The request's slot is freed when the response is delivered or the
+  /// request is abandoned.
   void add(Request& request);
   /// Delivers all responses now. Called at the end of the loop iteration, and when the service shuts down.
   void deliver(std::uint64_t);

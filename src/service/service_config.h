@@ -21,13 +21,15 @@ struct ServiceConfig {
   std::size_t max_pending_requests = 20'000;
   std::size_t max_pending_bytes = 256U << 20;
   RequestBudget* request_budget = nullptr;  ///< shared by all groups of the node; null: this group is alone
-  /// With more committed but unapplied entries, writes are slowed or refused.
+  /// If more entries than this are committed but not yet applied, writes are throttled or refused.
   std::uint64_t max_unapplied_entries = 5'000;
   quorum::PhaseSizes quorum_sizes;  ///< must equal those of CoreConfig
   /// Refuse a membership change that could leave the group without a quorum (etcd's --strict-reconfig-check).
   bool strict_reconfiguration = true;
-  Duration steady_link_after = std::chrono::seconds(5);  ///< that check counts a link only after this time
-  /// The members are those of another group (MemberChange::Kind::follow), which alone decides who gets a vote.
+  /// The strict reconfiguration check counts a member as connected only after its link has been up for this long.
+  Duration steady_link_after = std::chrono::seconds(5);
+  /// True if this group mirrors the membership of another group (MemberChange::Kind::follow), which alone decides which
+  /// members vote.
   bool follows_members = false;
   const NodeGroups* node_groups = nullptr;  ///< null: this group is alone on its node, and no member waits for a vote
   Duration election_timeout = std::chrono::milliseconds(1000);

@@ -5,7 +5,7 @@
 // Invariants:
 //   1. A message names the incarnations of both sides, and has a sequence number that is unique for that pair. So the
 //      receiver can refuse a duplicate message, or one meant for another incarnation.
-//   2. Decoding reads only inside the message.
+//   2. Decoding never reads past the end of the message.
 //   3. Items of later versions have the same shape, so that a reader skips those that it does not know.
 // Format, to the byte: docs/internals/formats/service_message.md. Pure functions, used on the loop.
 
@@ -21,7 +21,7 @@ namespace quorate::service {
 
 struct MessageHead {
   Incarnation from;  ///< the sender's incarnation
-  Incarnation to;    ///< the receiver's; none: a hello message, which has no requests
+  Incarnation to;    ///< the receiver's incarnation; none in a hello message, which has no requests
   std::uint64_t sequence = 0;
 };
 
@@ -32,7 +32,7 @@ enum class ItemKind : std::uint8_t {
                         ///< to any member: a query of its local state
   response = 4,         ///< the response to a query
   propose_in_term = 5,  ///< to the leader: append this write, but only as the leader of `term`
-  hello = 6,            ///< opens a hello and its reply: the sender knows all kinds up to this one
+  hello = 6,            ///< first item of a hello or its reply: the sender understands all kinds up to this one
 };
 
 enum class Refusal : std::uint8_t { not_leader = 1, busy = 2 };
@@ -43,7 +43,7 @@ struct Item {
   ItemKind kind = ItemKind::propose;
   std::uint8_t detail = 0;  ///< a write: the command's kind; refuse: the Refusal; query: the QueryKind; else 0
   bool is_unknown = false;  ///< the kind, the detail or a critical field comes from a later version: ignore the item
-  std::uint64_t unknown_field = 0;  ///< the number of that field; 0: there is none
+  std::uint64_t unknown_field = 0;  ///< the number of the unknown critical field; 0 if there is none
   std::uint64_t number = 0;         ///< the request's number on the node that received it from the client
   std::uint64_t attempt = 0;        ///< number of the forwarding attempt
   Term term;                        ///< only for propose_in_term

@@ -31,7 +31,7 @@ class ServiceState {
   [[nodiscard]] virtual std::int64_t revision() const { return 0; }
 
   /// Serves a read whose read round has succeeded: calls EngineContext::finish() now or later. A service that never
-  /// calls RequestEngine::read() does not need it.
+  /// calls RequestEngine::read() need not override it.
   virtual void serve(Request& read) { QUORATE_UNREACHABLE("this service has no reads", read.number); }
 
   /// Serves another member's query of this member's state: calls EngineContext::finish() now or later. False if the
@@ -62,12 +62,12 @@ class ServiceState {
   /// True if this member has started at least once since it was added.
   [[nodiscard]] virtual bool has_started(NodeId /*member*/) const { return true; }
 
-  /// This node became the leader or lost its leader, or the membership changed.
+  /// Called when this node became the leader or lost its leader, or the membership changed.
   virtual void on_group_changed() {}
 
   // ---- leases or sessions (expiry.h); by default there are none
   [[nodiscard]] virtual std::vector<Expiring> expiring() const { return {}; }
-  /// The id that a renewal or TTL query names. Nothing if malformed.
+  /// Extracts the lease or session id from a renewal or TTL query; nullopt if the query is malformed.
   [[nodiscard]] virtual std::optional<std::int64_t> id_in(ByteView /*query*/) const { return std::nullopt; }
   /// The response to a renewal or TTL query, based on the leader's expiry times.
   [[nodiscard]] virtual Buffer describe(const Request& query, std::int64_t /*id*/,

@@ -15,11 +15,11 @@ QUORATE_TRACE_POINTS(
     TracePoint,
     write_waits,              ///< the write waits for a leader, a link or capacity; a: the leader, if known
     write_forwarded,          ///< a: the leader
-    write_dropped,            ///< the write had no effect; a: the request id
+    write_dropped,            ///< the core dropped the write without effect; a: the request id
     write_never_appended,     ///< the deadline passed, and the write will never be appended; a: the request
     write_timed_out,          ///< the deadline passed, and the write may still happen; a: the request
-    forward_refused,          ///< the leader refused; a: the request, b: the reason
-    forwarded_write_void,     ///< a later term began before the append; a: the request, b: its term
+    forward_refused,          ///< the leader refused a forwarded write; a: the request, b: the reason
+    forwarded_write_void,     ///< the write's term ended without appending it; a: the request, b: that term
     foreign_write_proposed,   ///< a: the forwarding node; b: its request number
     foreign_write_dropped,    ///< a: the request id
     write_refused_to_origin,  ///< a: the forwarding node, b: the reason
@@ -39,7 +39,7 @@ QUORATE_TRACE_POINTS(
     watcher_sink_full,        ///< a: the watcher
     watcher_caught_up,        ///< a: the watcher
     watcher_compacted,        ///< a watcher ends because its next revision was compacted; a: the watcher
-    slice_shared,             ///< a watcher shares the slice of another one; a: the watcher
+    slice_shared,             ///< a watcher reuses the history slice that another watcher read; a: the watcher
     cluster_version_changed,  ///< a: the new version
 
     // The following trace points are rare. They need an unusual cause: a value that is not in memory, a dropped
@@ -47,26 +47,26 @@ QUORATE_TRACE_POINTS(
     // incarnation.
     read_fetches,                      ///< a read waits for records; a: the request
     watcher_fetches,                   ///< a watcher waits for records; a: the watcher
-    write_unknown,                     ///< dropped, but may have effect; a: the request id
+    write_unknown,                     ///< a dropped write may still take effect; a: the request id
     unknown_applied,                   ///< a write with an unknown outcome took effect; a: the request
-    renewal_waits,                     ///< a: the id, which has expired and is being revoked
-    expiry_failed,                     ///< a: the id that could not be revoked; it will be retried
+    renewal_waits,                     ///< a: id of the lease, which has expired and is being revoked
+    expiry_failed,                     ///< a revoke failed and will be retried; a: the lease or session id
     question_after_term,               ///< this node no longer leads, or leads in a later term; a: the request
     message_to_earlier_incarnation,    ///< a: the sender
     message_from_earlier_incarnation,  ///< a: the sender
     message_malformed,                 ///< a: the sender
     item_unknown,                      ///< a later version sent the item; a: the sender, b: the item's kind
     critical_field_unknown,            ///< a: the sender, which runs a later version, b: field number
-    write_refused,                     ///< before anything was done; a: the Outcome
+    write_refused,                     ///< a write was refused on arrival; a: the Outcome
     no_space_raised,                   ///< a: bytes in the store
     pushed_back,                       ///< the replica applies backpressure
-    abandoned,                         ///< a: the Stage
+    abandoned,                         ///< the caller abandoned a request; a: its Stage
     watchers_resynced,                 ///< a snapshot replaced the state; a: number of watchers
     member_change_forwarded,           ///< a: the leader
     member_change_seen,                ///< the change is committed, but its leader never responded; a: that leader
     member_change_proposed,            ///< a: the request
     member_change_refused,             ///< a: the Outcome
-    refused_before_caught_up,          ///< a: the RequestKind
+    refused_before_caught_up,          ///< this member is still catching up; a: the RequestKind
     writes_batched                     ///< several writes of a ZooKeeper client share a command; a: its size in bytes
 )
 

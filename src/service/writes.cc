@@ -125,7 +125,7 @@ void Writes::wait(Request& request) {
 
 void Writes::retry_waiting() {
   if (!context_.leadership.has_leader()) {
-    // Removes requests that timed out, so that a long time without a leader costs no memory.
+    // Removes requests that timed out, so that the list does not grow while there is no leader.
     std::erase_if(waiting_, [this](Ticket number) { return context_.requests.find(number) == nullptr; });
     return;
   }
@@ -256,8 +256,8 @@ void Writes::on_forwarded(NodeId from, Incarnation incarnation, const Item& item
 }
 
 void Writes::drop_old_forwarded_writes(Instant now) {
-  // Forgets old forwarded writes. If one is dropped later, no refusal is sent. By then its origin has responded to the
-  // client.
+  // Forgets old forwarded writes. If the core drops such a write later, no refusal is sent, because its origin has
+  // already responded to the client.
   const Instant old = now - context_.config.request_timeout;
   while (!forwarded_writes_.empty() &&
          (forwarded_writes_.size() >= kMaxForwardedWrites || forwarded_writes_.front().proposed < old)) {
@@ -281,7 +281,7 @@ void Writes::on_refused(Request& request, const Item& item) {
     context_.leadership.on_term(context_.replica->status());
     wait(request);
     if (context_.leadership.has_leader() && context_.leadership.leader() != request.sent_to) {
-      retry_waiting();  // a former leader refused it; the current one was not tried yet
+      retry_waiting();  // a former leader refused the write; try the current leader
     }
   }
 }

@@ -1,5 +1,5 @@
 #pragma once
-// Writes on their way through the log. They are proposed here if this replica leads, otherwise forwarded to the
+// Tracks writes from submission to completion. They are proposed here if this replica leads, otherwise forwarded to the
 // leader's service. They complete when this replica has applied them.
 //
 //             leader, capacity                   applied here
@@ -32,20 +32,20 @@ class Writes {
  public:
   Writes(EngineContext& context, Forwarder& forwarder) : context_(context), forwarder_(forwarder) {}
 
-  /// A client's validated write. If it cannot be appended, the response is queued immediately.
+  /// Submits a client's validated write. If it cannot be appended, the response is queued immediately.
   Ticket submit(std::uint8_t kind, Buffer request, Instant deadline, ResponseCallback to);
-  /// An internal write of the service, which is always accepted. If `term` is set, it is proposed only here, only in
-  /// this term, and has no deadline.
+  /// Submits a write that the service itself issues, exempt from the request limits. If `term` is set, the write is
+  /// never forwarded, is proposed only in that term, and has no deadline.
   void submit_internal(std::uint8_t kind, Buffer request, Instant deadline, Term term, ResponseCallback to);
 
-  /// This replica has applied the write `request`.
+  /// Called when this replica has applied the write `request`.
   void on_applied(Request& request, Response response);
-  /// False if `request_id` does not belong to a write.
+  /// Handles a proposal that the core dropped. False if `request_id` does not belong to a write.
   bool on_dropped(RequestId request_id, consensus::Dropped::Outcome outcome);
   void on_role_changed();
-  /// See GroupEvents.
+  /// See group::GroupEvents::on_term_applied().
   void on_term_applied(Term term);
-  /// A snapshot replaced the state. It may contain writes that wait here.
+  /// Called when a snapshot has replaced the state. The snapshot may already include writes that are pending here.
   void on_state_replaced();
   void on_deadline(Request& request);
   /// Retries all waiting writes: there may be a leader, a link or capacity now.

@@ -21,13 +21,13 @@ namespace quorate::wal {
 
 struct EntrySlot {
   Term term;
-  std::uint64_t serial = 0;    ///< the serial of the frame that wrote the entry; 0: a hole
+  std::uint64_t serial = 0;    ///< the serial number of the frame that wrote the entry; 0: the slot is a hole
   std::uint32_t offset = 0;    ///< the payload's offset in its segment; set when the frame is placed there
   std::uint32_t size = 0;      ///< the payload's size
   std::uint32_t checksum = 0;  ///< the payload's checksum
   std::uint8_t kind = 0;
   bool in_memory = true;
-  bool damaged = false;  ///< the payload does not match its checksum; it is never kept in memory
+  bool damaged = false;  ///< the payload failed its checksum; a damaged payload is never kept in memory
   Buffer payload;        ///< set only while the payload is in memory
 };
 
@@ -68,7 +68,7 @@ class EntryWindow {
       slots_ = std::make_unique<std::deque<EntrySlot>>(1);
       first_ = index;
     }
-    if (index == end()) {  // nearly always
+    if (index == end()) {  // the common case: an append
       return slots_->emplace_back();
     }
     if (index < first_) {

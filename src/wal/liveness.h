@@ -23,7 +23,7 @@ class Liveness {
   };
   struct Segment {
     std::uint64_t sequence = 0;
-    /// The segment has the frames from this serial up to the next segment's first.
+    /// The serial of the segment's first frame. The segment holds all frames from there up to the next segment's first.
     std::uint64_t first_serial = 0;
     Counts live;
   };
@@ -45,24 +45,24 @@ class Liveness {
   /// Places every frame up to and including `serial` in the newest segment.
   void append_up_to(std::uint64_t serial);
 
-  /// The oldest segment that is needed once all frames so far are durable.
+  /// The sequence number of the oldest segment that will still be needed once all current frames are durable.
   [[nodiscard]] std::uint64_t first_needed() const;
   /// Drops the counts of segments below `sequence`.
   void drop_below(std::uint64_t sequence);
 
   [[nodiscard]] const std::deque<Segment>& segments() const { return segments_; }
-  /// Live records of all frames that are in a segment.
+  /// The number of live records in all frames that have been placed in a segment.
   [[nodiscard]] std::uint64_t live_records() const;
   /// The serial of the newest frame; 0 before the first.
   [[nodiscard]] std::uint64_t last_serial() const { return next_serial_ - 1; }
-  /// The segment of a frame that was already placed in one; 0 if that segment was dropped.
+  /// Returns the sequence number of the segment in which frame `serial` was placed; 0 if that segment was dropped.
   [[nodiscard]] std::uint64_t segment_of(std::uint64_t serial) const;
   [[nodiscard]] bool is_appended(std::uint64_t serial) const { return serial < first_unappended(); }
 
  private:
   [[nodiscard]] std::uint64_t first_unappended() const { return next_serial_ - unappended_.size(); }
   [[nodiscard]] Counts* counts_of(std::uint64_t serial);
-  /// The position in segments_ of that frame's segment; segments_.size() if it was dropped.
+  /// The position in segments_ of the segment that holds frame `serial`; segments_.size() if that segment was dropped.
   [[nodiscard]] std::size_t index_of(std::uint64_t serial) const;
 
   std::uint64_t next_serial_ = 1;

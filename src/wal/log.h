@@ -47,7 +47,7 @@ struct LogOp {
     discard_below = 4,
     reset_to = 5,  ///< uses `entry.id`, `generation`, and `blob` (opaque caller data: the membership)
     set_cell = 6,  ///< uses `key` and `blob`
-    /// Like reset_to, but keeps the entries; only the log writes it, when it moves old records.
+    /// Like reset_to, but keeps the entries. Written only by the log itself, when it moves old records to the tail.
     restore_base = 7,
     // 8 is reserved for the operations of later versions.
     /// Removes all data of the group, and must be the only operation in its frame. For `generation`, see
@@ -66,15 +66,16 @@ struct RecoveredGroup {
   GroupId group;
   Buffer state;
   EntryId discarded;              ///< last discarded entry; none: the log begins at its first entry
-  Buffer discarded_blob;          ///< the `blob` of that discard or reset
+  Buffer discarded_blob;          ///< the opaque `blob` of the last discard_below or reset_to
   Generation generation;          ///< none: the log was never reset
   std::vector<LogEntry> entries;  ///< ascending indexes; see LogOptions::recovered_kind for their payloads
   std::vector<std::pair<Buffer, Buffer>> cells;
   /// The indexes of the `entries` whose payload is damaged, and therefore left empty.
   std::vector<LogIndex> unreadable;
-  /// Lost frames may have belonged to the group. Then `entries` is empty, and `discarded` may be out of date.
+  /// True if unreadable frames may have changed this group's log. In that case `entries` is empty, and `discarded` may
+  /// be out of date.
   bool log_lost = false;
-  bool state_lost = false;  ///< a newer state and newer cells may have been lost
+  bool state_lost = false;  ///< unreadable frames may have held a newer state or newer cells
   EntryId lost_end;         ///< if log_lost is set: the latest entry that is known to have existed
   /// The group was removed with a `generation`, so records of earlier generations may still exist. All other fields are
   /// empty. A group that was removed without a generation is not reported at all.
@@ -83,17 +84,18 @@ struct RecoveredGroup {
 
 struct Recovery {
   std::vector<RecoveredGroup> groups;  ///< by group id
-  /// The last batch was written completely but is damaged, so it may have been confirmed. Replicas must check with the
-  /// other members. Every recovery reports this again until tail_settled().
+  /// True if the last batch was written completely but is damaged, so it may have been confirmed before the crash.
+  /// Replicas must verify their logs with the other members. Every recovery reports this again until
+  /// Log::tail_settled() is called.
   bool uncertain_tail = false;
   std::uint64_t frames = 0;
-  std::uint64_t torn_bytes = 0;  ///< truncated from the end of the log: an incomplete last frame
-  /// Damage below the durable end, as text for log lines: file, offset, what is wrong. The damaged groups are marked
-  /// too.
+  std::uint64_t torn_bytes = 0;  ///< size of the incomplete last write that was truncated from the end of the log
+  /// One log line (file, offset, problem) for each damaged place in the durable part of the log. The affected groups
+  /// are also marked in `groups`.
   std::vector<std::string> damage;
   /// True if an earlier run of this node has repaired `damage`, so no group is missing data.
   bool damage_is_repaired = false;
-  /// Some frames could not be read. So a group that is missing in `groups` may have been lost completely.
+  /// True if some frames could not be read. A group that is missing from `groups` may then have been lost completely.
   bool lost_frames = false;
 };
 
@@ -101,9 +103,9 @@ struct LogOptions {
   std::uint64_t segment_bytes = 64ULL << 20;
   std::uint32_t spare_segments = 1;            ///< number of spare segments that are prepared in advance
   std::uint32_t kept_segments = 4;             ///< maximum number of spares kept for reuse; others are deleted
-  std::uint64_t kept_bytes = 256ULL << 20;     ///< maximum size of all spares; spare_segments + 1 are always allowed
-  std::uint64_t max_batch_bytes = 8ULL << 20;  ///< limits one write; further frames wait for the next
-  std::uint64_t cache_bytes = 64ULL << 20;     ///< payloads kept in memory; older ones are read from the segments
+  std::uint64_t kept_bytes = 256ULL << 20;     ///< maximum size of all spares; at least spare_segments + 1 are kept
+  std::uint64_t max_batch_bytes = 8ULL << 20;  ///< maximum size of one write; further frames wait for the next write
+  std::uint64_t cache_bytes = 64ULL << 20;     ///< budget for payloads in memory; older ones are read from disk
   /// Recovery returns all payloads of this kind. It returns other payloads only as far as they fit into the cache,
   /// because the log may be larger than memory. If not set, recovery returns all payloads.
   std::optional<std::uint8_t> recovered_kind;
@@ -144,8 +146,8 @@ class Log {
  public:
   /// Blocking: opens the log in `directory`, or creates it, and recovers it. `recovery` describes damage below the last
   /// offset known to be durable. ErrorCode::corrupt: no part of the log can be trusted, or the options forbid a damaged
-  /// log. ErrorCode::newer_format: a newer version wrote it. The references outlive the log. `entropy` is used only for
-  /// the id of a new log.
+  /// log. ErrorCode::newer_format: a newer version wrote it. The objects passed by reference must outlive the log.
+  /// `entropy` is used only for the id of a new log.
   [[nodiscard]] static Result<std::unique_ptr<Log>> open(env::FileSystem& files, env::Loop& loop, env::Clock& clock,
                                                          env::Entropy& entropy, std::string directory,
                                                          LogOptions options, Recovery& recovery);
@@ -158,17 +160,17 @@ class Log {
   /// moves the content out of the operations, but the caller keeps the vector's memory.
   virtual void append(GroupId group, WriteSeq write_seq, std::vector<LogOp>&& ops) = 0;
 
-  /// Ends the batch that contains frame number `frame` (see added_frames()). So an uncertain tail that contains a later
-  /// frame cannot contain this one.
+  /// Closes the batch that contains frame number `frame` (see added_frames()), so that later frames go into another
+  /// write. An uncertain tail that contains a later frame therefore cannot contain this one.
   virtual void end_batch_of(std::uint64_t frame) = 0;
 
-  /// The last state of the group, durable or not; empty if there is none.
+  /// The group's most recently written state blob, durable or not; empty if there is none.
   [[nodiscard]] virtual Buffer state_of(GroupId group) const = 0;
   /// The term at an index, if the log has an entry there, durable or not.
   [[nodiscard]] virtual std::optional<Term> term_of(GroupId group, LogIndex index) const = 0;
 
-  /// Returns the first index of the longest tail with at most `max_entries` entries and about `max_bytes` of payload.
-  /// If no entry fits, returns the index after the last entry.
+  /// Returns the first index of the longest suffix of the group's log with at most `max_entries` entries and about
+  /// `max_bytes` of payload. If no entry fits, returns the index after the last entry.
   [[nodiscard]] virtual LogIndex tail_begin(GroupId group, std::uint64_t max_entries,
                                             std::uint64_t max_bytes) const = 0;
 
@@ -185,7 +187,7 @@ class Log {
   [[nodiscard]] virtual bool is_payload_of(GroupId group, EntryId id, ByteView payload) const = 0;
 
   /// Slowly rereads all payloads on disk and verifies their checksums, then calls `done` on the loop. An
-  /// ErrorCode::corrupt error says where the damage is. Only one call at a time.
+  /// ErrorCode::corrupt error says where the damage is. Only one verification may run at a time.
   virtual void verify(Callback<Status> done) = 0;
 
   /// Call it when every replica has resolved the uncertain tail with the other members. Later recoveries do not report

@@ -5,7 +5,7 @@
 namespace quorate::wal {
 namespace {
 
-/// Copying fewer bytes than this is cheaper than another part in a gathered write.
+/// Payloads below this size are copied, which is cheaper than adding another part to a vectored write.
 constexpr std::size_t kCopyBelow = 1024;
 
 }  // namespace

@@ -41,7 +41,7 @@ class LogBatch {
   std::span<const std::uint32_t> add(GroupId group, WriteSeq write_seq, std::uint64_t serial,
                                      const std::vector<LogOp>& ops);
 
-  /// Sets the content of the end frame, once it is known which segments the batch makes unnecessary.
+  /// Sets the content of the end frame. Called once it is known which segments this batch makes obsolete.
   void set_end(const EndFrame& end) { end_ = end; }
   /// Sets the batch's offset in the segment, adds the end frame and computes all frame heads.
   void place(const SegmentIdentity& identity, std::uint64_t start, FrameKind end_kind);
@@ -66,14 +66,14 @@ class LogBatch {
   [[nodiscard]] std::uint64_t written_bytes() const { return size_ + kTerminatorBytes; }
 
  private:
-  /// A payload that is not copied. It comes before `bytes_[at]`.
+  /// A large payload that is written from its own buffer instead of being copied. On disk it precedes `bytes_[at]`.
   struct Gathered {
     std::size_t at = 0;
     Buffer payload;
   };
   void gather();
 
-  std::string bytes_;  ///< heads, descriptions and small payloads
+  std::string bytes_;  ///< frame heads, frame descriptions and small payloads
   std::vector<Gathered> gathered_;
   std::vector<FrameRef> frames_;
   std::vector<PutRef> puts_;

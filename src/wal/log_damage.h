@@ -1,9 +1,9 @@
 #pragma once
 // Decides which data of each group recovery can trust when parts of the log are unreadable.
 //
-// A damaged payload affects one known entry. A frame with a damaged head or description is worse: it may have changed
-// any group. It may have replaced or removed earlier records, or added entries that no later frame mentions. So a
-// group's log is trusted only if a later frame emptied it (reset_to).
+// A damaged payload affects one known entry. A frame with a damaged head or description is worse, because it may have
+// belonged to any group. The lost frame may have replaced or removed earlier records, or added entries that no later
+// frame mentions. So a group's log is trusted only if a later frame emptied it (reset_to).
 // Invariants:
 // 1. Recovery returns the last content of a group, or marks the group as lost.
 // 2. A group that was completely rewritten after the damage is complete, so a repaired log stays repaired.
@@ -30,7 +30,7 @@ class LogDamage {
   void on_lost(std::uint64_t next_serial) { serial_after_loss_ = next_serial; }
 
   [[nodiscard]] const std::vector<std::string>& notes() const { return notes_; }
-  /// The oldest damaged segment; 0: none.
+  /// The sequence number of the oldest damaged segment; 0 if there is none.
   [[nodiscard]] std::uint64_t first_segment() const { return first_segment_; }
   [[nodiscard]] bool lost_frames() const { return serial_after_loss_ != 0; }
 

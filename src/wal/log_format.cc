@@ -16,13 +16,13 @@ namespace {
 constexpr ByteView kMagic = "quorlog\n";
 constexpr std::uint8_t kUncertainTail = 1;
 constexpr std::size_t kChecksumAt = 12;  // the offset of the checksum in each copy of the header
-constexpr char kAddedOperation = 8;      // this operation carries later versions' operations as added fields
+constexpr char kAddedOperation = 8;      // an operation code that wraps later versions' operations as added fields
 
 std::string encode_copy(const SegmentHeader& header) {
   codec::Writer out;
   out.bytes(kMagic);
   out.u32(kLogFormatVersion);
-  out.u32(0);  // the checksum
+  out.u32(0);  // placeholder for the checksum, patched below
   out.u64(header.log_id);
   out.u64(header.sequence);
   out.u64(header.first_live);
@@ -66,7 +66,8 @@ Result<SegmentHeader> decode_copy(ByteView copy) {
   return header;
 }
 
-/// `tail`: the part of the head after its checksum, and the description.
+/// Computes a frame's checksum. `tail` is the rest of the frame head after the checksum field, followed by the frame's
+/// description.
 std::uint32_t frame_checksum(const SegmentIdentity& identity, std::uint64_t offset, ByteView tail) {
   codec::ShortWriter place;
   place.u64(identity.log_id);
@@ -172,7 +173,8 @@ Result<SegmentHeader> decode_segment_header(ByteView block) {
   if (!first.has_value()) {
     return first.error().code == ErrorCode::newer_format ? first : second;
   }
-  // The copies differ only if the last header write was incomplete. Then the newer segment was not in use yet.
+  // The copies differ only if the last header write was torn. The segment that the newer copy names was then not in use
+  // yet, so it is safe to take that copy.
   return second.has_value() && second->sequence > first->sequence ? second : first;
 }
 

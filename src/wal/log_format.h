@@ -23,7 +23,7 @@
 namespace quorate::wal {
 
 inline constexpr std::uint32_t kLogFormatVersion = 1;
-inline constexpr std::uint64_t kSegmentHeaderBytes = 4096;  ///< frames begin here
+inline constexpr std::uint64_t kSegmentHeaderBytes = 4096;  ///< frames begin at this offset in a segment
 inline constexpr std::uint64_t kHeaderCopyBytes = 64;
 inline constexpr std::uint64_t kHeaderSecondCopyAt = 2048;
 
@@ -34,14 +34,14 @@ struct SegmentHeader {
   std::uint64_t first_live = 0;       ///< earlier segments were obsolete when this header was written
   std::uint64_t capacity = 0;         ///< size of the file when it was created; a shorter file is damaged
   std::uint64_t previous_cut_at = 0;  ///< if not 0, recovery truncated the previous segment at this offset
-  bool uncertain_tail = false;        ///< the truncated part may have been confirmed
+  bool uncertain_tail = false;        ///< the part truncated at `previous_cut_at` may have been confirmed
   friend bool operator==(const SegmentHeader&, const SegmentHeader&) = default;
 };
 
-/// The whole header block, with both copies.
+/// Encodes the whole header block, which contains two copies of the header.
 [[nodiscard]] std::string encode_segment_header(const SegmentHeader& header);
-/// ErrorCode::corrupt: neither copy is readable. ErrorCode::newer_format: a later version wrote it; the text names both
-/// versions.
+/// Fails with ErrorCode::corrupt if neither copy of the header is readable, and with ErrorCode::newer_format if a later
+/// version wrote it. The latter error names both versions.
 [[nodiscard]] Result<SegmentHeader> decode_segment_header(ByteView block);
 
 /// Identifies a segment in checksums: every frame checksum covers this identity and the frame's offset.
@@ -57,7 +57,8 @@ enum class FrameKind : std::uint8_t {
 };
 
 inline constexpr std::size_t kFrameHeadBytes = 16;
-inline constexpr std::size_t kTerminatorBytes = 8;  ///< zeros after a batch; no frame begins with them
+/// Zero bytes written after a batch; no frame begins with that many zeros.
+inline constexpr std::size_t kTerminatorBytes = 8;
 /// Space for an end frame and its terminator.
 inline constexpr std::size_t kEndRoom = kFrameHeadBytes + 16 + kTerminatorBytes;
 /// Hard limit on the size of frames and batches, regardless of the options.
@@ -65,9 +66,9 @@ inline constexpr std::uint64_t kMaxFrameBytes = 1ULL << 30;
 
 /// The fixed part of a frame. Its description (`meta`) follows, then the payloads.
 struct FrameHead {
-  std::uint32_t checksum = 0;     ///< over identity, offset, the three fields below and the description
+  std::uint32_t checksum = 0;     ///< covers segment identity, offset, the other three fields and the description
   std::uint32_t batch_start = 0;  ///< everything before this offset was durable when the frame was written
-  std::uint32_t size = 0;         ///< head, description and payloads together
+  std::uint32_t size = 0;         ///< total size of head, description and payloads
   std::uint32_t meta_size = 0;
 };
 
@@ -81,7 +82,7 @@ void seal_frame(std::string& bytes, std::size_t head_at, FrameHead head, const S
 /// The contents of an end frame.
 struct EndFrame {
   std::uint64_t first_live = 0;  ///< earlier segments are obsolete once this frame is durable
-  bool uncertain_tail = false;   ///< an uncertain tail was found, and is not settled yet
+  bool uncertain_tail = false;   ///< an earlier recovery found an uncertain tail that is not resolved yet
 };
 
 /// Appends an unsealed head and the description of an end frame.
@@ -95,11 +96,11 @@ void append_group_meta(std::string& out, GroupId group, WriteSeq write_seq, cons
 /// A decoded frame. The payloads of its puts are not set; `payloads` says where each of them is, in order.
 struct Frame {
   struct Payload {
-    std::size_t op = 0;        ///< index in `ops`
+    std::size_t op = 0;        ///< index of the put in Frame::ops
     std::uint32_t offset = 0;  ///< counted from the frame's first byte
     std::uint32_t size = 0;
     std::uint32_t checksum = 0;
-    bool damaged = false;  ///< set by the segment scan
+    bool damaged = false;  ///< the checksum does not match; set by the segment scan
   };
   FrameKind kind = FrameKind::group;
   GroupId group;

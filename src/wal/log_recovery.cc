@@ -16,7 +16,7 @@ namespace {
 
 /// A new log starts with a small segment, so that the first start does not wait for a large one.
 constexpr std::uint64_t kFirstSegmentBytes = 4U << 20;
-/// Recovery reads this many bytes after the header of a later segment or an unused file, to look for a frame. A valid
+/// How many bytes recovery reads after the header of a later segment or an unused file, to look for a frame. A valid
 /// frame would show that the log continues there.
 constexpr std::uint64_t kFirstFrameBytes = 1U << 20;
 constexpr std::string_view kAdvice =
@@ -34,7 +34,7 @@ class Replay final : public FrameVisitor {
   Replay(Liveness& liveness, LogTable& index, Recovery& recovery, LogDamage& damage)
       : liveness_(liveness), index_(index), recovery_(recovery), damage_(damage) {}
 
-  /// Sets the file and the segment of the next frames.
+  /// Starts a segment: sets the file path and the sequence number for the frames that follow.
   void begin(std::string path, std::uint64_t sequence) {
     path_ = std::move(path);
     sequence_ = sequence;
@@ -163,7 +163,7 @@ class LogRecovery {
   Replay replay_;
 
   std::map<std::uint64_t, SegmentFile> by_sequence_;  ///< files with a readable header
-  std::vector<SegmentFile> unused_;                   ///< files without a readable header, or obsolete
+  std::vector<SegmentFile> unused_;                   ///< files without a readable header, and obsolete segments
   std::uint64_t log_id_ = 0;
   std::uint64_t start_ = 0;  ///< the first segment that is read
   std::uint64_t tail_ = 0;   ///< the segment in which the log ends
@@ -401,7 +401,8 @@ Status LogRecovery::handle_scan_end(std::uint64_t sequence, const ScanEnd& end) 
   return {};
 }
 
-/// True if a later segment was in use. Then the log does not end in this one, even if the rest of it is unreadable.
+/// True if a segment after `sequence` was in use. The log then does not end in segment `sequence`, even if the rest of
+/// that segment is unreadable.
 Result<bool> LogRecovery::continues_after(std::uint64_t sequence) {
   for (auto later = by_sequence_.upper_bound(sequence); later != by_sequence_.end(); ++later) {
     const Result<std::string> bytes = read_beginning(later->second);
@@ -458,7 +459,7 @@ void LogRecovery::note_missing_entries() {
   }
 }
 
-/// Starts the next segment. Its header records where the previous one ends.
+/// Starts a new segment after a truncation. Its header records `cut_at`, the offset at which the previous segment ends.
 Status LogRecovery::start_after_cut(std::uint64_t cut_at) {
   const auto usable = std::ranges::find_if(unused_, [this](const SegmentFile& segment) {
     return segment.size >= options_.segment_bytes || segment.header.sequence == tail_ + 1;

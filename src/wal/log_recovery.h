@@ -22,11 +22,11 @@
 
 namespace quorate::wal {
 
-/// Where appending continues.
+/// The state of the log's tail after recovery, from which appending continues.
 struct LogTail {
   std::uint64_t first_live = 1;     ///< the oldest segment that is needed, according to the last batch
-  std::uint64_t kept_from = 1;      ///< the oldest segment that is needed even if that batch is damaged later
-  bool uncertain = false;           ///< the uncertain tail is not settled yet
+  std::uint64_t kept_from = 1;      ///< the oldest segment that is needed even if the last batch is damaged later
+  bool uncertain = false;           ///< the log has an uncertain tail that is not resolved yet
   std::uint64_t first_damaged = 0;  ///< the oldest damaged segment; 0: none
 };
 

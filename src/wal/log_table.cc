@@ -147,7 +147,7 @@ void LogTable::forget(const EntrySlot& slot) {
 
 void LogTable::remember(GroupId group, LogIndex index, const EntrySlot& slot) {
   if (slot.size == 0) {
-    return;  // nothing to free later
+    return;  // an empty payload takes no cache space, so it is not tracked
   }
   cached_bytes_ += slot.size;
   ++cached_count_;
@@ -337,7 +337,8 @@ LogTable::CheckPlan LogTable::plan_check(std::pair<GroupId, LogIndex> last_check
       if (slot == nullptr || slot->damaged || slot->size == 0 || slot->serial > durable) {
         continue;
       }
-      // If a lost frame had discarded the entry, a later frame may have released its segment.
+      // Skip an entry whose segment is gone. This happens if a lost frame discarded the entry and a later frame
+      // released the segment.
       if (liveness_.segment_of(slot->serial) == 0) {
         continue;
       }

@@ -25,7 +25,7 @@
 
 namespace quorate::wal {
 
-/// One read that loads payloads: a range of one segment, and the entries in it.
+/// Describes one disk read that loads payloads: a byte range of one segment, and the entries in that range.
 struct FetchPlan {
   struct Item {
     LogIndex index;
@@ -38,7 +38,7 @@ struct FetchPlan {
   std::uint64_t offset = 0;
   std::uint64_t size = 0;
   std::vector<Item> items;  ///< empty: nothing to read
-  bool damaged = false;     ///< nothing to read: the first entry's payload is known to be damaged
+  bool damaged = false;     ///< the first entry's payload is known to be damaged, so nothing is read
 };
 
 /// Records of one group that must be rewritten at the tail of the log. A group with many records needs several plans.
@@ -46,8 +46,8 @@ struct RewritePlan {
   GroupId group;
   std::vector<LogOp> ops;
   std::uint64_t bytes = 0;
-  std::optional<LogIndex> missing;    ///< this payload must be fetched first; then `ops` is empty
-  std::pair<GroupId, LogIndex> next;  ///< where the next plan continues
+  std::optional<LogIndex> missing;    ///< if set, `ops` is empty and the payload at this index must be fetched first
+  std::pair<GroupId, LogIndex> next;  ///< the group and index at which the next plan starts
 };
 
 class LogTable {
@@ -56,11 +56,12 @@ class LogTable {
 
   /// Applies one frame, and takes the payloads out of `ops`. `checksums` has one value per put, in order.
   void apply(GroupId group, std::vector<LogOp>& ops, std::uint64_t serial, std::span<const std::uint32_t> checksums);
-  /// Sets the offset of this put's payload in its segment.
+  /// Records the offset in its segment of the payload that frame `serial` wrote at `index`.
   void place(GroupId group, LogIndex index, std::uint64_t serial, std::uint32_t offset);
-  /// Marks this put's payload as damaged and drops it, so that it is never returned.
+  /// Marks the payload that frame `serial` wrote at `index` as damaged, and drops it so that it is never returned.
   void mark_damaged(GroupId group, LogIndex index, std::uint64_t serial);
-  /// Evicts the oldest payloads while the cache is over its limit, but only those of frames up to `durable`.
+  /// Evicts the oldest payloads while the cache is over its limit. Only payloads of frames with serials up to `durable`
+  /// are evicted.
   void evict(std::uint64_t durable, std::optional<std::uint8_t> kept_kind = std::nullopt);
 
   [[nodiscard]] Generation generation_of(GroupId group) const;
@@ -86,16 +87,16 @@ class LogTable {
   /// Stores a payload that was read. Ignored if the entry was replaced in the meantime.
   void install(GroupId group, LogIndex index, std::uint64_t serial, Buffer payload);
 
-  /// Plans to move the records of frames with serials below `serial`. It takes the first group from `from` on that has
-  /// such records. A plan has about `max_bytes` at most, but at least one record.
+  /// Plans the move of live records out of frames with serials below `serial`. The plan covers the first group at or
+  /// after `from` that has such records. It has at most about `max_bytes`, but at least one record.
   [[nodiscard]] std::optional<RewritePlan> plan_rewrite(std::pair<GroupId, LogIndex> from, std::uint64_t serial,
                                                         std::uint64_t max_bytes) const;
 
-  /// Says which parts of a group were completely rewritten since frame `serial`, and so depend on no earlier frame.
+  /// The parts of a group that were completely rewritten since a given frame, and so depend on no earlier frame.
   struct Rewritten {
     /// The state was rewritten, and so was the cell with the empty key, where the runtime records losses.
     bool state = false;
-    bool log = false;  ///< the log was emptied; appending alone does not replace lost entries
+    bool log = false;  ///< the group's log was reset; appending alone does not replace lost entries
   };
   [[nodiscard]] Rewritten rewritten_since(GroupId group, std::uint64_t serial) const;
 
@@ -115,7 +116,7 @@ class LogTable {
     Generation generation;
     bool is_removed = false;  ///< the group was removed; only its `generation` is kept, in the `base` record
     EntryWindow entries;
-    LogIndex left_out;  ///< the last entry dropped from `entries` for being too far from the others; usually none
+    LogIndex left_out;  ///< the highest index dropped from `entries` for being too far from the rest; usually none
     std::map<std::string, Record, std::less<>> cells;
   };
   struct Cached {
@@ -135,7 +136,8 @@ class LogTable {
   void forget(const EntrySlot& slot);
   void remember(GroupId group, LogIndex index, const EntrySlot& slot);
   [[nodiscard]] EntrySlot* find(GroupId group, LogIndex index, std::uint64_t serial);
-  /// Adds the slot to the plan. Returns false without adding it if it does not fit in the same read.
+  /// Adds the slot's payload to the plan. Returns false, without adding it, if the payload cannot be part of the same
+  /// disk read.
   [[nodiscard]] bool add_to(FetchPlan& plan, std::uint64_t& high, LogIndex index, const EntrySlot& slot,
                             std::size_t max_bytes) const;
   [[nodiscard]] static RewritePlan plan_group(GroupId id, const Group& group, LogIndex from, std::uint64_t serial,
@@ -146,7 +148,7 @@ class LogTable {
   std::map<GroupId, Group> groups_;
   std::unordered_map<std::uint64_t, Group*> by_id_;  ///< index of `groups_` for the lookup in each write
   std::uint64_t groups_with_entries_ = 0;
-  std::deque<Cached> cached_;  ///< payloads in memory, oldest first; may also list removed ones
+  std::deque<Cached> cached_;  ///< payloads in memory, oldest first; may also list entries that were removed since
   std::uint64_t cached_bytes_ = 0;
   std::uint64_t cached_count_ = 0;
 };

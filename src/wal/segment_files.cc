@@ -11,7 +11,7 @@ namespace {
 constexpr std::string_view kPrefix = "segment-";
 constexpr std::size_t kDigits = 6;
 constexpr std::uint64_t kZeroChunk = 256U << 10;
-constexpr std::uint64_t kLargestSpare = 2;  // in segment sizes
+constexpr std::uint64_t kLargestSpare = 2;  // a larger spare, in multiples of the segment size, is deleted
 
 }  // namespace
 
@@ -72,7 +72,7 @@ void SegmentFiles::adopt_spare(SegmentFile segment) {
   if (!has_right_size || spares_.size() >= max) {
     const std::string path = path_of(segment.number);
     segment.file.reset();
-    (void)files_.remove(path);  // if that fails, it is a spare again after the next start
+    (void)files_.remove(path);  // if removal fails, the next start finds the file and handles it again
     return;
   }
   segment.end = kSegmentHeaderBytes;
@@ -106,8 +106,8 @@ void SegmentFiles::prepare(std::uint64_t first_live, bool needed) {
 }
 
 /// True if an old segment will probably become free in time to be the next one. A log of steady size frees its oldest
-/// segment soon after it begins a new one. Waiting for that saves creating a file and filling it with zeros. A log with
-/// more segments is growing, so it must prepare its next file immediately.
+/// segment soon after it begins a new one. Waiting for that segment saves creating a file and filling it with zeros. A
+/// log with more segments is growing, so it must prepare its next file immediately.
 bool SegmentFiles::expects_spare() const {
   constexpr std::size_t kMinSegments = 3;
   const SegmentFile& active = *live_.back();

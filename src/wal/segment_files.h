@@ -29,10 +29,10 @@ namespace quorate::wal {
 struct SegmentFile {
   std::uint32_t number = 0;  ///< the number in the file's name
   std::unique_ptr<env::File> file;
-  std::uint64_t size = 0;                   ///< prepared bytes
+  std::uint64_t size = 0;                   ///< the preallocated size of the file
   SegmentHeader header;                     ///< set for a live segment and for the next one
   std::uint64_t end = kSegmentHeaderBytes;  ///< where the next batch begins
-  std::uint32_t reads = 0;                  ///< reads in progress; the file must stay open
+  std::uint32_t reads = 0;                  ///< number of reads in progress; the file must stay open until they finish
 };
 
 class SegmentFiles {
@@ -45,7 +45,7 @@ class SegmentFiles {
   [[nodiscard]] static std::optional<std::uint32_t> number_of(std::string_view name);
   [[nodiscard]] std::string path_of(std::uint32_t number) const { return directory_ + "/" + name_of(number); }
 
-  /// Blocking, for recovery.
+  /// Blocking operations, used only by recovery.
   [[nodiscard]] Result<SegmentFile> create_blocking(std::uint64_t size);
   [[nodiscard]] Status write_header_blocking(SegmentFile& segment);
   void adopt_live(SegmentFile segment) { live_.push_back(std::make_unique<SegmentFile>(std::move(segment))); }
@@ -61,8 +61,8 @@ class SegmentFiles {
   [[nodiscard]] bool header_failed() const { return header_failed_; }
 
   /// Prepares the next segment and the spares if they are missing. `first_live` goes into new headers, and must already
-  /// be durable. `needed` means that the log is waiting for the next segment. Without `needed`, the call does not retry
-  /// after a failure (disk full), and creates no file if an old one will probably be free soon.
+  /// be durable. `needed` means that the log is waiting for the next segment. If `needed` is false, the call does not
+  /// retry after a failure (disk full), and creates no file if an old segment will probably be free soon.
   void prepare(std::uint64_t first_live, bool needed = false);
   /// Activates the next segment, which must be ready.
   void activate_next();

@@ -57,13 +57,13 @@ bool check_payloads(Frame& frame, ByteView bytes) {
   return whole;
 }
 
-/// No valid frame begins at `end.offset`; this function decides why. `in_batch` means that frames of the same batch
-/// come before it. Returns 0 if the segment's frames end here. If a later frame proves that these bytes were durable,
-/// they are damaged, and that frame's offset is returned.
+/// Classifies the end of a segment, given that no valid frame begins at `end.offset`. `in_batch` means that frames of
+/// the same batch precede that offset. Returns 0 if the segment's frames end here. If a later frame proves that these
+/// bytes were durable, and so are damaged, returns the offset of that frame.
 std::uint64_t classify_end(ByteView segment, const SegmentIdentity& identity, bool in_batch, ScanEnd& end) {
   std::uint64_t budget = 16 * segment.size();
   std::uint64_t reach = end.offset;
-  bool batch_complete = false;  // false also if the limited search cannot tell
+  bool batch_complete = false;  // stays false unless an end frame is found or the search budget runs out
   for (std::uint64_t at = next_valid_head(segment, identity, end.offset, budget); at < segment.size();
        at = next_valid_head(segment, identity, at + 1, budget)) {
     const ByteView bytes = segment.substr(at);
@@ -115,7 +115,7 @@ class Scan {
     const ByteView bytes = segment_.substr(end_.offset, head.size);
     std::optional<Frame> frame = decode_frame(bytes, &end_.unknown);
     if (!frame.has_value() || (head.batch_start != batch_start_ && !after_gap_)) {
-      // The checksum is valid, so these bytes were written on purpose, but not by this program.
+      // The checksum is valid, so this is not damage: a different program version must have written the frame.
       end_.kind = ScanEnd::Kind::foreign;
       return false;
     }
@@ -154,8 +154,8 @@ class Scan {
     return false;
   }
 
-  /// True if the unreadable bytes are damage rather than an incomplete write. Otherwise the scan ends, and end_ says
-  /// how.
+  /// True if the unreadable bytes are damage rather than an incomplete write. If false, the scan is over, and `end_`
+  /// describes why.
   bool is_damage() {
     if (bounds_.cut_at != 0 || bounds_.has_later_frames) {
       return true;
@@ -175,7 +175,7 @@ class Scan {
   ScanEnd end_;
   std::uint64_t batch_start_ = kSegmentHeaderBytes;
   std::uint64_t proof_ = 0;
-  bool after_gap_ = false;  ///< the start of the current batch is unknown
+  bool after_gap_ = false;  ///< damaged bytes were just skipped, so the start of the current batch is unknown
 };
 
 }  // namespace

@@ -23,12 +23,12 @@ struct ScanEnd {
     clean,      ///< after a complete batch; no later frame of this segment exists
     torn,       ///< the last batch is incomplete, so it was never confirmed
     uncertain,  ///< the last batch was written completely, but is damaged
-    foreign,    ///< a checksum is valid, but this program cannot read such a frame
+    foreign,    ///< at a frame whose checksum is valid, but which this program cannot decode
   };
   Kind kind = Kind::clean;
-  std::uint64_t offset = kSegmentHeaderBytes;      ///< after the last complete frame
+  std::uint64_t offset = kSegmentHeaderBytes;      ///< the offset just after the last complete frame
   std::uint64_t last_batch = kSegmentHeaderBytes;  ///< start of the batch that contains the last complete frame
-  std::uint64_t torn_bytes = 0;                    ///< known length of the torn or uncertain batch
+  std::uint64_t torn_bytes = 0;                    ///< size of the torn or uncertain batch, as far as it is known
   codec::UnknownField unknown;                     ///< set if the scan ends at a frame that a later version wrote
 };
 
@@ -36,7 +36,7 @@ struct ScanEnd {
 struct SegmentBounds {
   /// If not 0, the offset at which recovery truncated this segment, according to the next segment's header.
   std::uint64_t cut_at = 0;
-  bool has_later_frames = false;  ///< later segments contain frames, so an unreadable end of this one is damage
+  bool has_later_frames = false;  ///< later segments contain frames, so an unreadable end of this segment is damage
 };
 
 class FrameVisitor {

@@ -16,15 +16,18 @@ constexpr std::uint64_t kBatchesPerSegment = 4;
 constexpr std::uint64_t kNearlyFull = 16;
 /// The live records of the oldest segment are moved if they fill at most 1/8 of a segment.
 constexpr std::uint64_t kFewRecords = 8;
-/// They are also moved if their size is at most 1/24 of the log's wasted space. So the log wastes at most 24 segments.
+/// The oldest segment's live records are also moved if their size is at most 1/24 of the log's wasted space. So the log
+/// wastes at most 24 segments.
 constexpr std::uint64_t kMaxWasted = 24;
-/// Records that fill at most 1/256 of a segment, such as the vote of an idle group, are moved one segment earlier.
+/// Live records that fill at most 1/256 of a segment, such as the vote of an idle group, are moved when the log has one
+/// segment fewer than LogOptions::rewrite_from_segments.
 constexpr std::uint64_t kVeryFewRecords = 256;
 /// Records are moved in frames of at most 1/4 of a batch, so that other writes do not wait long.
 constexpr std::uint64_t kMovesPerBatch = 4;
 /// The memory of a written batch is reused for a later batch, unless it is larger than this.
 constexpr std::size_t kKeptMemory = 1U << 20;
-/// Under load one batch is being written, and the next one is being filled.
+/// The number of written batches kept for reuse. Two suffice: under load one batch is being written while the next is
+/// being filled.
 constexpr std::size_t kKeptBatches = 2;
 /// verify() reads this many bytes at a time, and then pauses.
 constexpr std::size_t kVerifiedAtOnce = 256U << 10;
@@ -60,7 +63,7 @@ Status WriteAheadLog::recover(env::FileSystem& files, env::Entropy& entropy, con
   stats_.live_records = liveness_.live_records();
   stats_.groups_with_entries = index_.groups_with_entries();
   if (recovery.frames != 0) {
-    marked_ = false;  // everything that was read is durable now: a mark must record that
+    marked_ = false;  // the recovered frames are durable now; write a mark to record that
     note_activity();
   }
   return {};
@@ -103,7 +106,7 @@ void WriteAheadLog::append(GroupId group, WriteSeq write_seq, std::vector<LogOp>
   schedule();
 }
 
-/// The batch for a frame of about `more_bytes`.
+/// Returns the batch to which a frame of about `more_bytes` is added. Starts a new batch if the current one is full.
 LogBatch& WriteAheadLog::open_batch(std::uint64_t more_bytes) {
   const bool is_full =
       !queue_.empty() && queue_.back().has_frames() && queue_.back().frame_bytes() + more_bytes > batch_bytes_;
@@ -147,8 +150,8 @@ void WriteAheadLog::schedule(bool gives_way) {
   }
 }
 
-/// With `gives_way`, this function defers itself once more, so that the iteration's messages are sent before the disk
-/// write starts. The followers' disks take longer to reach than the local one (Ongaro's thesis, section 10.2.1).
+/// If `gives_way` is set, this function defers itself once more, so that the iteration's messages are sent before the
+/// disk write starts. The followers' disks take longer to reach than the local one (Ongaro's thesis, section 10.2.1).
 void WriteAheadLog::on_iteration_end(std::uint64_t gives_way) {
   if (gives_way != 0) {
     loop_.defer(Callback<>::to<&WriteAheadLog::on_iteration_end>(this, 0));
@@ -302,11 +305,11 @@ void WriteAheadLog::note_activity() {
   }
 }
 
-/// One timer serves a whole busy period: when it fires, it is armed again for the rest of the idle time. So writes need
-/// not arm it.
+/// Writes a mark once the log has been idle long enough. If there was activity since the timer was armed, the timer is
+/// just re-armed for the remaining time, so individual writes need not reset it.
 void WriteAheadLog::on_quiet(std::uint64_t) {
   if (failure_.has_value() || marked_ || writing_ != nullptr || !queue_.empty()) {
-    return;  // the write's completion arms the timer
+    return;  // if a write is pending, its completion arms the timer again
   }
   const Instant due = last_activity_ + options_.idle_mark_after;
   if (clock_.now() < due) {
@@ -322,7 +325,7 @@ void WriteAheadLog::tail_settled() {
     return;
   }
   uncertain_ = false;
-  marked_ = false;  // the next end frame records it, in a batch or in a mark
+  marked_ = false;  // force a mark, so that an end frame records the change even if the log is idle
   note_activity();
 }
 
@@ -358,7 +361,7 @@ void WriteAheadLog::start_fetch(GroupId group, FetchPlan plan, Callback<Status> 
   segment->file->read_async(offset, size, callback);
 }
 
-/// The disk reads continue, but the callers no longer wait for them.
+/// The disk reads continue, but the callers' callbacks are completed without waiting for them.
 void WriteAheadLog::end_fetches(GroupId group) {
   std::vector<Callback<Status>> callers;
   for (auto& [token, fetch] : fetches_) {
@@ -404,7 +407,7 @@ void WriteAheadLog::on_fetched(std::uint64_t token, Result<Buffer> bytes) {
   } else if (status.error().code == ErrorCode::corrupt) {
     fail_log(status.error());  // recovery handles the damage after a restart
   } else {
-    move_budget_ = 0;  // tried again when the next segment begins
+    move_budget_ = 0;  // stop moving records, and retry when the next segment begins
   }
 }
 
@@ -489,8 +492,9 @@ void WriteAheadLog::release_segments() {
   segments_.prepare(kept_from_);
 }
 
-/// Returns the position of the oldest needed segment, if there are many segments and it has only a few live records.
-/// The limit for "a few" rises with the space that the log wastes. This bounds the size of the log.
+/// Returns the position in Liveness::segments() of the oldest needed segment, if its records should be moved: the log
+/// has many segments, and that one has only a few live records. The threshold rises with the space that the log wastes,
+/// which bounds the size of the log.
 std::optional<std::size_t> WriteAheadLog::oldest_to_empty() const {
   if (pinned_from_ != kNoSegment) {
     return std::nullopt;
@@ -536,7 +540,7 @@ void WriteAheadLog::move_old_records() {
       if (moving_) {
         start_fetch(plan->group, std::move(read), {});
       } else {
-        move_budget_ = 0;  // the payload is damaged; it may be repaired when the next segment begins
+        move_budget_ = 0;  // the payload is damaged; retry with the next segment, in case it is repaired by then
       }
       return;
     }

@@ -5,7 +5,7 @@
 // 1. At most one batch is being written. The next one begins where it ends.
 // 2. Only durable frames are confirmed. After a failure nothing is confirmed.
 // 3. `first_live` in an end frame depends only on its own batch and earlier ones.
-// 4. At most one mark is written per idle period.
+// 4. At most one mark (an empty batch that proves the previous batch durable) is written per idle period.
 // Owned by the node's host, on the loop.
 
 #include <cstdint>
@@ -108,7 +108,7 @@ class WriteAheadLog final : public Log {
   env::Loop& loop_;
   env::Clock& clock_;
   const LogOptions options_;
-  const std::uint64_t batch_bytes_;  ///< limit for one write
+  const std::uint64_t batch_bytes_;  ///< maximum size of one write
   LogEvents* events_ = nullptr;
   Liveness liveness_;
   LogTable index_;
@@ -117,19 +117,19 @@ class WriteAheadLog final : public Log {
   std::deque<LogBatch> queue_;         ///< batches that wait to be written; the last one takes new frames
   std::unique_ptr<LogBatch> writing_;  ///< the batch that is being written
   std::vector<LogBatch> unused_;       ///< written batches, whose memory is reused
-  /// Must be declared after `writing_`: a file's destructor waits for the write that reads from it.
+  /// Must be declared after `writing_`, because a file's destructor waits for a write that still reads that batch.
   SegmentFiles segments_;
   bool scheduled_ = false;
   std::optional<Error> failure_;  ///< once set, nothing is written or confirmed
-  bool waiting_ = false;          ///< the queue waits for the next segment
+  bool waiting_ = false;          ///< writing is blocked until the next segment is ready
   bool uncertain_ = false;
   std::uint64_t first_live_ = 1;            ///< the oldest segment that is needed, according to the last durable batch
-  std::uint64_t kept_from_ = 1;             ///< the oldest segment that is needed even if that batch is damaged
-  std::uint64_t pinned_from_ = kNoSegment;  ///< the first damaged segment, until damage_recorded()
+  std::uint64_t kept_from_ = 1;             ///< the oldest segment that is needed even if the last batch is damaged
+  std::uint64_t pinned_from_ = kNoSegment;  ///< the first damaged segment; kept until damage_recorded() is called
   std::uint64_t durable_serial_ = 0;
   std::size_t unsynced_bytes_ = 0;
 
-  bool marked_ = true;  ///< false while no later batch on disk proves that the last batch is durable
+  bool marked_ = true;  ///< false while the last batch needs a mark: no later batch proves that it is durable
   env::Timer quiet_timer_{loop_, Callback<>::to<&WriteAheadLog::on_quiet>(this)};
   Instant last_activity_{};
 
@@ -139,11 +139,11 @@ class WriteAheadLog final : public Log {
   env::Timer verify_timer_{loop_, Callback<>::to<&WriteAheadLog::verify_next>(this)};
 
   // Moving old records.
-  std::uint64_t move_budget_ = 0;           ///< the bytes that may still be moved into the active segment
+  std::uint64_t move_budget_ = 0;           ///< bytes of old records that may still be moved to the active segment
   std::uint64_t moved_ = 0;                 ///< bytes moved since the last write completed
   std::uint64_t emptied_ = 0;               ///< the segment whose records are being moved
-  std::pair<GroupId, LogIndex> move_from_;  ///< the records of that segment before this group and index were moved
-  bool moving_ = false;                     ///< a fetch of payloads to move is in progress
+  std::pair<GroupId, LogIndex> move_from_;  ///< progress in `emptied_`: records before this group and index are done
+  bool moving_ = false;                     ///< payloads are being fetched so that they can be moved
 };
 
 }  // namespace quorate::wal

@@ -121,7 +121,7 @@ std::string put_request(std::string_view key, std::string_view value) {
   return message.append(value);
 }
 
-/// Returns the duration of each put.
+/// Sends `count` puts with random keys, one at a time, and returns the latency of each.
 Result<std::vector<Duration>> put_all(client::RpcClient& client, std::uint64_t count, std::size_t value_bytes,
                                       std::mt19937_64& random) {
   const std::string value(value_bytes, 'v');

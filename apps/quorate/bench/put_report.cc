@@ -15,7 +15,7 @@ StageStats::Sum sum_of(std::string_view metrics, std::string_view stage) {
           value_of_metric(metrics, "quorate_put_stage_seconds_sum" + label).value_or(0)};
 }
 
-/// The mean in microseconds of the times that were counted between `before` and `after`.
+/// The mean, in microseconds, of the durations recorded between the samples `before` and `after`.
 double mean_us(const StageStats::Sum& before, const StageStats::Sum& after) {
   const double count = after.count - before.count;
   return count == 0 ? 0 : 1e6 * (after.seconds - before.seconds) / count;

@@ -97,7 +97,8 @@ std::vector<NodeResponse> ClusterClient::query_all(const v1::DescribeRequest& wa
   const std::string request = wanted.SerializeAsString();
   const auto began = std::chrono::steady_clock::now();
   std::vector<NodeResponse> responses = query_in_parallel(endpoints_, security_, timeout_ms_, request);
-  // After a timeout the node may be frozen, and the probes would only time out too.
+  // Probe for a wrong port only if the queries failed quickly. After a timeout, the node may be frozen, and the probes
+  // would time out too.
   if (best_view(responses) == nullptr &&
       std::chrono::steady_clock::now() - began < std::chrono::milliseconds(timeout_ms_)) {
     for (NodeResponse& response : responses) {

@@ -42,10 +42,11 @@ class ClusterClient {
   int timeout_ms_;
 };
 
-/// The leader's view, or else that of the most up-to-date node. Null if no node responded.
+/// Returns the leader's view or, if the leader did not respond, the view of the most up-to-date node. Returns null if
+/// no node responded.
 [[nodiscard]] const MembershipView* best_view(const std::vector<NodeResponse>& responses);
 
-/// "host:port", or "unix:PATH".
+/// Converts a client URL to an endpoint: "host:port" or "unix:PATH".
 [[nodiscard]] std::string endpoint_of_url(const std::string& url);
 
 }  // namespace quorate

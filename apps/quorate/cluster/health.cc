@@ -16,7 +16,8 @@ bool is_endpoint_of(const v1::MemberDescription& member, const std::string& endp
                              [&](const std::string& url) { return endpoint_of_url(url) == endpoint; });
 }
 
-/// Builds a report for a node that sent none, because it is older or still catching up. Covers only the etcd API.
+/// Builds a health report for a node that did not send one, because it runs an older version or is still catching up.
+/// The report covers only the etcd API.
 health::NodeReport report_of_older(const MembershipView& view) {
   health::ServiceReport etcd = etcd::etcd_health(view.node.revision());
   etcd.first_group = GroupId(1);
@@ -51,7 +52,7 @@ health::NodeReport report_of_older(const MembershipView& view) {
   return report;
 }
 
-/// True if `other` comes from a node that is not in the cluster of `view`, which is the best view.
+/// True if `other` comes from a node of a different cluster than `view`. `view` must be the result of best_view().
 bool is_foreign(const MembershipView& view, const MembershipView& other) {
   const std::optional<health::NodeReport>& ours = view.health;
   const std::optional<health::NodeReport>& its = other.health;
@@ -82,7 +83,8 @@ std::vector<health::NodeReport> reports_of(const MembershipView& view, const std
   return reports;
 }
 
-/// The health rules see only the links between members. This adds the reason why this client's query failed.
+/// Reports a member that did not respond to this client, and why the query failed. The health rules cannot do this,
+/// because they see only the connections between members.
 void check_silent_member(const v1::MemberDescription& member, const std::vector<NodeResponse>& responses,
                          ClusterHealth& health) {
   const auto failed = std::ranges::find_if(responses, [&member](const NodeResponse& response) {
@@ -91,7 +93,7 @@ void check_silent_member(const v1::MemberDescription& member, const std::vector<
   std::string reason;
   if (failed != responses.end()) {
     const std::string& text = failed->view.error().text;
-    reason = ": " + text.substr(0, text.find(';'));  // without the advice on --endpoints
+    reason = ": " + text.substr(0, text.find(';'));  // strips the advice about --endpoints from the error text
   }
   const std::string silent = "member " + member.name() + " does not answer";
   if (health.summary.is_up(NodeId(member.id()))) {
@@ -118,7 +120,7 @@ void check_endpoint(const MembershipView& view, const std::vector<NodeResponse>&
     if (std::ranges::none_of(view.members, is_known)) {
       findings.push_back({.urgency = Urgency::later,
                           .kind = "wrong_endpoint",
-                          // The endpoint may also be another address of a member.
+                          // Report only the error, because the endpoint may be an unadvertised address of a member.
                           .headline = response.view.error().text,
                           .impact = "clients cannot connect to this address",
                           .advice = "correct --endpoints"});

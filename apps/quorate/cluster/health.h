@@ -20,9 +20,9 @@ struct ClusterHealth {
 /// `responses` must have at least one view.
 [[nodiscard]] ClusterHealth evaluate_health(const std::vector<NodeResponse>& responses);
 
-/// The response of that member, or null.
+/// Returns the response from the member with the given id, or null if it did not respond.
 [[nodiscard]] const NodeResponse* response_of(const std::vector<NodeResponse>& responses, std::uint64_t member);
-/// False if the member has no client URL that another machine could use. A missing response is then not a problem.
+/// False if the member has no client URL that another machine could use. Such a member is not expected to respond.
 [[nodiscard]] bool can_be_queried(const v1::MemberDescription& member);
 
 }  // namespace quorate

@@ -55,7 +55,8 @@ std::string hex_list(const std::vector<std::uint64_t>& ids) {
   return json::list(ids, [](std::uint64_t id) { return json::text(hex(id)); });
 }
 
-/// Prints the JSON output, which all member commands share. `changed`: the member that was changed, 0 for none.
+/// Prints the membership in the JSON format that all member commands share. `changed`: the id of the member that the
+/// command changed, or 0 for none.
 void print_json(const MembershipView& view, std::uint64_t changed = 0) {
   const std::size_t voters = view.voters.size();
   json::Object response;
@@ -90,7 +91,7 @@ int list(ClusterClient& cluster, const MemberOptions& options) {
 }
 
 int add(ClusterClient& cluster, const MemberOptions& options) {
-  const Result<MembershipView> before = cluster.fetch_view();  // finds the leader
+  const Result<MembershipView> before = cluster.fetch_view();  // locates the leader for change()
   if (before &&
       std::ranges::find(before->members, options.name, &v1::MemberDescription::name) != before->members.end()) {
     return print_error(kMemberCommand, "a member named " + options.name +
@@ -135,7 +136,7 @@ int add(ClusterClient& cluster, const MemberOptions& options) {
   return 0;
 }
 
-/// Returns 0 only if the member can be stopped safely.
+/// `quorate member can-stop`. Returns exit code 0 only if the member can be stopped safely.
 int can_stop(ClusterClient& cluster, const MemberOptions& options) {
   const Clock::time_point end = Clock::now() + std::chrono::seconds(options.stop_wait);
   for (;; std::this_thread::sleep_for(kMembershipPollInterval)) {
@@ -174,7 +175,7 @@ int change_one(ClusterClient& cluster, const MemberOptions& options, const char*
     return print_error(kMemberCommand, member.error().text);
   }
   const std::uint64_t id = (*member)->id();
-  etcdserverpb::MemberUpdateRequest request;  // also serves as a remove or promote request if it has no URLs
+  etcdserverpb::MemberUpdateRequest request;  // without URLs, it has the same encoding as a remove or promote request
   request.set_id(id);
   for (const std::string_view url : split_items(options.peer_urls)) {
     request.add_peerurls(std::string(url));

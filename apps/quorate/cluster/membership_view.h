@@ -24,7 +24,7 @@ struct MembershipView {
   std::vector<v1::MemberDescription> members;  ///< sorted by name
   quorum::PhaseSizes quorum_sizes;
   v1::NodeDescription node;                  ///< the node that responded; its id is 0 if it runs an older version
-  std::optional<health::NodeReport> health;  ///< decoded from `node`; none: the node runs an older version
+  std::optional<health::NodeReport> health;  ///< decoded from `node`; unset if the node runs an older version
 
   /// Finds a member by name, hexadecimal id or peer URL. Fails if there is no match or more than one.
   [[nodiscard]] Result<const v1::MemberDescription*> find(std::string_view name) const;
@@ -39,20 +39,22 @@ struct MembershipView {
 /// Parses a DescribeResponse. Returns nullopt if it is invalid.
 [[nodiscard]] std::optional<MembershipView> read_membership_view(const std::string& message);
 
-/// "leader", "voter", "learner", ...
+/// The member's role for display: "leader", "voter", "learner", etc.
 [[nodiscard]] std::string role_of(const MembershipView& view, const v1::MemberDescription& member);
 /// The member's role in ZooKeeper's tree: "weight 2 in group 1", "voter" or "observer". Empty if `view.node.tree()`
 /// does not list the member.
 [[nodiscard]] std::string tree_role_of(const MembershipView& view, std::uint64_t member);
-/// "up to date", "12 entries behind", "does not answer", "never started"; "-" if that is not known.
+/// The member's replication state for display: "up to date", "12 entries behind", "does not answer" or "never started".
+/// Returns "-" if the state is unknown.
 [[nodiscard]] std::string state_of(const MembershipView& view, const v1::MemberDescription& member);
 /// Formats a table. Each column is as wide as its widest cell. The first row is the header.
 [[nodiscard]] std::string table_of(std::vector<std::vector<std::string>> rows);
 /// A table of all members. Includes their ZooKeeper roles only if these differ from their cluster roles.
 [[nodiscard]] std::string describe_members(const MembershipView& view);
-/// "any 2 of n1, n2, n3", or "any 3 (phase 1) and any 1 (phase 2) of n1, n2, n3".
+/// Describes a quorum of `voters`: "any 2 of n1, n2, n3", or "any 3 (phase 1) and any 1 (phase 2) of n1, n2, n3".
 [[nodiscard]] std::string describe_quorum(const MembershipView& view, const std::vector<std::uint64_t>& voters);
-/// For example "No leader: 1 of 3 members reachable, 2 needed". Empty if there is a leader.
+/// Explains why there is no leader, such as "No leader: 1 of 3 members reachable, 2 needed". Empty if there is a
+/// leader.
 [[nodiscard]] std::string describe_lost_leader(const MembershipView& view);
 /// A JSON list of all members.
 [[nodiscard]] std::string members_as_json(const MembershipView& view);

@@ -28,7 +28,7 @@ std::string state_of_member(const MembershipView& view, const health::ClusterSum
   return role == "voter" && view.needs_leader() ? "follower" : role;
 }
 
-/// "-" if the service has no leader.
+/// The name of the service's leader, or "-" if it has none.
 std::string leader_of(const health::ClusterSummary& summary, const health::ServiceSummary& service) {
   return service.report->leader.is_none() ? "-" : summary.name_of(service.report->leader);
 }
@@ -84,7 +84,8 @@ ClusterStatus summarize_cluster(const std::vector<NodeResponse>& responses) {
     status.members.push_back({&member, response, state_of_member(view, health.summary, member, response)});
   }
   for (Finding& problem : health.findings) {
-    if (problem.kind != "member_restarts") {  // not a current problem, and scripts wait for this command to succeed
+    // Past restarts are not a current problem, and must not fail the command: scripts wait for it to succeed.
+    if (problem.kind != "member_restarts") {
       status.problems.push_back(std::move(problem.headline));
     }
   }

@@ -24,10 +24,10 @@ struct ClusterStatus {
   std::vector<std::string> problems;  ///< empty if the cluster is healthy
 };
 
-/// "12 B", "1.5 MiB".
+/// Formats a size for display, such as "12 B" or "1.5 MiB".
 [[nodiscard]] std::string size_text(std::uint64_t bytes);
 
-/// The result points into `responses`.
+/// Combines the nodes' responses into one status. The result holds pointers into `responses`.
 [[nodiscard]] ClusterStatus summarize_cluster(const std::vector<NodeResponse>& responses);
 
 /// Formats the status as text. At least one node must have responded.

@@ -25,12 +25,12 @@ std::string probe_port(const client::Endpoint& endpoint, std::string_view reques
 
 bool is_tls_port(client::Endpoint endpoint) {
   const auto security = std::make_shared<client::Security>();
-  security->skip_verify = true;  // nothing is sent after the handshake
+  security->skip_verify = true;  // safe, because nothing is sent after the handshake
   endpoint.security = security;
   return client::connect_to(endpoint, kProbeTimeoutMs).has_value();
 }
 
-/// Sends a members request, as a joining node does.
+/// Detects a peer port by sending it a members request, as a joining node does.
 bool is_peer_port(const client::Endpoint& endpoint) {
   const Buffer body = Buffer::adopt(peer::encode_members_request(""));
   peer::Frame frame;
@@ -43,7 +43,8 @@ bool is_peer_port(const client::Endpoint& endpoint) {
   return reader.next(frame) == peer::FrameReader::Found::frame;
 }
 
-/// "Zookeeper version: ...", or "This ZooKeeper instance is not currently serving requests".
+/// Detects a ZooKeeper port by its response to `srvr`, which is either "Zookeeper version: ..." or "This ZooKeeper
+/// instance is not currently serving requests".
 bool is_zookeeper_port(const client::Endpoint& endpoint) { return probe_port(endpoint, "srvr").contains("eeper "); }
 
 bool is_tikv_port(const client::Endpoint& endpoint) {

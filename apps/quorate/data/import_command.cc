@@ -27,7 +27,7 @@ struct ImportOptions {
   std::string etcd_wal_dir;       ///< etcd's WAL; --wal-dir names the WAL of the new member
   std::string zookeeper_log_dir;  ///< dataLogDir
   LiveMigration live;
-  server::ServerOptions server;  ///< filled from zoo.cfg; only the member options are used
+  server::ServerOptions server;  ///< parsed from zoo.cfg; only its member options are used
   zookeeper::ZookeeperSettings zookeeper;
 };
 

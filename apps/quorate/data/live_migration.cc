@@ -19,7 +19,7 @@ int refuse_move(const Error& error) {
 
 void say(const std::string& text) {
   std::printf("%s\n", text.c_str());
-  std::fflush(stdout);  // the output is read while the command still runs
+  std::fflush(stdout);  // show progress at once, even if stdout is a pipe or a file
 }
 
 }  // namespace

@@ -10,12 +10,13 @@ namespace quorate {
 
 struct LiveMigration {
   std::vector<std::string> servers;  ///< the client addresses of the old ensemble, as "HOST:PORT"
-  std::string listen;                ///< the address at which this member accepts and forwards clients; empty: none
+  /// The address on which to accept clients and relay them to the old ensemble; empty: no relay.
+  std::string listen;
   bool takes_over = false;
 };
 
-// Both functions return the exit code.
-/// Returns after the cutover, once the new member's data directory exists.
+// Replicates the old ensemble's tree. Returns after the cutover, once the new member's data directory exists. Like
+// take_over_ensemble(), returns the exit code.
 [[nodiscard]] int follow_ensemble(const LiveMigration& move, const zookeeper::ImportTarget& target);
 [[nodiscard]] int take_over_ensemble(const LiveMigration& move);
 

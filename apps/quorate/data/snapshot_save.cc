@@ -87,7 +87,8 @@ class FileWriter {
   off_t written_back_ = 0;
 };
 
-/// Lowers this process's priority in favor of nodes and clients. A failure is harmless.
+/// Lowers this process's CPU priority, so that it does not slow down nodes and clients on the same machine. A failure
+/// is harmless.
 void lower_priority() { (void)::setpriority(PRIO_PROCESS, 0, kNiceness); }
 
 Status fetch(const std::string& part, const std::vector<client::Endpoint>& endpoints) {

@@ -21,7 +21,7 @@ namespace quorate::dev {
 namespace {
 
 constexpr int kHttpTimeoutMs = 1000;  // long enough that a busy node is not reported as frozen
-constexpr int kZookeeperPort = 2181;  // this and the next two are the first node's ports
+constexpr int kZookeeperPort = 2181;  // default ports of the first node, here and in the next two lines
 constexpr int kTikvPort = 20'160;
 constexpr int kTxnPort = 21'160;
 
@@ -47,7 +47,8 @@ bool port_is_free(std::uint16_t port) {
 
 namespace {
 
-/// Call this before starting a node. Otherwise another process on the node's port could respond in its place.
+/// Fails if one of the node's ports is in use. Call this before starting the node; otherwise another process on that
+/// port could be mistaken for it.
 Status check_ports(const NodePlan& node, bool is_new_cluster) {
   for (const std::uint16_t port :
        {node.client_port, node.peer_port, node.zookeeper_port, node.tikv_port, node.txn_port}) {
@@ -129,7 +130,8 @@ NodePlan plan_chosen_ports(int index, bool with_all_apis, int first_port) {
   return node;
 }
 
-/// Fails if `flags` contradict the data of an existing cluster. Nodes that are already running never see the flags.
+/// Fails if `flags` contradict the settings stored in an existing cluster's data. The check is needed here because
+/// nodes that are already running never see the flags.
 Status check_flags_match_data(const Cluster& cluster, const std::vector<std::string>& flags) {
   const auto stored = posix::DataDirectory::look(cluster.folder().data_directory(cluster.nodes().front()));
   if (!stored || !stored->has_value()) {
@@ -185,7 +187,7 @@ std::vector<std::string> serve_arguments(const Cluster& cluster, const NodePlan&
   }
   if (node.tikv_port != 0) {
     arguments.push_back("--tikv-raw-listen=" + node.tikv_address());
-    arguments.emplace_back("--range-dead-after=30s");  // short enough to watch a repair
+    arguments.emplace_back("--range-dead-after=30s");  // short, so that the user can watch a range being repaired
   }
   if (node.txn_port != 0) {
     arguments.push_back("--tikv-txn-listen=" + node.txn_address());

@@ -27,9 +27,9 @@ struct NodeState {
 };
 
 struct ClusterPlan {
-  std::vector<std::string> flags{};  ///< `quorate serve` flags for the nodes, which validate them
+  std::vector<std::string> flags{};  ///< extra `quorate serve` flags; the nodes validate them
   bool with_all_apis = false;        ///< a new cluster also serves the ZooKeeper and TiKV APIs
-  std::size_t size = 0;              ///< a smaller cluster grows to this size; 0: the current size, or three
+  std::size_t size = 0;              ///< grow the cluster to this many nodes; 0: keep the size (3 if new)
   std::uint16_t first_port = 0;      ///< start of the port range, kPortsOfNode per node; 0: the default ports
 };
 
@@ -51,7 +51,7 @@ class Cluster {
   [[nodiscard]] const std::vector<NodePlan>& nodes() const { return folder_.nodes(); }
   /// True if open() created the cluster. None of its nodes has run yet.
   [[nodiscard]] bool is_new() const { return is_new_; }
-  /// The number of nodes before open().
+  /// The number of nodes that the cluster had before open() added any.
   [[nodiscard]] std::size_t old_size() const { return old_size_; }
   [[nodiscard]] Result<NodePlan> find(const std::string& name) const;
 
@@ -61,7 +61,7 @@ class Cluster {
   /// Sends SIGTERM, and SIGKILL after ten seconds. Returns false if the node was not running.
   [[nodiscard]] Result<bool> stop(const NodePlan& node);
   [[nodiscard]] NodeState state(const NodePlan& node) const;
-  /// A node that is down has no faults.
+  /// The faults currently injected into the node. A node that is down has none.
   [[nodiscard]] server::DevFaults faults(const NodePlan& node) const;
   /// True if the node's HTTP port responds, even if the node is not ready.
   [[nodiscard]] bool is_reachable(const NodePlan& node) const;

@@ -26,12 +26,12 @@ constexpr auto kReadyTimeout = std::chrono::seconds(30);
 constexpr int kReadyTimeoutMs = 100;
 constexpr auto kReadyInterval = std::chrono::milliseconds(10);
 constexpr auto kFollowInterval = std::chrono::milliseconds(250);
-constexpr int kExitInterrupted = 130;  // like a shell after Ctrl-C
+constexpr int kExitInterrupted = 130;  // the exit code that a shell reports after Ctrl-C
 
 std::atomic<bool> g_interrupted{false};
 
 int fail_with(const std::string& text) {
-  std::fflush(stdout);  // keeps the order of stdout and stderr
+  std::fflush(stdout);  // print the error after any buffered output
   std::fprintf(stderr, "quorate dev: %s\n", text.c_str());
   return 1;
 }
@@ -87,7 +87,8 @@ void undo_start(Cluster& cluster, const std::vector<NodePlan>& started) {
       (void)fail_with(forgotten.error().text);
     }
   } else if (std::vector<NodePlan> nodes = cluster.nodes(); nodes.size() > cluster.old_size()) {
-    nodes.resize(cluster.old_size());  // otherwise every later start would fail on a node that cannot join
+    // Drop the added nodes. Otherwise every later start would fail on a node that cannot join.
+    nodes.resize(cluster.old_size());
     (void)cluster.folder().write_nodes(std::move(nodes));
   }
 }
@@ -167,7 +168,7 @@ int heal(Cluster& cluster) {
 
 // ---- stopping -------------------------------------------------------------------------------------------
 
-/// Also stops the playground server. Returns the number of nodes that were running.
+/// Stops all nodes and the playground server. Returns the number of nodes that were running.
 Result<int> stop_all(Cluster& cluster) {
   QUORATE_TRY(stop_play(cluster.folder()));
   int stopped = 0;
@@ -274,7 +275,7 @@ int run_foreground(Cluster& cluster, const std::string& program) {
 
 // ---- commands -------------------------------------------------------------------------------------------
 
-/// ZooKeeper's tree and ranges need a protocol with a log.
+/// True if the selected consensus protocol has a replicated log, which ZooKeeper's tree and ranges require.
 bool has_log(const DevOptions& options) {
   return std::ranges::none_of(options.node_flags, [](std::string_view flag) {
     constexpr std::string_view kConsensus = "--consensus=";

@@ -31,7 +31,7 @@ bool wait_until(Condition holds) {
   return true;
 }
 
-/// Returns when the node has logged the change.
+/// Writes the node's fault file, and waits until the node logs that it has applied the change.
 Status set_faults(const Cluster& cluster, const NodePlan& node, DevFaults wanted) {
   const std::string path = cluster.folder().fault_file(node);
   const DevFaults before = cluster.faults(node);
@@ -95,7 +95,7 @@ bool has_linked_majority(const Cluster& cluster) {
   return 2 * std::ranges::count_if(cluster.nodes(), is_linked) > std::ssize(cluster.nodes());
 }
 
-/// Waits for any election in progress.
+/// Returns the current leader. If an election is in progress, waits for its result.
 Result<NodePlan> find_leader(const Cluster& cluster) {
   if (!keeps_log(cluster)) {
     return fail(ErrorCode::not_found,
@@ -131,7 +131,7 @@ void print_what_to_watch(const Cluster& cluster, const std::string& fault, const
   const std::vector<NodePlan> healthy = healthy_nodes(cluster);
   const NodePlan& other = healthy.empty() ? broken : healthy.front();
   const bool has_log = keeps_log(cluster);
-  // etcdctl refuses --endpoints while the variable is set.
+  // Override ETCDCTL_ENDPOINTS, because etcdctl rejects --endpoints while that variable is set.
   const auto at = [](const NodePlan& node) {
     return "ETCDCTL_ENDPOINTS=127.0.0.1:" + std::to_string(node.client_port) + " ";
   };

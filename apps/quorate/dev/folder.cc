@@ -23,7 +23,7 @@ namespace fs = std::filesystem;
 
 constexpr std::string_view kMark = "quorate-dev 1\n";
 constexpr std::string_view kIdentityBegins = "quorate-data ";
-constexpr std::size_t kNamesShown = 3;  // an error names at most this many foreign files
+constexpr std::size_t kNamesShown = 3;  // maximum number of unrelated files listed in an error message
 
 std::string read_text(const std::string& path) {
   std::ifstream file(path, std::ios::binary);
@@ -99,7 +99,8 @@ Result<posix::Descriptor> lock_folder(const std::string& path) {
   }
 }
 
-/// The names that `quorate serve` creates in a data directory: docs/internals/formats/data_directory.md.
+/// True if `quorate serve` creates a file with this name in a data directory. See
+/// docs/internals/formats/data_directory.md.
 bool is_name_of_node_data(std::string_view name) {
   constexpr std::string_view kNames[] = {"log",          "engine", "met_lives",    "met_lives.new",
                                          "identity.new", "member", "refused_copy", "forced_start"};
@@ -132,7 +133,7 @@ class Remover {
       file(path + "/identity");
     }
     file(path + "/lock");
-    ::rmdir(path.c_str());  // fails if it has other files
+    ::rmdir(path.c_str());  // fails, as intended, if the directory contains other files
   }
   [[nodiscard]] Status outcome() const { return outcome_; }
 
@@ -177,7 +178,7 @@ Status write_whole(const std::string& path, const std::string& text) {
 std::string absolute_path(const std::string& path) {
   std::error_code ignored;
   fs::path whole = fs::absolute(path, ignored).lexically_normal();
-  return (whole.has_filename() ? whole : whole.parent_path()).string();  // "dir/" is "dir"
+  return (whole.has_filename() ? whole : whole.parent_path()).string();  // strips a trailing slash
 }
 
 std::string NodePlan::client_url() const { return "http://127.0.0.1:" + std::to_string(client_port); }
@@ -201,7 +202,8 @@ std::optional<DevFolder> DevFolder::find_and_lock(const std::string& path) {
     return std::nullopt;
   }
   Result<posix::Descriptor> lock = lock_folder(absolute_path(path));
-  std::optional<DevFolder> folder = find(path);  // read again, because the folder may have changed before the lock
+  // Read the folder again, because it may have changed before we acquired the lock.
+  std::optional<DevFolder> folder = find(path);
   if (folder && lock) {
     folder->lock_ = std::move(*lock);
   }

@@ -46,10 +46,10 @@ struct NodePlan {
 inline constexpr std::size_t kMinNodes = 3;
 inline constexpr std::size_t kMaxNodes = 9;
 
-/// "n1" for the index 0.
+/// The name of the node with this index: "n1" for index 0.
 [[nodiscard]] inline std::string name_of_node(std::size_t index) { return "n" + std::to_string(index + 1); }
 
-/// Removes ".", ".." and a trailing slash.
+/// Returns `path` as an absolute path without ".", ".." or a trailing slash.
 [[nodiscard]] std::string absolute_path(const std::string& path);
 
 /// Replaces the file atomically.
@@ -73,7 +73,7 @@ class DevFolder {
 
   [[nodiscard]] std::string play_file(std::string_view ending) const { return path_ + "/play" + std::string(ending); }
 
-  /// Empty before the first start.
+  /// The nodes listed in the marker file. Empty before the first start.
   [[nodiscard]] const std::vector<NodePlan>& nodes() const { return nodes_; }
   /// Replaces the node list atomically.
   [[nodiscard]] Status write_nodes(std::vector<NodePlan> nodes);

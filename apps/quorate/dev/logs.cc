@@ -18,7 +18,7 @@ void print_logs(const DevFolder& folder, const std::vector<NodePlan>& nodes, boo
       std::streamoff& offset = offsets[node.name];
       std::ifstream file(folder.log_file(node));
       file.seekg(offset);
-      std::string timestamp;  // a line without one stays after the previous line
+      std::string timestamp;  // a line without a timestamp inherits that of the previous line
       // A line that ends at the end of the file, without a newline, is still being written.
       for (std::string line; std::getline(file, line) && !file.eof(); offset += std::ssize(line) + 1) {
         if (const std::size_t at = line.find(R"("ts":)"); at != std::string::npos) {

@@ -16,7 +16,7 @@ namespace {
 
 constexpr std::uint16_t kUsualPort = 7007;
 constexpr std::uint16_t kPortsToTry = 100;
-constexpr int kFirstUnusedPort = 5;  // an offset from --port
+constexpr int kFirstUnusedPort = 5;  // offset from --port of the first port that node n1 does not use
 constexpr const char* kFlag = "--serve=127.0.0.1:";
 constexpr auto kTimeout = std::chrono::seconds(10);
 
@@ -33,14 +33,16 @@ std::string address_in(const std::string& log_file) {
   return {};
 }
 
-/// A substring that identifies the command line of this folder's playground server. It contains the unique port.
+/// Returns the --serve flag of this folder's playground server. The flag contains the port, so it distinguishes that
+/// process from other playground servers.
 std::string mark_in(const std::string& log_file) {
   const std::string address = address_in(log_file);
   constexpr std::string_view kScheme = "http://";
   return address.empty() ? kFlag : "--serve=" + address.substr(kScheme.size(), address.size() - kScheme.size() - 1);
 }
 
-/// Picks a free port. With --port, it is one that the first node leaves unused.
+/// Picks a free port for the playground server. If the cluster was created with --port, picks a spare port from the
+/// first node's port range.
 int free_port(const DevFolder& folder) {
   const int chosen = chosen_port_of(folder.nodes());
   const int end = chosen == 0 ? kUsualPort + kPortsToTry : chosen + kPortsOfNode;

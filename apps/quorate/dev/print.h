@@ -15,7 +15,7 @@ namespace quorate::dev {
 
 /// Prints one line per node (pid, role, URLs, data directory), then the active faults.
 void print_table(const Cluster& cluster);
-/// Prints the same information as a JSON array.
+/// Prints the information of print_table() as a JSON array.
 void print_as_json(const Cluster& cluster);
 
 /// Prints commands to try. `program`: the command that runs `quorate dev` on this cluster.

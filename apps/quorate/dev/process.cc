@@ -31,7 +31,7 @@ std::string command_line_of(pid_t pid) {
   return text.str();
 }
 
-/// A zombie still has a pid, but counts as dead.
+/// True if the process is running. A zombie still has a pid, but counts as dead.
 bool is_alive(pid_t pid) {
   std::ifstream file("/proc/" + std::to_string(pid) + "/stat");
   std::string line;
@@ -76,7 +76,8 @@ std::vector<char*> pointers_to(std::vector<std::string>& args) {
     ::dup2(null, STDIN_FILENO);
     ::dup2(log, STDOUT_FILENO);
     ::dup2(log, STDERR_FILENO);
-    // Otherwise a pipe or a lock of the caller would stay open as long as the process runs.
+    // Close inherited descriptors on exec. Otherwise the child would keep the caller's pipes and locks open for as long
+    // as it runs.
     ::close_range(STDERR_FILENO + 1, ~0U, CLOSE_RANGE_CLOEXEC);
     std::vector<std::string> environment = environment_without_etcd();
     environment.insert(environment.begin(), plan.variables.begin(), plan.variables.end());

@@ -15,11 +15,11 @@ struct ProcessPlan {
   std::vector<std::string> arguments;  ///< the first one is the path of the program
   std::string log_file;                ///< receives stdout and stderr
   std::string pid_file;
-  bool dies_with_parent = false;         ///< the kernel stops it when this process exits
-  std::vector<std::string> variables{};  ///< "NAME=value", in addition to those of this process
+  bool dies_with_parent = false;         ///< the kernel stops the child when this process exits
+  std::vector<std::string> variables{};  ///< extra environment variables, as "NAME=value"
 };
 
-/// Returns the pid once exec has succeeded.
+/// Starts the process and writes its pid file. Returns the pid once exec has succeeded.
 [[nodiscard]] Result<pid_t> start_process(ProcessPlan plan);
 
 /// Returns the pid in `pid_file` if that process is running and has `word` in its command line, otherwise 0. The check

@@ -17,8 +17,8 @@ namespace {
 
 constexpr double kFullShare = 0.8;         // a quota or limit is nearly full at this fraction
 constexpr double kFewestDescriptors = 64;  // minimum number of free file descriptors
-constexpr double kManyLeaderChanges = 10;  // counted since the member started
-constexpr double kSecondsPerChange = 600;  // a longer average leadership is not a problem
+constexpr double kManyLeaderChanges = 10;  // threshold for leader changes since the member started
+constexpr double kSecondsPerChange = 600;  // leader changes that are rarer than this, on average, are not reported
 constexpr double kFewestRoundTrips = 10;   // minimum number of samples for a meaningful average
 constexpr double kTripsPerElection = 10;   // etcd's rule: an election timeout of at least ten round trips
 constexpr auto kCertificateEnds = std::chrono::days(30);
@@ -75,7 +75,8 @@ class ClusterChecker {
   void check_network(const v1::MemberDescription& member);
   void check_certificate(const v1::MemberDescription& member);
 
-  /// Adds `finding` if `text` differs between members. An empty string means unknown.
+  /// Adds `finding` if `text` returns different values for different members. An empty string means the value is
+  /// unknown.
   void compare(const std::function<std::string(const v1::MemberDescription&)>& text, Finding finding);
 
   [[nodiscard]] const MemberProbe& probe(const v1::MemberDescription& member) const {
@@ -122,7 +123,8 @@ void ClusterChecker::check_client_urls() {
   }
   for (const v1::MemberDescription& member : view_.members) {
     for (const std::string& url : member.client_urls()) {
-      const std::string host = url.starts_with("unix") ? "" : host_of(url);  // a unix socket is meant to be local
+      // Skip Unix sockets, which are local by design.
+      const std::string host = url.starts_with("unix") ? "" : host_of(url);
       if (host == "0.0.0.0" || host == "[::]" || (is_own_host(host) && hosts.size() > 1)) {
         findings_.push_back(
             {.urgency = Urgency::later,
@@ -161,7 +163,8 @@ void ClusterChecker::check_voters() {
   }
 }
 
-/// Reports removed members that still vote for the ZooKeeper tree. They keep their weight until a new member takes it.
+/// Reports removed members that still vote for the ZooKeeper tree. A removed member keeps its voting weight until a new
+/// member inherits it.
 void ClusterChecker::check_tree() {
   for (const v1::TreeMember& voter : view_.node.tree()) {
     if (voter.weight() != 0 && view_.find(voter.id()) == nullptr) {

@@ -17,14 +17,14 @@ namespace quorate {
 /// The results of additional requests to one member, beyond its Describe response.
 struct MemberProbe {
   std::string metrics;         ///< the text of /metrics; empty if unavailable
-  std::string peer_url_error;  ///< why its peer URL cannot be reached from here
+  std::string peer_url_error;  ///< the error from connecting to the member's peer URL; empty on success
   /// The remaining validity of the certificate on the member's client port. Unset if the port does not use TLS.
   std::optional<std::chrono::seconds> certificate_validity;
 };
 
 struct ClusterObservations {
   std::vector<NodeResponse> responses;
-  std::map<std::uint64_t, MemberProbe> probes;  ///< by member
+  std::map<std::uint64_t, MemberProbe> probes;  ///< keyed by member id
   double now = 0;                               ///< Unix time in seconds
 };
 

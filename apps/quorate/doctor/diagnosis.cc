@@ -42,7 +42,8 @@ MemberProbe probe_member(const std::string& endpoint, const v1::MemberDescriptio
   return probe;
 }
 
-/// After startup, members need a moment to connect to each other and to discover the leaders.
+/// True if the findings could be caused by a recent start: members need a moment to connect to each other and to
+/// discover the leaders.
 bool may_be_starting(const std::vector<NodeResponse>& responses) {
   return best_view(responses) != nullptr &&
          std::ranges::any_of(evaluate_health(responses).findings, [](const Finding& one) {
@@ -63,7 +64,7 @@ Diagnosis examine_running(ClusterClient& cluster, std::chrono::seconds link_time
   }
   for (const NodeResponse& response : responses) {
     if (const std::string& text = response.view.error().text; text.contains(" refused: ")) {
-      return {.failed_requests = {text}};  // the node is up, and its error says what is missing
+      return {.failed_requests = {text}};  // the node is up but rejected the request; its error says why
     }
   }
   std::string reason = "no member is reachable";

@@ -14,7 +14,7 @@ namespace quorate {
 
 /// The findings, and a list of everything that could not be checked.
 struct Diagnosis {
-  std::string summary;  ///< a table, or empty
+  std::string summary;  ///< a table of members or directories; may be empty
   std::vector<Finding> findings;
   std::vector<std::string> failed_requests;
   std::string checked;
@@ -22,7 +22,8 @@ struct Diagnosis {
   std::map<std::string, std::int64_t> election_timeouts_ms;  ///< the effective timeouts, by member name
 };
 
-/// Blocking. `link_timeout`: how long to wait for responsive members to connect to each other.
+/// Diagnoses a running cluster. Blocking. `link_timeout`: how long to wait for responsive members to connect to each
+/// other.
 [[nodiscard]] Diagnosis examine_running(ClusterClient& cluster, std::chrono::seconds link_timeout);
 /// Like examine_running(), but uses responses that the caller already has. At least one of them must have a view.
 [[nodiscard]] Diagnosis examine_responses(const ClusterClient& cluster, std::vector<NodeResponse> responses);

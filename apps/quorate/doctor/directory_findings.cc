@@ -116,7 +116,8 @@ void check_files(const StoppedDirectory& directory, std::vector<Finding>& findin
   }
 }
 
-/// The directories of one cluster must have the same identity, except for the member id.
+/// Reports differences between two data directories. Directories of the same cluster must have the same identity,
+/// except for the member id.
 void compare_with(const StoppedDirectory& first, const StoppedDirectory& other, std::vector<Finding>& findings) {
   const posix::DataIdentity& one = first.identity->who;
   const posix::DataIdentity& two = other.identity->who;

@@ -11,9 +11,9 @@ namespace quorate {
 using health::Finding;
 using health::Urgency;
 
-/// A numbered list with three lines for each finding.
+/// Formats the findings as a numbered list, with three lines for each.
 [[nodiscard]] std::string describe_findings(const std::vector<Finding>& findings);
-/// A JSON list.
+/// Formats the findings as a JSON array.
 [[nodiscard]] std::string findings_as_json(const std::vector<Finding>& findings);
 
 }  // namespace quorate

@@ -37,22 +37,22 @@ class ServiceSafePointGuard {
   ServiceSafePointGuard(const ServiceSafePointGuard&) = delete;
   ServiceSafePointGuard& operator=(const ServiceSafePointGuard&) = delete;
 
-  /// One attempt to choose the timestamp.
+  /// Makes one attempt to choose the backup's timestamp and to set the service safe point there.
   Status take() {
     const Result<ranges::mvcc::Timestamp> now = take_timestamp(client_);
     QUORATE_TRY(now);
     at_ = *now;
     return set(ErrorCode::busy);
   }
-  /// One attempt to renew, if a renewal is due.
+  /// Makes one attempt to renew the service safe point, if a renewal is due.
   Status renew() { return std::chrono::steady_clock::now() < renew_at_ ? Status() : set(ErrorCode::invalid); }
   [[nodiscard]] ranges::mvcc::Timestamp at() const { return at_; }
 
  private:
   static constexpr std::chrono::seconds kShortestTtl{5};
   static constexpr std::chrono::minutes kLongestTtl{10};
-  /// Each renewal fetches a timestamp. After a minute without one, the cluster's time may jump and expire the service
-  /// safe point.
+  /// The maximum interval between renewals. Each renewal fetches a timestamp. After a minute without any timestamp
+  /// request, the cluster's time may jump and expire the service safe point.
   static constexpr std::chrono::seconds kLongestPause{30};
 
   Status set(ErrorCode if_passed) {
@@ -121,7 +121,7 @@ class Saver {
     from_ = range.end;
     return {};
   }
-  /// One attempt.
+  /// Makes one attempt to save the page that starts at `from_`.
   Status save_page(ServiceSafePointGuard& service_safe_point) {
     QUORATE_TRY(service_safe_point.renew());
     const Result<ranges::Reply> page = read_page_at(client_, service_safe_point.at(), from_);

@@ -38,7 +38,7 @@ std::uint32_t checksum_of_frame(char kind, ByteView content, std::uint32_t befor
   return codec::crc32c(content, codec::crc32c({&kind, 1}, before));
 }
 
-/// Nothing if the file ends, or the frame is damaged. Updates `checksum`.
+/// Returns nullopt if the file ends, or the frame is damaged. Updates `checksum`.
 std::optional<std::pair<char, Buffer>> read_frame(std::istream& file, std::uint32_t& checksum) {
   char head[kFrameHeadBytes] = {};
   file.read(head, sizeof head);

@@ -19,9 +19,9 @@
 
 namespace quorate::range_cli {
 
-/// The contents of a file up to some point.
+/// Running totals over the part of a backup file that has been written or read so far.
 struct BackupTotals {
-  ranges::mvcc::Timestamp timestamp = 0;  ///< at which all keys were read; 0: the key space is raw
+  ranges::mvcc::Timestamp timestamp = 0;  ///< the backup's snapshot timestamp; 0 for a raw key space
   std::uint64_t ranges = 0;
   std::uint64_t keys = 0;
   std::uint64_t bytes = 0;  ///< keys and values
@@ -30,7 +30,7 @@ struct BackupTotals {
   [[nodiscard]] ranges::KeySpaceKind kind() const {
     return timestamp == 0 ? ranges::KeySpaceKind::raw : ranges::KeySpaceKind::transactional;
   }
-  /// False unless the keys are strictly ascending.
+  /// Adds `pairs` to the totals. Returns false unless the keys are strictly ascending.
   [[nodiscard]] bool add(std::span<const ranges::Pair> pairs);
   /// As in "7 keys (1.5 MiB) in 3 ranges".
   [[nodiscard]] std::string text() const;
@@ -46,7 +46,7 @@ class BackupWriter {
   BackupWriter& operator=(const BackupWriter&) = delete;
 
   [[nodiscard]] Status open();
-  /// For a transactional key space, before the first range.
+  /// Writes the snapshot timestamp of a transactional backup. Call it before the first begin_range().
   [[nodiscard]] Status set_timestamp(ranges::mvcc::Timestamp timestamp);
   [[nodiscard]] Status begin_range(ByteView start, bool is_manual_split);
   [[nodiscard]] Status add(std::span<const ranges::Pair> pairs);
@@ -61,7 +61,7 @@ class BackupWriter {
   struct Place {
     BackupTotals totals;
     std::uint64_t offset = 0;
-    std::uint32_t checksum = 0;  ///< of the frames before `offset`
+    std::uint32_t checksum = 0;  ///< chained checksum of all frames before `offset`
   };
 
   [[nodiscard]] Status write_frame(char kind, ByteView content);

@@ -16,7 +16,7 @@ namespace {
 
 using ranges::Step;
 
-/// Each key of a split command creates a group on three nodes at once.
+/// Limits the size of a split command, because each of its keys creates a consensus group on three nodes at once.
 constexpr std::size_t kKeysPerCommand = 250;
 constexpr const char* kByOperator = "an operator asked for it";
 
@@ -40,7 +40,7 @@ Result<std::vector<std::string>> collect_split_keys(const Options& options) {
     QUORATE_TRY(key);
     keys.push_back(*key);
   }
-  std::erase(keys, "");  // the first range begins there already
+  std::erase(keys, "");  // the first range already starts at the empty key
   std::ranges::sort(keys);
   keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
   return keys;

@@ -145,7 +145,8 @@ Result<std::string> RangeClient::call(Access access, std::string_view name, std:
 }
 
 Status RangeClient::repeat(const std::function<Status()>& attempt) const {
-  std::optional<std::chrono::steady_clock::time_point> deadline;  // from the first failure: an attempt may take long
+  // The timeout starts at the first failure, because one attempt may take long.
+  std::optional<std::chrono::steady_clock::time_point> deadline;
   Progress progress;
   for (auto pause = std::chrono::milliseconds(10);; pause = std::min(2 * pause, kLongestPause)) {
     if (g_is_range_command_interrupted != 0) {
@@ -277,7 +278,7 @@ ClusterClient RangeClient::cluster() const { return ClusterClient(join(endpoints
 void catch_interruptions() {
   for (const int signal : {SIGINT, SIGTERM, SIGHUP}) {
     if (std::signal(signal, note_interruption) == SIG_IGN) {
-      std::signal(signal, SIG_IGN);  // as under nohup
+      std::signal(signal, SIG_IGN);  // keep ignoring a signal that was ignored, as under nohup
     }
   }
 }

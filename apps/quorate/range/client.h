@@ -29,8 +29,8 @@ class RangeClient {
   /// `timeout`: how long repeat() keeps retrying.
   RangeClient(std::string_view endpoints, client::Security security, std::chrono::seconds timeout);
 
-  /// Call it first. Tries each endpoint once, until one serves the `wanted` key space, or any if none is wanted. It
-  /// learns the nodes and the other endpoints.
+  /// Call it first. Tries each endpoint once, until one serves the `wanted` key space (any key space if `wanted` is
+  /// unset). Also discovers the nodes and the other endpoints.
   [[nodiscard]] Status connect(std::optional<ranges::KeySpaceKind> wanted);
   /// The wanted key space, or all that the member serves. Not empty.
   [[nodiscard]] const std::vector<ranges::KeySpaceKind>& key_spaces() const { return key_spaces_; }
@@ -38,17 +38,18 @@ class RangeClient {
   void use(ranges::KeySpaceKind kind) { kind_ = kind; }
   [[nodiscard]] ranges::KeySpaceKind kind() const { return kind_; }
 
-  /// One attempt. After ErrorCode::busy, a retry may succeed.
+  /// Sends the call once, without retrying. After ErrorCode::busy, a retry may succeed.
   [[nodiscard]] Result<std::string> call(Access access, std::string_view name, std::string_view request);
   /// Retries `attempt` while it fails with ErrorCode::busy.
   [[nodiscard]] Status repeat(const std::function<Status()>& attempt) const;
-  /// One attempt at each endpoint, with an empty request. A member may respond twice, or not at all.
+  /// Sends the call once to each endpoint, with an empty request, and returns the responses. A member may respond
+  /// twice, or not at all.
   [[nodiscard]] std::vector<std::string> query_all_members(std::string_view name);
 
   // ---- these retry their calls
   [[nodiscard]] Status run_admin_command(const ranges::AdminCommand& command);
   [[nodiscard]] Result<ranges::RangeList> list(const ranges::ListQuery& query);
-  /// At most `query.limit` ranges, from as many pages as that takes.
+  /// Calls `visit` for at most `query.limit` ranges, fetching as many pages as needed.
   [[nodiscard]] Status for_each_range(ranges::ListQuery query,
                                       const std::function<void(const ranges::RangeReport&)>& visit);
   [[nodiscard]] Status refresh_nodes();
@@ -60,7 +61,7 @@ class RangeClient {
   [[nodiscard]] Result<std::vector<NodeId>> find_nodes(std::string_view names) const;
   [[nodiscard]] std::string name_of(NodeId node) const;
   [[nodiscard]] std::string names_of(const std::vector<NodeId>& nodes) const;
-  /// For the calls about the cluster's members.
+  /// A client with the same endpoints, for cluster membership calls.
   [[nodiscard]] ClusterClient cluster() const;
   [[nodiscard]] std::chrono::seconds timeout() const { return timeout_; }
 

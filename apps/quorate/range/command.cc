@@ -81,7 +81,7 @@ void add_repairs(CLI::App& app, Options& options) {
   load->add_flag("--dry-run", options.is_dry_run, "only check the file; needs no cluster");
 }
 
-/// Empty if the command has the arguments that it needs.
+/// Returns an error message if the command lacks required arguments; otherwise an empty string.
 std::string_view missing_arguments(const CLI::App& command, const Options& options) {
   const std::string& name = command.get_name();
   if (name == "show" && options.range == 0 && command.count("--at") == 0) {
@@ -96,7 +96,7 @@ std::string_view missing_arguments(const CLI::App& command, const Options& optio
   return "";
 }
 
-/// The key space that the flag or the ids of ranges name.
+/// Sets `options.key_space` from --key-space, the command or the range ids. Fails if they conflict.
 Status choose_key_space(const std::string& command, const std::string& flag, Options& options) {
   for (const ranges::KeySpaceKind kind : ranges::kKeySpaceKinds) {
     if (flag == ranges::label_of(kind)) {

@@ -40,7 +40,7 @@ struct Options {
 };
 
 // show.cc
-/// This and list_nodes() cover all key spaces of the client.
+/// list_ranges() and list_nodes() cover all key spaces of the client.
 [[nodiscard]] Status list_ranges(RangeClient& client, const Options& options);
 [[nodiscard]] Status show_range(RangeClient& client, const Options& options);
 [[nodiscard]] Status list_nodes(RangeClient& client, const Options& options);
@@ -53,7 +53,7 @@ struct Options {
 [[nodiscard]] Status split_ranges(RangeClient& client, const Options& options);
 [[nodiscard]] Status merge_range(RangeClient& client, const Options& options);
 [[nodiscard]] Status move_range(RangeClient& client, const Options& options);
-/// The keys of `all` must be sorted. There may be any number of them.
+/// Splits at all keys of `all`, in batches. The keys must be sorted.
 [[nodiscard]] Status split_at(RangeClient& client, const ranges::SplitCommand& all);
 
 // These cover all key spaces of the client.
@@ -66,7 +66,7 @@ struct Options {
 [[nodiscard]] std::string timestamp_text(ranges::mvcc::Timestamp ts);
 
 [[nodiscard]] Status back_up(RangeClient& client, const Options& options);
-/// Connects the client itself, after it has checked the file.
+/// Unlike the other commands, takes an unconnected `client`: it checks the backup file first, and then connects.
 [[nodiscard]] Status restore(RangeClient& client, const Options& options);
 
 }  // namespace quorate::range_cli

@@ -31,13 +31,14 @@ Status check_room(const RangeClient& client, const ranges::NodeTotals& drained) 
                   std::to_string(others) + " others can take replicas. Add a node first: `quorate serve --join`");
 }
 
-/// The node as one key space knows it.
+/// The node's state and totals in one key space.
 struct Share {
   ranges::KeySpaceKind kind;
   ranges::NodeTotals totals;
 };
 
-/// The result is not empty. A node that was lost before a key space was bootstrapped is not in that key space.
+/// Looks up the node in each key space, and fails if it is in none. A node that was lost before a key space was
+/// bootstrapped is not in that key space.
 Result<std::vector<Share>> find_shares(RangeClient& client, std::string name) {
   std::vector<Share> shares;
   Error unknown;
@@ -56,7 +57,8 @@ Result<std::vector<Share>> find_shares(RangeClient& client, std::string name) {
   return shares.empty() ? Result<std::vector<Share>>(std::unexpected(unknown)) : shares;
 }
 
-/// Changes nothing unless every key space has room.
+/// Starts or cancels the drain in all key spaces. A drain starts only if each key space has enough other nodes for the
+/// replicas.
 Status set_draining(RangeClient& client, const std::vector<Share>& shares, bool is_draining) {
   for (const Share& share : shares) {
     client.use(share.kind);
@@ -70,7 +72,7 @@ Status set_draining(RangeClient& client, const std::vector<Share>& shares, bool 
   return {};
 }
 
-/// The timeout restarts whenever a replica leaves.
+/// Waits until the node has no replicas. The timeout restarts whenever a replica leaves the node.
 Status wait_until_empty(RangeClient& client, const std::string& id, std::uint64_t at_first) {
   Progress progress;
   for (std::uint64_t min = at_first; min > 0;) {
@@ -96,7 +98,8 @@ Status wait_until_empty(RangeClient& client, const std::string& id, std::uint64_
   return {};
 }
 
-/// The cluster gives the vote of a draining node to a learner. Without a usable learner, the node leaves as a voter.
+/// Waits for the cluster to promote a learner in place of the draining voter, then removes the node. If there is no
+/// usable learner, the node is removed while it is still a voter.
 Status try_to_remove(RangeClient& client, NodeId node, const std::string& name) {
   ClusterClient cluster = client.cluster();
   const Result<MembershipView> view = cluster.fetch_view();

@@ -16,7 +16,7 @@ namespace quorate::range_cli {
 /// Raw: the page after `last`, whose Reply::view is not 0.
 [[nodiscard]] Result<ranges::Reply> read_next_page(RangeClient& client, const ranges::Reply& last,
                                                    const std::string& from);
-/// Transactional. See ranges::PageQuery.
+/// Transactional: reads the page that starts at `from`, at the timestamp `at`. See ranges::PageQuery.
 [[nodiscard]] Result<ranges::Reply> read_page_at(RangeClient& client, ranges::mvcc::Timestamp at,
                                                  const std::string& from);
 

@@ -14,7 +14,7 @@ namespace quorate::range_cli {
 namespace {
 
 struct Recovery {
-  ranges::Descriptor named;  ///< the lost range, or the one whose child was never reported
+  ranges::Descriptor named;  ///< the lost range, or the parent of a split child that was never reported
   ranges::RecoveryPlan plan;
 
   [[nodiscard]] std::string_view loss_of(const ranges::Copy& copy) const {
@@ -37,7 +37,7 @@ bool cannot_serve(const ranges::RangeReport& range) {
   return range.condition == ranges::Condition::no_majority || range.condition == ranges::Condition::no_leader;
 }
 
-/// The ranges that have no leader, or no range right after them.
+/// The ranges that have no leader or no majority, or that are followed by a gap in the key space.
 Result<std::vector<ranges::Descriptor>> find_suspects(RangeClient& client, const Options& options) {
   std::vector<ranges::Descriptor> suspects;
   ranges::Descriptor left;
@@ -73,7 +73,7 @@ Result<std::vector<Recovery>> plan_recoveries(RangeClient& client, const Options
     ranges::Copy last{.end = std::string(1, '\0')};
     for (const ranges::Descriptor& range : *suspects) {
       if (!range.start.empty() && last.contains(range.start)) {
-        continue;  // the log of its left neighbour has absorbed it
+        continue;  // already covered: the left neighbour's log has a merge that absorbs this range
       }
       std::optional<ranges::RecoveryPlan> plan;
       const auto fetch = [&]() -> Status {
@@ -94,7 +94,7 @@ Result<std::vector<Recovery>> plan_recoveries(RangeClient& client, const Options
   return recoveries;
 }
 
-/// Call it if there is no plan. Fails if a named range does not exist, or if any range cannot serve.
+/// Call it if no recovery was planned. Fails if a named range does not exist, or if any range cannot serve.
 Status check_nothing_to_do(RangeClient& client, const Options& options) {
   std::vector<std::uint64_t> unknown = options.ranges;
   std::string stalled;

@@ -1,7 +1,8 @@
 // `quorate range restore`.
 //
 // It checks the whole file, splits at the saved bounds, and writes the keys in batches. In a transactional key space
-// the batches are ordinary transactions with this cluster's timestamps, so no clock can hide them from later ones.
+// the batches are ordinary transactions with this cluster's timestamps, so later transactions see them even if the two
+// clusters' clocks differ.
 
 #include <utility>
 
@@ -20,7 +21,8 @@ using ranges::Pair;
 constexpr std::size_t kRangesPerLoad = 64;
 constexpr std::size_t kBytesAroundPair = 24;
 
-/// One attempt. If the result has no pair, no key exists between `from` and its Reply::next.
+/// Makes one attempt to find a key at or after `from`. If the result has no pair, no key exists between `from` and its
+/// Reply::next.
 Result<ranges::Reply> look_for_key(RangeClient& client, const std::string& from) {
   if (client.kind() == ranges::KeySpaceKind::transactional) {
     const Result<ranges::mvcc::Timestamp> now = take_timestamp(client);
@@ -120,8 +122,8 @@ class Loader {
   posix::SystemEntropy entropy_;
   Progress progress_;
   std::vector<Pair> batch_;
-  std::size_t bytes_ = 0;   ///< of the batch
-  std::size_t ranges_ = 0;  ///< of the batch
+  std::size_t bytes_ = 0;   ///< approximate encoded size of `batch_`
+  std::size_t ranges_ = 0;  ///< number of ranges that begin in `batch_`
   std::uint64_t keys_ = 0;
   std::uint64_t expired_ = 0;
 };

@@ -23,7 +23,7 @@ namespace quorate {
 namespace {
 
 constexpr int kQueryTimeoutMs = 1500;   // an unresponsive member must not stall the web UI
-constexpr int kOnceTimeoutMs = 10'000;  // for logins and keys, which go to one member only
+constexpr int kOnceTimeoutMs = 10'000;  // timeout for logins and key requests, which go to one member only
 
 const ui::ApiResponse kNotFound{.status = 404, .json = R"({"error":"unknown API request"})"};
 
@@ -46,7 +46,8 @@ ui::ApiResponse failure(const Error& error) {
   return {.status = needs_login ? 401 : 503, .json = json::Object().text("error", reason).done()};
 }
 
-/// If no member responded, returns the first one's error, such as "permission denied".
+/// Formats the members' responses with `as_json`. If every query failed, returns the first error, such as "permission
+/// denied".
 ui::ApiResponse from_members(const std::vector<NodeResponse>& responses,
                              std::string (*as_json)(const std::vector<NodeResponse>&)) {
   return best_view(responses) != nullptr ? ui::ApiResponse{.json = as_json(responses)}
@@ -78,7 +79,7 @@ ui::ApiResponse find_problems(ClusterClient& cluster) {
                       .done()};
 }
 
-/// A member that runs an older version reports no load, so its load is null.
+/// Fetches the load statistics of every member. The entry is null for a member that runs an older version.
 ui::ApiResponse collect_load(ClusterClient& cluster) {
   const std::vector<NodeResponse> responses = cluster.query_all();
   if (best_view(responses) == nullptr) {
@@ -100,7 +101,7 @@ ui::ApiResponse collect_load(ClusterClient& cluster) {
   return {.json = json::Object().add("members", json::list(members, [](const auto& one) { return one.get(); })).done()};
 }
 
-/// Responds with null if the member does not serve the key space.
+/// Fetches the map of a key space's ranges. Responds with null if the member does not serve that key space.
 ui::ApiResponse map_ranges(const std::string& endpoint, const client::Security& security,
                            const ui::ApiRequest& api_request) {
   const auto number = [&api_request](std::string_view name) {
@@ -142,8 +143,8 @@ ui::ApiResponse ApiHandler::describe_features() const {
                       .done()};
 }
 
-/// The messages that each member has sent. The parameter `after` gives the last known message of each member, as
-/// "ID:NUMBER,...".
+/// Fetches the consensus messages that each member has sent. The parameter `after` gives, for each member, the number
+/// of the last message that the web UI has seen, as "ID:NUMBER,...".
 ui::ApiResponse ApiHandler::collect_messages(const ui::ApiRequest& api_request) const {
   v1::DescribeRequest request;
   auto& seen = *request.mutable_seen_messages()->mutable_numbers();
@@ -159,14 +160,16 @@ ui::ApiResponse ApiHandler::collect_messages(const ui::ApiRequest& api_request) 
   return from_members(cluster.query_all(request), messages_as_json);
 }
 
-/// "put" and "delete" take `key`, `revision` and `value`, with bytes in hexadecimal. "lead" takes `member`.
+/// Handles the requests that modify the cluster. "put" and "delete" take the parameters `key`, `revision` and `value`,
+/// with bytes in hexadecimal. "lead" transfers leadership to the parameter `member`.
 ui::ApiResponse ApiHandler::change(const ui::ApiRequest& api_request) const {
   const client::Security security = security_for(api_request);
   if (api_request.name == "lead") {
     etcdserverpb::MoveLeaderRequest request;
     request.set_targetid(parse_number(api_request.parameter("member"), 16).value_or(0));
     ClusterClient cluster(source_.endpoints, security, kQueryTimeoutMs);
-    if (const Result<MembershipView> view = cluster.fetch_view(); !view) {  // finds the leader, which gets the request
+    // fetch_view() locates the leader, so that change() sends the request to it.
+    if (const Result<MembershipView> view = cluster.fetch_view(); !view) {
       return failure(view.error());
     }
     const Result<std::string> moved = cluster.change("/etcdserverpb.Maintenance/MoveLeader", request);

@@ -13,7 +13,7 @@ namespace quorate {
 
 /// `responses` must have at least one view. The first view is from the node that serves the web UI.
 [[nodiscard]] std::string cluster_as_json(const std::vector<NodeResponse>& responses);
-/// A list with an object for each service. The leader is given by name, not by id.
+/// A JSON array with one object per service. The leader is given by name, not by id.
 [[nodiscard]] std::string services_as_json(const health::ClusterSummary& summary);
 /// The events and samples of all members that responded.
 [[nodiscard]] std::string history_as_json(const std::vector<NodeResponse>& responses);

@@ -37,7 +37,8 @@ class NotFoundHandler final : public rpc::HttpHandler {
   }
 };
 
-/// The web UI's URL contains this key, so that other local users cannot use the operator's credentials.
+/// Generates the secret that is part of the web UI's URL, so that other local users cannot use the operator's
+/// credentials.
 std::string random_key() {
   posix::SystemEntropy entropy;
   std::string key(32, '\0');

@@ -40,7 +40,8 @@ Result<std::unique_ptr<client::RpcClient>> connect(const std::string& endpoint, 
   return std::make_unique<client::RpcClient>(std::move(*socket), *where);
 }
 
-/// The first key after all keys with this prefix; "\0" if there is none, which means the end of the store.
+/// The range end for a prefix scan: the first key after all keys with this prefix. If there is no such key, returns
+/// "\0", which etcd treats as the end of the key space.
 std::string end_of_prefix(std::string prefix) {
   while (prefix.ends_with('\xFF')) {
     prefix.pop_back();
@@ -60,15 +61,16 @@ json::Object describe_key(const mvccpb::KeyValue& line) {
       .text("lease", line.lease() == 0 ? "" : hex(static_cast<std::uint64_t>(line.lease())));
 }
 
-/// A key or a folder in a list.
+/// One entry of a key listing: a key, or a folder of keys with a common prefix.
 struct ListedName {
   std::string name;
   bool is_folder = false;
   std::int64_t revision = 0;
-  std::int64_t keys_left = 0;  ///< the number of keys with the list's prefix, from this entry on
+  std::int64_t keys_left = 0;  ///< the number of keys under the listed prefix, starting at this entry
 };
 
-/// A leading slash does not start a folder.
+/// Appends the keys of `response` to `names`, grouping them into folders at the first slash after `prefix`. A slash at
+/// the very start of a key does not count.
 void add_listed_names(const etcdserverpb::RangeResponse& response, const std::string& prefix,
                       std::vector<ListedName>& names) {
   std::int64_t keys_left = response.count();
@@ -83,7 +85,7 @@ void add_listed_names(const etcdserverpb::RangeResponse& response, const std::st
   }
 }
 
-/// The last of `names` is not shown: the next page begins with it.
+/// Formats one page of a key listing. The last element of `names` is omitted, because the next page begins with it.
 std::string listed_names_as_json(const std::vector<ListedName>& names, std::int64_t revision) {
   std::vector<std::string> entries;
   for (std::size_t i = 0; i + 1 < names.size(); ++i) {

@@ -16,14 +16,14 @@ namespace quorate {
 
 struct KeyList {
   std::string prefix;
-  std::string from;           ///< "next" of the previous page; empty: the first page
+  std::string from;           ///< the "next" field of the previous page; empty for the first page
   std::int64_t revision = 0;  ///< 0: the current revision
 };
 
 class KeyReader {
  public:
   static constexpr int kPageKeys = 100;
-  static constexpr int kMaxReads = 25;  ///< per page; each large folder costs one read
+  static constexpr int kMaxReads = 25;  ///< maximum Range requests per page; each large folder costs one
   static constexpr int kMaxVersions = 50;
   static constexpr std::size_t kMaxValueBytes = 16384;  ///< a longer value is truncated
 

@@ -50,7 +50,7 @@ using CellOutcome = std::variant<Chosen, CellReadServed, CellRefused>;
 
 class CellCore : public Core {
  public:
-  /// Like step(), for requests. All proposals of a loop iteration arrive in one batch.
+  /// Submits client proposals; one call is one step of the core. All proposals of a loop iteration arrive in one batch.
   virtual void propose(std::span<const CellProposal> batch) = 0;
   virtual void read(const CellRead& read) = 0;
   /// Appends the outcomes since the last call, in order, to `out`.

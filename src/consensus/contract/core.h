@@ -3,7 +3,7 @@
 //
 // Invariants: 1. a core has no I/O, clock, thread, lock, log, callback or randomness: equal inputs give equal effects.
 //             2. effects are taken after every step and processed in order, by the rules of executor.h.
-//             3. a core never reads payload bytes; it keeps a payload only until its Persist was taken.
+//             3. a core never reads payload bytes; it keeps a payload only until the runtime has taken its Persist.
 // A CoreFactory builds a core from CoreConfig and PersistedState. Only src/consensus/protocols knows all protocols by
 // name; other folders use them through protocol.h. A core runs on the loop of its group's runtime.
 
@@ -41,26 +41,27 @@ struct CoreConfig {
   bool check_quorum = true;
   /// Only for protocols with CoreFactory::supports_quorum_sizes. The sizes must be valid for the number of voters.
   quorum::PhaseSizes quorum_sizes;
-  std::size_t window_messages = 64;   ///< appends in flight per follower
-  std::size_t window_entries = 8192;  ///< entries in flight per follower
+  std::size_t window_messages = 64;   ///< maximum number of appends in flight per follower
+  std::size_t window_entries = 8192;  ///< maximum number of entries in flight per follower
   std::size_t max_entries_per_message = 1024;
-  /// Longest delay before a commit index is sent in a separate message, if no client of that follower waits. 0: no
-  /// delay. Duration::max(): it is sent only with other messages.
+  /// The longest time for which the leader delays a separate commit notification to a follower that has no waiting
+  /// client. 0: no delay. Duration::max(): the commit index is only ever piggybacked on other messages.
   Duration commit_notice_delay{};
-  /// Under a steady load, followers that the last commit did not need get their entries in batches, at most
-  /// `commit_notice_delay` later. No effect with `may_quiesce`.
+  /// If true, then under steady load the leader batches the entries for followers that were not part of the last commit
+  /// quorum, delaying them by at most `commit_notice_delay`. No effect with `may_quiesce`.
   bool defers_appends = false;
-  /// Neither delay applies to a follower with LocalReaders, or while the group is nearly idle. No effect with
-  /// `may_quiesce`.
+  /// If true, the leader delays neither commit notifications nor appends for a follower with LocalReaders, or while the
+  /// group is nearly idle. No effect with `may_quiesce`.
   bool notifies_readers = false;
-  /// An idle group stops its timers and heartbeats, and relies on PeerDown. A request at any replica wakes it. All
-  /// members must have the same value. Only protocols with ids_identify_prefix quiesce.
+  /// If true, an idle group stops its timers and heartbeats, and relies on PeerDown to detect failures. A request at
+  /// any replica wakes the group. All members must use the same setting. Only protocols with ids_identify_prefix
+  /// quiesce.
   bool may_quiesce = false;
-  /// The replica starts an election as soon as enough voters are connected, unless it has seen an election already. For
-  /// one member of a new group. Only protocols with ids_identify_prefix do this.
+  /// The replica starts an election as soon as enough voters are connected, unless it has seen an election already. Set
+  /// this on one member of a new group. Only protocols with ids_identify_prefix do this.
   bool campaigns_at_once = false;
-  /// Even a change of one voter goes through the joint state. This ensures that a majority of the old voters has every
-  /// entry before the change. Only protocols with ids_identify_prefix do this.
+  /// If true, even a change of a single voter goes through joint consensus. This ensures that a majority of the old
+  /// voters has every entry that precedes the change. Only protocols with ids_identify_prefix do this.
   bool always_joint = false;
 };
 
@@ -69,8 +70,8 @@ struct CoreConfig {
 struct Loss {
   enum class Kind : std::uint8_t {
     none,
-    tail,      ///< the log once ended at `end` and now ends before it; all other state is intact
-    promises,  ///< the replica does not know what it promised and acknowledged; the log once reached `end` or further
+    tail,      ///< the log used to end at `end`, but its last entries were lost; all other state is intact
+    promises,  ///< the replica no longer knows what it promised and acknowledged; its log used to reach at least `end`
   };
   Kind kind = Kind::none;
   EntryId end;
@@ -78,25 +79,25 @@ struct Loss {
   friend bool operator==(const Loss&, const Loss&) = default;
 };
 
-/// Heartbeats in one election timeout: at least 1.
+/// The number of heartbeat intervals in one election timeout, rounded up; at least 1.
 [[nodiscard]] constexpr std::uint64_t heartbeats_per_election_timeout(const CoreConfig& config) {
   const Duration::rep heartbeat = std::max<Duration::rep>(config.heartbeat_interval.count(), 1);
   const Duration::rep ticks = (config.election_timeout.count() + heartbeat - 1) / heartbeat;
   return static_cast<std::uint64_t>(std::max<Duration::rep>(ticks, 1));
 }
 
-/// The recovered state of a replica, from which the core continues. Only configurations have their payloads.
+/// The recovered state from which the core restarts. Payloads are loaded only for configuration entries.
 struct PersistedState {
-  Buffer state;           ///< last SetState, empty if none
+  Buffer state;           ///< the last hard state written with SetState; empty if there is none
   EntryId discarded;      ///< the log starts after this entry
-  Membership membership;  ///< in effect at `discarded`; empty: use CoreConfig::initial_membership
+  Membership membership;  ///< the membership in effect at `discarded`; empty: use CoreConfig::initial_membership
   struct Slot {
     EntryId id;
     EntryKind kind = EntryKind::command;
-    Buffer payload;  ///< only for kind configuration
+    Buffer payload;  ///< set only for configuration entries
   };
   std::vector<Slot> log;  ///< ascending indexes after `discarded`; gaps only in protocols that allow them
-  LogIndex applied;       ///< the state machine has applied up to here, so this is committed
+  LogIndex applied;       ///< the last index that the state machine has applied, which is therefore committed
   std::vector<std::pair<Buffer, Buffer>> cells;
   /// The last frame of the log was complete but damaged, so it may have been acknowledged. The replica's vote and log
   /// do not count fully until other members have confirmed the log.
@@ -129,9 +130,9 @@ struct CoreStatus {
 /// The replication progress of another member, as seen by the leader.
 struct MemberProgress {
   NodeId node;
-  LogIndex match;    ///< the member has everything up to here durably, or knows that it is decided
-  LogIndex settled;  ///< the member will request no entries up to here, unless its disk is damaged
-  /// The member has a Loss, as far as the leader knows.
+  LogIndex match;    ///< the member has stored all entries up to this index durably, or knows that they are decided
+  LogIndex settled;  ///< the member will not request entries up to this index again, unless its disk is damaged
+  /// True if, as far as the leader knows, the member lost data (see Loss) and has not been repaired yet.
   bool is_in_repair = false;
 };
 
@@ -143,7 +144,8 @@ class Core {
   /// Appends the effects since the last call, in order, to `out`.
   virtual void take_effects(std::vector<Effect>& out) = 0;
   [[nodiscard]] virtual CoreStatus status() const = 0;
-  /// On the leader: every other member, sorted by node. Empty on other nodes, and in protocols that do not track it.
+  /// On the leader, returns the progress of every other member, sorted by node. Returns an empty list on other nodes,
+  /// and in protocols that do not track progress.
   [[nodiscard]] virtual std::vector<MemberProgress> progress() const { return {}; }
   /// For the model checker: a copy of the core, and a hash of its state. The hash omits times and pointers, and uses
   /// relative write sequence numbers.
@@ -170,8 +172,8 @@ struct ImpliedPromise {
 struct Vote {
   enum class Kind : std::uint8_t {
     requested,    ///< the sender is a candidate in `term`, its log ends at `last`, and it votes for itself
-    given,        ///< the sender votes in `term` for the receiver
-    conditional,  ///< a vote that counts only if all voters grant theirs: the sender's log end is uncertain
+    given,        ///< the sender votes for the receiver in `term`
+    conditional,  ///< a vote that counts only if all voters grant theirs, because the sender may have lost its log tail
   };
   Kind kind = Kind::requested;
   Term term;
@@ -180,11 +182,11 @@ struct Vote {
 
 class CellCore;
 
-/// Makes the cores of one protocol. Like a step, make() emits effects: timers and catch-up requests.
+/// Creates the cores of one protocol. A new core already has effects to take: initial timers and catch-up requests.
 struct CoreFactory {
-  std::string_view protocol;  ///< lower-case letters, digits and underscores: written into the data directory
+  std::string_view protocol;  ///< the name, stored in the data directory; lower-case letters, digits and underscores
   std::function<std::unique_ptr<Core>(const CoreConfig& config, PersistedState state)> make;
-  /// Instead of `make`, for protocols without a log and without a leader (cells.h).
+  /// Set instead of `make` by protocols that have neither a log nor a leader (cells.h).
   std::function<std::unique_ptr<CellCore>(const CoreConfig& config, PersistedState state)> make_cells;
   [[nodiscard]] bool keeps_log() const { return make_cells == nullptr; }
   /// The protocol decides in two phases, whose quorums may differ from a majority (CoreConfig::quorum_sizes).

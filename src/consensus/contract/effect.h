@@ -30,7 +30,7 @@ struct Put {
 struct TruncateFrom {
   LogIndex index;
 };
-/// The log no longer needs anything up to and including `id`: a snapshot or the storage engine covers it.
+/// Discards the log up to and including entry `id`, because a snapshot or the storage engine covers those entries.
 struct DiscardBelow {
   EntryId id;
   Membership membership;  ///< the membership in effect at `id`
@@ -42,11 +42,11 @@ struct ResetTo {
   EntryId snapshot;
   Membership membership;
   Generation generation;
-  /// Keeps the entries after the snapshot. For protocols that accept each index independently: the snapshot does not
-  /// replace them.
+  /// If true, the log entries after the snapshot are kept. Needed by protocols that accept each index independently,
+  /// because the snapshot does not supersede those entries.
   bool keeps_later = false;
 };
-/// Replaces one of the core's named blobs. They are durable like the hard state, but each is written separately.
+/// Writes one of the core's named blobs (cells). Cells are durable like the hard state, but each is written separately.
 struct SetCell {
   Buffer key;
   Buffer blob;
@@ -63,8 +63,8 @@ struct Persist {
 
 // ---- messages -----------------------------------------------------------------------------------------
 
-/// Entries that the runtime adds to a message. If index `last` no longer has the term `last_term` when the message is
-/// sent, the runtime drops it and reports SendDropped.
+/// A range of log entries that the runtime attaches to a message. If the entry at `last` no longer has the term
+/// `last_term` when the message is sent, the runtime drops the message and reports SendDropped.
 struct Attach {
   LogIndex first;
   LogIndex last;
@@ -81,11 +81,11 @@ struct Send {
 
 // ---- outcomes -----------------------------------------------------------------------------------------
 
-/// Every index up to `up_to` is committed, without gaps. It never decreases.
+/// Every index up to `up_to` is committed, without gaps. `up_to` never decreases.
 struct Commit {
   LogIndex up_to;
 };
-/// The proposal is in the log at `id`. It succeeds only if that index commits with that term.
+/// The proposal was appended to the log as entry `id`. It succeeds only if that index commits with the same term.
 struct Appended {
   RequestId request_id;
   EntryId id;
@@ -98,9 +98,9 @@ enum class ReconfigureRefusal : std::uint8_t {
   no_own_entry_committed,  ///< the leader has committed no entry of its own term yet (M-01)
   change_in_progress,      ///< the last change is not committed, or the group is in the joint state (M-03)
   learner_behind,          ///< a learner that would become a voter has not caught up (M-12)
-  voters_in_repair,        ///< the new voters that have not lost promises are not a majority
+  voters_in_repair,        ///< too many of the new voters lost their promises to disk damage; the rest are no quorum
   fixed,                   ///< the protocol does not support membership changes
-  quorums_do_not_fit,      ///< CoreConfig::quorum_sizes do not fit that number of voters
+  quorums_do_not_fit,      ///< CoreConfig::quorum_sizes is invalid for the new number of voters
 };
 /// The proposal or read has ended without a result. With the outcome `never` it had no effect, and can be retried
 /// elsewhere. With `unknown` it may still take effect.
@@ -108,9 +108,9 @@ struct Dropped {
   enum class Outcome : std::uint8_t { never, unknown };
   RequestId request_id;
   Outcome outcome = Outcome::never;
-  ReconfigureRefusal refusal = ReconfigureRefusal::none;  ///< only for a Reconfigure
+  ReconfigureRefusal refusal = ReconfigureRefusal::none;  ///< set only if the dropped request was a Reconfigure
 };
-/// The read may be served from any state that includes `index`.
+/// The read may be served once the state machine has applied the log up to `index`.
 struct ServeRead {
   RequestId request_id;
   LogIndex index;
@@ -124,8 +124,8 @@ struct SendSnapshot {
   NodeId to;
   LogIndex min_index;
 };
-/// Fetches the snapshot `id` that `from` offers. SnapshotReceived follows when it is complete; nothing follows if it
-/// fails.
+/// Fetches the snapshot `id` that node `from` offers. The core gets SnapshotReceived when the transfer is complete, and
+/// no input if the transfer fails.
 struct InstallSnapshot {
   NodeId from;
   EntryId id;
@@ -135,7 +135,7 @@ struct ConfigurationChanged {
   Membership membership;
   EntryId id;
   bool committed = false;
-  std::vector<MemberUrls> member_urls;  ///< the URLs from the entry; set only when the entry is appended
+  std::vector<MemberUrls> member_urls;  ///< the URLs in the configuration entry; set only when the entry is appended
 };
 /// Starts or restarts the timer of this kind. The runtime draws the delay uniformly from [min, max].
 struct SetTimer {

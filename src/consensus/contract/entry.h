@@ -13,7 +13,7 @@ namespace quorate::consensus {
 
 enum class EntryKind : std::uint8_t {
   noop = 0,           ///< appended by a new leader, or to fill a gap; state machines never see it
-  command = 1,        ///< payload belongs to the state machine
+  command = 1,        ///< the payload is a command for the state machine
   configuration = 2,  ///< payload is an encoded Configuration
 };
 
@@ -45,11 +45,11 @@ struct Membership {
   friend bool operator==(const Membership&, const Membership&) = default;
 };
 
-/// The URLs of a member. A core never reads them; they are in the log entry that changes the membership.
+/// The URLs of a member. They are stored in configuration entries, but a core never interprets them.
 struct MemberUrls {
   NodeId node;
   std::string urls;        ///< comma-separated, as the frontends display them
-  bool will_vote = false;  ///< a learner that the leader promotes to a voter when it has caught up
+  bool will_vote = false;  ///< true for a learner that the leader will promote to a voter once it has caught up
 
   friend bool operator==(const MemberUrls&, const MemberUrls&) = default;
 };

@@ -17,13 +17,13 @@ namespace quorate::consensus {
 
 class Executor {
  public:
-  /// Takes all `effects` (leaves it empty). Appends to `ready` those that may be processed now, in order.
+  /// Consumes `effects`, leaving the vector empty. Appends to `ready`, in order, the effects that may be processed now.
   void admit(std::vector<Effect>& effects, std::vector<Effect>& ready);
 
   /// The write `write_seq` and all before it are durable. Appends to `ready` the Sends that waited for it.
   void confirm(WriteSeq write_seq, std::vector<Effect>& ready);
 
-  /// The last released Persist, and the last confirmed one.
+  /// The sequence numbers of the last Persist that was released, and of the last one that was confirmed as durable.
   [[nodiscard]] WriteSeq issued() const { return issued_; }
   [[nodiscard]] WriteSeq durable() const { return durable_; }
   [[nodiscard]] std::size_t held() const { return held_.size(); }
@@ -33,7 +33,7 @@ class Executor {
  private:
   WriteSeq issued_;
   WriteSeq durable_;
-  Fifo<Send> held_;  ///< in the order of emission; each has `after` > durable_
+  Fifo<Send> held_;  ///< Sends that wait for a write (`after` > durable_), in the order of emission
 };
 
 }  // namespace quorate::consensus

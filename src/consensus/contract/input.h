@@ -17,8 +17,8 @@ namespace quorate::consensus {
 enum class TimerKind : std::uint8_t {
   election,   ///< no message from a leader or majority for too long
   heartbeat,  ///< a leader's next heartbeat
-  retry,      ///< back-off of a proposer or candidate, or a repeated probe
-  notice,     ///< a commit index is due to be sent in a separate message
+  retry,      ///< a proposer's or candidate's back-off has ended, or a probe must be repeated
+  notice,     ///< a delayed commit notification must now be sent
 };
 
 /// A timer that SetTimer started has expired. It is no longer armed.
@@ -28,8 +28,8 @@ struct TimerFired {
 
 /// A message from the same group's core on another node. It may be delayed, duplicated or from an earlier incarnation.
 /// `entries` are the attached entries, with consecutive indexes. They may be only a prefix of what the sender attached.
-/// If a protocol's terms do not identify a prefix, the sender may have replaced entries after it made the message. Only
-/// the last entry is checked for that.
+/// In a protocol whose entry ids do not identify the log prefix, the sender may have replaced some of the entries after
+/// it built the message. The runtime detects such a replacement only for the last attached entry.
 struct Receive {
   NodeId from;
   ByteView message;
@@ -43,7 +43,7 @@ struct Proposal {
   NodeId origin;  ///< the node whose client waits for the result, if it is another node; else none
 };
 
-/// Each proposal results in Appended or Dropped.
+/// A batch of proposals. The core responds to each proposal with Appended or Dropped.
 struct Propose {
   std::vector<Proposal> batch;
 };
@@ -56,10 +56,11 @@ struct Reconfigure {
 };
 
 struct TransferLeadership {
-  NodeId to;  ///< none: the reachable voter with the longest log
+  NodeId to;  ///< the new leader; none: choose the reachable voter with the longest log
 };
 
-/// All linearizable reads of one loop iteration share one request id. Results in ServeRead or Dropped.
+/// Requests a read index for all linearizable reads of one loop iteration, which share one request id. The core
+/// responds with ServeRead or Dropped.
 struct Read {
   RequestId request_id;
 };
@@ -94,7 +95,8 @@ struct SnapshotReceived {
   Generation generation;
 };
 
-/// The result of a SendSnapshot; each gets exactly one. `delivered`: the receiver has everything up to `index` durably.
+/// The result of a SendSnapshot, reported exactly once. If `delivered` is true, the receiver has durably stored the
+/// state up to `index`.
 struct SnapshotSent {
   NodeId to;
   bool delivered = false;
@@ -122,7 +124,7 @@ struct PeerDown {
   Incarnation incarnation;
 };
 
-/// A node has been silent for unusually long, but the link is still up. This is a hint too.
+/// A node has been silent for unusually long, but the link is still up. Like PeerDown, this is only a hint.
 struct PeerSuspected {
   NodeId node;
 };

@@ -36,14 +36,15 @@ void write_nodes(codec::Writer& writer, const std::vector<NodeId>& nodes);
 [[nodiscard]] Buffer encode_membership(const Membership& membership);
 
 /// Returns nullopt if the bytes are invalid, or have a critical field that this version does not know. Such a field is
-/// stored in `unknown`.
+/// reported through `unknown`.
 [[nodiscard]] std::optional<Membership> decode_membership(ByteView bytes, codec::UnknownField* unknown = nullptr);
 
 inline constexpr std::size_t kMaxMemberUrls = 3 * kMaxMembers;
 /// Limit for the URLs of one member, which are printable characters without spaces.
 inline constexpr std::size_t kMaxMemberUrlsBytes = 2048;
 
-/// The text that a state machine stores for a member: the URLs, then ` joins` if the leader will promote it.
+/// Returns the text that a state machine stores for a member: its URLs, followed by ` joins` if the member is a learner
+/// that the leader will promote.
 [[nodiscard]] std::string member_urls_text(const MemberUrls& member);
 [[nodiscard]] MemberUrls member_urls_from_text(NodeId node, std::string_view text);
 

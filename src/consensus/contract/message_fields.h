@@ -28,19 +28,20 @@
 
 namespace quorate::consensus {
 
-/// Terms, indexes, rounds and numbers above this are rejected, so sums cannot overflow. No run reaches them.
+/// The decoder rejects terms, indexes, rounds and other numbers above this limit, so that sums cannot overflow. Real
+/// values never get this large.
 inline constexpr std::uint64_t kLargestNumber = 1ULL << 62;
 
-/// The number of the added field `has_readers`, in a follower's response to a heartbeat.
+/// The field number of the added field `has_readers` in a follower's heartbeat response.
 inline constexpr std::uint64_t kHasReadersField = 3;
 /// The number of a dummy field of the next version, for upgrade tests. No released version uses this number.
 inline constexpr std::uint64_t kNextVersionField = 63;
-/// The value that a core of `version` sends in this field; 0: it does not send the field.
+/// The value that a core of `version` sends in kNextVersionField. 0 means that the field is omitted.
 [[nodiscard]] constexpr std::uint64_t next_version_field(Version version) {
   return version >= kNextVersion ? version : 0;
 }
 
-/// Writes into a fixed array on the stack.
+/// Encodes the fields of a message into a fixed-size array on the stack.
 class FieldWriter {
  public:
   static constexpr std::uint8_t kLayout = 1;
@@ -97,7 +98,7 @@ class FieldWriter {
   std::size_t size_ = 0;
 };
 
-/// The common part of all protocols' readers: the first bytes of a message, and its added fields.
+/// The base class of all protocols' message readers. It decodes a message's leading bytes and its added fields.
 class MessageReader {
  public:
   /// Decodes as `version` would: fields of later versions are skipped.
@@ -167,7 +168,7 @@ class FieldReader : public MessageReader {
   void rare_flag(bool& value) { value = reader_.take_if(1); }
 };
 
-/// For functions that handle several types of messages alike.
+/// True if `One` is among `Types`. Used by functions that handle several message types alike.
 template <class One, class... Types>
 inline constexpr bool is_one_of = (std::is_same_v<One, Types> || ...);
 

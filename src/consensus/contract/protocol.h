@@ -27,11 +27,11 @@ struct Protocol {
   std::span<const std::string_view> all_trace_points;
 
   /// Describes a message in one line, without a newline. Returns "(no message)" for invalid bytes. The text of a
-  /// routine message begins with "heartbeat"; the report of a whole run omits such messages.
+  /// routine message begins with "heartbeat"; the timeline of a simulator run omits such messages.
   std::string (*describe_message)(ByteView message) = nullptr;
-  /// For the model checker; null if unknown. True if the message can no longer have an effect: a replica with this
-  /// status, whose writes are all durable, will neither change state nor respond. This holds for every later role and
-  /// incarnation. False is always safe.
+  /// Used by the model checker; may be null. Returns true if the message can no longer have an effect: a replica with
+  /// this status, whose writes are all durable, will neither change state nor respond to it, in any later role or
+  /// incarnation. Returning false is always safe.
   bool (*ignores)(const CoreStatus& replica, ByteView message) = nullptr;
   /// For the model checker: returns how many elections it takes to reach `term`. For a ballot, that is its round. If
   /// the function is null, the term itself is used.

@@ -38,7 +38,7 @@ void StepOutput::write_state(Buffer blob) {
   state_write_seq_ = issued_;
   for (std::size_t i = *open_write_; i < effects_.size(); ++i) {
     if (auto* said = std::get_if<Send>(&effects_[i]); said != nullptr) {
-      said->after = issued_;  // messages since the write began may depend on the new state
+      said->after = issued_;  // Sends emitted after this step's Persist may depend on the new hard state
     }
   }
 }

@@ -22,7 +22,8 @@ class StepOutput {
   void set_timer(TimerKind kind, Duration min, Duration max);
   /// Sends the message once `after` and the hard state are durable.
   void send(NodeId to, Buffer message, std::optional<Attach> attach = std::nullopt, WriteSeq after = {});
-  /// Returns the operations of this step's Persist. The first call in a step creates that Persist.
+  /// Returns the operation list of this step's Persist, for the caller to append to. The first call in a step creates
+  /// the Persist.
   [[nodiscard]] std::vector<PersistOp>& write();
   void write_state(Buffer blob);
 
@@ -38,8 +39,8 @@ class StepOutput {
   /// Appends the effects since the last call, in order.
   void take(std::vector<Effect>& out);
 
-  [[nodiscard]] WriteSeq issued() const { return issued_; }                ///< the last Persist
-  [[nodiscard]] WriteSeq durable() const { return durable_; }              ///< the last confirmed one
+  [[nodiscard]] WriteSeq issued() const { return issued_; }                ///< the last write that was emitted
+  [[nodiscard]] WriteSeq durable() const { return durable_; }              ///< the last write known to be durable
   [[nodiscard]] WriteSeq state_write() const { return state_write_seq_; }  ///< the last write of the hard state
 
  private:

@@ -1,5 +1,5 @@
 #pragma once
-// The only role change reason that services react to.
+// Defines the one RoleChanged::reason that services react to.
 
 #include <string_view>
 

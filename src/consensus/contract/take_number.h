@@ -8,8 +8,8 @@
 
 namespace quorate::consensus {
 
-/// Removes `prefix` and a number from the front of `text`, and returns the number. Returns nullopt if they are not
-/// there.
+/// Removes `prefix` and the number after it from the front of `text`, and returns the number. Returns nullopt if `text`
+/// does not begin that way.
 [[nodiscard]] inline std::optional<std::uint64_t> take_number(std::string_view& text, std::string_view prefix) {
   std::uint64_t value = 0;
   if (!text.starts_with(prefix)) {

@@ -8,7 +8,8 @@
 #include <cstdint>
 #include <string_view>
 
-/// The enumerators must not have explicit values, and no comma may follow the last one.
+/// Declares the enumeration `Enum` of trace points. The enumerators must not have explicit values, and no comma may
+/// follow the last one.
 #define QUORATE_TRACE_POINTS(Enum, ...)           \
   enum class Enum : std::uint8_t { __VA_ARGS__ }; \
   [[nodiscard]] constexpr std::string_view enumerators_of(Enum) { return #__VA_ARGS__ ","; }

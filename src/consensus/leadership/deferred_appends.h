@@ -1,18 +1,21 @@
 #pragma once
-// Part of leader_based_core.h: followers that a commit does not need get their entries in batches
-// (docs/internals/decisions/deferred-appends.md). A follower is *spare* if the last commit was made without it.
+// Part of leader_based_core.h: the leader batches the appends to followers that it does not need for a commit quorum
+// (docs/internals/decisions/deferred-appends.md). A follower is *spare* if the last commit was reached without its
+// acknowledgement.
 //
 // Invariants: 1. entries are deferred only while the notice timer runs, and are sent no later than when it fires.
 //             2. no heartbeat and no commit notification overtakes deferred entries.
-//             3. nothing is deferred for a follower whose client waits, or that has readers (local_readers.h).
+//             3. nothing is deferred for a follower with a waiting client or with local readers (local_readers.h).
 
 #include "consensus/leadership/leader_based_core.h"
 
 namespace quorate::consensus {
 
-/// Beyond this size the bytes of an append cost more than its sync and its messages.
+/// The most payload bytes that are deferred. In a larger append the bytes cost more than the sync and the messages that
+/// batching saves.
 inline constexpr std::size_t kMaxDeferredBytes = 64U << 10;
-/// With more uncommitted entries the disks or the CPUs are busy, so batches form without an added delay.
+/// Appends are deferred only up to this many uncommitted entries. Above it the disks or CPUs are busy, so batches form
+/// without an added delay.
 inline constexpr std::uint64_t kMaxUncommittedToDefer = 8;
 
 template <class Self, class Point, class Leadership>
@@ -43,7 +46,8 @@ void LeaderBasedCore<Self, Point, Leadership>::replicate_new(LogIndex first, std
   }
 }
 
-/// Each batch lets a spare follower compete again. If it responds first, the slower follower becomes the spare one.
+/// Recomputed at each commit. If a spare follower acknowledges its batch before another follower does, the slower of
+/// the two becomes the spare one.
 template <class Self, class Point, class Leadership>
 void LeaderBasedCore<Self, Point, Leadership>::find_spare_followers(LogIndex index) {
   if (config_.defers_appends) {

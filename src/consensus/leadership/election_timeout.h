@@ -5,15 +5,16 @@
 
 namespace quorate::consensus {
 
-/// The timer runs in two steps. After one timeout without a leader, a voter stops rejecting other candidates. After a
-/// further random delay, it campaigns itself. So the random delay does not lengthen the time for which voters protect a
-/// dead leader. In the second step a learner only forgets the leader, so that it does not send clients to a dead node.
+/// The election timer runs in two steps. After one timeout without a leader, a voter stops rejecting other candidates.
+/// After a further random delay, it campaigns itself. So the random delay does not lengthen the time for which voters
+/// protect a dead leader. In the second step a learner only forgets the leader, so that it does not send clients to a
+/// dead node.
 template <class Self, class Point, class Leadership>
 void LeaderBasedCore<Self, Point, Leadership>::on_election_timer() {
   const bool stands_by_leader = leader_contact_ == LeaderContact::fresh;
   if ((role_ == Role::follower || role_ == Role::learner) && stands_by_leader) {
-    // This applies to learners too. A learner may be a voter without knowing it, and must not reject candidates forever
-    // (M-05).
+    // Learners also stop trusting a silent leader. A learner may have been promoted without knowing it, and must not
+    // reject candidates forever (M-05).
     trace(Point::leader_silent, leader_.value());
     leader_contact_ = LeaderContact::silent;
     output_.set_timer(TimerKind::election, Duration(), config_.election_timeout);
@@ -50,7 +51,8 @@ void LeaderBasedCore<Self, Point, Leadership>::reset_election_timer(LeaderContac
 }
 
 /// A broken link to the leader suggests that the leader is down. The follower stops rejecting other candidates, and
-/// soon starts a pre-vote. If the others still hear from the leader, they reject it, and nothing changes.
+/// soon starts a pre-vote. If the other voters still hear from the leader, they reject the pre-vote, and nothing
+/// changes.
 template <class Self, class Point, class Leadership>
 void LeaderBasedCore<Self, Point, Leadership>::shorten_timeout_after_peer_down(NodeId node) {
   if (role_ == Role::learner && node == leader_) {
@@ -64,9 +66,10 @@ void LeaderBasedCore<Self, Point, Leadership>::shorten_timeout_after_peer_down(N
   output_.set_timer(TimerKind::election, config_.heartbeat_interval / 20, config_.heartbeat_interval / 2);
 }
 
-/// Each node measures its own link, so the others may still trust the leader and reject the first pre-vote. This node
-/// may be the only one whose log can win. So it retries at short intervals, until even the fixed election timeout has
-/// expired on every node. Without pre-vote, one wrong suspicion would depose the leader.
+/// Starts a pre-vote early when the leader is suspected. Each node monitors its own link, so the other voters may still
+/// trust the leader and reject the first pre-vote. This node may be the only one whose log can win, so it retries at
+/// short intervals until the regular election timeout has expired on every node. Suspicion is ignored without pre-vote,
+/// because one wrong suspicion would depose the leader.
 template <class Self, class Point, class Leadership>
 void LeaderBasedCore<Self, Point, Leadership>::handle(const PeerSuspected& input) {
   if (input.node != leader_ || !config_.pre_vote || config_.may_quiesce) {
@@ -80,8 +83,8 @@ void LeaderBasedCore<Self, Point, Leadership>::handle(const PeerSuspected& input
   }
 }
 
-/// A starting node has not heard from a leader. Once enough voters are connected a short wait is enough, because a live
-/// leader sends a message at once to a node that connects.
+/// Shortens the election timeout of a node that has not heard from a leader since it started. Once enough voters are
+/// connected, a short wait suffices, because a live leader immediately sends a message to any node that connects.
 template <class Self, class Point, class Leadership>
 void LeaderBasedCore<Self, Point, Leadership>::shorten_timeout_when_connected() {
   const bool waits = role_ == Role::follower || role_ == Role::pre_candidate;

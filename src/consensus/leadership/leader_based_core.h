@@ -6,7 +6,7 @@
 // A protocol derives its core from this class. The template arguments are the derived class, its trace points, and its
 // leader state. The leader state extends LeaderState, and has `followers` (sorted by node) and `own_writes`. This class
 // calls the protocol's own functions as self().function(). The trace points have the same names in each protocol.
-// Invariants: 1. at most one read round runs; reads that arrive meanwhile share the next one.
+// Invariants: 1. at most one heartbeat round for reads is in flight; reads that arrive meanwhile share the next round.
 //             2. a follower that is in touch with its leader supports no other candidate (thesis 4.2.3).
 // Part of a core. The definitions are in election_timeout.h, leader_timeouts.h, deferred_appends.h,
 // local_readers.h, read_index.h and here.
@@ -34,7 +34,7 @@ enum class LeaderContact : std::uint8_t { none, fresh, silent };
 /// A leader that this node has given up on before the election timeout (PeerSuspected).
 struct Suspicion {
   NodeId leader;
-  std::uint64_t round = 0;    ///< that leader's term
+  std::uint64_t round = 0;    ///< the term of the suspected leader
   std::uint64_t retries = 0;  ///< remaining pre-vote retries with a short delay
 };
 
@@ -58,7 +58,7 @@ class LeaderBasedCore : public Core {
   void handle(const Applied& input) {
     QUORATE_ASSERT(input.index <= commit_, "only committed entries are applied", input.index, commit_);
   }
-  /// The runtime chooses how much of the log it keeps for followers that are a little behind.
+  /// Discards the log up to `input.id`. The runtime decides how much log to retain for followers that lag slightly.
   void handle(const SnapshotTaken& input);
   void handle(const PeerDown& input) {
     if (links_.on_down(input)) {
@@ -120,21 +120,22 @@ class LeaderBasedCore : public Core {
   [[nodiscard]] NodeId most_up_to_date_voter() const;
 
   // ---- deferred_appends.h
-  /// Sends the new entries from `first` on, now or later. `commands` is empty if they are entries of another kind.
+  /// Sends the new entries from index `first` on to each follower, or defers them. `commands` is empty if the new
+  /// entries are not commands.
   void replicate_new(LogIndex first, std::span<const Proposal> commands);
-  /// Called when a quorum has everything up to `index`.
+  /// Marks the followers that lack entry `index` as spare. Called when a quorum has all entries up to `index`.
   void find_spare_followers(LogIndex index);
   void send_deferred();
-  /// All followers get their entries at once, until the next commit.
+  /// Sends all deferred entries, and defers no more until the next commit.
   void stop_deferring();
 
   // ---- local_readers.h
-  /// Called with each response to a heartbeat.
+  /// Records whether the follower has local readers. Called for each heartbeat response.
   void note_readers(Follower& follower, bool has_readers);
   void count_commit();
-  /// Called with each regular heartbeat.
+  /// Halves the count of recent commits. Called with each regular heartbeat.
   void age_commit_count() { leader_state_->recent_commits /= 2; }
-  /// True if a client may notice that this follower learns of a commit late.
+  /// True if a client could notice a delay in this follower learning of a commit.
   [[nodiscard]] bool is_delay_visible(const Follower& follower) const;
 
   // ---- the log
@@ -152,7 +153,7 @@ class LeaderBasedCore : public Core {
   void handle_read_response(NodeId from, const Response& message);
   void read_at_leader(ReadQueue::Read read);
   void begin_read_round();
-  /// Every waiting read joins the heartbeat round that starts now, regular or not.
+  /// Assigns every waiting read to the heartbeat round that starts now, whether or not it is a regular heartbeat.
   void mark_reads_begun();
   void serve_confirmed_reads();
   void drop_reads();
@@ -176,7 +177,7 @@ class LeaderBasedCore : public Core {
 
   CoreConfig config_;
   MembershipHistory memberships_;
-  WriteSeq log_write_seq_;  ///< the last write of entries: an acknowledgement waits for it
+  WriteSeq log_write_seq_;  ///< the last write of log entries; acknowledgements are held until it is durable
 
   // ---- volatile, in every role
   Role role_ = Role::follower;

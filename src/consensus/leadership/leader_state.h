@@ -17,22 +17,22 @@ namespace quorate::consensus {
 /// A leadership transfer in progress.
 struct Transfer {
   NodeId to;
-  std::uint64_t ticks_left = 0;  ///< heartbeats until the leader gives up
+  std::uint64_t ticks_left = 0;  ///< heartbeat intervals until the leader aborts the transfer
   bool notified = false;         ///< the target was told to campaign
 };
 
 struct LeaderState {
   WriteSeq oldest_write;               ///< the leader's oldest write that was not durable at the last regular heartbeat
-  std::uint64_t disk_stall_ticks = 0;  ///< consecutive regular heartbeats with the same oldest write
+  std::uint64_t disk_stall_ticks = 0;  ///< consecutive regular heartbeats during which `oldest_write` did not change
   std::uint64_t round = 0;             ///< the last heartbeat round sent
   std::uint64_t confirmed_round = 0;   ///< the last round that a quorum has acknowledged
   std::uint64_t confirmed_at_tick = 0;  ///< confirmed_round at the last regular heartbeat
   std::uint64_t silent_ticks = 0;       ///< regular heartbeats in a row without a confirmed round
   ReadQueue reads;
   std::optional<Transfer> transfer;
-  /// A commit index that has not been sent to some follower yet. If it is none, the notice timer is off.
+  /// A commit index whose notification to some follower is being delayed. None while the notice timer is off.
   LogIndex notice_for;
-  std::size_t deferred_bytes = 0;    ///< the size of the commands since spare followers last got their entries
+  std::size_t deferred_bytes = 0;    ///< payload bytes appended since the spare followers were last sent their entries
   std::uint64_t recent_commits = 0;  ///< increases with each commit, and is halved with each regular heartbeat
 
   void hash_into(Hasher& hasher, WriteSeq durable) const {

@@ -6,7 +6,7 @@
 namespace quorate::consensus {
 
 /// A leader that is partitioned away steps down within one election timeout after the last round that a quorum
-/// acknowledged. Then its clients get a response, and it stops rejecting other candidates.
+/// acknowledged. Its waiting clients then get a response, and it stops rejecting other candidates.
 template <class Self, class Point, class Leadership>
 bool LeaderBasedCore<Self, Point, Leadership>::check_quorum() {
   const bool has_responses = leader_state_->confirmed_round > leader_state_->confirmed_at_tick;
@@ -37,7 +37,7 @@ NodeId LeaderBasedCore<Self, Point, Leadership>::most_up_to_date_voter() const {
 }
 
 /// If one write of the leader takes a whole election timeout, every client is delayed. So the leader transfers
-/// leadership. It does no harm if the write completes later.
+/// leadership. The transfer is safe even if the stalled write completes later.
 template <class Self, class Point, class Leadership>
 void LeaderBasedCore<Self, Point, Leadership>::transfer_if_disk_stalls() {
   if (!is_leader()) {

@@ -14,9 +14,9 @@ namespace quorate::consensus {
 
 class Links {
  public:
-  /// True if the node was known before and has restarted since.
+  /// Marks the link as up. Returns true if the node was known before and has restarted since.
   bool on_up(const PeerUp& input);
-  /// False if the link belonged to an earlier incarnation: the input is ignored.
+  /// Marks the link as down. Returns false, and changes nothing, if the input is about an earlier incarnation.
   bool on_down(const PeerDown& input);
 
   [[nodiscard]] bool is_up(NodeId node) const;

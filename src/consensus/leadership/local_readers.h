@@ -8,10 +8,12 @@
 
 namespace quorate::consensus {
 
-/// Up to this value of LeaderState::recent_commits a group is nearly idle, so delays would save little.
+/// A group counts as nearly idle while LeaderState::recent_commits is at most this value. Delays would save little in
+/// such a group.
 inline constexpr std::uint64_t kMaxCommitsWhenQuiet = 8;
 
-/// Reports the first reader immediately, without waiting for a heartbeat. Round 0 confirms no read round.
+/// Reports the first local reader to the leader at once, in an unsolicited heartbeat response. The response carries
+/// round 0, so it cannot confirm any read.
 template <class Self, class Point, class Leadership>
 void LeaderBasedCore<Self, Point, Leadership>::handle(const LocalReaders& input) {
   has_readers_ = input.any;
@@ -29,7 +31,7 @@ void LeaderBasedCore<Self, Point, Leadership>::note_readers(Follower& follower, 
   }
 }
 
-/// The count is capped, so that the group counts as nearly idle again three heartbeats after any load.
+/// `recent_commits` is capped, so that the group counts as nearly idle again three heartbeats after any load ends.
 template <class Self, class Point, class Leadership>
 void LeaderBasedCore<Self, Point, Leadership>::count_commit() {
   if (config_.notifies_readers) {
@@ -37,7 +39,7 @@ void LeaderBasedCore<Self, Point, Leadership>::count_commit() {
   }
 }
 
-/// In a nearly idle group any follower may get its first reader before the next message.
+/// A nearly idle group uses no delays, because any follower may get its first reader before the next message is sent.
 template <class Self, class Point, class Leadership>
 bool LeaderBasedCore<Self, Point, Leadership>::is_delay_visible(const Follower& follower) const {
   return config_.notifies_readers && !config_.may_quiesce &&

@@ -33,7 +33,7 @@ class MembershipHistory {
   /// Called when the log is discarded up to `index`.
   void discard_below(LogIndex index);
 
-  /// Calls `visit` with each version in (from, to].
+  /// Calls `visit` with each membership version whose log index is in (from, to].
   template <class Visit>
   void visit_between(LogIndex from, LogIndex to, Visit visit) const {
     for (const Version& version : versions_) {

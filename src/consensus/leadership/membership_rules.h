@@ -10,8 +10,9 @@ namespace quorate::consensus {
 /// True if `target` has a voter, no node is in two lists, and it is not joint.
 [[nodiscard]] bool is_valid_target(const Membership& target);
 
-/// True if neither membership has weights. Otherwise the voters of `from` must keep their weights, and every voter of
-/// `to` must have one. The reason: a joint state has one list of weights for the old and new voters.
+/// Checks the weights of a membership change. True if neither membership has weights, or if the voters of `from` keep
+/// their weights and every voter of `to` has a weight. This is required because a joint configuration has a single list
+/// of weights for the old and new voters.
 [[nodiscard]] bool keeps_weights(const Membership& from, const Membership& to);
 
 /// How many voters are added or removed.

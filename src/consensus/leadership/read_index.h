@@ -53,8 +53,9 @@ void LeaderBasedCore<Self, Point, Leadership>::read_at_leader(ReadQueue::Read re
   begin_read_round();
 }
 
-/// Only one round runs at a time. A new leader starts no round until it has committed an entry of its own term. Before
-/// that, it does not know what earlier leaders have committed (L-02).
+/// Starts a heartbeat round for the waiting reads, unless one is already in flight. A new leader starts no round until
+/// it has committed an entry of its own term, because until then it does not know what earlier leaders committed
+/// (L-02).
 template <class Self, class Point, class Leadership>
 void LeaderBasedCore<Self, Point, Leadership>::begin_read_round() {
   if (leader_state_->reads.is_empty() || leader_state_->reads.round() != 0 || !self().has_committed_in_term()) {
@@ -90,9 +91,10 @@ void LeaderBasedCore<Self, Point, Leadership>::serve(const ReadQueue::Read& read
   }
 }
 
-// ---- on every other replica -----------------------------------------------------------------------------
+// ---- the follower's side --------------------------------------------------------------------------------
 
-/// A response serves every read up to its number: all of them began before the leader chose the index.
+/// A response serves every forwarded read up to its number, because all of those reads began before the leader chose
+/// the read index.
 template <class Self, class Point, class Leadership>
 template <class Response>
 void LeaderBasedCore<Self, Point, Leadership>::handle_read_response(NodeId from, const Response& message) {
@@ -118,7 +120,8 @@ void LeaderBasedCore<Self, Point, Leadership>::resend_reads() {
   }
 }
 
-/// Called when the leader or the role has changed. The waiting reads would never get a response (L-04).
+/// Drops all waiting reads. Called when the leader or the role has changed, because the reads would otherwise never get
+/// a response (L-04).
 template <class Self, class Point, class Leadership>
 void LeaderBasedCore<Self, Point, Leadership>::drop_reads() {
   std::vector<RequestId> dropped = forwarded_.take_all();

@@ -18,11 +18,11 @@
 
 namespace quorate::consensus {
 
-/// Maximum number of waiting reads per replica. Each stands for all reads of a loop iteration, so reaching the limit
-/// means overload.
+/// Maximum number of waiting reads per replica. Each queued read represents all client reads of one loop iteration, so
+/// reaching the limit means overload.
 inline constexpr std::size_t kMaxWaitingReads = 4096;
 
-/// On the leader: its own reads and the forwarded reads of other replicas.
+/// The leader's queue of pending reads: its own, and the reads that other replicas have forwarded.
 class ReadQueue {
  public:
   struct Read {
@@ -37,10 +37,10 @@ class ReadQueue {
   [[nodiscard]] bool is_full() const { return reads_.size() >= kMaxWaitingReads; }
   [[nodiscard]] bool is_empty() const { return reads_.empty(); }
   [[nodiscard]] std::size_t size() const { return reads_.size(); }
-  /// The round that the oldest read waits for; 0: it has not begun.
+  /// The heartbeat round that the oldest read waits for; 0 if there is no read, or its round has not begun.
   [[nodiscard]] std::uint64_t round() const { return reads_.empty() ? 0 : reads_.front().round; }
   void add(Read read) { reads_.push_back(read); }
-  /// Every waiting read joins `round`, which starts now.
+  /// Assigns the waiting reads to the heartbeat round `round`, which starts now, with the read index `index`.
   void begin(std::uint64_t round, LogIndex index);
   /// Removes and returns the oldest read, if its round is at most `confirmed`.
   [[nodiscard]] std::optional<Read> take_confirmed(std::uint64_t confirmed);
@@ -51,19 +51,20 @@ class ReadQueue {
   Fifo<Read> reads_;  ///< reads whose round has begun come first
 };
 
-/// On every other replica: the reads that were forwarded to the leader, numbered per incarnation.
+/// The reads that a non-leader has forwarded to the leader. They are numbered consecutively within an incarnation.
 class ForwardedReads {
  public:
   [[nodiscard]] bool is_full() const { return reads_.size() >= kMaxWaitingReads; }
   [[nodiscard]] bool is_empty() const { return reads_.empty(); }
-  /// Returns the number for the request to the leader.
+  /// Adds a read, and returns the sequence number to put in the request to the leader.
   [[nodiscard]] std::uint64_t add(RequestId request_id);
   [[nodiscard]] std::uint64_t last_number() const { return last_number_; }
   /// Removes and returns the reads that a response with `number` serves.
   [[nodiscard]] std::vector<RequestId> take_up_to(std::uint64_t number);
   [[nodiscard]] std::vector<RequestId> take_all() { return take_up_to(last_number_); }
-  /// Call it at regular intervals. True if the oldest read was already waiting at the previous call, so the request or
-  /// its response may be lost. One new request with last_number() then serves all reads.
+  /// Must be called at regular intervals. Returns true if the oldest read was already waiting at the previous call,
+  /// which suggests that the request or its response was lost. A single new request with last_number() covers all
+  /// waiting reads.
   [[nodiscard]] bool must_resend();
   void hash_into(Hasher& hasher) const;
 

@@ -17,8 +17,8 @@ using namespace consensus;  // NOLINT(google-build-using-namespace)
 void MultiPaxosCore::on(NodeId from, const Prepare& message) {
   const std::uint64_t requested = Ballot::of(message.ballot).round;
   if (is_damaged()) {
-    // This node does not know what it has accepted, so it promises nothing. Even a conditional promise would be unsafe,
-    // because other voters may be damaged too.
+    // This node lost data and no longer knows what it has accepted, so it promises nothing. Even a conditional promise
+    // would be unsafe, because other voters may be damaged too.
     trace(TracePoint::damaged_promises_nothing, from.value(), requested);
     return;
   }
@@ -139,7 +139,7 @@ bool MultiPaxosCore::are_valid_entries(LogIndex first, Entries entries, Term hig
   return true;
 }
 
-/// Skips slots that are already decided: every later ballot proposes the decided value there.
+/// Skips slots that are already decided, because every later ballot proposes the decided value for them anyway.
 bool MultiPaxosCore::accept(Entries entries, Term term) {
   while (!entries.empty() && entries.front().id.index <= chosen_) {
     entries = entries.subspan(1);

@@ -1,6 +1,6 @@
 #pragma once
 // The acceptor's durable state besides its slots: the blob of SetState. The promised ballot and the ballots of accepted
-// slots are different values (P-02).
+// slots are stored separately (P-02).
 //
 // Layout: a layout byte (1), then varints: promised, proposer, the number of votes, and for each vote its first slot,
 // last slot and ballot. The votes are sorted by slot. Added fields follow (codec/added_fields.h).

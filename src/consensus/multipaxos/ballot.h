@@ -15,7 +15,7 @@ namespace quorate::multipaxos {
 
 struct Ballot {
   static constexpr unsigned kMemberBits = 32;
-  static constexpr std::uint64_t kMaxRound = (1ULL << 30) - 1;  ///< so that terms stay below 2^62
+  static constexpr std::uint64_t kMaxRound = (1ULL << 30) - 1;  ///< keeps term() below 2^62
 
   std::uint64_t round = 0;
   std::uint32_t member = 0;

@@ -274,8 +274,8 @@ void MultiPaxosCore::write_state() {
   state_.votes.clear();
 }
 
-/// A leader that removes itself is the last to record that change as decided. Until the others have recorded it, the
-/// leader must remain a voter after a restart.
+/// A leader that removes itself from the voters does not persist that change as decided until the change is committed.
+/// Until the other voters have recorded the decision, the leader must still be a voter after a restart.
 void MultiPaxosCore::write_decided() {
   const LogIndex decided =
       leader_state_ && leader_state_->change && !target_membership().is_voter(config_.self) ? commit_ : chosen_;

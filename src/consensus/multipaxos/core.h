@@ -73,7 +73,7 @@ class MultiPaxosCore final : public consensus::LeaderBasedCore<MultiPaxosCore, T
 
   // ---- core.cc: effects
   void write_state();
-  /// Writes the decided index.
+  /// Persists the decided index, if it has advanced since it was last written.
   void write_decided();
   /// Sends once `after` and the promise are durable.
   void send(NodeId to, const Message& message, WriteSeq after = {});
@@ -109,7 +109,7 @@ class MultiPaxosCore final : public consensus::LeaderBasedCore<MultiPaxosCore, T
   void on(NodeId from, const Refused& message);
 
   // ---- acceptor.cc
-  /// Accepts `from` as the leader of the promised ballot. False if that is impossible.
+  /// Accepts `from` as the leader of the promised ballot. Returns false if that ballot belongs to another node.
   [[nodiscard]] bool follow(NodeId from);
   void on(NodeId from, const Prepare& message);
   void promise(NodeId to, LogIndex first);
@@ -165,7 +165,7 @@ class MultiPaxosCore final : public consensus::LeaderBasedCore<MultiPaxosCore, T
   void on(NodeId from, const ReadRequest& message) { handle_read_request(from, message); }
   void on(NodeId from, const ReadResponse& message) { handle_read_response(from, message); }
   [[nodiscard]] bool has_committed_in_term() const;
-  /// Reads see everything up to here.
+  /// The index that a linearizable read must wait for.
   [[nodiscard]] LogIndex read_index() const { return chosen_; }
 
   // ---- membership.cc
@@ -197,20 +197,20 @@ class MultiPaxosCore final : public consensus::LeaderBasedCore<MultiPaxosCore, T
   // ---- accessors
   [[nodiscard]] std::span<const NodeId> voters() const { return membership().voters; }
   [[nodiscard]] bool is_sole_voter() const { return is_voter() && voters().size() == 1; }
-  /// The log was damaged: promises and acceptances may be lost (P-06).
+  /// True if this replica may have lost promises and acceptances to disk damage, and is not repaired yet (P-06).
   [[nodiscard]] bool is_damaged() const { return loss_.kind != consensus::Loss::Kind::none; }
   [[nodiscard]] bool is_uncertain() const { return uncertain_tail_ || is_damaged(); }
   void trust_own_log() {
     uncertain_tail_ = false;
     loss_ = {};
   }
-  /// The size of a quorum of the phase among `voters`.
+  /// The quorum size of `phase` in a group with this number of voters.
   [[nodiscard]] std::size_t needed(Phase phase, std::size_t voters) const;
   [[nodiscard]] std::uint64_t round() const { return Ballot::of(state_.promised).round; }
 
   // ---- durable state; the latest writes may still be in flight (see output_ and log_write_seq_)
-  AcceptorState state_;                        ///< without the votes, which are in log_
-  SlotLog log_;                                ///< its committed memberships are in memberships_
+  AcceptorState state_;                        ///< `state_.votes` stays empty; the votes are kept in log_
+  SlotLog log_;                                ///< the accepted slots; committed memberships are in memberships_
   std::map<LogIndex, PendingChange> changes_;  ///< accepted membership changes after commit_
   LogIndex durable_decided_;                   ///< the decided index that this replica has persisted
   LogIndex written_decided_;
@@ -219,8 +219,8 @@ class MultiPaxosCore final : public consensus::LeaderBasedCore<MultiPaxosCore, T
   // ---- volatile
   LogIndex chosen_;
   LogIndex watermark_;    ///< the decided index reported by the leader of the promised ballot
-  LogIndex idle_at_;      ///< chosen_ at the last regular heartbeat
-  consensus::Loss loss_;  ///< PersistedState::loss
+  LogIndex idle_at_;      ///< the value of chosen_ at the last regular heartbeat; detects an idle group
+  consensus::Loss loss_;  ///< data lost to disk damage (from PersistedState::loss)
   std::optional<Learning> learning_;
   std::vector<NodeId> snapshots_to_;  ///< the nodes to which a snapshot is being sent
   std::optional<Campaign> campaign_;

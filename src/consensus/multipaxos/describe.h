@@ -13,7 +13,7 @@ namespace quorate::multipaxos {
 /// round and member: 3.n2.
 [[nodiscard]] std::string describe_message(ByteView message);
 
-/// "promised 3.n2 to n2, 4..5 in 3.n2", "promised nothing"
+/// Formats the hard state, for example "promised 3.n2 to n2, 4..5 in 3.n2" or "promised nothing".
 [[nodiscard]] std::string describe_state(ByteView blob);
 /// The inverse of describe_state(). Accepts "promised 3.n2", and also "term 3 vote n2", so that several protocols can
 /// share a scenario.

@@ -25,7 +25,8 @@ void MultiPaxosCore::change_role(Role role, NodeId leader, RoleCause cause) {
     drop(leader_state_->waiting);
     snapshots_to_.clear();  // the runtime cancels these transfers when the leader steps down
     if (written_decided_ < chosen_) {
-      // This node may still be needed to decide its own removal, until a leader tells it that the change is decided.
+      // Forget a decision that was not persisted. This node may still be needed to decide its own removal, until a
+      // leader tells it that the change is decided.
       chosen_ = commit_;
     }
   }
@@ -44,7 +45,7 @@ void MultiPaxosCore::change_role(Role role, NodeId leader, RoleCause cause) {
   }
 }
 
-/// Keeps the promised ballot. `leader` is none if the leader is unknown.
+/// Becomes a follower (or learner) without changing the promised ballot. `leader` is none if the leader is unknown.
 void MultiPaxosCore::become_follower(NodeId leader, RoleCause cause) {
   change_role(is_voter() ? Role::follower : Role::learner, leader, cause);
 }
@@ -66,8 +67,8 @@ void MultiPaxosCore::adopt_ballot(Term ballot, NodeId leader, RoleCause cause) {
 
 // ---- pre-votes ------------------------------------------------------------------------------------------
 
-/// First asks whether the others would promise, like Raft's pre-vote. So a node that rejoins does not depose the
-/// leader.
+/// Starts an election by asking whether the other voters would promise, like Raft's pre-vote. This keeps a node that
+/// rejoins the group from deposing the leader.
 void MultiPaxosCore::campaign() {
   if (is_damaged()) {
     trace(TracePoint::damaged_waits_for_leader, round());

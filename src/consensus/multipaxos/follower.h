@@ -51,15 +51,16 @@ class Follower {
   [[nodiscard]] LogIndex next_to_send(LogIndex lowest);
   /// True if a message that begins with `slot` may be sent now.
   [[nodiscard]] bool may_send(LogIndex slot, const Window& window) const;
-  /// How many slots the message may carry: 1 or more.
+  /// The maximum number of slots that the next message may carry; at least 1.
   [[nodiscard]] std::uint64_t room(const Window& window) const;
 
   void on_sent(LogIndex first, LogIndex last);
   /// Returns false if all of these slots were already known to be accepted.
   bool on_accepted(LogIndex first, LogIndex last);
   void on_decided(LogIndex decided);
-  /// The slots from `first` to `last` were not sent. If the message was only shortened they may be sent again at once.
-  /// If nothing of it was sent (queue full, link down), the leader waits for any response from the follower.
+  /// Records that the slots from `first` to `last` were not sent. If the message was only shortened, they may be resent
+  /// at once. If the whole message was dropped (queue full, link down), the leader first waits for any response from
+  /// the follower.
   void on_send_dropped(LogIndex first, LogIndex last);
   /// The follower lost its volatile state: it must again acknowledge the slots that are not known to be decided.
   void on_restarted(LogIndex chosen);
@@ -68,17 +69,17 @@ class Follower {
 
   /// Called with every regular heartbeat, to detect that the messages in flight get no responses.
   void on_heartbeat_tick();
-  /// Returns true, once, after two heartbeats without a response to the messages in flight. They may then all be sent
-  /// again.
+  /// Returns true if the messages in flight got no response between the last two heartbeats, and clears that flag. All
+  /// of their slots then become eligible for resending.
   [[nodiscard]] bool take_stalled();
 
   std::uint64_t acknowledged_round = 0;  ///< the last heartbeat round that the follower acknowledged
   LogIndex durable_decided;              ///< the decided index that the follower has recorded durably
   LogIndex decided_sent;                 ///< the last decided index that was sent to the follower
-  LogIndex awaited;                      ///< the last index for which a client of the follower waits
-  bool has_readers = false;              ///< its clients read or watch (leadership/local_readers.h)
-  bool is_spare = false;                 ///< the last commit was made without the follower
-  bool has_deferred = false;  ///< the entries from next() on wait for a batch (leadership/deferred_appends.h)
+  LogIndex awaited;                      ///< the last index proposed on behalf of a client of this follower
+  bool has_readers = false;              ///< its clients read or watch locally (leadership/local_readers.h)
+  bool is_spare = false;                 ///< the last commit was reached without this follower's acceptance
+  bool has_deferred = false;  ///< the entries from next() on are held back for a batch (leadership/deferred_appends.h)
 
   void hash_into(Hasher& hasher) const;
 
@@ -95,7 +96,7 @@ class Follower {
   Fifo<Range> in_flight_;
   std::uint64_t entries_in_flight_ = 0;
   bool has_reported_ = false;
-  bool paused_ = false;        ///< a send was dropped: wait for a response
+  bool paused_ = false;        ///< true after a dropped send, until the follower responds
   bool has_response_ = false;  ///< a message in flight was acknowledged since the last heartbeat
   bool was_in_flight_ = false;
   bool stalled_ = false;

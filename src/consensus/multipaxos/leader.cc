@@ -140,7 +140,7 @@ void MultiPaxosCore::on(NodeId from, const Accepted& message) {
   try_transfer();
 }
 
-// ---- chosen slots - -------------------------------------------------------------------------------------
+// ---- chosen slots ---------------------------------------------------------------------------------------
 
 /// Returns the last slot up to which a phase-2 quorum of `voters` has accepted all slots from `slot` on, in this
 /// ballot. If `slot` itself has no quorum, returns `slot` - 1.
@@ -156,8 +156,9 @@ LogIndex MultiPaxosCore::chosen_until(LogIndex slot, std::span<const NodeId> vot
                   slot.previous());
 }
 
-/// Advances chosen_ over all consecutive slots that have a quorum; each slot may have a different one. A membership
-/// change needs a quorum of the old voters and one of the new voters (docs/internals/decisions/multipaxos.md).
+/// Advances chosen_ over all consecutive slots that have a quorum; each slot may be chosen by a different quorum. A
+/// membership change needs a quorum of the old voters and one of the new voters
+/// (docs/internals/decisions/multipaxos.md).
 void MultiPaxosCore::advance_chosen() {
   const LogIndex before = chosen_;
   const LogIndex limit = leader_state_->change ? leader_state_->change->previous() : leader_state_->last;
@@ -194,14 +195,16 @@ void MultiPaxosCore::trace_out_of_order(LogIndex first) {
   }
 }
 
-/// A removed voter learns of its removal last, after the new voters have recorded it durably.
+/// Returns the decided index that may be sent to `follower`. A removed voter learns of its removal last, after the new
+/// voters have durably recorded the change.
 LogIndex MultiPaxosCore::decided_for(const Follower& follower) const {
   return target_membership().is_voter(follower.node()) ? chosen_ : commit_;
 }
 
-/// A follower responds to its clients only after it has applied the entry. So if such a client waits and no Accept
-/// carries the decided index, the leader sends the index at once. It does the same for readers. Otherwise the leader
-/// waits for `commit_notice_delay`, because another message may carry it. Indexes up to `due` have waited long enough.
+/// A follower responds to its clients only after it has applied their entries. So if a follower has a waiting client or
+/// local readers, and no Accept carries the decided index, the leader sends the index at once. Otherwise the leader
+/// waits for up to `commit_notice_delay`, because another message may carry the index. Indexes up to `due` have already
+/// been delayed that long.
 void MultiPaxosCore::send_notices(LogIndex due) {
   if (!leader_state_) {
     return;

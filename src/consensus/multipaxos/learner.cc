@@ -46,8 +46,8 @@ void MultiPaxosCore::respond_to_heartbeat(NodeId from, std::uint64_t round, bool
                                .has_readers = has_readers_ ? 1U : 0U});
 }
 
-/// Up to `decided`, a value accepted in the leader's ballot is the decided value, because a leader proposes only one
-/// value per slot.
+/// Handles the leader's decided index. Up to `decided`, a value accepted in the leader's ballot is the decided value,
+/// because a leader proposes only one value per slot.
 void MultiPaxosCore::learn_watermark(LogIndex decided) {
   watermark_ = std::max(watermark_, decided);
   if (watermark_ <= chosen_) {
@@ -60,7 +60,7 @@ void MultiPaxosCore::learn_watermark(LogIndex decided) {
   }
 }
 
-// ---- the decided index --------- ------------------------------------------------------------------------
+// ---- the decided index ----------------------------------------------------------------------------------
 
 /// Commits the chosen slots up to the first gap. A membership change is committed only when enough new voters have
 /// recorded it as chosen. From then on the removed voters are not needed.
@@ -100,8 +100,8 @@ void MultiPaxosCore::set_commit(LogIndex index) {
   }
 }
 
-/// Runs once per heartbeat, and writes the decided index if it has not changed since the last one. So a node that
-/// restarts while the group is idle need not ask for any slots.
+/// Runs once per heartbeat, and writes the decided index if it has not changed since the previous heartbeat. So a node
+/// that restarts while the group is idle need not ask for any slots.
 void MultiPaxosCore::write_decided_if_idle() {
   if (idle_at_ == chosen_) {
     write_decided();
@@ -122,8 +122,8 @@ void MultiPaxosCore::request_decided(NodeId node, LogIndex target) {
            .ballot = state_.promised, .first = first, .last = last, .term = log_.term_at(first).value_or(Term())});
 }
 
-/// Sends one request at a time, and the next as soon as the response arrives. So a replica that is far behind catches
-/// up window by window, without waiting for a timer.
+/// Requests the next window of decided slots. Only one request is outstanding, and the next is sent as soon as the
+/// response arrives, so a replica that is far behind catches up without waiting for a timer.
 void MultiPaxosCore::continue_learning() {
   if (!learning_) {
     return;
@@ -168,7 +168,8 @@ void MultiPaxosCore::on(NodeId from, const LearnRequest& message) {
     send_snapshot(from, message.first);
     return;
   }
-  // A chosen membership change waits until the new voters have recorded it. One of them may have missed the Accept.
+  // A chosen membership change is not committed until the new voters have recorded it. A new voter may have missed the
+  // Accept, so the leader lets it learn the change before the commit.
   const Follower* const follower = leader_state_ ? find_follower(from) : nullptr;
   const LogIndex end = std::min(message.last, follower != nullptr ? decided_for(*follower) : decided_reported_to(from));
   if (message.first > end) {
@@ -212,7 +213,7 @@ void MultiPaxosCore::on(NodeId from, const Learned& message, Entries entries) {
     }
   }
   chosen_ = last;
-  write_decided();  // in the same write: the accepted ballots of these slots are no longer needed
+  write_decided();  // in the same write as the values, whose accepted ballots are not recorded
   log_write_seq_ = output_.issued();
   advance_commit();
   learn_watermark(watermark_);

@@ -44,7 +44,7 @@ ReconfigureRefusal MultiPaxosCore::why_not_reconfigure(const Membership& target)
     return ReconfigureRefusal::quorums_do_not_fit;
   }
   if (leader_state_->change) {
-    return ReconfigureRefusal::change_in_progress;  // M-03
+    return ReconfigureRefusal::change_in_progress;  // only one change at a time (M-03)
   }
   if (!has_committed_in_term()) {
     return ReconfigureRefusal::no_own_entry_committed;
@@ -56,12 +56,12 @@ ReconfigureRefusal MultiPaxosCore::why_not_reconfigure(const Membership& target)
 }
 
 /// True if the quorums of the two phases share a voter (P-12). It is enough to check each membership separately. Only
-/// the slot of a change has two memberships, and each must accept it with its own phase-2 quorum.
+/// the slot of a change has two memberships, and a phase-2 quorum of each membership must accept that slot.
 bool MultiPaxosCore::quorums_fit(const Membership& membership) const {
   return config_.quorum_sizes.fit(membership.voters.size()) || QUORATE_INJECTED_BUG(quorums_do_not_intersect);
 }
 
-/// No two members, old or new, have the same member number in ballots.
+/// True if all members, old and new, have distinct member numbers (see number_of()), so that their ballots differ.
 bool MultiPaxosCore::are_numbers_distinct(const Membership& target) const {
   std::vector<std::uint32_t> numbers;
   for (const auto* nodes : {&target.voters, &target.learners}) {
@@ -114,8 +114,9 @@ const Membership& MultiPaxosCore::target_membership() const {
 
 // ---- committed ------------------------------------------------------------------------------------------
 
-/// This node must have recorded the change as decided. A leader also waits until enough new voters have recorded it, so
-/// that every later phase 1 among them finds it. Only then may the removed voters leave.
+/// True if the chosen membership change at `slot` may be committed. This node must have durably recorded the change as
+/// decided. A leader also waits until enough new voters have recorded it, so that every later phase 1 among the new
+/// voters finds it. Only then may the removed voters leave.
 bool MultiPaxosCore::may_commit_change(LogIndex slot) const {
   if (!leader_state_) {
     return durable_decided_ >= slot;
@@ -130,7 +131,7 @@ bool MultiPaxosCore::may_commit_change(LogIndex slot) const {
          (durable_decided_ >= slot || !next.is_voter(config_.self));
 }
 
-/// The changes in slots after `before` up to commit_ are in effect from now on.
+/// Puts into effect the membership changes in the slots (`before`, commit_].
 void MultiPaxosCore::adopt_changes(LogIndex before) {
   bool has_changed = false;
   while (!changes_.empty() && changes_.begin()->first <= commit_) {

@@ -1,6 +1,6 @@
 // Phase 1: a candidate chooses a ballot and collects the promises of a quorum. The promises cover all slots that it
-// does not know to be decided. Then it proposes the values recovered from them ("Paxos Made Simple", sections 2.2 and
-// 3).
+// does not know to be decided. The candidate then proposes the values that the promises reported ("Paxos Made Simple",
+// sections 2.2 and 3).
 
 #include <algorithm>
 #include <utility>
@@ -37,7 +37,8 @@ void MultiPaxosCore::prepare(bool by_transfer) {
   begin_phase_1();
 }
 
-/// Asks the voters of the first undecided slot. If the voters change, phase 1 starts again in the same ballot.
+/// Requests promises from the voters that are responsible for the first undecided slot. If the voters change, phase 1
+/// starts again in the same ballot.
 void MultiPaxosCore::begin_phase_1() {
   campaign_->first = commit_.next();
   campaign_->acceptors.clear();
@@ -53,7 +54,8 @@ void MultiPaxosCore::begin_phase_1() {
   output_.set_timer(TimerKind::retry, config_.heartbeat_interval, config_.heartbeat_interval);
 }
 
-/// With `again`, it asks only the acceptors whose report is incomplete, and only for the missing slots.
+/// Sends Prepare to the acceptors. With `again`, it asks only those whose report is incomplete, and only for the
+/// missing slots.
 void MultiPaxosCore::request_promises(bool again) {
   for (const PromiseProgress& acceptor : campaign_->acceptors) {
     if (again && is_complete(acceptor)) {
@@ -145,7 +147,7 @@ void MultiPaxosCore::on(NodeId from, const Refused& message) {
 
 // ---- is phase 1 complete? -------------------------------------------------------------------------------
 
-/// The acceptor has promised, and has reported all accepted slots that it does not know to be decided.
+/// True if the acceptor has promised, and has reported all accepted slots that it does not know to be decided.
 bool MultiPaxosCore::is_complete(const PromiseProgress& acceptor) const {
   return acceptor.has_reported && acceptor.reported.end_from(campaign_->first) >= acceptor.last;
 }
@@ -161,7 +163,7 @@ bool MultiPaxosCore::has_promised(NodeId node, bool unconditionally) const {
 
 void MultiPaxosCore::check_phase_1() {
   if (is_preparing() && commit_ < chosen_ && !QUORATE_INJECTED_BUG(led_by_promises_of_before)) {
-    advance_commit();  // this comes first: it may change the voters, and then earlier promises do not count
+    advance_commit();  // commit first: that may change the voters, which invalidates the promises so far
   }
   if (!is_preparing()) {
     return;
@@ -186,8 +188,8 @@ void MultiPaxosCore::check_phase_1() {
   become_leader();
 }
 
-/// Fetches the slots that an acceptor knows to be decided, instead of proposing them again. True while some are
-/// missing.
+/// Fetches the slots that an acceptor knows to be decided, instead of proposing them again. Returns true while some of
+/// those slots are not committed here.
 bool MultiPaxosCore::learn_from_acceptors() {
   const PromiseProgress* furthest = nullptr;
   for (const PromiseProgress& acceptor : campaign_->acceptors) {
@@ -199,7 +201,7 @@ bool MultiPaxosCore::learn_from_acceptors() {
     if (commit_ < chosen_ && QUORATE_INJECTED_BUG(led_by_promises_of_before)) {
       advance_commit();
     }
-    return commit_ < chosen_;  // waits until the decided index is durable here
+    return commit_ < chosen_;  // wait until the decided index is durable on this node
   }
   if (furthest->decided > chosen_ && (!learning_ || learning_->target < furthest->decided)) {
     trace(TracePoint::promise_lacks_decided, furthest->node.value(), furthest->decided.value());
@@ -230,7 +232,7 @@ void MultiPaxosCore::become_leader() {
   learning_.reset();
   campaign_.reset();
   if (!leader_state_->change) {
-    trust_own_log();  // this node now has every value that a quorum knows
+    trust_own_log();  // phase 1 has recovered every value that may have been chosen
     change_role(Role::leader, config_.self, RoleCause::promised);
     leader_contact_ = LeaderContact::none;
     leader_state_->own_from = leader_state_->last.next();

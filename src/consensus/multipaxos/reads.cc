@@ -17,7 +17,7 @@ bool MultiPaxosCore::has_committed_in_term() const {
 
 /// A phase-2 quorum confirms a round. Every phase-1 quorum includes one of its voters, and that voter had promised no
 /// higher ballot. So there was no newer leader. Once a membership change is chosen, enough of the new voters must
-/// respond too. They may learn the change before this leader does, and elect another leader
+/// respond too. The new voters may learn of the change before this leader does, and elect another leader
 /// (testdata/reads_during_change.txt).
 void MultiPaxosCore::confirm_round() {
   const auto round_of = [this](NodeId node) {

@@ -46,7 +46,7 @@ class SlotLog {
 
   void put(LogIndex first, LogIndex last, Term term) { slots_.set(first, last, term); }
   void vote(LogIndex first, LogIndex last, Term ballot) { votes_.set(first, last, ballot); }
-  /// Removes the votes up to `index`: they are no longer needed.
+  /// Removes the votes for slots up to `index`, which are no longer needed once those slots are decided.
   void forget_votes(LogIndex index) { votes_.erase_up_to(index); }
   [[nodiscard]] const TermRuns& votes() const { return votes_; }
   /// Discards all slots up to `id`, and keeps the later ones.

@@ -25,7 +25,8 @@ void MultiPaxosCore::send_snapshot(NodeId to, LogIndex requested) {
   emit(SendSnapshot{.to = to, .min_index = log_.discarded().index});
 }
 
-/// After the snapshot the receiver requests the following slots when the next heartbeat arrives.
+/// Handles the result of a snapshot transfer. The receiver requests the slots after the snapshot itself, when the next
+/// heartbeat arrives.
 void MultiPaxosCore::handle(const SnapshotSent& input) {
   if (std::erase(snapshots_to_, input.to) == 0) {
     trace(TracePoint::late_snapshot_outcome_ignored, input.to.value());
@@ -63,7 +64,7 @@ void MultiPaxosCore::handle(const SnapshotReceived& input) {
   if (input.id.term > state_.promised) {
     adopt_ballot(input.id.term, NodeId(), RoleCause::higher_message);
   } else if (campaign_) {
-    // The snapshot may have a membership change that was decided in a higher ballot: this candidate must start again.
+    // The snapshot may contain a membership change that was decided in a higher ballot, so abandon this campaign.
     become_follower(NodeId(), RoleCause::members_changed);
     reset_election_timer(LeaderContact::none);
   }

@@ -24,11 +24,11 @@ struct PromiseProgress {
   explicit PromiseProgress(NodeId whom) : node(whom) {}
 
   NodeId node;
-  bool has_reported = false;  ///< the node's Promise has arrived; it sets the next three fields
-  bool conditional = false;   ///< the end of the node's log is uncertain
+  bool has_reported = false;  ///< true once the node's Promise has arrived, which fills the next three fields
+  bool conditional = false;   ///< the node may have lost its log tail, so its promise counts only if all promise
   LogIndex decided;
   LogIndex last;
-  TermRuns reported;  ///< slots for which the node has reported a value, or that it has none
+  TermRuns reported;  ///< slots for which the node has reported either a value or the absence of one
 };
 
 /// A value found in phase 1, with the highest ballot in which it was accepted.
@@ -40,11 +40,11 @@ struct AcceptedValue {
 /// A pre-vote or a phase 1 in progress (election.cc, proposer.cc).
 struct Campaign {
   Term ballot;
-  quorum::Tally tally;  ///< responses to the pre-vote; in phase 1 only refusals
+  quorum::Tally tally;  ///< the responses to the pre-vote
   quorum::Tally unconditional_tally;
   bool by_transfer = false;
-  // phase 1
-  LogIndex first;        ///< the first open slot
+  // Used only in phase 1:
+  LogIndex first;        ///< the first slot that is not committed here
   WriteSeq own_promise;  ///< the candidate's own promise counts once this write is durable; none: it is durable
   std::vector<PromiseProgress> acceptors;  ///< sorted by node, without self
   std::map<LogIndex, AcceptedValue> found;
@@ -71,7 +71,7 @@ struct Leadership : consensus::LeaderState {
   TermRuns own_accepted;                     ///< slots that the leader has accepted durably in its ballot
   Fifo<OwnWrite> own_writes;
 
-  /// The last Accept encoded: all followers get the same bytes.
+  /// Caches the last encoded Accept, because all followers get the same bytes.
   struct {
     Term term;
     LogIndex decided;
@@ -83,7 +83,7 @@ struct Leadership : consensus::LeaderState {
 struct Learning {
   NodeId from;
   LogIndex target;          ///< the index that this replica wants to reach
-  LogIndex requested;       ///< the end of the last request
+  LogIndex requested;       ///< the last slot of the most recent LearnRequest
   LogIndex chosen_at_tick;  ///< chosen_ at the last check; if it is unchanged, no response has arrived
 };
 

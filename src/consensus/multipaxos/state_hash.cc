@@ -36,7 +36,7 @@ void add_campaign(Hasher& hasher, const Campaign& campaign, WriteSeq durable) {
     hasher.add(found.accepted);
     hasher.add(found.entry.id.term);
     hasher.add(static_cast<std::uint64_t>(found.entry.kind));
-    hasher.add(found.entry.payload.view());  // slot and term identify a value only within one history
+    hasher.add(found.entry.payload.view());  // across different runs, the same slot and term may hold different values
   }
 }
 

@@ -33,7 +33,7 @@ class TermRuns {
   /// The last index; none if empty.
   [[nodiscard]] LogIndex last() const { return runs_.empty() ? LogIndex() : runs_.back().last; }
 
-  /// Replaces the terms from `first` to `last`.
+  /// Maps every index from `first` to `last` to `term`, replacing any previous terms.
   void set(LogIndex first, LogIndex last, Term term);
   void erase_up_to(LogIndex index);
   void clear() { runs_.clear(); }

@@ -2,8 +2,8 @@
 // The messages between two replicas of a Multi-Paxos group, one struct each ("Paxos Made Simple", section 3, for the
 // slots of a log), and their encoding (contract/message_fields.h).
 //
-// Invariants: 1. `ballot` is the first field of each message. If the message is not about a ballot, it is the highest
-//                that the sender has promised.
+// Invariants: 1. `ballot` is the first field of each message. In a message that is not about a particular ballot, it is
+//                the highest ballot that the sender has promised.
 //             2. values are sent as attached entries, each with the term in which it was first proposed. A message has
 //                one run of consecutive slots with equal terms. Slot and term identify a value, so a receiver refuses
 //                an entry whose term differs from the term in the message.
@@ -31,13 +31,14 @@ struct PreVoteResponse {
   Term ballot;  ///< the highest ballot that the sender has promised; may be none
   Term requested;
   bool granted = false;
-  bool conditional = false;  ///< the sender's log end is uncertain: the grant counts only if all voters grant
+  bool conditional = false;  ///< the sender may have lost its log tail, so its grant counts only if all voters grant
 };
-/// Phase 1a for every slot from `first` on.
+/// Phase 1a: asks an acceptor to promise `ballot` for every slot from `first` on.
 struct Prepare {
   Term ballot;
   LogIndex first;
-  bool by_transfer = false;  ///< sent after CampaignNow: bypasses leader stickiness
+  /// The campaign was started by CampaignNow, so acceptors respond even while the leader is alive.
+  bool by_transfer = false;
 };
 /// Phase 1b: the sender will accept nothing below `ballot`. PromisedRun messages follow. They carry the sender's
 /// accepted values from `first` on, except those that it knows to be decided.
@@ -48,8 +49,8 @@ struct Promise {
   LogIndex last;     ///< the last accepted slot
   bool conditional = false;
 };
-/// Reports a run of accepted slots, which are attached. If some are missing, the candidate asks for the rest with
-/// another Prepare of this ballot.
+/// Reports a run of accepted slots, whose entries are attached. If some slots do not arrive, the candidate asks for the
+/// rest with another Prepare of the same ballot.
 struct PromisedRun {
   Term ballot;
   LogIndex after;  ///< the sender has accepted nothing between this slot and the first attached one
@@ -64,20 +65,20 @@ struct Refused {
 
 // ---- values ---------------------------------------------------------------------------------------------
 
-/// Phase 2a for the attached slots. There may be a gap before them.
+/// Phase 2a: asks an acceptor to accept the attached slots. They need not directly follow the acceptor's last slot.
 struct Accept {
   Term ballot;
   Term term;  ///< the term of all attached entries; below `ballot` for values found in phase 1
   LogIndex decided;
 };
-/// Phase 2b: the slots are durable.
+/// Phase 2b: the sender has durably accepted the slots from `first` to `last`.
 struct Accepted {
   Term ballot;
   LogIndex first;
   LogIndex last;
 };
-/// Everything that was accepted in `ballot` up to `decided` is decided. A node with other values there must learn the
-/// decided ones.
+/// Announces that every value accepted in `ballot` in the slots up to `decided` is decided. A node that holds other
+/// values in those slots must request the decided ones.
 struct Decide {
   Term ballot;
   LogIndex decided;
@@ -102,7 +103,8 @@ struct Learned {
   LogIndex last;
   LogIndex until;
 };
-/// The values that were accepted with `term` from `first` to `last` are decided.
+/// A response to LearnRequest without entries: the requester's values with `term` in the slots `first` to `last` are
+/// the decided ones.
 struct Confirmed {
   Term ballot;
   LogIndex first;
@@ -119,7 +121,7 @@ struct Heartbeat {
   /// The first slot with a new value from this leader. Earlier slots were decided or proposed before its election.
   LogIndex own_from;
   LogIndex min_match;
-  bool regular = false;            ///< sent by the timer, not for a read
+  bool regular = false;            ///< true if sent by the heartbeat timer, false if sent for a read
   std::uint64_t next_version = 0;  ///< a dummy field for upgrade tests (kNextVersion); 0: not sent
 };
 struct HeartbeatResponse {
@@ -127,9 +129,9 @@ struct HeartbeatResponse {
   std::uint64_t round = 0;
   LogIndex decided;
   LogIndex
-      durable_decided;  ///< the decided index that the sender has recorded durably; it will not ask for these slots
+      durable_decided;  ///< the sender's durable decided index; it will never request slots up to it
   bool regular = false;
-  std::uint64_t has_readers = 0;  ///< 1: the sender has LocalReaders
+  std::uint64_t has_readers = 0;  ///< 1 if clients read or watch the sender's local state (LocalReaders)
 };
 /// Tells the leader that the sender has durably recorded a membership change as decided.
 struct DecideAck {

@@ -16,7 +16,7 @@
 namespace quorate::paxos {
 
 struct Ballot {
-  static constexpr std::uint64_t kMaxRound = (1ULL << 30) - 1;  ///< so that terms stay below 2^62
+  static constexpr std::uint64_t kMaxRound = (1ULL << 30) - 1;  ///< keeps term() below 2^62
 
   std::uint64_t round = 0;  ///< 0: no ballot
   NodeId proposer;

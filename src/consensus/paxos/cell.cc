@@ -8,7 +8,7 @@ namespace {
 
 constexpr std::uint8_t kLayout = 1;
 constexpr std::uint8_t kDecidedFlag = 1;
-constexpr std::uint8_t kAddedFieldsFlag = 2;  // later versions set it
+constexpr std::uint8_t kAddedFieldsFlag = 2;  // only later versions set this flag
 
 void write(codec::Writer& writer, const Ballot& ballot) {
   writer.varint(ballot.round);

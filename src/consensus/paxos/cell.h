@@ -4,8 +4,9 @@
 // Layout of a cell: a layout byte (1), a flags byte (1: decided, 2: has added fields), the promised ballot, the
 // accepted ballot, then the value. A ballot is three varints; zeros mean none. With flag 2, a varint size and the added
 // fields (codec/added_fields.h) come before the value.
-// Layout for all cells: layout (1 byte, 1), the ballot below which nothing is accepted in any cell, added fields.
-// The promised and the accepted ballot are different values (P-02).
+// Layout of the state for all cells: a layout byte (1), the ballot below which nothing is accepted in any cell, then
+// added fields.
+// The promised ballot and the accepted ballot are stored separately (P-02).
 
 #include <optional>
 
@@ -19,7 +20,7 @@ struct AcceptorCell {
   Ballot promised;
   Ballot accepted;       ///< the ballot of `value`; none: nothing was accepted
   Buffer value;          ///< shares memory with the blob that contains it
-  bool decided = false;  ///< `value` is chosen, whatever was promised or accepted
+  bool decided = false;  ///< `value` is chosen; the promised and accepted ballots no longer matter
 
   friend bool operator==(const AcceptorCell&, const AcceptorCell&) = default;
 };

@@ -145,7 +145,7 @@ void PaxosCore::send_to_voters(const Message& message) {
   }
 }
 
-/// If a step writes one cell several times, only the last write is kept.
+/// Adds the cell to this step's Persist. If a step writes one cell several times, only the last write is kept.
 void PaxosCore::write(const Buffer& name, Cell& cell) {
   Buffer blob = encode(cell);
   if (!cell.value.empty()) {

@@ -120,9 +120,9 @@ class PaxosCore final : public consensus::CellCore {
   [[nodiscard]] std::span<const NodeId> voters() const { return membership_.voters; }
   [[nodiscard]] bool is_damaged() const { return loss_.kind != consensus::Loss::Kind::none; }
   [[nodiscard]] bool is_uncertain() const { return uncertain_tail_ || is_damaged(); }
-  /// True if this replica votes.
+  /// True if this replica may vote: it is a voter, and is not recovering from lost state.
   [[nodiscard]] bool votes() const;
-  /// The quorum size of the phase.
+  /// The number of votes that form a quorum in `phase`.
   [[nodiscard]] std::size_t needed(Phase phase) const;
 
   // ---- configuration
@@ -138,12 +138,12 @@ class PaxosCore final : public consensus::CellCore {
   ByCell<Attempt> attempts_;
   Fifo<OwnVote> own_votes_;
   bool awaits_responses_ = false;  ///< the timer for missing responses is armed
-  bool is_backing_off_ = false;    ///< the timer for the next round after a lost duel is armed
-  unsigned duels_lost_ = 0;        ///< rounds lost since the last one was won
+  bool is_backing_off_ = false;    ///< the back-off timer is armed, after a round was lost to another proposer
+  unsigned duels_lost_ = 0;        ///< consecutive rounds lost to other proposers; widens the back-off
   bool uncertain_tail_ = false;
   consensus::Loss loss_;
   std::optional<RecoveryProgress> recovery_;
-  WriteSeq recovery_write_;  ///< the write of the recovered state, until it is durable
+  WriteSeq recovery_write_;  ///< the pending write of the recovered state; none once it is durable
 
   // ---- this step's effects and outcomes
   consensus::StepOutput output_;

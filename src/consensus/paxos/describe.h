@@ -13,11 +13,11 @@ namespace quorate::paxos {
 /// restarted, its incarnation follows: 3.n2/2.
 [[nodiscard]] std::string describe_message(ByteView message);
 
-/// "promised nothing in all cells", "promised 65536.n3 in all cells"
+/// Formats the hard state, for example "promised nothing in all cells" or "promised 65536.n3 in all cells".
 [[nodiscard]] std::string describe_state(ByteView blob);
 /// The inverse of describe_state().
 [[nodiscard]] std::optional<Buffer> parse_state(std::string_view words);
-/// "k: promised 1.n1, accepted x in 1.n1", "k: decided x"
+/// Formats a cell, for example "k: promised 1.n1, accepted x in 1.n1" or "k: decided x".
 [[nodiscard]] std::string describe_cell(ByteView cell, ByteView blob);
 
 }  // namespace quorate::paxos

@@ -46,13 +46,15 @@ void PaxosCore::on(NodeId from, const Decided& message) {
   } else if (cell->second.value.view() == message.value) {
     trace(TracePoint::decision_known, from.value());
   } else {
-    // Some acceptor has broken its promise. The first value is kept; both are reported to invariant checkers.
+    // Two different values were decided, so some acceptor has broken its promise. Keep the first value, but report the
+    // second too, so that the invariant checkers see both.
     trace(TracePoint::disputed_decision, from.value());
     report(Chosen{cell->first, Buffer::copy_of(message.value)});
   }
 }
 
-/// No message waits for this write: a chosen value can be learned again.
+/// Records the chosen value. No message waits for this write, because a chosen value can be learned again after a
+/// crash.
 void PaxosCore::decide(const Buffer& name, const Buffer& value) {
   Cell& cell = cell_of(name.view());
   QUORATE_ASSERT(!cell.decided, "a cell is decided once", name.size());

@@ -14,8 +14,8 @@ using namespace consensus;  // NOLINT(google-build-using-namespace)
 
 namespace {
 
-/// A back-off is drawn from zero to a quarter of a heartbeat. The upper limit doubles with each further lost duel, at
-/// most kMaxDoublings times.
+/// The back-off delay is random, between zero and a quarter of a heartbeat interval. The upper limit doubles with each
+/// further round lost to another proposer, at most kMaxDoublings times.
 constexpr Duration::rep kBackOffsPerHeartbeat = 4;
 constexpr unsigned kMaxDoublings = 6;
 
@@ -39,7 +39,8 @@ void PaxosCore::begin(const CellProposal& proposal) {
     return;
   }
   if (known != attempts_.end()) {
-    // This node proposes at most one value per round. Its other clients for this cell just learn the chosen value.
+    // This node proposes at most one value per round. Further clients that propose for the same cell just learn which
+    // value is chosen.
     trace(TracePoint::proposal_joins);
     if (!known->second.client_value) {
       known->second.client_value = proposal.value;
@@ -71,7 +72,7 @@ void PaxosCore::begin_round(const Buffer& name, Attempt& attempt) {
   promise_own(name, attempt);
 }
 
-/// The request or its response may have been lost.
+/// Resends the current phase's request to the voters that have not responded, in case a message was lost.
 void PaxosCore::repeat_round(const Buffer& name, const Attempt& attempt) {
   trace(TracePoint::round_repeated, attempt.ballot.round);
   for (const NodeId voter : voters()) {
@@ -102,8 +103,8 @@ void PaxosCore::check_phase_1(const Buffer& name, Attempt& attempt) {
     if (attempt.late_reads.empty()) {
       attempts_.erase(attempts_.find(name));
     } else {
-      // Reads that arrived during this round need a new one: a higher ballot may have chosen a value before they
-      // arrived.
+      // Reads that arrived during this round need a new round, because a higher ballot may have chosen a value before
+      // they arrived.
       begin_round(name, attempt);
     }
     return;
@@ -167,7 +168,8 @@ quorum::Outcome PaxosCore::outcome_of(const Attempt& attempt) const {
                                              : quorum::Outcome::lost;
 }
 
-/// The attempt may be finished and removed when this returns.
+/// Counts one vote, and advances the attempt if the outcome is clear. `attempt` may have been destroyed when this
+/// returns.
 void PaxosCore::count(NodeId from, Buffer name, Attempt& attempt, bool granted) {
   if (!attempt.tally.record(from, granted)) {
     return;
@@ -241,8 +243,8 @@ void PaxosCore::count_own_votes() {
 
 // ---- timers ---------------------------------------------------------------------------------------------
 
-/// One timer for all cells. Duels end because each proposer waits for a random time, which grows with each duel that it
-/// loses (P-04).
+/// Arms the back-off timer, which all cells share. Dueling proposers eventually make progress because each waits for a
+/// random time, which grows with each round that it loses (P-04).
 void PaxosCore::back_off() {
   if (is_backing_off_) {
     return;
@@ -263,7 +265,8 @@ void PaxosCore::on_back_off_timer() {
   }
 }
 
-/// A separate timer, so that cells with duels do not delay the retries of others.
+/// Arms the response timeout while attempts are open, and cancels both timers when none are. The timeout is separate
+/// from the back-off timer, so that contended cells do not delay the retries of other cells.
 void PaxosCore::keep_timers() {
   if (!awaits_responses_ && !attempts_.empty()) {
     awaits_responses_ = true;

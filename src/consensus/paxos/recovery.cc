@@ -24,7 +24,7 @@ using namespace consensus;  // NOLINT(google-build-using-namespace)
 namespace {
 
 constexpr std::uint64_t kMaxRoundsLost = 1ULL << 16;
-/// Limits for one response.
+/// The maximum number of cells, and of bytes, in one RecoveryResponse.
 constexpr std::size_t kCellsPerResponse = 256;
 constexpr std::size_t kBytesPerResponse = 256U << 10;
 
@@ -32,7 +32,7 @@ constexpr std::size_t kBytesPerResponse = 256U << 10;
 
 // ---- the recovering node ----------------------------------------------------------------------------------
 
-/// `round` is the highest round that any node is known to have promised.
+/// Starts a recovery with a ballot far above `round`, the highest round that any node is known to have promised.
 void PaxosCore::begin_recovery(std::uint64_t round) {
   recovery_.emplace();
   recovery_->ballot = {.round = round + kMaxRoundsLost, .proposer = config_.self, .incarnation = config_.incarnation};
@@ -79,7 +79,7 @@ void PaxosCore::on(NodeId from, const RecoveryResponse& message) {
   }
   RecoveryProgress::NodeProgress& reported = recovery_->reported[from];
   if (reported.complete || reported.after.view() != message.after || (message.cells.empty() && !message.last)) {
-    return;  // duplicate
+    return;  // ignore a duplicate or out-of-date response
   }
   trace(TracePoint::recovery_page, from.value(), message.cells.size());
   for (const ReportedCell& one : message.cells) {
@@ -111,8 +111,8 @@ void PaxosCore::check_recovery() {
     all += reported.complete ? 1U : 0U;
     sure += reported.complete && !reported.conditional ? 1U : 0U;
   }
-  // Even if every node has an uncertain tail, the responses of all voters are enough: one of them has the chosen value.
-  // This does not apply if this node is damaged.
+  // Even if every node has an uncertain tail, responses from all voters are enough, because at least one voter still
+  // has each chosen value. That does not hold if this node has lost durable data.
   const bool is_unanimous = !is_damaged() && all + 1 == voters().size();
   if (sure >= needed(Phase::preparing) || is_unanimous || QUORATE_INJECTED_BUG(recovered_without_quorum)) {
     write_recovered_state();

@@ -37,7 +37,7 @@ struct Cell : AcceptorCell {
 /// An attempt of this replica, as proposer, to decide one cell (proposer.cc).
 struct Attempt {
   enum class Phase : std::uint8_t {
-    waiting,    ///< lost a duel; the timer starts the next round
+    waiting,    ///< lost to a higher ballot; the back-off timer will start the next round
     preparing,  ///< phase 1
     accepting,  ///< phase 2
   };
@@ -47,7 +47,7 @@ struct Attempt {
   Ballot found;                        ///< phase 1: the highest ballot with an accepted value
   Buffer value;                        ///< the value of `found`; in phase 2, the proposed value
   quorum::Tally tally;                 ///< the responses in this phase
-  Ballot refused_for;                  ///< the highest ballot of a refusal
+  Ballot refused_for;                  ///< the highest promised ballot that a refusal has reported
   bool is_old = false;                 ///< the attempt was already waiting for responses when the timer last fired
   std::vector<RequestId> reads;        ///< reads that arrived before the round began: this round can serve them
   std::vector<RequestId> late_reads;
@@ -64,7 +64,7 @@ struct OwnVote {
 /// The progress of a recovery, in which an acceptor that lost its state requests the state of the others (recovery.cc).
 struct RecoveryProgress {
   struct NodeProgress {
-    Buffer after;  ///< the node has reported all cells up to this one
+    Buffer after;  ///< the node has reported all cells up to and including this cell name
     bool complete = false;
     bool conditional = false;
   };

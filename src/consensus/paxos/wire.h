@@ -26,7 +26,7 @@ namespace quorate::paxos {
 inline constexpr std::size_t kMaxCellBytes = 4096;            ///< longest name of a cell; a name must not be empty
 inline constexpr std::size_t kMaxValueBytes = 1536U * 1024U;  ///< largest value; a value may be empty
 
-/// Phase 1a.
+/// Phase 1a: asks an acceptor to promise `ballot` for this cell.
 struct Prepare {
   ByteView cell;
   Ballot ballot;
@@ -39,24 +39,25 @@ struct Promise {
   Ballot accepted;  ///< the highest ballot in which the sender accepted a value; none: it has accepted nothing
   ByteView value;   ///< the value accepted in that ballot
 };
-/// Phase 2a.
+/// Phase 2a: asks an acceptor to accept `value` in `ballot`.
 struct Accept {
   ByteView cell;
   Ballot ballot;
   ByteView value;
 };
-/// Phase 2b: the value is durable.
+/// Phase 2b: the sender has durably accepted the value of `ballot`.
 struct Accepted {
   ByteView cell;
   Ballot ballot;
 };
-/// The response to phase 1a or 2a below the promised ballot. With an empty cell it responds to a RecoveryRequest.
+/// The response to a Prepare or Accept whose ballot is below the promised one. If `cell` is empty, it is the response
+/// to a RecoveryRequest.
 struct Refused {
   ByteView cell;
   Ballot ballot;    ///< the refused ballot
   Ballot promised;  ///< the sender's promised ballot; a retry must use a higher one
 };
-/// `value` is chosen.
+/// Announces that `value` has been chosen for `cell`.
 struct Decided {
   ByteView cell;
   ByteView value;
@@ -80,7 +81,7 @@ struct RecoveryResponse {
   Ballot ballot;
   ByteView after;            ///< copied from the RecoveryRequest
   bool conditional = false;  ///< the sender may have lost state itself: the response counts only if all voters respond
-  bool last = false;         ///< there are no accepted values in later cells
+  bool last = false;         ///< true in the final response: no later cell has an accepted value
   std::vector<ReportedCell> cells;
 };
 

@@ -29,7 +29,7 @@ namespace quorate::protocols {
 /// Returns an error text if no cluster can run a protocol with that name; otherwise an empty string.
 [[nodiscard]] std::string validate_name(std::string_view name);
 
-/// "a, b and c", for help and error texts.
+/// Joins the protocols' names as "a, b and c", for help and error texts.
 [[nodiscard]] std::string names(std::span<const consensus::Protocol* const> list = all());
 
 }  // namespace quorate::protocols

@@ -8,7 +8,7 @@ namespace quorate::quorum {
 enum class Vote : std::uint8_t { none, granted, rejected };
 
 enum class Outcome : std::uint8_t {
-  pending,  ///< depends on the missing votes
+  pending,  ///< the outcome still depends on votes that have not arrived
   won,
   lost,  ///< no quorum is possible
 };

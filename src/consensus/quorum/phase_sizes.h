@@ -15,8 +15,8 @@
 namespace quorate::quorum {
 
 struct PhaseSizes {
-  std::uint32_t phase_1 = 0;  ///< voters that must report what they accepted; 0: a majority
-  std::uint32_t phase_2 = 0;  ///< voters that must accept a value; 0: a majority
+  std::uint32_t phase_1 = 0;  ///< number of voters that must report what they have accepted; 0: a majority
+  std::uint32_t phase_2 = 0;  ///< number of voters that must accept a value; 0: a majority
 
   [[nodiscard]] constexpr bool are_majorities() const { return phase_1 == 0 && phase_2 == 0; }
   [[nodiscard]] constexpr std::size_t phase_1_of(std::size_t voters) const {
@@ -25,7 +25,7 @@ struct PhaseSizes {
   [[nodiscard]] constexpr std::size_t phase_2_of(std::size_t voters) const {
     return phase_2 == 0 ? majority_of(voters) : phase_2;
   }
-  /// The number of voters that is a quorum in both phases.
+  /// The smallest number of voters that forms a quorum in both phases.
   [[nodiscard]] constexpr std::size_t larger_of(std::size_t voters) const {
     return std::max(phase_1_of(voters), phase_2_of(voters));
   }
@@ -33,7 +33,7 @@ struct PhaseSizes {
   [[nodiscard]] constexpr bool fit(std::size_t voters) const {
     return larger_of(voters) <= voters && phase_1_of(voters) + phase_2_of(voters) > voters;
   }
-  /// "4 and 2", "a majority and 2": phase 1 first.
+  /// Formats the two sizes, phase 1 first. Examples: "4 and 2", "a majority and 2".
   [[nodiscard]] std::string text() const;
 
   friend bool operator==(const PhaseSizes&, const PhaseSizes&) = default;

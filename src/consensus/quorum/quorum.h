@@ -2,7 +2,7 @@
 // Quorums and joint quorums: the result of a vote, and the highest index that a quorum has reached. A quorum is a
 // majority, unless the voters have weights (weights.h).
 //
-// Invariants: 1. any two winning sets of votes of one Voters share a voter.
+// Invariants: 1. any two quorums of the same Voters have a voter in common.
 //             2. during a joint change a decision needs a quorum of each half, never of their union (thesis 4.3).
 //             3. nodes that are not voters never count.
 // Pure arithmetic on any thread; allocates nothing.
@@ -26,7 +26,7 @@ struct Voters {
   std::span<const NodeId> outgoing;
   std::span<const VoterWeight> weights{};  ///< the weights of old and new voters; empty: majorities decide
 
-  /// True while both sets must agree.
+  /// True during joint consensus, when a decision needs a quorum of both the old and the new voters.
   [[nodiscard]] bool is_joint() const { return !outgoing.empty(); }
 };
 
@@ -93,7 +93,8 @@ template <class Value, class ValueOf>
   return best;
 }
 
-/// The highest value that a quorum of each half has reached. For log indexes: the highest that may be committed.
+/// The highest value that a quorum of both the old and the new voters has reached. For log indexes, this is the highest
+/// index that may be committed.
 template <class Value, class ValueOf>
 [[nodiscard]] Value reached_by_quorum(const Voters& voters, const ValueOf& value_of) {
   const auto reached_in = [&](std::span<const NodeId> half) {

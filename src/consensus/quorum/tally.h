@@ -22,7 +22,7 @@ class Tally {
 
   [[nodiscard]] Vote vote_of(NodeId node) const;
   [[nodiscard]] Outcome outcome(const Voters& voters) const;
-  /// True if every voter of both halves has granted.
+  /// True if every voter, old and new, has granted its vote.
   [[nodiscard]] bool is_unanimous(const Voters& voters) const;
 
   struct Entry {
@@ -30,7 +30,7 @@ class Tally {
     bool granted = false;
   };
   void hash_into(Hasher& hasher) const;
-  /// Sorted by node.
+  /// The recorded votes, sorted by node.
   [[nodiscard]] const std::vector<Entry>& entries() const { return votes_; }
 
  private:

@@ -2,7 +2,7 @@
 // ZooKeeper's hierarchical quorums. Each voter has a weight, and belongs to one of several groups. A set of voters is a
 // quorum if it has more than half of the weight in more than half of the groups.
 //
-// Invariants: 1. any two quorums share a voter. They share a group, and each has more than half of its weight.
+// Invariants: 1. any two quorums share a voter: there is a group in which both hold more than half of the weight.
 //             2. only voters with a weight count. A group without such voters does not count.
 // These groups have nothing to do with consensus groups (GroupId). Pure arithmetic on any thread; allocates nothing.
 
@@ -21,7 +21,7 @@ namespace quorate::quorum {
 struct VoterWeight {
   std::uint64_t group = 0;
   NodeId node;
-  std::uint32_t weight = 0;  ///< not 0
+  std::uint32_t weight = 0;  ///< never 0
 
   friend auto operator<=>(const VoterWeight&, const VoterWeight&) = default;
 };

@@ -26,7 +26,7 @@ struct Types {
   static constexpr bool kHandlesTerm = consensus::is_one_of<One, PreVoteRequest, VoteRequest>;
   template <class One>
   static constexpr bool kIsVoteRequest = kHandlesTerm<One>;
-  /// Responses to a candidate. Their handlers decide whether they are stale.
+  /// True for responses to a candidate. Their handlers decide for themselves whether a response is stale.
   template <class One>
   static constexpr bool kIsVoteResponse = consensus::is_one_of<One, PreVoteResponse, VoteResponse>;
   template <class One>

@@ -24,8 +24,8 @@ void RaftCore::become_candidate(bool by_transfer) {
 
 // ---- voting ---------------------------------------------------------------------------------------------
 
-/// True if a log that ends at `last` is at least as up-to-date as this node's log (paper 5.4.1). If this node's log is
-/// damaged, its end before the damage counts too.
+/// True if a log that ends at `last` is at least as up-to-date as this node's log (paper 5.4.1). If this node lost
+/// entries to disk damage, `last` is also compared with the entry at which the log used to end.
 bool RaftCore::is_up_to_date(const EntryId& last) const {
   const auto covers = [&last](const EntryId& own) {
     return last.term > own.term || (last.term == own.term && last.index >= own.index);
@@ -55,12 +55,13 @@ void RaftCore::on(NodeId from, const PreVoteRequest& message) {
   }
 }
 
-/// When a node with thousands of leaders fails, messages take longer than the random delays of the followers. So a
-/// voter that has granted a pre-vote does not compete. Of two pre-candidates with equal logs, the one with the higher
-/// id continues.
+/// When a node with thousands of leaders fails, messages take longer than the random delays of the followers. To avoid
+/// split votes, a voter that has granted a pre-vote postpones or abandons its own campaign. Of two pre-candidates with
+/// equal logs, the one with the higher id continues.
 void RaftCore::yield_to(NodeId from, const PreVoteRequest& message) {
   if (role_ == Role::follower && leader_contact_ == LeaderContact::silent) {
-    reset_election_timer(LeaderContact::none);  // only once, so a hopeless candidate cannot delay this node forever
+    // Only once, so that a candidate that cannot win does not delay this node forever.
+    reset_election_timer(LeaderContact::none);
   } else if (role_ == Role::pre_candidate && (message.last != log_.last() || from > config_.self)) {
     become_follower(NodeId(), RoleCause::would_not_be_elected);
   }

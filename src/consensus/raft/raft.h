@@ -10,7 +10,8 @@
 
 namespace quorate::raft {
 
-/// Makes a replica that continues from `state`. It emits effects at once: take them before the first step.
+/// Creates a replica that restarts from `state`. The new core already has effects, which the caller must take before
+/// the first step.
 [[nodiscard]] std::unique_ptr<consensus::Core> make_raft(const consensus::CoreConfig& config,
                                                          consensus::PersistedState state);
 

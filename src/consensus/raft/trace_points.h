@@ -22,8 +22,10 @@ QUORATE_TRACE_POINTS(TracePoint,
                      vote_refused_already_voted,     ///< a: the candidate, b: term
                      vote_refused_log_behind,        ///< a: the candidate, b: term
                      vote_ignored_leader_alive,      ///< a: the candidate, b: its term
-                     read_waits_for_own_term,        ///< a: term (L-02)
-                     vote_granted_conditionally      ///< a: the candidate, b: term; the voter's log end is uncertain
+                     read_waits_for_own_term,        ///< the leader has committed nothing in its term yet;
+                                                     ///< a: term (L-02)
+                     vote_granted_conditionally      ///< this voter may have lost its log tail;
+                                                     ///< a: the candidate, b: term
 )
 
 inline constexpr TracePoint kFirstRareTracePoint = TracePoint::vote_granted_conditionally;

@@ -30,23 +30,24 @@ struct PreVoteResponse {
   Term term;       ///< the responder's term
   Term requested;  ///< the request's term
   bool granted = false;
-  bool conditional = false;  ///< the responder's log end is uncertain: the grant counts only if all voters grant
+  bool conditional = false;  ///< the responder may have lost its log tail, so its grant counts only if all voters grant
 };
 
 /// RequestVote (paper, figure 2).
 struct VoteRequest {
   Term term;
   EntryId last;
-  bool by_transfer = false;  ///< sent after TimeoutNow: bypasses leader stickiness
+  /// The campaign was started by TimeoutNow, so voters respond even while the leader is alive.
+  bool by_transfer = false;
 };
 struct VoteResponse {
   Term term;
   bool granted = false;
-  bool conditional = false;  ///< as in PreVoteResponse
+  bool conditional = false;  ///< the responder may have lost its log tail, so its vote counts only if all voters grant
 };
 
-/// Paper, figure 2; handled in ../replicated_log/append_entries.h. The attached entries follow `previous` without a
-/// gap. Without entries it is a probe.
+/// AppendEntries (Raft paper, figure 2), handled in ../replicated_log/append_entries.h. The attached entries follow
+/// `previous` without a gap. A message without entries is a probe.
 struct AppendEntries {
   Term term;
   EntryId previous;

@@ -31,8 +31,8 @@ void ReplicatedLogCore<Types>::replicate_to(Progress& follower, bool even_empty)
 template <class Types>
 void ReplicatedLogCore<Types>::send_append(Progress& follower) {
   if (follower.next() <= log_.discarded().index) {
-    // The leader discarded these entries while it probed the follower, because the follower had confirmed them earlier.
-    // The first index of the log is the lowest that can be probed.
+    // The entries to be probed were discarded in the meantime, because the follower had acknowledged them earlier.
+    // Probe from the first index of the log, the lowest that can still be sent.
     follower.probe_from(log_.discarded().index.next());
   }
   const LogIndex previous = follower.next().previous();
@@ -103,7 +103,8 @@ void ReplicatedLogCore<Types>::on(NodeId from, const AppendRejected& message) {
   Progress* follower = leader_state_ ? find_follower(from) : nullptr;
   if (follower != nullptr && message.loss != 0) {
     follower->has_loss = true;
-    // Such a rejection would otherwise count as stale, and the follower would never get its snapshot.
+    // The follower rejects entries that it had acknowledged. Handle that here: below, the rejection would be ignored as
+    // stale, and the follower would never get its snapshot.
     if (follower->has_lost_log(message.hint.index) && !QUORATE_INJECTED_BUG(uninitialized_rejection_ignored)) {
       trace(Point::follower_lost_log, from.value(), follower->match().value());
       follower->on_restarted();
@@ -117,7 +118,7 @@ void ReplicatedLogCore<Types>::on(NodeId from, const AppendRejected& message) {
   }
   const LogIndex hint = std::min(message.hint.index, message.rejected.previous());
   if (QUORATE_INJECTED_BUG(reject_counted_as_ack)) {
-    (void)follower->on_accepted(hint);
+    (void)follower->on_accepted(hint);  // injected bug for scenario R-08
   }
   if (hint < log_.discarded().index) {
     send_snapshot(*follower);
@@ -164,8 +165,8 @@ void ReplicatedLogCore<Types>::handle_append_entries(NodeId from, EntryId previo
        bugs.acks_unsynced ? WriteSeq() : log_write_seq_);
 }
 
-/// The hint names the last index where the logs can agree. So one rejection skips a whole conflicting term (paper, end
-/// of 5.3).
+/// Rejects an append, with a hint that names the last entry at which the logs can still agree. The hint lets the leader
+/// skip a whole conflicting term per rejection (Raft paper, end of 5.3).
 template <class Types>
 void ReplicatedLogCore<Types>::reject_append(NodeId from, EntryId previous) {
   if (previous.index > log_.last_index()) {

@@ -18,8 +18,8 @@ namespace quorate::consensus {
 struct AppendAccepted {
   Term term;
   LogIndex match;
-  bool uncounted = false;  ///< the sender has lost promises: it gets entries, but counts for no majority
-  std::uint64_t loss = 0;  ///< the sender's Loss::Kind; sent only with CoreConfig::may_quiesce
+  bool uncounted = false;  ///< the sender lost promises to disk damage; it gets entries, but counts toward no quorum
+  std::uint64_t loss = 0;  ///< the Loss::Kind of data that the sender has lost; sent only with CoreConfig::may_quiesce
 };
 struct AppendRejected {
   Term term;
@@ -27,16 +27,16 @@ struct AppendRejected {
   /// The logs cannot agree after this entry. It is the sender's last entry up to `rejected` whose term is at most that
   /// of the append's previous entry.
   EntryId hint;
-  std::uint64_t loss = 0;  ///< as in AppendAccepted
+  std::uint64_t loss = 0;  ///< the Loss::Kind of data that the sender has lost; see AppendAccepted
 };
 
-/// Sent at regular intervals, and for each round of reads.
+/// Sent by the leader at regular intervals, and to start each round that confirms linearizable reads.
 struct Heartbeat {
   Term term;
   std::uint64_t round = 0;
-  LogIndex commit;                 ///< the receiver commits only up to where its log equals the leader's
-  LogIndex min_match;              ///< the minimum match index: every member has everything up to here
-  bool regular = false;            ///< sent by the timer, not for a read
+  LogIndex commit;                 ///< the leader's commit index; the receiver adopts it only as far as the logs match
+  LogIndex min_match;              ///< the minimum match index: every member has all entries up to it
+  bool regular = false;            ///< true if sent by the heartbeat timer, false if sent for a read
   std::uint64_t next_version = 0;  ///< a dummy field for upgrade tests (kNextVersion); 0: not sent
 };
 struct HeartbeatResponse {
@@ -44,17 +44,17 @@ struct HeartbeatResponse {
   std::uint64_t round = 0;
   LogIndex verified;              ///< up to here the sender's log equals the leader's
   bool regular = false;           ///< copied from the heartbeat
-  bool uncounted = false;         ///< the sender has lost promises, and counts for no majority
-  std::uint64_t loss = 0;         ///< as in AppendAccepted
-  std::uint64_t has_readers = 0;  ///< 1: the sender has LocalReaders
+  bool uncounted = false;         ///< the sender lost promises to disk damage, and counts toward no quorum
+  std::uint64_t loss = 0;         ///< the Loss::Kind of data that the sender has lost; see AppendAccepted
+  std::uint64_t has_readers = 0;  ///< 1 if clients read or watch the sender's local state (LocalReaders)
 };
-/// A commit index in a separate message, so that a follower with waiting clients need not wait for a heartbeat.
+/// Carries only the commit index, so that a follower with waiting clients need not wait for the next heartbeat.
 struct CommitNotice {
   Term term;
   LogIndex commit;
 };
 
-/// A follower asks which index its reads must include.
+/// A follower's ReadIndex request: it asks the leader for the index that it must apply before serving its reads.
 struct ReadRequest {
   Term term;
   /// Identifies the sender's incarnation, so that it can ignore responses meant for an earlier one (L-03).
@@ -75,18 +75,18 @@ struct TimeoutNow {
 };
 
 /// The leader's last message before it stops its heartbeats. The receiver stops its election timer, and does not
-/// respond. This message and the next are sent only with CoreConfig::may_quiesce.
+/// respond. Quiesce and Wake are sent only with CoreConfig::may_quiesce.
 struct Quiesce {
   Term term;
-  LogIndex commit;     ///< the end of the leader's log
-  LogIndex min_match;  ///< as in Heartbeat
+  LogIndex commit;     ///< the leader's commit index, which is also its last index
+  LogIndex min_match;  ///< the minimum match index; see Heartbeat
 };
 /// The sender is not quiesced: its election timer is running, and it requests a message from the leader.
 struct Wake {
   Term term;
 };
 
-/// The number of the added field `loss`.
+/// The field number of the added field `loss` in a follower's responses.
 inline constexpr std::uint64_t kLossField = 2;
 
 /// Lists the fields of a common message after its term, for both encoding and decoding: `io` is a writer or a reader.

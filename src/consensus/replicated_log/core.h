@@ -8,7 +8,8 @@
 // functions as self().function(). Quiescence and LogRepair are separate objects.
 // Invariants: 1. term and vote are durable before a message reveals them: every Send waits for them (StepOutput).
 //             2. a follower acknowledges only entries of one append, and only when they are durable.
-//             3. entries that equal the leader's are never truncated. This includes all up to `verified_`.
+//             3. entries that equal the leader's are never truncated. This includes all entries up to
+//                `verified_`.
 //             4. a leader counts itself only for writes that Persisted has confirmed. By counting replicas it
 //                commits only entries of its own term (Raft paper, 5.4.2).
 //             5. `commit_` never decreases.
@@ -58,7 +59,7 @@ class ReplicatedLogCore : public LeaderBasedCore<typename Types::Core, Replicate
   using Message = typename Types::Message;
   using Point = ReplicatedLogPoint;
 
-  /// Continues from the recovered log.
+  /// Restores the core from the recovered log and hard state.
   ReplicatedLogCore(const CoreConfig& config, PersistedState& state);
   /// Emits the initial effects. The protocol calls it at the end of its constructor.
   void begin(const PersistedState& state);
@@ -79,7 +80,7 @@ class ReplicatedLogCore : public LeaderBasedCore<typename Types::Core, Replicate
   void handle(const PeerDown& input);
   void on_retry_timer() { repair_.request_terms(context()); }
 
-  // ---- messages. admit returns false if the message is stale.
+  // ---- messages. admit() checks the term, and returns false if the message is stale.
   template <class One>
   void handle_message(NodeId from, const One& message, Entries entries);
   template <class One>
@@ -114,7 +115,7 @@ class ReplicatedLogCore : public LeaderBasedCore<typename Types::Core, Replicate
   void count_vote(NodeId from, bool granted, bool conditional);
   void check_campaign();
   void retry_split_vote();
-  /// Implements CoreConfig::campaigns_at_once.
+  /// Arms the election timer with the short `delay`, if CoreConfig::campaigns_at_once still applies.
   void hasten_first_election(Duration delay);
   /// True if the voters for which `is_there(node)` holds are enough to elect a leader.
   template <class Condition>
@@ -124,14 +125,14 @@ class ReplicatedLogCore : public LeaderBasedCore<typename Types::Core, Replicate
   [[nodiscard]] Duration::rep election_back_off() const;
 
   // ---- append_entries.h
-  /// Sends as many appends as the window allows. `even_empty`: sends at least one, to learn where the follower's log
-  /// ends.
+  /// Sends as many appends as the window allows. With `even_empty`, it sends at least one append, to learn where the
+  /// follower's log ends.
   void replicate_to(Progress& follower, bool even_empty = false);
   void send_append(Progress& follower);
   [[nodiscard]] const Buffer& encoded_append(EntryId previous);
   void on(NodeId from, const AppendAccepted& message);
   void on(NodeId from, const AppendRejected& message);
-  /// Handles the entries that the leader of this term sent to follow `previous`.
+  /// Handles an append from the current term's leader. `entries` directly follow the entry `previous`.
   void handle_append_entries(NodeId from, EntryId previous, LogIndex leader_commit, Entries entries);
   void reject_append(NodeId from, EntryId previous);
   [[nodiscard]] bool are_valid_entries(EntryId previous, Entries entries) const;
@@ -154,12 +155,13 @@ class ReplicatedLogCore : public LeaderBasedCore<typename Types::Core, Replicate
   // ---- replication.h
   void append_proposals(std::span<const Proposal> batch);
   void append_noop();
-  /// `commands`: the new entries; empty for a single entry of another kind.
+  /// Tracks and replicates entries that the leader has just appended. `commands` holds the new commands; it is empty if
+  /// the new entry is a no-op or a configuration.
   void finish_own_append(std::span<const Proposal> commands = {});
   void advance_commit();
-  /// Records whether a follower counts for majorities. True if it has just begun to count again.
+  /// Records whether a follower counts toward quorums. Returns true if it did not count before and does now.
   [[nodiscard]] bool update_counts_for_quorum(Progress& follower, bool uncounted);
-  /// Sends the commit indexes up to `due` in a separate message, because their delay has expired.
+  /// Sends a CommitNotice to the followers that need one now. Commit indexes up to `due` may not be delayed any longer.
   void send_notices(LogIndex due);
   void start_heartbeats();
   void on_heartbeat_timer();
@@ -177,7 +179,7 @@ class ReplicatedLogCore : public LeaderBasedCore<typename Types::Core, Replicate
   }
   void on(NodeId from, const ReadResponse& message) { handle_read_response(from, message); }
   [[nodiscard]] bool has_committed_in_term() const;
-  /// Reads see everything up to here.
+  /// The index that a linearizable read must wait for.
   [[nodiscard]] LogIndex read_index() const { return commit_; }
 
   // ---- membership.h
@@ -201,8 +203,8 @@ class ReplicatedLogCore : public LeaderBasedCore<typename Types::Core, Replicate
   void begin_transfer(NodeId to);
   [[nodiscard]] static bool can_transfer_leadership() { return true; }
   [[nodiscard]] static bool counts(const Progress& follower) { return follower.counts; }
-  /// Steps down if this leader is no longer a voter, and that change is committed. Called when the leader has sent
-  /// TimeoutNow, or could not transfer leadership.
+  /// Steps down if a committed membership change has removed this leader from the voters. Called when the leader has
+  /// sent TimeoutNow, or could not transfer leadership.
   void step_down_if_removed();
   void try_transfer();
   void on(NodeId from, const TimeoutNow& message);
@@ -285,10 +287,10 @@ class ReplicatedLogCore : public LeaderBasedCore<typename Types::Core, Replicate
   LogView log_;
 
   // ---- volatile. While the end of the log is uncertain, votes are conditional until a leader has confirmed the log.
-  /// Up to here the log equals that of the current term's leader; at least commit_. A follower commits only up to here,
-  /// and truncates nothing up to here.
+  /// The log is known to match that of the current term's leader up to this index, which is at least commit_. A
+  /// follower never commits beyond this index, and never truncates at or below it.
   LogIndex verified_;
-  std::uint64_t quick_campaigns_ = 0;  ///< remaining fast attempts of CoreConfig::campaigns_at_once
+  std::uint64_t quick_campaigns_ = 0;  ///< remaining quick election attempts (CoreConfig::campaigns_at_once)
   Quiescence quiescence_;
   LogRepair repair_;
   std::optional<Campaign> campaign_;
@@ -318,7 +320,7 @@ ReplicatedLogCore<Types>::ReplicatedLogCore(const CoreConfig& config, PersistedS
 template <class Types>
 void ReplicatedLogCore<Types>::begin(const PersistedState& state) {
   if (const Term seen = repair_.min_term(log_); seen > hard_.term) {
-    hard_ = {seen, NodeId()};  // the write of this term to the hard state was lost
+    hard_ = {seen, NodeId()};  // the hard state with this term was lost to disk damage, so write it again
     write_state();
   }
   repair_.request_terms(context());
@@ -328,7 +330,7 @@ void ReplicatedLogCore<Types>::begin(const PersistedState& state) {
   QUORATE_ASSERT(commit_ <= log_.last_index(), "applied entries are in the log or discarded", commit_,
                  log_.last_index());
   verified_ = commit_;
-  quiescence_.set_quiesced(config_.may_quiesce);  // until enough voters are connected
+  quiescence_.set_quiesced(config_.may_quiesce);  // stay quiesced until enough voters are connected
   quick_campaigns_ = config_.campaigns_at_once ? heartbeats_per_election_timeout(config_) : 0;
 
   if (!may_campaign()) {
@@ -433,7 +435,7 @@ template <class Types>
 void ReplicatedLogCore<Types>::handle(const Persisted& input) {
   output_.confirm(input.write_seq);
   if (campaign_ && !campaign_->own_vote.is_none() && campaign_->own_vote <= output_.durable()) {
-    // A candidate's own vote counts like the others: once it is durable.
+    // The candidate's own vote is now durable, so it can be counted.
     campaign_->own_vote = WriteSeq();
     count_vote(config_.self, true, uncertain_tail_);
   }

@@ -1,6 +1,6 @@
 #pragma once
-// The common messages and the hard state as text, for scenarios. `term` is " in term 3", or " in epoch 3". Pure
-// functions.
+// Formats the common messages and the hard state as text, for scenarios. The parameter `term` is a ready-made phrase
+// such as " in term 3" or " in epoch 3". Pure functions.
 
 #include <optional>
 #include <string>
@@ -11,9 +11,9 @@
 
 namespace quorate::consensus {
 
-/// "7@2": index and term.
+/// Formats an entry id as index@term, for example "7@2".
 [[nodiscard]] std::string describe_entry(const EntryId& id);
-/// "granted", "refused if all others do"
+/// Formats a vote, for example "granted" or "granted if all others do".
 [[nodiscard]] std::string describe_vote(bool granted, bool conditional);
 
 [[nodiscard]] std::string describe(const AppendAccepted& message, const std::string& term);
@@ -27,7 +27,7 @@ namespace quorate::consensus {
 [[nodiscard]] std::string describe(const Quiesce& message, const std::string& term);
 [[nodiscard]] std::string describe(const Wake& message, const std::string& term);
 
-/// "term 2 vote n3", "term 0 vote none"
+/// Formats the hard state, for example "term 2 vote n3" or "term 0 vote none".
 [[nodiscard]] std::string describe_state(ByteView blob);
 /// The inverse of describe_state(). The part "vote ..." is optional.
 [[nodiscard]] std::optional<Buffer> parse_state(std::string_view words);

@@ -31,7 +31,7 @@ void ReplicatedLogCore<Types>::change_role(Role role, NodeId leader, RoleCause c
   }
 }
 
-/// Keeps the current term. `leader` is none if the leader is unknown.
+/// Becomes a follower (or learner) without changing the term. `leader` is none if the leader is unknown.
 template <class Types>
 void ReplicatedLogCore<Types>::become_follower(NodeId leader, RoleCause cause) {
   change_role(may_campaign() ? Role::follower : Role::learner, leader, cause);
@@ -118,8 +118,8 @@ void ReplicatedLogCore<Types>::hasten_first_election(Duration delay) {
   }
 }
 
-/// Each term that has committed nothing widens the timeout. So the elections of many groups become rarer when a node is
-/// too busy to finish them in time.
+/// With quiescence, each term that has committed nothing widens the election timeout. When a node with many groups is
+/// too busy to finish their elections in time, the elections therefore become less frequent.
 template <class Types>
 Duration::rep ReplicatedLogCore<Types>::election_back_off() const {
   if (!config_.may_quiesce) {
@@ -156,7 +156,8 @@ void ReplicatedLogCore<Types>::check_campaign() {
   const bool is_unanimous = campaign_->votes.is_unanimous(voters());
   if (has_unconditional_quorum || is_unanimous || injected_election_by_learners()) {
     if (!has_unconditional_quorum) {
-      // All voters have responded: no log is longer than this one, whatever the damaged disks have lost.
+      // All voters have granted their votes, so no surviving log is more up to date than this one, whatever the damaged
+      // disks have lost.
       trace(Point::elected_unanimously, hard_.term.value());
     }
     if (role_ == Role::pre_candidate) {
@@ -176,9 +177,9 @@ void ReplicatedLogCore<Types>::check_campaign() {
   }
 }
 
-/// Every reachable voter has responded and there is no majority: another node campaigned at the same time. A retry
-/// after a short delay is enough. Without pre-vote a retry could depose a leader, so then the candidate waits for the
-/// whole timeout.
+/// Detects a split vote: every reachable voter has responded, yet there is no majority, so another node campaigned at
+/// the same time. The candidate then retries after a short delay. Without pre-vote a retry could depose a leader, so in
+/// that case the candidate waits for the whole election timeout.
 template <class Types>
 void ReplicatedLogCore<Types>::retry_split_vote() {
   if (!config_.pre_vote || !campaign_->own_vote.is_none()) {

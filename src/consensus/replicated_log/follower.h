@@ -22,7 +22,7 @@ bool ReplicatedLogCore<Types>::follow(NodeId from) {
 
 template <class Types>
 void ReplicatedLogCore<Types>::on(NodeId from, const Heartbeat& message) {
-  // A round for reads does not wake a follower, so the leader need not send another Quiesce.
+  // A heartbeat sent only to confirm reads does not wake a quiesced follower, so the leader need not resend Quiesce.
   const bool stays_quiesced =
       quiescence_.is_quiesced() && from == leader_ && !message.regular && message.commit == commit_;
   if (!stays_quiesced && !follow(from)) {
@@ -68,15 +68,16 @@ void ReplicatedLogCore<Types>::on(NodeId from, const Quiesce& message) {
     trace(Point::quiesce_refused, from.value(), verified_.value());
     respond_to_heartbeat(from, 0, true);
   } else if (!forwarded_.is_empty()) {
-    request_read_index(forwarded_.last_number());  // the request or its response may be lost
+    request_read_index(forwarded_.last_number());  // resend: the read request or its response may have been lost
   } else if (config_.may_quiesce && links_.is_up(from)) {
     quiescence_.quiesce_follower(context());
   }
 }
 
-/// An uncertain tail may have lost entries that this node had acknowledged. It is resolved when the whole log equals
-/// the leader's and no committed entry can be missing. For that, this log must reach the leader's commit index, and the
-/// entry there must be of the leader's term. That index then covers all earlier commits (paper 5.4.3).
+/// A replica with an uncertain tail may have lost entries that it had acknowledged. The uncertainty ends when its whole
+/// log matches the leader's and no committed entry can be missing. This requires the log to reach the leader's commit
+/// index, and the entry at that index to be of the leader's term. Such an index covers all earlier commits (Raft paper,
+/// 5.4.3).
 template <class Types>
 void ReplicatedLogCore<Types>::settle_tail(LogIndex leader_commit) {
   if (!uncertain_tail_ || verified_ != log_.last_index() || leader_commit > verified_ ||
@@ -96,7 +97,8 @@ template <class Types>
 void ReplicatedLogCore<Types>::finish_repair() {
   trace(Point::damage_repaired, log_.last_index().value());
   if (!repair_.may_vote()) {
-    // The earlier incarnation may have voted in this term. If that vote counted, it was for this leader.
+    // The earlier incarnation may have voted in this term. A vote that affected the result was for the current leader,
+    // so record that vote.
     hard_.vote = leader_;
     write_state();
   }
@@ -110,7 +112,7 @@ void ReplicatedLogCore<Types>::learn_commit(LogIndex leader_commit) {
   if (known > commit_) {
     set_commit(known);
   } else if (known < commit_ && QUORATE_INJECTED_BUG(commit_regress)) {
-    commit_ = known;
+    commit_ = known;  // injected bug for scenario R-06
   }
   settle_tail(leader_commit);
   repair_.on_leader_commit(leader_commit);

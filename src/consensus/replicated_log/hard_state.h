@@ -24,7 +24,7 @@ struct HardState {
 /// stored in `unknown`. Empty bytes give the state of a new replica.
 [[nodiscard]] std::optional<HardState> decode_hard_state(ByteView bytes, codec::UnknownField* unknown = nullptr);
 
-/// See CoreFactory::state_after_snapshot.
+/// Returns the encoded hard state of a replica that has just received `snapshot` (CoreFactory::state_after_snapshot).
 [[nodiscard]] Buffer state_after_snapshot(EntryId snapshot);
 
 }  // namespace quorate::consensus

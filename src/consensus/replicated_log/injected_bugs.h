@@ -6,7 +6,7 @@
 
 namespace quorate::consensus {
 
-/// Must be called before the append changes the log.
+/// Determines which injected bugs affect this append. Must be called before the append changes the log.
 template <class Types>
 auto ReplicatedLogCore<Types>::injected_append_bugs(EntryId previous) const -> AppendBugs {
   const bool has_own_of_term = log_.last().term == hard_.term;
@@ -20,7 +20,7 @@ auto ReplicatedLogCore<Types>::injected_append_bugs(EntryId previous) const -> A
           .commits_all = commits_history};
 }
 
-/// ZOOKEEPER-2845: conflicting entries count as `known`, so the old ones are kept.
+/// Injects the bug ZOOKEEPER-2845: conflicting entries count as already present, so the follower keeps its old entries.
 template <class Types>
 void ReplicatedLogCore<Types>::inject_kept_conflicts(Entries entries, std::size_t& known) const {
   while (QUORATE_INJECTED_BUG(uncommitted_tail_kept) && known < entries.size() &&
@@ -29,7 +29,7 @@ void ReplicatedLogCore<Types>::inject_kept_conflicts(Entries entries, std::size_
   }
 }
 
-/// an append without new entries truncates the log after its last one.
+/// Injects the bug R-10: an append that has no new entries truncates the log after the append's last entry.
 template <class Types>
 void ReplicatedLogCore<Types>::inject_truncation_after(Entries entries) {
   if (QUORATE_INJECTED_BUG(truncate_matching_entries) && !entries.empty()) {
@@ -37,7 +37,7 @@ void ReplicatedLogCore<Types>::inject_truncation_after(Entries entries) {
   }
 }
 
-/// ZOOKEEPER-2959: the votes of learners count.
+/// Injects the bug ZOOKEEPER-2959: the votes of learners count in an election.
 template <class Types>
 bool ReplicatedLogCore<Types>::injected_election_by_learners() const {
   const auto granted = std::ranges::count_if(campaign_->votes.entries(), &quorum::Tally::Entry::granted);
@@ -45,7 +45,7 @@ bool ReplicatedLogCore<Types>::injected_election_by_learners() const {
          static_cast<std::size_t>(granted) >= quorum::majority_of(membership().voters.size());
 }
 
-/// A snapshot is installed although the log has its last entry, or is committed beyond it.
+/// Injects the bug R-14: a snapshot is installed although the log has its last entry, or is committed beyond it.
 template <class Types>
 bool ReplicatedLogCore<Types>::injected_forced_snapshot(EntryId id) const {
   return !is_leader() && (QUORATE_INJECTED_BUG(snapshot_lowers_commit) ||

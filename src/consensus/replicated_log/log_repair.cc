@@ -15,7 +15,7 @@ void LogRepair::request_terms(const StepContext& replica) const {
   }
   replica.output.set_timer(TimerKind::retry, replica.config.election_timeout, replica.config.election_timeout);
   if (replica.term.is_none()) {
-    return;  // a message needs a term: wait for the first leader
+    return;  // no term to put in the request yet; wait until a leader makes itself known
   }
   const std::vector<NodeId> nodes = voters_to_query(replica);
   for (const NodeId node : nodes) {
@@ -37,8 +37,8 @@ void LogRepair::on_read_response(const StepContext& replica, NodeId from, const 
   }
 }
 
-/// The voters of the last committed membership count, and those of all later ones in the log. A member whose removal is
-/// not committed may still be elected.
+/// Considers the voters of the last committed membership and of all later memberships in the log, because a member
+/// whose removal is not committed may still be elected.
 std::vector<NodeId> LogRepair::voters_to_query(const StepContext& replica) const {
   std::vector<NodeId> nodes;
   const auto add_voters = [&](const MembershipHistory::Version& version) {

@@ -13,12 +13,13 @@
 //
 // With CoreConfig::may_quiesce a replica may also lose its log without a new incarnation: it was removed from its node,
 // and is added again (Loss::tail). The leader may then still count the former replica's acknowledgements. So the
-// replica reports its loss in its responses. While the term is still that of its former last entry, it is repaired only
-// when it has that entry again.
+// replica reports its loss in its responses. As long as the current term is the term of its former last entry, the
+// replica counts as repaired only once it has that entry again.
 //
-// After lost promises one more thing must be certain: no candidate of a later term still holds a vote of the earlier
-// incarnation. Only that candidate knows, so the replica asks every other voter for its term. Scenarios C-01, C-02,
-// C-16, F-D6. "Protocol-Aware Recovery for Consensus-Based Storage" (FAST '18) shows the errors that this avoids.
+// A replica that lost promises must also be sure that no candidate of a later term still holds a vote from its earlier
+// incarnation. Only such a candidate would know about the vote, so the replica asks every other voter for its term.
+// Scenarios C-01, C-02, C-16, F-D6. "Protocol-Aware Recovery for Consensus-Based Storage" (FAST '18) shows the errors
+// that this avoids.
 // A value inside a core.
 
 #include <algorithm>
@@ -38,7 +39,7 @@ class LogRepair {
 
   [[nodiscard]] const Loss& loss() const { return loss_; }
   [[nodiscard]] bool is_damaged() const { return loss_.kind != Loss::Kind::none; }
-  /// False if the replica has lost promises. It then makes no new ones and counts for no majority.
+  /// False if the replica lost promises to disk damage. Such a replica grants no votes and counts toward no quorum.
   [[nodiscard]] bool may_vote() const {
     return loss_.kind != Loss::Kind::promises || QUORATE_INJECTED_BUG(damaged_replica_counts);
   }
@@ -46,17 +47,18 @@ class LogRepair {
   [[nodiscard]] std::uint64_t loss_to_report(const CoreConfig& config) const {
     return config.may_quiesce ? static_cast<std::uint64_t>(loss_.kind) : 0;
   }
-  /// After lost promises: the highest term that the replica is known to have seen. Otherwise none.
+  /// If the replica has lost promises, returns the highest term that it is known to have seen. Otherwise returns none.
   [[nodiscard]] Term min_term(const LogView& log) const {
     return loss_.kind == Loss::Kind::promises ? std::max(log.last().term, loss_.end.term) : Term();
   }
 
-  /// After lost promises: asks the voters for their terms, and sets the retry timer.
+  /// If the replica has lost promises, asks the other voters for their current terms and sets the retry timer.
   void request_terms(const StepContext& replica) const;
   void on_read_response(const StepContext& replica, NodeId from, const ReadResponse& message);
   void on_leader_commit(LogIndex index) { leader_commit_ = std::max(leader_commit_, index); }
   void on_new_term() { leader_commit_ = LogIndex(); }
-  /// True if a damaged replica has everything that it needs. Its log equals the leader's up to `verified`.
+  /// True if the damaged replica has caught up far enough to count as repaired. `verified` is the index up to which its
+  /// log matches the leader's.
   [[nodiscard]] bool is_complete(const StepContext& replica, LogIndex verified) const;
 
   void hash_into(Hasher& hasher) const;

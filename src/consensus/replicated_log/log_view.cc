@@ -63,7 +63,7 @@ void LogView::discard_below(EntryId id) {
   const auto after = run_after(id.index);
   const auto at = after - runs_.begin();
   if (at > 0) {
-    // The run that holds id.index stays if it has later entries.
+    // Keep the run that contains id.index if the run extends beyond that index.
     const bool goes_on = after == runs_.end() ? last_ > id.index : after->first > id.index.next();
     runs_.erase(runs_.begin(), runs_.begin() + (goes_on ? at - 1 : at));
     if (goes_on) {

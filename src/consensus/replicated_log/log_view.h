@@ -2,7 +2,7 @@
 // The term of each index in a core's log, without payloads.
 //
 // Invariants: 1. no gaps from discarded() to last(); terms never decrease.
-//             2. only one run per term is stored.
+//             2. the terms are run-length encoded, with one run per term.
 // Owned by the core. The log contains every entry that was written, durable or not.
 
 #include <cstdint>

@@ -35,13 +35,13 @@ ReconfigureRefusal ReplicatedLogCore<Types>::why_not_reconfigure(const Membershi
     return ReconfigureRefusal::invalid_target;
   }
   // A leader of an earlier term may have appended another change that this leader does not know about. Two different
-  // changes of the same membership can have majorities without a common node (M-01). This is ruled out once the leader
+  // changes of the same membership can have majorities without a common node (M-01). That cannot happen once the leader
   // has committed an entry of its own term.
   if (log_.term_at(commit_) != hard_.term && !QUORATE_INJECTED_BUG(membership_before_own_term)) {
     return ReconfigureRefusal::no_own_entry_committed;
   }
   if (memberships_.latest().id.index > commit_ || membership().is_joint()) {
-    return ReconfigureRefusal::change_in_progress;  // M-03
+    return ReconfigureRefusal::change_in_progress;  // only one change at a time (M-03)
   }
   if (!std::ranges::all_of(target.voters, [this](NodeId node) { return is_ready_to_vote(node); })) {
     return ReconfigureRefusal::learner_behind;
@@ -97,7 +97,7 @@ void ReplicatedLogCore<Types>::add_new_followers() {
   for (const NodeId node : membership().all_nodes()) {
     if (node != config_.self && find_follower(node) == nullptr) {
       const auto at = std::ranges::lower_bound(followers, node, {}, &Progress::node);
-      // Start at this entry; the first response shows where the member's log ends.
+      // Start probing at the new configuration entry; the first response shows where the member's log ends.
       followers.insert(at, Progress(node, log_.last_index()));
     }
   }
@@ -115,7 +115,8 @@ bool ReplicatedLogCore<Types>::may_campaign() const {
          (latest.index > commit_ && memberships_.at(latest.index.previous()).membership.is_voter(config_.self));
 }
 
-/// Runs at the end of each step, when no reference to a follower is held. Handles the commit of a membership change.
+/// Takes the next step after a membership change has committed. Runs at the end of each step, when no reference to a
+/// follower is held, because it may remove followers.
 template <class Types>
 void ReplicatedLogCore<Types>::advance_membership_change() {
   if (role_ != Role::learner && !leader_state_ && !may_campaign()) {
@@ -162,7 +163,8 @@ void ReplicatedLogCore<Types>::forget_removed_members() {
   }
 }
 
-/// The membership changed because an entry was appended or truncated.
+/// Updates this replica's role after a configuration entry was appended or truncated, or a snapshot changed the
+/// members.
 template <class Types>
 void ReplicatedLogCore<Types>::apply_membership(RoleCause cause) {
   const bool had_no_vote = role_ == Role::learner;

@@ -39,7 +39,7 @@ class Progress {
 
   [[nodiscard]] NodeId node() const { return node_; }
   [[nodiscard]] Mode mode() const { return mode_; }
-  /// Everything up to here is durable at the follower and equals the leader's log.
+  /// The match index: the follower has durably stored the leader's entries up to this index.
   [[nodiscard]] LogIndex match() const { return match_; }
   /// The next index to send.
   [[nodiscard]] LogIndex next() const { return next_; }
@@ -52,43 +52,43 @@ class Progress {
   /// How many entries the next append may carry: 1 or more.
   [[nodiscard]] std::uint64_t room(const Window& window) const;
 
-  /// An append up to `last` was sent. Without entries `last` is next - 1.
+  /// Records that an append ending at `last` was sent. For an empty append, `last` is next() - 1.
   void on_sent(LogIndex last);
-  /// Records that the follower has everything up to `match`. False if that was already known.
+  /// Records that the follower has all entries up to `match`. Returns false if that was already known.
   bool on_accepted(LogIndex match);
   /// True if a rejection of `rejected` is new information; false if it is stale.
   [[nodiscard]] bool is_current(LogIndex rejected) const;
   /// True if the `hint` of a rejection shows that the follower has lost entries that it had acknowledged.
   [[nodiscard]] bool has_lost_log(LogIndex hint) const { return mode_ != Mode::snapshot && hint < match_; }
-  /// Starts again at `next`, with one append at a time.
+  /// Switches to probe mode, restarting at index `next` with one append in flight at a time.
   void probe_from(LogIndex next);
-  /// A snapshot is being sent.
+  /// Switches to snapshot mode: no appends are sent while the snapshot is in transit.
   void await_snapshot();
-  /// The entries from `first` on were not sent, and must be sent again. If the message was only shortened, that may
-  /// happen at once. If nothing of it was sent (queue full, link down), the leader waits for any response from the
-  /// follower.
+  /// Records that the entries from `first` on were not sent and must be resent. If the message was only shortened, they
+  /// may be resent at once. If the whole message was dropped (queue full, link down), the leader first waits for any
+  /// response from the follower.
   void on_send_dropped(LogIndex first);
   /// The link was re-established, so appends in flight may be lost.
   void on_reconnected() { probe_from(first_unconfirmed()); }
-  /// The follower lost its volatile state: it must confirm its log again.
+  /// Resets the match index, because the follower has lost its volatile state and must confirm its log again.
   void on_restarted();
   /// The follower has responded, so an outstanding probe may be repeated.
   void resume() { paused_ = false; }
 
   /// Called with every regular heartbeat, to detect appends in flight that have stalled.
   void on_heartbeat_tick();
-  /// Returns true, once, after two heartbeats in which the appends in flight made no progress.
+  /// Returns true if the appends in flight made no progress between the last two heartbeats, and clears that flag.
   [[nodiscard]] bool take_stalled();
 
-  bool counts = true;                    ///< false: the follower has lost promises and counts for no majority
-  bool has_loss = false;                 ///< the follower's last response reported a Loss
-  LogIndex quiesced_at;                  ///< the index in the last Quiesce; none: the follower has been woken since
+  bool counts = true;                    ///< false if the follower lost promises and counts toward no quorum
+  bool has_loss = false;                 ///< the follower's last response reported data lost to disk damage
+  LogIndex quiesced_at;                  ///< the index in the last Quiesce sent; none if the follower woke since
   std::uint64_t acknowledged_round = 0;  ///< the last heartbeat round that the follower acknowledged
   LogIndex commit_sent;                  ///< the last commit index that was sent to the follower
-  LogIndex awaited;                      ///< the last index for which a client of the follower waits
-  bool has_readers = false;              ///< its clients read or watch (leadership/local_readers.h)
-  bool is_spare = false;                 ///< the last commit was made without the follower
-  bool has_deferred = false;  ///< the entries from next() on wait for a batch (leadership/deferred_appends.h)
+  LogIndex awaited;                      ///< the last index proposed on behalf of a client of this follower
+  bool has_readers = false;              ///< its clients read or watch locally (leadership/local_readers.h)
+  bool is_spare = false;                 ///< the last commit was reached without this follower's acknowledgement
+  bool has_deferred = false;  ///< the entries from next() on are held back for a batch (leadership/deferred_appends.h)
 
   void hash_into(Hasher& hasher) const;
 
@@ -107,8 +107,8 @@ class Progress {
     LogIndex first;
     LogIndex last;
   };
-  Fifo<Range> in_flight_;  ///< one range per append in mode replicate, ascending
-  bool paused_ = false;    ///< a probe was sent, or a send dropped: wait for a response
+  Fifo<Range> in_flight_;  ///< the index range of each unacknowledged append in replicate mode, ascending
+  bool paused_ = false;    ///< true after a probe or a dropped send, until the follower responds
   bool stalled_ = false;
   LogIndex match_at_tick_;
   bool in_flight_at_tick_ = false;

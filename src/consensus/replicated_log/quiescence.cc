@@ -9,11 +9,12 @@
 namespace quorate::consensus {
 namespace {
 
-/// A replica that another member has woken trusts its connected leader for this many election timeouts. That member has
-/// usually just restarted, and the leader's node may have to respond for thousands of groups.
+/// A replica that another member has woken trusts its connected leader for this many election timeouts. The waking
+/// member has usually just restarted, and the leader's node may have to respond for thousands of groups.
 constexpr Duration::rep kTimeoutsOfTrust = 3;
 
-/// Null if the replica is not the leader, or `node` is not its follower.
+/// Returns the leader's progress record for `node`. Null if the replica is not the leader, or `node` is not its
+/// follower.
 Progress* progress_of(const StepContext& replica, NodeId node) {
   if (replica.leader_state == nullptr) {
     return nullptr;
@@ -64,7 +65,7 @@ void Quiescence::begin_step(const StepContext& replica, const Input& input) {
     return;
   }
   if (std::holds_alternative<Read>(input)) {
-    wake(replica, 1);  // the forwarded read notifies the leader
+    wake(replica, 1);  // no Wake message is needed, because the forwarded read wakes the leader
   } else if (std::holds_alternative<Propose>(input) || std::holds_alternative<Reconfigure>(input) ||
              std::holds_alternative<TransferLeadership>(input)) {
     wake_and_query_leader(replica, 1);
@@ -138,7 +139,7 @@ void Quiescence::on_idle_heartbeat_timer(const StepContext& replica, const Heart
   set_pause(replica, awaits_follower(replica) ? std::clamp<std::uint64_t>(2 * pause_, 1, longest) : 0);
 }
 
-/// An awaited follower that responds has a running election timer, so it must get heartbeats before that timer expires.
+/// A lagging follower that responds is awake, so the leader must send it a heartbeat before its election timer expires.
 void Quiescence::after_message(const StepContext& replica, NodeId from) {
   const std::uint64_t in_time = std::max<std::uint64_t>(heartbeats_per_election_timeout(replica.config) / 2, 1);
   const Progress* follower = pause_ > in_time ? progress_of(replica, from) : nullptr;
@@ -180,7 +181,7 @@ void Quiescence::on_no_leader(const StepContext& replica) {
     replica.trace(ReplicatedLogPoint::waits_for_links, replica.term.value());
     quiesce_follower(replica);
   } else if (replica.role != Role::pre_candidate && replica.role != Role::candidate) {
-    // A learner or a damaged replica sends no pre-vote, and a quiesced leader would never hear of it.
+    // A learner or a damaged replica sends no pre-vote, so without a Wake a quiesced leader would never hear from it.
     if (!replica.term.is_none()) {
       replica.send_to_voters(replica.encode_message(Wake{.term = replica.term}));
     }
@@ -207,7 +208,7 @@ void Quiescence::wake_and_query_leader(const StepContext& replica, Duration::rep
   }
 }
 
-// ---- leader failure detection---------------------------------------------------------------------------
+// ---- leader failure detection --------------------------------------------------------------------------
 
 bool Quiescence::on_peer_without_leader(const StepContext& replica, NodeId node) {
   if (replica.leader_state != nullptr) {
@@ -227,8 +228,8 @@ bool Quiescence::on_peer_without_leader(const StepContext& replica, NodeId node)
   return false;
 }
 
-/// A node that has restarted is no longer the leader. Otherwise the leader gets one election timeout to respond, so a
-/// brief link failure causes no election.
+/// If the link to the leader comes back and the leader has restarted, it no longer leads. If it has not restarted, it
+/// gets one election timeout to respond, so that a brief link failure causes no election.
 bool Quiescence::on_peer_up(const StepContext& replica, NodeId node, bool has_restarted) {
   if (node != replica.leader) {
     return false;

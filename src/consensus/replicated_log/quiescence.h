@@ -6,12 +6,12 @@
 // sends Quiesce to each follower that has the whole log, and stops its heartbeats. Quiesce needs no response: a
 // follower that misses it times out and starts a pre-vote.
 //
-// Any other replica stops its election timer in two cases. After Quiesce it trusts its leader as long as their link is
-// up. Without a leader it waits until enough voters are connected for an election.
+// A non-leader stops its election timer in two cases. After Quiesce it trusts its leader as long as their link is up.
+// Without a leader it waits until enough voters are connected for an election.
 //
 // Invariants:
 // 1. Between steps a quiesced leader is idle.
-// 2. A connected follower that is behind gets heartbeats, at growing intervals. They wake no other follower.
+// 2. A connected follower that lags gets heartbeats, at growing intervals. These heartbeats wake no other follower.
 // 3. A replica that wakes has an election timer. So a lost message causes only a delay.
 // 4. Every request wakes a replica, and so does every sign that another member has no leader.
 // 5. A replica starts no timer before its first PeerUp. So the runtime paces the groups of a starting node.
@@ -27,7 +27,7 @@ namespace quorate::consensus {
 
 class Quiescence {
  public:
-  /// A quiesced leader sends no regular heartbeats to followers that have its log. Any other quiesced replica has no
+  /// A quiesced leader sends no regular heartbeats to followers that have its whole log. A quiesced non-leader runs no
   /// election timer.
   [[nodiscard]] bool is_quiesced() const { return is_quiesced_; }
   /// The delay of a quiesced leader's heartbeat timer, in heartbeat intervals. 0: the timer is off.
@@ -38,7 +38,7 @@ class Quiescence {
     pause_ = 0;
   }
 
-  /// Wakes a follower if the input is a request.
+  /// Wakes a quiesced follower if the input is a read, a proposal, a membership change or a leadership transfer.
   void begin_step(const StepContext& replica, const Input& input);
   /// Wakes a quiesced leader that is no longer idle after this step. Returns true in that case: the core must restart
   /// its heartbeats.
@@ -49,8 +49,8 @@ class Quiescence {
   [[nodiscard]] bool is_idle(const StepContext& replica) const;
   /// True if the leader is quiesced, and the follower needs no heartbeats.
   [[nodiscard]] bool is_quiesced_with(const StepContext& replica, const Progress& follower) const;
-  /// Called when a commit index is due in a separate message. Quiesce carries it instead if the leader is idle, so a
-  /// single write costs no additional message.
+  /// Called when a delayed commit notification is due. An idle leader sends Quiesce instead, which also carries the
+  /// commit index, so a single write costs no additional message.
   void on_notice_timer(const StepContext& replica);
   /// Handles the heartbeat timer of an idle leader. It skips check-quorum, and relies on the link state instead.
   void on_idle_heartbeat_timer(const StepContext& replica, const Heartbeat& heartbeat);
@@ -65,9 +65,9 @@ class Quiescence {
   /// Called after the election timer has left the replica without a leader.
   void on_no_leader(const StepContext& replica);
 
-  // ---- leader failure detection. True: `node` is the leader and is no longer trusted, so the core hastens an
-  // election.
-  /// `node` has sent Wake, or has asked for a vote. So it is awake, and it is not the leader.
+  // ---- leader failure detection. These functions return true if `node` is the leader and is no longer trusted; the
+  // core then shortens its election timeout.
+  /// Called when `node` has sent Wake or has requested a vote, which shows that it is awake and is not the leader.
   [[nodiscard]] bool on_peer_without_leader(const StepContext& replica, NodeId node);
   [[nodiscard]] bool on_peer_up(const StepContext& replica, NodeId node, bool has_restarted);
   [[nodiscard]] bool on_peer_down(const StepContext& replica, NodeId node);

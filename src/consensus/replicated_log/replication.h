@@ -100,9 +100,10 @@ bool ReplicatedLogCore<Types>::update_counts_for_quorum(Progress& follower, bool
   return true;
 }
 
-/// A follower responds to its clients only after it has applied the entry. So if such a client waits and no append
-/// carries the commit index, the leader sends the index at once. It does the same for readers. Otherwise the leader
-/// waits for `commit_notice_delay`, because another message may carry it. Indexes up to `due` have waited long enough.
+/// A follower responds to its clients only after it has applied their entries. So if a follower has a waiting client or
+/// local readers, and no append carries the commit index, the leader sends the index at once. Otherwise the leader
+/// waits for up to `commit_notice_delay`, because another message may carry the index. Indexes up to `due` have already
+/// been delayed that long.
 template <class Types>
 void ReplicatedLogCore<Types>::send_notices(LogIndex due) {
   const bool at_once = config_.commit_notice_delay == Duration::zero();
@@ -206,10 +207,11 @@ void ReplicatedLogCore<Types>::on(NodeId from, const HeartbeatResponse& message)
     trace(Point::stalled_follower_probed, from.value(), follower->next().value());
     must_probe = true;
   }
-  // A follower that restarted unnoticed does not know how far its log equals the leader's, and commits nothing.
+  // If the follower restarted unnoticed, it no longer knows how far its log matches the leader's and cannot advance its
+  // commit index, so it needs a probe.
   must_probe |= !follower->has_in_flight() && message.verified < follower->match();
   if (message.verified < follower->match() && quiescence_.is_quiesced_with(context(), *follower)) {
-    follower->on_reconnected();  // it rejected Quiesce, and must confirm its log before it gets another
+    follower->on_reconnected();  // the follower rejected Quiesce, and must confirm its log before the next one
   }
   replicate_to(*follower, must_probe);
 }

@@ -65,8 +65,8 @@ struct RoleTransition {
   friend constexpr auto operator<=>(const RoleTransition&, const RoleTransition&) = default;
 };
 
-/// Without pre-vote, and for a sole voter, a follower becomes a candidate at once. After a split vote a candidate
-/// becomes a pre-candidate again.
+/// All legal role changes. Without pre-vote, or as the sole voter, a follower becomes a candidate directly. After a
+/// split vote a candidate becomes a pre-candidate again.
 inline constexpr auto kRoleTransitions = [] {
   using enum Role;
   using enum RoleCause;

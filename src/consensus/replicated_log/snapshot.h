@@ -29,15 +29,15 @@ void ReplicatedLogCore<Types>::handle(const SnapshotSent& input) {
   }
   if (input.delivered) {
     trace(Point::snapshot_delivered, input.to.value(), input.index.value());
-    // Probe whether the logs agree there, even if there is nothing to send. Otherwise the follower would wait for the
-    // next write.
+    // Probe at the snapshot's last entry, even if there are no entries to send. Otherwise the follower would have to
+    // wait for the next write.
     const LogIndex received = std::min(input.index, log_.last_index());
     follower->probe_from(std::max(follower->match(), received).next());
     replicate_to(*follower, true);
     return;
   }
   trace(Point::snapshot_not_delivered, input.to.value());
-  // The probe is sent after the next heartbeat response; a rejection starts another snapshot.
+  // The next probe is sent after the next heartbeat response. If the follower rejects it, another snapshot is sent.
   follower->probe_from(std::max(follower->match(), log_.discarded().index).next());
   follower->on_sent(follower->next().previous());
 }
@@ -82,7 +82,8 @@ void ReplicatedLogCore<Types>::handle(const SnapshotReceived& input) {
   }
   output_.write().emplace_back(ResetTo{input.id, input.membership, input.generation});
   log_write_seq_ = output_.issued();
-  // The old log had no entry `id`, so its entries from there on can never be committed.
+  // Drop the whole log. It did not contain the snapshot's last entry, so its entries from that index on can never be
+  // committed.
   log_ = LogView(input.id);
   commit_ = input.id.index;
   verified_ = commit_;

@@ -8,7 +8,7 @@
 namespace quorate::consensus {
 
 /// True for responses of an old term, and for responses in a term that this replica can never lead. Requests of an old
-/// term get a response, so they do have an effect. `Vote` is the type of the response to a candidate.
+/// term are never stale, because they get a response. `Vote` is the type of the response to a candidate.
 template <class Vote, class One>
 [[nodiscard]] bool is_stale(const CoreStatus& replica, const One& message) {
   constexpr bool is_vote = is_one_of<One, Vote>;

@@ -35,9 +35,9 @@ struct Leadership : LeaderState {
   std::vector<Progress> followers;  ///< sorted by node, without self
   LogIndex own_match;               ///< the leader's own match index: its log is durable up to here
   Fifo<OwnWrite> own_writes;
-  LogIndex settled_membership;  ///< the last membership whose commit was handled
+  LogIndex settled_membership;  ///< index of the last configuration entry whose commit has been handled
 
-  /// The last AppendEntries encoded: followers with the same next index get the same bytes.
+  /// Caches the last encoded AppendEntries, because followers with the same next index get the same bytes.
   struct {
     EntryId previous;
     LogIndex commit;

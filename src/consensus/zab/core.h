@@ -30,7 +30,7 @@ struct Types {
   static constexpr bool kHandlesTerm = consensus::is_one_of<One, Notification, NotificationResponse, NewEpoch>;
   template <class One>
   static constexpr bool kIsVoteRequest = consensus::is_one_of<One, Notification, NewEpoch>;
-  /// Responses to a prospective leader. Their handler decides whether they are stale.
+  /// True for responses to a prospective leader. Their handler decides for itself whether a response is stale.
   template <class One>
   static constexpr bool kIsVoteResponse = consensus::is_one_of<One, AckEpoch>;
   template <class One>
@@ -55,7 +55,7 @@ class ZabCore final : public consensus::ReplicatedLogCore<Types> {
   void become_pre_candidate();
   void on(NodeId from, const Notification& message);
   void on(NodeId from, const NotificationResponse& message);
-  /// The last entry of the history. For a damaged history, the last entry before the damage happened.
+  /// The last entry of this node's history. If entries were lost to disk damage, the entry at which it used to end.
   [[nodiscard]] EntryId history_end() const;
 
   // ---- discovery.cc: phase 1, and where phase 2 begins
@@ -65,7 +65,7 @@ class ZabCore final : public consensus::ReplicatedLogCore<Types> {
   [[nodiscard]] LogIndex first_to_send(NodeId node) const;
   [[nodiscard]] Message append_after(EntryId previous) const;
 
-  bool looks_again_ = false;             ///< phase 0: a whole timeout has passed with too few responses
+  bool looks_again_ = false;             ///< phase 0: this is a retry, after a whole timeout with too few responses
   Term highest_epoch_;                   ///< phase 0: the highest accepted epoch that another node has reported
   std::map<NodeId, EntryId> histories_;  ///< phase 1: the last entry of each node that promised the new epoch
 };

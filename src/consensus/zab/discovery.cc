@@ -41,7 +41,8 @@ void ZabCore::on(NodeId from, const AckEpoch& message) {
 
 // ---- the voters -----------------------------------------------------------------------------------------
 
-/// An epoch is promised to one node. The promise is durable before it is sent.
+/// Handles a request to promise a new epoch. Each epoch is promised to at most one node, and the promise is durable
+/// before it is sent.
 void ZabCore::on(NodeId from, const NewEpoch& message) {
   if (message.term > hard_.term) {
     if (config_.check_quorum && !message.by_transfer && trusts_leader()) {
@@ -74,7 +75,8 @@ void ZabCore::on(NodeId from, const NewEpoch& message) {
 
 // ---- phase 2 --------------------------------------------------------------------------------------------
 
-/// If a node did not promise, its history is unknown. The leader then probes it at the end of the leader's history.
+/// Returns the first index to send to `node`, based on the history that it reported in phase 1. A node that did not
+/// promise has reported nothing, so the leader probes it at the end of the leader's own history.
 LogIndex ZabCore::first_to_send(NodeId node) const {
   const auto reported = histories_.find(node);
   const EntryId last = reported == histories_.end() ? log_.last() : reported->second;

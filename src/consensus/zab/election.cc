@@ -60,7 +60,7 @@ void ZabCore::on(NodeId from, const Notification& message) {
     become_follower(NodeId(), RoleCause::would_not_be_elected);
     reset_election_timer(LeaderContact::none);
   } else if (is_behind && role_ == Role::follower && !trusts_leader() && may_campaign()) {
-    // This node is the better leader, so it does not wait for its own timeout.
+    // This node has the newer history and would be the better leader, so it campaigns without waiting for its timeout.
     output_.set_timer(TimerKind::election, config_.heartbeat_interval / 20, config_.heartbeat_interval / 2);
   }
 }

@@ -34,8 +34,8 @@ std::unique_ptr<consensus::Core> make_zab(const consensus::CoreConfig& config, c
   return std::make_unique<ZabCore>(config, std::move(state));
 }
 
-/// Ids decide only in phase 0, which the model checker leaves out (CoreConfig::pre_vote). So node_ids_break_ties is
-/// false.
+/// Node ids break ties only in phase 0, which the model checker skips (CoreConfig::pre_vote is off). So
+/// node_ids_break_ties is false.
 const consensus::Protocol& protocol() {
   const auto& names = consensus::kSharedAndOwnNames<kTracePrefix, TracePoint>;
   static const consensus::Protocol kProtocol{

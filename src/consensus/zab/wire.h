@@ -26,23 +26,25 @@ struct Notification {
   EntryId last;  ///< the last entry of the sender's history
 };
 struct NotificationResponse {
-  Term term;       ///< the epoch that the responder has accepted: the new one will be higher
+  Term term;       ///< the responder's accepted epoch; the new epoch must be higher
   Term requested;  ///< the notification's epoch
   bool granted = false;
-  bool conditional = false;  ///< the responder's log end is uncertain: the grant counts only if all voters grant
+  bool conditional = false;  ///< the responder may have lost its log tail, so its grant counts only if all voters grant
 };
 
 /// Phase 1, discovery (the paper's NEWEPOCH): asks for the promise to accept nothing from lower epochs.
 struct NewEpoch {
   Term term;
-  bool by_transfer = false;  ///< sent after TimeoutNow: bypasses leader stickiness
+  /// The campaign was started by TimeoutNow, so voters respond even while the leader is alive.
+  bool by_transfer = false;
 };
-/// The paper's ACK-E.
+/// The response to NewEpoch (the paper's ACK-E).
 struct AckEpoch {
   Term term;     ///< the epoch that the responder has accepted
   EntryId last;  ///< the last entry of the responder's history; its epoch is the responder's current epoch
   bool promised = false;
-  bool conditional = false;  ///< as in NotificationResponse
+  /// The responder may have lost its log tail, so its promise counts only if all voters promise.
+  bool conditional = false;
 };
 
 /// Phase 2, synchronisation: carries the history after `previous`. The receiver removes its own conflicting entries.

@@ -42,8 +42,8 @@ Result<std::optional<Buffer>> MemoryRecordStore::get_blocking(ByteView key) { re
 std::unique_ptr<RecordCursor> MemoryRecordStore::scan(ByteView from, ByteView to) { return records_.scan(from, to); }
 
 std::unique_ptr<RecordCursor> MemoryRecordStore::select(Selection selection) {
-  // Only readers that fill the cache can hit or miss it. Other readers draw no random number, so inspecting the records
-  // does not change the course of a simulation.
+  // Cache misses are simulated only for selections with fills_cache set. Other selections draw no random number, so
+  // inspecting the records does not change the course of a simulation.
   const bool must_wait = selection.fills_cache && happens(behaviour.pending_per_million);
   return records_.select(std::move(selection), must_wait ? entropy_.between(0, 2) : UINT64_MAX);
 }

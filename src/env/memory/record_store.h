@@ -26,8 +26,8 @@ namespace quorate::env {
 
 /// Delays and failures of the store.
 struct MemoryStoreBehaviour {
-  std::uint64_t pending_per_million = 0;  ///< rate of lookups that first return "pending", and of selections that block
-  Duration lookup_delay{};                ///< longest delay until such a lookup is ready
+  std::uint64_t pending_per_million = 0;  ///< rate at which a lookup first returns "pending", or a selection blocks
+  Duration lookup_delay{};                ///< maximum delay until a pending lookup is ready
   Duration flush_delay{};                 ///< longest delay of a flush
   std::uint64_t fail_flushes_per_million = 0;
   bool stalled = false;

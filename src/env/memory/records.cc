@@ -85,7 +85,7 @@ class MemoryRecords::Cursor final : public RecordCursor {
       } else {
         rest_.back().from.assign(key_.view()).push_back('\0');
       }
-      if (!is_kept || kept->second.has_value()) {  // otherwise there was no such record when the cursor was opened
+      if (!is_kept || kept->second.has_value()) {  // skip a record that did not exist when the cursor was opened
         value_ = is_kept ? *kept->second : live->second;
         return;
       }

@@ -59,7 +59,7 @@ class MemoryRecords {
     bool operator()(ByteView a, const Buffer& b) const { return a < b.view(); }
   };
   using Map = std::map<Buffer, Buffer, Less>;
-  /// The values that a batch overwrote, in order: the key and its old value; nullopt: there was none.
+  /// The undo log of a batch: each changed key with its previous value, in order. nullopt: the key did not exist.
   using Undo = std::vector<std::pair<Buffer, std::optional<Buffer>>>;
 
   void put(const Buffer& key, const Buffer& value, Undo& undo);

@@ -21,7 +21,7 @@ struct HostPort {
   std::uint16_t port = 0;
 };
 
-/// An error names the address and the problem.
+/// Parses "host:port". The error message names the address and says why it is invalid.
 [[nodiscard]] Result<HostPort> parse_host_port(std::string_view address);
 
 /// Returns the host of "host:port" or "host", without brackets. Does not validate its input.
@@ -37,7 +37,7 @@ struct SocketAddress {
   [[nodiscard]] int family() const { return storage.ss_family; }
   [[nodiscard]] std::uint16_t port() const;
   [[nodiscard]] bool is_wildcard() const;
-  /// "127.0.0.1:2380", "[::1]:2380", "unix"
+  /// Formats the address as "127.0.0.1:2380", "[::1]:2380" or "unix".
   [[nodiscard]] std::string text() const;
 };
 

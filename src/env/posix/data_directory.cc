@@ -50,13 +50,15 @@ struct Identity {
   std::uint64_t incarnation = 0;
   std::uint64_t marked_at = 0;  ///< the incarnation that recorded kMarkerFolder; 0: none
   std::string later_lines{};    ///< lines that a later version added; this version keeps them
-  std::string critical_line{};  ///< the first of those lines that is critical and unknown here
+  std::string critical_line{};  ///< the first unknown line that is marked critical ("!")
 };
 
-/// The line is critical ("!"), because an older program would treat the learner as a voter.
+/// Formats the identity file line for a learner. The line is marked critical ("!"), because an older program would
+/// treat the learner as a voter.
 std::string line_of_learner(const DataOrigin::Member& member) { return "!learner " + hex(member.node.value()) + "\n"; }
 
-/// The line is critical ("!"), because an older program would ignore the weights and use majorities.
+/// Formats the identity file line for a voter weight. The line is marked critical ("!"), because an older program would
+/// ignore the weights and use majorities.
 std::string line_of_weight(const quorum::VoterWeight& one) {
   return "!weight " + hex(one.node.value()) + " " + hex(one.group) + " " + hex(one.weight) + "\n";
 }
@@ -118,7 +120,7 @@ std::optional<std::uint64_t> take_number(std::string_view& text, std::string_vie
   return line ? parse_number(*line, base) : std::nullopt;
 }
 
-/// Reads the line that version 3 added. False if damaged.
+/// Parses the "quorums" line, which format version 3 added. Returns false if it is missing or malformed.
 bool take_quorums(std::string_view& text, quorum::PhaseSizes& sizes) {
   const std::optional<std::string_view> line = take_line(text, "quorums");
   if (!line) {
@@ -133,7 +135,7 @@ bool take_quorums(std::string_view& text, quorum::PhaseSizes& sizes) {
   return second.ec == std::errc() && second.ptr == end;
 }
 
-/// Reads the lines that version 2 added. False if damaged.
+/// Parses the "origin" and "known" lines, which format version 2 added. Returns false if they are malformed.
 bool take_origin(std::string_view& text, DataOrigin& origin) {
   const std::optional<std::string_view> kind = take_line(text, "origin");
   if (kind != "founded" && kind != "joined") {
@@ -312,7 +314,7 @@ Result<std::optional<StoredIdentity>> DataDirectory::look(const std::string& pat
     return std::unexpected(text.error());
   }
   if (!text->has_value()) {
-    return std::nullopt;  // open() decides whether that is an error
+    return std::nullopt;  // there is no identity file; open() decides whether that is an error
   }
   const Result<Identity> found = read_identity(**text, path);
   QUORATE_TRY(found);
@@ -376,7 +378,8 @@ Status DataDirectory::make_or_check() {
     return refused("open data directory '" + path_ + "'", errno);
   }
   if (made) {
-    // Without this a power loss could remove the whole directory, and the node would start as a new one.
+    // Sync the parent directory. Otherwise a power loss could remove the whole directory, and the node would start as a
+    // new one.
     const Descriptor parent(::openat(directory_.get(), "..", O_RDONLY | O_DIRECTORY | O_CLOEXEC));
     if (!parent.is_open() || ::fsync(parent.get()) != 0) {
       return refused("sync the parent directory of '" + path_ + "'", errno);
@@ -467,7 +470,7 @@ Status DataDirectory::make_marker() {
   return {};
 }
 
-/// Atomic: a new file replaces the old one.
+/// Writes the identity file atomically: a temporary file is synced, and then renamed over the old file.
 Status DataDirectory::write_identity() {
   const std::string text = encode({.version = kDataDirectoryVersion,
                                    .who = identity_,

@@ -30,7 +30,7 @@ inline constexpr std::uint32_t kDataDirectoryVersion = 4;
 
 /// The member that the directory belongs to.
 struct DataIdentity {
-  ClusterId cluster;  ///< the id that was computed from the flags; see effective_cluster()
+  ClusterId cluster;  ///< the cluster id computed from the flags; see effective_cluster()
   NodeId member;
   std::string protocol;  ///< "raft", ...: lower-case letters and digits
   /// Identifies the backup that the cluster was restored from; 0: it was not restored. For an existing directory,
@@ -39,7 +39,8 @@ struct DataIdentity {
   quorum::PhaseSizes quorum_sizes{};  ///< the cluster's quorum sizes, which never change
   friend bool operator==(const DataIdentity&, const DataIdentity&) = default;
 
-  /// The id that clients see and links check. It differs from `cluster` if the cluster was restored from a backup.
+  /// The cluster id that is reported to clients and checked by peer links. It differs from `cluster` if the cluster was
+  /// restored from a backup.
   [[nodiscard]] ClusterId effective_cluster() const;
 };
 
@@ -51,12 +52,12 @@ struct DataOrigin {
   };
   struct Member {
     NodeId node;
-    std::string urls;   ///< separated by commas, without spaces
+    std::string urls;   ///< the member's URLs, separated by commas, without spaces
     bool votes = true;  ///< can be false only if the kind is `bootstrapped`
     friend bool operator==(const Member&, const Member&) = default;
   };
   Kind kind = Kind::bootstrapped;
-  std::vector<Member> members;  ///< empty: written by a version that did not store them
+  std::vector<Member> members;  ///< empty if the file was written by an older version that did not store the members
   /// The weights of the initial voters of the ZooKeeper service. Empty: majority quorums.
   std::vector<quorum::VoterWeight> weights{};
 };
@@ -76,7 +77,8 @@ inline constexpr std::string_view kMarkerFolder = "member";
 
 /// How the directory is shared with other programs.
 struct DataSharing {
-  bool allows_foreign_files = false;  ///< a new directory may contain files, except those of is_node_data_name()
+  /// A new data directory may already contain other programs' files, unless is_node_data_name() matches their names.
+  bool allows_foreign_files = false;
   bool has_marker = false;            ///< open() creates kMarkerFolder and records it in the identity file
 };
 
@@ -86,7 +88,8 @@ class DataDirectory {
   /// open().
   [[nodiscard]] static Result<std::optional<StoredIdentity>> look(const std::string& path);
 
-  /// True if the last start recorded kMarkerFolder and the folder is missing. False if an older version started last.
+  /// True if the last start recorded kMarkerFolder in the identity file, and the folder has since been removed. Always
+  /// false if the last start was by an older version.
   [[nodiscard]] static bool has_lost_marker(const std::string& path);
 
   /// Returns the id of the process that uses the directory, as text; empty if there is none. It locks the directory for
@@ -108,7 +111,7 @@ class DataDirectory {
       const std::string& path, const DataIdentity& identity, const DataOrigin& origin,
       const std::function<bool()>& is_unused = [] { return false; }, DataSharing sharing = {});
 
-  /// Durably changes cluster(). The former peers reject this member from then on.
+  /// Durably changes the cluster id that cluster() returns. The former peers reject this member from then on.
   [[nodiscard]] Status change_cluster(ClusterId cluster);
 
   [[nodiscard]] const std::string& path() const { return path_; }

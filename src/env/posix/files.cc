@@ -19,9 +19,10 @@
 namespace quorate::posix {
 namespace {
 
-/// Zeros are written in chunks of this size. A WAL write may have to wait for one chunk.
+/// A new file is filled with zeros in chunks of this size. A concurrent WAL write may have to wait for one chunk.
 constexpr std::size_t kZeroChunk = 256U << 10;
-/// Zeros are synced in steps, so that WAL syncs do not wait for a whole segment of them.
+/// A file that is being filled with zeros is synced after every kZeroStep bytes, so that a WAL sync never waits for a
+/// whole segment of zeros.
 constexpr std::uint64_t kZeroStep = 4U << 20;
 
 std::unexpected<Error> refused(std::string_view what, std::string_view path, int number) {
@@ -62,7 +63,7 @@ int write_all(int descriptor, std::uint64_t offset, std::vector<iovec> parts) {
 }
 
 iovec part_of(ByteView bytes) {
-  return {.iov_base = const_cast<char*>(bytes.data()), .iov_len = bytes.size()};  // pwritev only reads it
+  return {.iov_base = const_cast<char*>(bytes.data()), .iov_len = bytes.size()};  // pwritev only reads the bytes
 }
 
 Result<std::string> read_all(int descriptor, const std::string& path, std::uint64_t offset, std::size_t size) {
@@ -102,13 +103,14 @@ int write_back(int descriptor, std::uint64_t offset, std::size_t size) {
   if (::sync_file_range(descriptor, static_cast<off_t>(offset), static_cast<off_t>(size), kAndWait) == 0) {
     return 0;
   }
-  // Some sandboxes lack the call. Other errors are returned, because a later sync does not report them again.
+  // Some sandboxes do not support sync_file_range; ignore that error. Other errors are returned, because a later sync
+  // does not report them again.
   return errno == ENOSYS || errno == EPERM || errno == EOPNOTSUPP ? 0 : errno;
 }
 
-/// Fills a file with zeros. Waits for writeback after each chunk, so that WAL writes can interleave. This is slower, so
-/// it is skipped while the file may be needed soon: when the WAL grows nearly as fast as the zeros are written, or does
-/// not grow at all. Returns 0 or an errno value.
+/// Fills a file with zeros. Waits for writeback after each chunk, so that WAL writes can interleave. Waiting slows the
+/// fill down, so it is skipped while the file may be needed soon: when the WAL grows nearly as fast as the zeros are
+/// written, or does not grow at all. Returns 0 or an errno value.
 int write_zeros(int descriptor, std::uint64_t size, const FileStats& stats) {
   const std::string zeros(static_cast<std::size_t>(std::min<std::uint64_t>(kZeroChunk, size)), '\0');
   std::uint64_t logged_before = stats.written_bytes;
@@ -168,7 +170,7 @@ Descriptor& Descriptor::operator=(Descriptor&& other) noexcept {
   return *this;
 }
 
-/// One open file. Running jobs share the descriptor.
+/// An open file. Background jobs share ownership of the descriptor, so it stays open until they finish.
 class PosixFiles::OpenFile final : public env::File {
  public:
   OpenFile(PosixFiles& owner, Descriptor descriptor, std::string path)
@@ -179,7 +181,7 @@ class PosixFiles::OpenFile final : public env::File {
       owner_.syncing_.drain();
     }
     *alive_ = false;
-    // Closing a deleted file frees its space, which takes a while.
+    // Close the descriptor on the background thread, because closing a deleted file frees its space, which can be slow.
     owner_.background_.add([descriptor = std::move(descriptor_)]() mutable { descriptor.reset(); });
   }
   OpenFile(const OpenFile&) = delete;
@@ -249,7 +251,8 @@ class PosixFiles::OpenFile final : public env::File {
     Duration sync{};
   };
 
-  /// Runs after this loop iteration's sends, so that the other nodes' disks work at the same time.
+  /// Writes and syncs on the loop thread, after this iteration's messages have been sent, so that the other nodes write
+  /// to their disks in parallel.
   void write_on_loop(std::uint64_t offset, std::vector<iovec> list, Callback<Status> done) {
     owner_.loop_.after_writes([this, alive = alive_, offset, list = std::move(list), done]() mutable {
       if (*alive) {
@@ -287,7 +290,7 @@ class PosixFiles::OpenFile final : public env::File {
     int failed = write_all(descriptor, offset, std::move(parts));
     const std::int64_t written_at = monotonic_nanoseconds();
     const bool written = failed == 0;
-    std::this_thread::sleep_for(delay);  // no system call for zero
+    std::this_thread::sleep_for(delay);  // makes no system call if the delay is zero
     if (written && ::fdatasync(descriptor) != 0) {
       failed = errno;
     }

@@ -28,11 +28,11 @@ namespace quorate::posix {
 
 /// Statistics of all durable writes, for metrics. Any thread may read them.
 struct FileStats {
-  std::atomic<std::uint64_t> written_bytes{0};  ///< passed to write_durably()
+  std::atomic<std::uint64_t> written_bytes{0};  ///< total bytes passed to write_durably()
   std::atomic<std::uint64_t> syncs{0};
   std::atomic<std::uint64_t> syncs_on_loop{0};             ///< the syncs that ran on the loop
   std::atomic<std::uint64_t> sync_nanoseconds{0};          ///< total time of writes and syncs
-  std::atomic<std::uint64_t> longest_sync_nanoseconds{0};  ///< since PosixFiles::take_longest_sync()
+  std::atomic<std::uint64_t> longest_sync_nanoseconds{0};  ///< reset by PosixFiles::take_longest_sync()
   /// When the write in progress began, in nanoseconds of the monotonic clock; 0: there is none.
   std::atomic<std::int64_t> writing_since{0};
 };

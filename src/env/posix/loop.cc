@@ -32,10 +32,10 @@ constexpr Duration kSuspended = std::chrono::milliseconds(10);
 // After timers have run for this long, the sockets are read before more timers fire.
 constexpr Duration kLongTimers = std::chrono::milliseconds(50);
 
-/// One entry of the table of sources.
+/// An entry in the loop's table of attached sources.
 struct Slot {
   Source* source = nullptr;
-  std::uint32_t use = 0;  // counts attaches and detaches: odd while attached
+  std::uint32_t use = 0;  // incremented by each attach and detach, so it is odd while a source is attached
   std::uint32_t next_free = kNoSlot;
 };
 
@@ -184,7 +184,7 @@ void EventLoop::State::dispatch() {
   for (int i = 0; i < event_count; ++i) {
     const epoll_event& event = events[static_cast<std::size_t>(i)];
     Source* source = event.data.u64 == kWakeSource ? nullptr : find(event.data.u64);
-    if (source != nullptr) {  // otherwise an earlier event of this loop iteration detached it
+    if (source != nullptr) {  // null if an earlier event of this loop iteration detached the source
       source->on_ready(Readiness{.readable = (event.events & EPOLLIN) != 0,
                                  .writable = (event.events & EPOLLOUT) != 0,
                                  .hung_up = (event.events & (EPOLLHUP | EPOLLERR | EPOLLRDHUP)) != 0});
@@ -221,7 +221,8 @@ void EventLoop::State::fire_timers(Instant now) {
     until = until ? until : monotonic_now() + kLongTimers;
     fired();
     if (monotonic_now() > *until) {
-      return;  // otherwise the next timer could start an election while the leader's messages are unread
+      // Read the sockets first, or the next timer could start an election while the leader's messages are unread.
+      return;
     }
   }
 }

@@ -81,11 +81,11 @@ class EventLoop final : public env::Loop, public env::Clock, public TaskRunner {
   [[nodiscard]] Instant now() const override;
   [[nodiscard]] WallTime wall() const override;
 
-  /// Registers a source without a descriptor yet.
+  /// Registers a source and returns its id. Use watch() to add a descriptor for it.
   [[nodiscard]] SourceId attach(Source& source);
   /// Watches `descriptor` for reading and writing, edge-triggered, on behalf of the source.
   [[nodiscard]] Status watch(SourceId source, int descriptor);
-  /// The source is not called again. Afterwards the caller must close its descriptor, if it has one.
+  /// Unregisters the source, which is never called again. The caller must then close the source's descriptor, if any.
   void detach(SourceId source);
   /// The source, or null if it was detached.
   [[nodiscard]] Source* find(SourceId source) const;

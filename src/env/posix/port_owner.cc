@@ -40,7 +40,7 @@ std::string proc_address(const SocketAddress& address) {
 void find_listeners(const char* table, const SocketAddress& address, std::vector<std::string>& inodes) {
   std::ifstream file(table);
   std::string line;
-  std::getline(file, line);  // the column names
+  std::getline(file, line);  // skip the header line
   const std::string wanted = proc_address(address);
   while (std::getline(file, line)) {
     std::istringstream fields(line);

@@ -9,7 +9,8 @@
 
 namespace quorate::posix {
 
-/// "etcd (pid 4711)", "a process of another user", or empty if no process is found.
+/// Describes the process that listens on `address`: "etcd (pid 4711)", "a process of another user", or an empty string
+/// if no process is found.
 [[nodiscard]] std::string owner_of_port(const SocketAddress& address);
 
 }  // namespace quorate::posix

@@ -31,12 +31,12 @@ class ReceiveBlocks {
 
   /// Space for the next receive call, at least kMinSpace.
   [[nodiscard]] std::span<char> space();
-  /// Returns the first `size` bytes of space(), which were filled.
+  /// Returns the first `size` bytes of space() as a Buffer, after a receive call has filled them.
   [[nodiscard]] Buffer take(std::size_t size);
 
  private:
   class Pool;
-  std::shared_ptr<Pool> pool_;  ///< exists as long as any Buffer uses it
+  std::shared_ptr<Pool> pool_;  ///< kept alive by every block that a Buffer still references
   std::shared_ptr<char[]> block_;
   std::size_t used_ = 0;
 };

@@ -13,7 +13,7 @@ namespace quorate::posix {
 struct Resolver::Shared {
   using Key = std::pair<std::string, std::uint16_t>;
   struct Name {
-    std::vector<LookupCallback> waiting;  ///< not empty: a lookup runs or is queued
+    std::vector<LookupCallback> waiting;  ///< non-empty while a lookup of this name is running or queued
     std::vector<SocketAddress> last_result;
   };
 

@@ -22,10 +22,10 @@ class SyncPolicy {
   static constexpr Duration kQuick = std::chrono::milliseconds(2);
   static constexpr unsigned kMinFastWrites = 16;
 
-  /// `quick`: writes run on the loop only while their average time is at most this.
+  /// `quick`: a write may run on the loop only while the average write latency is at most this.
   explicit SyncPolicy(Duration quick = kQuick) : quick_(quick) {}
 
-  /// Called before a write of `bytes`. True if it runs on the loop.
+  /// Called before a write of `bytes` bytes. Returns true if the write should run on the loop.
   [[nodiscard]] bool is_loop_for(std::size_t bytes) {
     if (bytes > kSmallBytes) {
       fast_writes_ = 0;

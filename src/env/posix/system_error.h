@@ -7,8 +7,8 @@
 
 namespace quorate::posix {
 
-/// "cannot <what>: <the system's message>" for `number`, an errno value. no_space: disk or quota is full. not_found:
-/// the file is missing. already_exists: it exists. io: everything else.
+/// Converts the errno value `number` to an Error with the text "cannot <what>: <system message>". The code is no_space
+/// if the disk or a quota is full, not_found if the file is missing, already_exists if it exists, and io otherwise.
 [[nodiscard]] Error system_error(std::string_view what, int number);
 
 }  // namespace quorate::posix

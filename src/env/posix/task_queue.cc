@@ -31,7 +31,7 @@ void TaskQueue::wake() noexcept {
   const int saved = errno;
   const std::uint64_t one = 1;
   [[maybe_unused]] const ssize_t written = ::write(event_descriptor_, &one, sizeof one);
-  errno = saved;  // a signal handler may call this
+  errno = saved;  // preserve errno, because a signal handler may call wake()
 }
 
 bool TaskQueue::begin_sleep() {
@@ -50,7 +50,8 @@ void TaskQueue::take(std::vector<std::function<void()>>& work) {
 }
 
 void TaskQueue::close() {
-  std::vector<std::function<void()>> dropped;  // destroyed outside the lock, because captures may post
+  // Destroyed outside the lock, because the destructor of a captured object may call post().
+  std::vector<std::function<void()>> dropped;
   const std::lock_guard lock(mutex_);
   closed_ = true;
   dropped.swap(work_);

@@ -27,7 +27,7 @@ class TaskQueue final : public TaskRunner {
   /// Wakes the loop. Safe to call from any thread and from a signal handler.
   void wake() noexcept;
 
-  /// Called before the loop waits. False if there is work, so it must not wait.
+  /// Called before the loop blocks. Returns false if work has been posted, in which case the loop must not block.
   [[nodiscard]] bool begin_sleep();
   void end_sleep() { sleeping_.store(false); }
 

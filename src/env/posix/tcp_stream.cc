@@ -17,7 +17,7 @@ namespace quorate::posix {
 namespace {
 
 constexpr std::size_t kChunksPerWrite = 256;
-constexpr std::size_t kKeptChunks = 64;  // capacity that an empty queue keeps
+constexpr std::size_t kKeptChunks = 64;  // the maximum capacity that the output queue keeps when it is empty
 
 env::CloseReason reason_of(int system_error) {
   switch (system_error) {
@@ -78,7 +78,7 @@ void TcpStream::give_up(env::CloseReason reason, std::string detail) {
 
 // Connecting.
 
-/// Sets the timeout of the current step of opening. Zero means no limit.
+/// Sets the timeout for the current name lookup or connection attempt. Zero means no limit.
 void TcpStream::arm_limit(Duration limit) {
   limit_timer_.cancel();
   if (limit != Duration()) {
@@ -274,7 +274,8 @@ void TcpStream::send(std::span<const Buffer> chunks) {
   }
 }
 
-/// The loop's next write sends any remainder, and detects any error again.
+/// Any bytes that cannot be sent now stay queued for the loop's next write. Errors are ignored here, because that write
+/// detects them again.
 void TcpStream::send_now(const Buffer& chunk) {
   const std::lock_guard lock(output_mutex_);
   if (!has_output_ended_ && !chunk.empty()) {
@@ -362,7 +363,7 @@ void TcpStream::consume(std::size_t size) {
   sent_of_first_ += size;
   while (sent_of_first_ >= out_[first_out_].size()) {
     sent_of_first_ -= out_[first_out_].size();
-    out_[first_out_++] = {};  // releases its block
+    out_[first_out_++] = {};  // releases the sent chunk's memory block
   }
   if (first_out_ > kKeptChunks && first_out_ > out_.size() / 2) {
     out_.erase(out_.begin(), out_.begin() + static_cast<std::ptrdiff_t>(first_out_));

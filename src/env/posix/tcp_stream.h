@@ -37,8 +37,8 @@ class TcpStream final : public env::Stream, private Source {
   /// If a lookup takes longer than this, the stream tries the name's last known addresses.
   static constexpr Duration kLookUpTimeout = std::chrono::milliseconds(250);
 
-  /// A stream that waits for connect_to() or give_up(). `name`: the peer's address as the user wrote it.
-  /// `connect_limit`: the connect timeout for each resolved address.
+  /// Creates an outgoing stream, which is idle until connect_to() or give_up() is called. `name`: the peer's address as
+  /// the user wrote it. `connect_limit`: the connect timeout for each resolved address.
   TcpStream(EventLoop& loop, std::shared_ptr<ReceiveBlocks> blocks, env::StreamEvents& events, std::string name,
             Duration connect_limit);
   /// Takes ownership of an accepted, non-blocking socket. No events until start().
@@ -57,7 +57,8 @@ class TcpStream final : public env::Stream, private Source {
   /// The stream with this id, or null if it was destroyed.
   [[nodiscard]] static TcpStream* find(const EventLoop& loop, SourceId id);
 
-  /// Waits for on_resolved(). `earlier`: the name's last known addresses; may be empty.
+  /// Makes the stream wait for on_resolved(). `earlier`: the name's last known addresses, which are tried if the lookup
+  /// is slow; may be empty.
   void await_addresses(std::vector<SocketAddress> earlier);
   /// Delivers the result of the name lookup. Ignored if the stream no longer waits for it.
   void on_resolved(Result<std::vector<SocketAddress>> found);
@@ -96,7 +97,7 @@ class TcpStream final : public env::Stream, private Source {
   env::StreamEvents* events_ = nullptr;
   SourceId id_ = 0;
   Duration connect_limit_{};
-  /// Timeout of the current step of opening.
+  /// Timeout for the current step of opening the stream: the name lookup or a connection attempt.
   env::Timer limit_timer_{loop_, Callback<>::to<&TcpStream::on_limit>(this)};
   int descriptor_ = -1;
   State state_ = State::connecting;
@@ -105,7 +106,8 @@ class TcpStream final : public env::Stream, private Source {
   bool paused_ = false;   ///< see set_reading()
   bool hung_up_ = false;  ///< epoll reported a hang-up or an error: read until recv() reports it too
   int write_error_ = 0;   ///< writing failed: nothing more is sent
-  env::CloseReason pending_reason_ = env::CloseReason::local;  ///< while closing
+  /// The reason to report to on_closed; set in State::closing.
+  env::CloseReason pending_reason_ = env::CloseReason::local;
 
   Watchdog::Registration keepalive_;
   /// Guards the next five members against send_now().

@@ -121,7 +121,7 @@ class TcpTransport::Listener final : private Source {
         }
       } else if (errno == EAGAIN) {
         return;
-      }  // otherwise only this connection failed, before it was accepted
+      }  // any other error affects only one connection, so keep accepting
     }
     loop_.request_ready(id_);
   }
@@ -132,7 +132,7 @@ class TcpTransport::Listener final : private Source {
     TcpStream* const raw = stream.get();
     const SourceId id = raw->id();
     env::StreamEvents& events = events_.on_accepted(std::move(stream), name);
-    if (TcpStream::find(loop_, id) == raw) {  // otherwise the user closed it at once
+    if (TcpStream::find(loop_, id) == raw) {  // false if on_accepted() has already destroyed the stream
       raw->start(events);
     }
   }

@@ -20,7 +20,7 @@ const sockaddr* as_any(const sockaddr_un& address) {
 Status make_room(const std::string& path, const sockaddr_un& address) {
   struct stat about{};
   if (::lstat(path.c_str(), &about) != 0) {
-    return {};  // otherwise bind() reports the problem
+    return {};  // no file to remove; bind() reports any other problem
   }
   if (!S_ISSOCK(about.st_mode)) {
     return fail(ErrorCode::busy, "cannot listen on '" + path + "': it exists and is not a socket");

@@ -20,11 +20,13 @@ constexpr std::int64_t kFlushedBytesPerSecond = 256 << 20;
 constexpr std::int64_t kBytesBetweenPauses = 1 << 20;
 constexpr std::int64_t kDeletedBytesPerSecond = 256 << 20;
 constexpr std::uint64_t kDeletedBytesAtOnce = 4 << 20;
-/// Obsolete files are deleted immediately if their total size exceeds both this fraction of all files and this size.
+/// Obsolete files are normally deleted gradually. They are deleted immediately if their total size exceeds both
+/// kMaxTrashRatio of all files and kMaxTrashBytes.
 constexpr double kMaxTrashRatio = 0.25;
 constexpr double kMaxTrashBytes = 1 << 30;
 
-/// RocksDB's own rate limiter does not take the backlog into account.
+/// Throttles flushes and compactions unless they have a backlog. RocksDB's own rate limiter cannot take the backlog
+/// into account.
 class WriteLimiter final : public rocksdb::RateLimiter {
  public:
   WriteLimiter(rocksdb::Env& env, std::function<Backlog()> backlog) : env_(env), backlog_(std::move(backlog)) {}
@@ -53,7 +55,8 @@ class WriteLimiter final : public rocksdb::RateLimiter {
   const std::function<Backlog()> backlog_;
 };
 
-/// Adds an absolute limit: RocksDB supports only a ratio, but in a small store one compaction may replace all files.
+/// Lets obsolete files accumulate up to kMaxTrashBytes before they are deleted immediately. RocksDB supports only a
+/// ratio for this limit, but in a small store one compaction may replace all files.
 class TrashLimit final : public rocksdb::EventListener {
  public:
   explicit TrashLimit(std::shared_ptr<rocksdb::SstFileManager> files) : files_(std::move(files)) {}

@@ -12,7 +12,7 @@
 namespace quorate::env {
 
 struct Backlog {
-  int sealed_memtables = 0;  ///< including the one being flushed
+  int sealed_memtables = 0;  ///< memtables that wait for a flush, including the one being flushed
   int level0_files = 0;
 };
 

@@ -55,7 +55,7 @@ rocksdb::Options make_rocksdb_options(const EngineOptions& options) {
   out.compaction_style = rocksdb::kCompactionStyleLevel;
   out.level_compaction_dynamic_level_bytes = true;
   out.target_file_size_base = options.memtable_bytes;
-  // But each flushed file also contains the meta record and thus overlaps the whole base level. Keep that level small.
+  // Each flushed file also contains the meta record and thus overlaps the whole base level. Keep that level small.
   out.max_bytes_for_level_base = (options.has_scattered_writes ? 4 : 1) * options.memtable_bytes;
   out.bytes_per_sync = 1U << 20;  // write-back in small steps, because WAL syncs use the same disk
   out.compression = light_compression();

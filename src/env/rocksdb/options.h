@@ -12,7 +12,8 @@
 
 namespace quorate::env {
 
-/// RocksDB itself slows writes down at kSlowdownFiles; the store's stalled() is true from kBackpressureFiles on.
+/// RocksDB itself slows writes down at kSlowdownFiles level-0 files. The store reports stalled() earlier, at
+/// kBackpressureFiles.
 inline constexpr int kBackpressureFiles = 24;  ///< files in level 0
 inline constexpr int kSlowdownFiles = 64;
 inline constexpr int kStopFiles = 128;

@@ -40,13 +40,14 @@ rocksdb::Status unreadable_block() { return rocksdb::Status::Corruption("a block
 
 rocksdb::ReadOptions cursor_options() {
   rocksdb::ReadOptions out;
-  // Also for long scans, because MissCounter needs it. Blocks that are read once replace only half of the cache.
+  // Fill the cache even for long scans, because MissCounter relies on it. Blocks that are read only once can evict at
+  // most half of the cache.
   out.fill_cache = true;
   out.background_purge_on_iterator_cleanup = true;  // otherwise file deletions could run on the loop
   return out;
 }
 
-/// The position in a selection. It reads nothing before settle().
+/// The current position in a Selection. Nothing is read from the database until settle() is called.
 class SelectionWalk {
  public:
   SelectionWalk(rocksdb::DB& db, Selection selection)
@@ -67,7 +68,7 @@ class SelectionWalk {
   [[nodiscard]] ByteView value() const { return iterator_ ? iterator_->value().ToStringView() : value_.ToStringView(); }
   [[nodiscard]] const Status& status() const { return status_; }
 
-  /// Finds the next record or the end. False if that needs the disk, and `may_wait` is false.
+  /// Advances to the next record, or to the end. Returns false if that requires a disk read and `may_wait` is false.
   [[nodiscard]] bool settle(bool may_wait) {
     while (!is_settled_ && !is_over()) {
       Selection::Interval& interval = selection_.intervals[at_];
@@ -81,7 +82,7 @@ class SelectionWalk {
         passed_key_.clear();
         ++at_;
       } else if (!may_wait) {
-        return false;  // errors too: the reader thread hits the error again and reports it
+        return false;  // also after an error: the reader thread retries the read and reports the error
       } else {
         status_ = std::unexpected(engine_error("read", status));
         at_ = selection_.intervals.size();
@@ -121,7 +122,7 @@ class SelectionWalk {
     return db_.Get(options(may_wait), db_.DefaultColumnFamily(), key, &value_);
   }
 
-  /// Returns NotFound at the end of the interval.
+  /// Moves the iterator to the next record of `interval`. Returns NotFound at the end of the interval.
   [[nodiscard]] rocksdb::Status step(Selection::Interval& interval, bool may_wait) {
     const std::uint64_t not_loaded = blocks_not_loaded;
     if (iterator_ && iterator_may_wait_ == may_wait) {
@@ -135,7 +136,7 @@ class SelectionWalk {
     return iterator_->Valid() || !iterator_->status().ok() ? iterator_->status() : rocksdb::Status::NotFound();
   }
 
-  /// Opens an iterator on the rest of the interval. False if that is empty.
+  /// Opens an iterator on the unvisited part of the interval. Returns false if no part remains.
   [[nodiscard]] bool open_iterator(Selection::Interval& interval, bool may_wait) {
     iterator_.reset();
     if (!passed_key_.empty() && selection_.is_backward) {
@@ -162,7 +163,7 @@ class SelectionWalk {
   std::size_t at_ = 0;  ///< the current interval
   const rocksdb::Snapshot* const snapshot_;
   bool is_settled_ = false;
-  std::string passed_key_;  ///< the last key that was passed in the current interval; empty: none
+  std::string passed_key_;  ///< the last key visited in the current interval; empty if there is none
   rocksdb::Slice lower_;
   rocksdb::Slice upper_;
   std::unique_ptr<rocksdb::Iterator> iterator_;  ///< null for a single-key interval
@@ -188,7 +189,7 @@ class SelectionCursor final : public RecordCursor {
 };
 
 /// The iterator pins the view. This cursor takes no snapshot, because releasing one makes RocksDB rewrite all files
-/// that were trivially moved to the last level. In a store of revisions, these are nearly all files.
+/// that were trivially moved to the last level. In a store that is keyed by revision, that would be nearly all files.
 class ScanCursor final : public RecordCursor {
  public:
   ScanCursor(rocksdb::DB& db, ByteView from, ByteView to) : from_(from), to_(to) {

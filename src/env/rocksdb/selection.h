@@ -13,7 +13,8 @@
 
 namespace quorate::env {
 
-/// Must be installed as the database's statistics object. The cursors use it to detect blocks that were not read.
+/// Creates the counter of block cache misses, which must be installed as the database's statistics object. The cursors
+/// use it to detect blocks that RocksDB skipped without reading them.
 [[nodiscard]] std::shared_ptr<rocksdb::Statistics> make_miss_counter();
 
 [[nodiscard]] std::unique_ptr<RecordCursor> open_selection(rocksdb::DB& db, Selection selection);

@@ -35,11 +35,13 @@ namespace {
 constexpr std::size_t kMaxFetchedRecords = 1024;
 /// The maximum number of concurrent disk reads for clients.
 constexpr std::size_t kClientReaders = 4;
-/// Prefetching has dedicated threads, so it does not delay client reads. Hints above the limit are dropped.
+/// Prefetching has dedicated threads, so it does not delay client reads. Prefetch hints are dropped once
+/// kMaxPrefetchedKeys keys are pending.
 constexpr std::size_t kPrefetchers = 4;
 constexpr std::size_t kMaxPrefetchedKeys = 1024;
 constexpr std::size_t kKeysOfAPrefetch = 16;
-/// After each range deletion, the next read re-sorts all range tombstones of the memtable. So flush it at this many.
+/// After each range deletion, the next read re-sorts all range tombstones of the memtable. To bound that cost, the
+/// memtable is flushed after this many range deletions.
 constexpr std::size_t kMaxErasedRanges = 256;
 constexpr std::size_t kMaxKeptBatchBytes = 4U << 20;
 /// Pause between files during verification.
@@ -87,7 +89,7 @@ class Watcher final : public rocksdb::EventListener {
   std::atomic<std::uint64_t> file_bytes_{0};
 };
 
-/// Creates the engine's directory durably, because the log is discarded once the engine has its entries.
+/// Creates the engine's directory durably, because log entries are discarded once the engine has flushed their effects.
 Status make_directory(const std::string& directory) {
   if (::mkdir(directory.c_str(), 0700) != 0 && errno != EEXIST) {
     return fail(ErrorCode::io, "cannot create directory '" + directory + "': " + std::strerror(errno));
@@ -218,7 +220,7 @@ class RocksDbStore final : public RecordStore {
  private:
   /// A running or finished read of one record from the disk.
   struct Fetch {
-    std::vector<Callback<>> waiting;  ///< empty once the record has been read
+    std::vector<Callback<>> waiting;  ///< callbacks of pending lookups; empty once the record has been read
     bool stale = false;               ///< the key was written during the read: ignore the result
     std::optional<Buffer> value;
   };
@@ -246,10 +248,10 @@ class RocksDbStore final : public RecordStore {
   std::vector<std::unique_ptr<posix::WorkerThread>> prefetchers_;  ///< started lazily
   std::size_t prefetches_ = 0;
   std::atomic<std::size_t> keys_to_prefetch_ = 0;
-  std::size_t erased_ranges_ = 0;  ///< since the last flush began
+  std::size_t erased_ranges_ = 0;  ///< range deletions since the last flush began
   std::unique_ptr<posix::WorkerThread> flusher_;
   std::unique_ptr<posix::WorkerThread> verifier_;
-  std::atomic<bool> is_closing_ = false;  ///< the verifier stops at the next file
+  std::atomic<bool> is_closing_ = false;  ///< tells the verifier thread to stop before the next file
 };
 
 Lookup RocksDbStore::get(ByteView key, Callback<> ready) {
@@ -294,11 +296,11 @@ void RocksDbStore::on_fetched(const std::string& key, const Result<std::optional
     if (hooks_.failed) {
       hooks_.failed(value.error());
     }
-    return;  // stays pending forever: "absent" would be wrong
+    return;  // the lookup stays pending forever, because reporting "absent" would be wrong
   }
   const std::vector<Callback<>> waiting = std::exchange(found->second.waiting, {});
   if (found->second.stale || fetches_.size() > kMaxFetchedRecords) {
-    fetches_.erase(found);  // the block is in the cache now, or the record in a memtable
+    fetches_.erase(found);  // the retried get() finds the record in the block cache or in a memtable
   } else {
     found->second.value = *value;
   }
@@ -307,7 +309,7 @@ void RocksDbStore::on_fetched(const std::string& key, const Result<std::optional
   }
 }
 
-/// Only fills the block cache. Errors are ignored: a later get() hits them again and reports them.
+/// Prefetching only warms the block cache. Errors are ignored: a later get() hits them again and reports them.
 void RocksDbStore::prefetch(std::vector<std::string> keys) {
   while (!keys.empty() && keys_to_prefetch_ < kMaxPrefetchedKeys) {
     const auto end = keys.begin() + static_cast<std::ptrdiff_t>(std::min(keys.size(), kKeysOfAPrefetch));
@@ -486,7 +488,7 @@ Status RocksDbStore::write(RecordBatch batch) {
   return {};
 }
 
-/// Without `done`, only the Watcher reports a failure.
+/// `done` may be empty, in which case a failure is reported only by the Watcher.
 void RocksDbStore::flush(Callback<Status> done) {
   erased_ranges_ = 0;
   flusher_->add([this, done, covered = unflushed_bytes_, alive = alive_] {
@@ -505,7 +507,8 @@ void RocksDbStore::flush(Callback<Status> done) {
   });
 }
 
-/// Each thread posts its callbacks in order, so a job added now completes after all its earlier callbacks.
+/// Adds a marker job to each worker thread. A thread posts its callbacks in order, so when the marker completes, all
+/// earlier callbacks of that thread have run.
 void RocksDbStore::drain(Callback<> done) {
   std::vector threads = {reader_.get(), scanner_.get(), flusher_.get()};
   for (const auto& thread : client_readers_) {
@@ -533,8 +536,8 @@ void RocksDbStore::verify(Callback<Status> done) {
   });
 }
 
-/// Verifies the files one at a time, with pauses to limit the disk load. A file that no longer exists under its name
-/// was compacted in the meantime. It is then truncated, which would look like corruption.
+/// Verifies the files one at a time, with pauses to limit the disk load. Errors in a file that no longer exists are
+/// ignored: a compaction made the file obsolete in the meantime, and its gradual truncation looks like corruption.
 Status RocksDbStore::verify_files() const {
   std::vector<rocksdb::LiveFileMetaData> files;
   db_->GetLiveFilesMetaData(&files);

@@ -21,7 +21,8 @@ std::string_view token_of(const rpc::Call& call) {
 
 template <Authentication::Wait Waited>
 void on_state(Request& request, const service::Response& response) {
-  // After Wait::catch_up, a member that still lags proceeds too. The service decides which requests it can serve.
+  // If Wait::catch_up times out while this member still lags, the request proceeds anyway. The service decides which
+  // requests a lagging member can serve.
   const bool lags =
       response.outcome == service::Outcome::waits_for_leader || response.outcome == service::Outcome::catching_up;
   if (response.outcome == service::Outcome::ok || (Waited == Authentication::Wait::catch_up && lags)) {
@@ -32,7 +33,7 @@ void on_state(Request& request, const service::Response& response) {
   }
 }
 
-/// False if the MemberListRequest cannot be decoded.
+/// True if the MemberListRequest asks for a linearizable read. False if it does not, or cannot be decoded.
 bool is_linearizable_member_list(ByteView request) {
   google::protobuf::Arena arena;
   auto& message = make<etcdserverpb::MemberListRequest>(arena);
@@ -43,7 +44,8 @@ void call_handler(Request& request, const service::Response& /*auth_result*/) {
   request.api.methods.of(request.call).handler(request);
 }
 
-/// Calls the handler in the same step in which the Authorizer allows the client to see `subject`.
+/// Checks that the client may see `subject`, then calls the handler immediately, so that the permissions cannot change
+/// in between.
 void authorize(Request& request, Authorizer::Subject subject) {
   Authorizer& authorizer = *request.group.authorizer;
   if (authorizer.must_wait(subject)) {
@@ -82,8 +84,8 @@ Authentication identify(const ApiContext& api, const rpc::Call& call, Group& gro
       out.wait = Authentication::Wait::linearizable;
     }
   } else if (state.is_enabled() || auth_policy == AuthPolicy::watch || auth_policy == AuthPolicy::linearizable) {
-    // These calls may still be running when authentication is enabled, so they always get the name. Other calls skip
-    // the copy while it is disabled.
+    // Watches and linearizable calls may still be running when someone enables authentication, so they always record
+    // the certificate's user name. Other calls skip copying the name while authentication is disabled.
     out.client = {call.deadline(), Buffer::copy_of(call.peer_common_name()), state.revision()};
   }
   if (!token.empty() && out.client.kind == auth::Caller::Kind::anonymous && state.is_enabled()) {

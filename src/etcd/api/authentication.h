@@ -12,12 +12,12 @@ struct Authentication {
   enum class Wait : std::uint8_t {
     none,
     catch_up,      ///< this member has not caught up, so it does not know the users yet
-    linearizable,  ///< a ReadIndex: this member may have missed that the token was assigned or invalidated
+    linearizable,  ///< a ReadIndex: this member may not know yet whether the token is valid
   };
 
   Client client;
   RpcStatus refusal;  ///< the error for an invalid token
-  /// After the wait, the client must be identified again.
+  /// The wait that this member must complete first. Afterwards, identify() must be called again.
   Wait wait = Wait::none;
 };
 
@@ -25,8 +25,8 @@ struct Authentication {
 [[nodiscard]] Ticket wait_for_state(Group& group, Authentication::Wait wait, Instant deadline,
                                     service::ResponseCallback to);
 
-/// Identifies the client, and calls the handler or rejects the request. It waits first if it needs a newer state.
-/// `waited` is the wait that the request has already completed.
+/// Identifies the client, then calls the handler or rejects the request. If this member's state is too old to identify
+/// the client, the request first waits for a newer state. `waited` is the wait that it has already completed.
 void authenticate_and_dispatch(Request& request, Authentication::Wait waited = Authentication::Wait::none);
 
 }  // namespace quorate::etcd

@@ -4,7 +4,8 @@
 
 namespace quorate::etcd {
 
-/// Elections are short, so unary calls wait one election timeout for a leader. Streams wait three, as in etcd.
+/// Elections are short, so a unary call tolerates one election timeout without a leader. A stream tolerates three, as
+/// in etcd.
 bool has_lost_leader(const ApiContext& api, const rpc::Call& call, const Group& group) {
   return group.service->time_without_leader() >= (call.method().client_streams ? 3 : 1) * api.config.election_timeout;
 }

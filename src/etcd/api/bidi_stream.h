@@ -31,11 +31,11 @@ class BidiStream : public rpc::CallOwner {
   [[nodiscard]] virtual bool is_idle() const { return true; }
   [[nodiscard]] bool needs_leader() const { return needs_leader_; }
   [[nodiscard]] bool is_without_leader() const { return needs_leader_ && has_lost_leader(api_, call_, group_); }
-  /// These destroy the stream.
+  /// Both finish() and on_call_gone() destroy the stream.
   void finish(RpcStatus status);
   void on_call_gone(rpc::Call& call) override;
 
-  std::size_t list_index = 0;  ///< see CallList
+  std::size_t list_index = 0;  ///< position of this stream in its CallList
 
  protected:
   BidiStreams& streams_;

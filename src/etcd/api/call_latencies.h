@@ -15,15 +15,15 @@
 
 namespace quorate::etcd {
 
-/// Nanoseconds: the default of Prometheus' client libraries, 5 ms to 10 s.
+/// Histogram bucket bounds in nanoseconds, from 5 ms to 10 s. These are the defaults of Prometheus' client libraries.
 inline constexpr std::array<std::int64_t, 11> kHandlingBounds = {
     5'000'000,   10'000'000,    25'000'000,    50'000'000,    100'000'000,   250'000'000,
     500'000'000, 1'000'000'000, 2'500'000'000, 5'000'000'000, 10'000'000'000};
-/// Nanoseconds, 0.1 ms to 52 s.
+/// Histogram bucket bounds for Range calls, in nanoseconds: 0.1 ms to 52 s.
 inline constexpr auto kRangeBounds = doubling_bounds<20>(100'000);
-/// Nanoseconds, 10 ms to 164 s.
+/// Histogram bucket bounds for Hash and HashKV calls, in nanoseconds: 10 ms to 164 s.
 inline constexpr auto kHashBounds = doubling_bounds<15>(10'000'000);
-/// Nanoseconds, 10 ms to 655 s.
+/// Histogram bucket bounds for Snapshot calls, in nanoseconds: 10 ms to 655 s.
 inline constexpr auto kBackupBounds = doubling_bounds<17>(10'000'000);
 
 /// Two histograms: the first for failed calls, the second for successful ones.
@@ -50,7 +50,8 @@ class ClientVersions {
     std::uint64_t unary = 0;
     std::uint64_t stream = 0;
   };
-  /// `version` is empty if unknown. The number of rows is limited, because clients choose the text.
+  /// Counts one call. `version` is empty if unknown. The number of rows is limited, because a client can send any
+  /// version string.
   void count(std::string_view version, bool is_stream);
   [[nodiscard]] const std::vector<Row>& rows() const { return rows_; }
 
@@ -59,7 +60,7 @@ class ClientVersions {
 };
 
 struct SlowCall {
-  std::string_view method;  ///< "/etcdserverpb.KV/Put"
+  std::string_view method;  ///< for example "/etcdserverpb.KV/Put"
   std::string_view remote;
   Duration took{};
   ByteView request;

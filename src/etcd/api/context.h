@@ -35,7 +35,7 @@ class Requests;
 class Responder;
 struct Services;
 
-/// Node-level information that no group has, for quorate.v1.Membership/Describe.
+/// Information about the whole node, rather than one group, for the response to quorate.v1.Membership/Describe.
 struct NodeReport {
   std::string version;
   std::string not_ready;  ///< the reason why the node does not serve clients yet
@@ -43,7 +43,7 @@ struct NodeReport {
   std::uint64_t disk_bytes = 0;  ///< 0 if unknown
   std::vector<std::string> warnings;
   consensus::Membership tree;  ///< the members of the ZooKeeper group; empty if there is none
-  std::string health;          ///< encoded
+  std::string health;          ///< the node's health report, encoded by health::encode_report()
 };
 
 struct ApiConfig {
@@ -51,23 +51,23 @@ struct ApiConfig {
   NodeId self;
   bool is_initial_member = true;  ///< false if this node joined an existing cluster
   std::size_t max_request_bytes = 1'572'864;
-  std::int64_t quota_bytes = 2LL << 30;  ///< as shown by Status
+  std::int64_t quota_bytes = 2LL << 30;  ///< the storage quota that the Status call reports
   Duration election_timeout = std::chrono::milliseconds(1000);
   std::uint32_t max_learners = 1;  ///< enforced by MemberAdd
   std::size_t max_watchers_per_stream = 65'536;
-  std::size_t max_waiting_keep_alives = 4096;  ///< per stream
-  std::function<NodeReport()> report_node;     ///< may be empty
-  service::OperatorCalls operator_calls;       ///< handlers of this member's other services
+  std::size_t max_waiting_keep_alives = 4096;  ///< maximum number of pending lease renewals per stream
+  std::function<NodeReport()> report_node;     ///< builds the NodeReport; may be empty
+  service::OperatorCalls operator_calls;       ///< handlers for operator calls to this member's other services
   const history::NodeHistory* history = nullptr;
   history::SentMessages* sent_messages = nullptr;  ///< if null, sent messages cannot be watched
-  PasswordHasher* passwords = nullptr;             ///< required, with `entropy`, for users with passwords
+  PasswordHasher* passwords = nullptr;             ///< needed, with `entropy`, to support password logins
   env::Entropy* entropy = nullptr;
   rpc::ClientMemory* client_memory = nullptr;  ///< accounts for large responses in memory; null means no limit
   TokenSigner* token_signer = nullptr;         ///< --auth-token=jwt; null for simple tokens
   bool has_certificate_users = false;          ///< --client-cert-auth: the common name of a certificate is a user
   Duration slow_call = Duration::max();        ///< unary calls that take longer are reported to `on_slow_call`
   std::function<void(const SlowCall&)> on_slow_call;
-  std::function<void(const rpc::Call&, rpc::Code)> on_call_end;  ///< may be empty
+  std::function<void(const rpc::Call&, rpc::Code)> on_call_end;  ///< optional; called whenever a call ends
 };
 
 /// The key-value group that the API serves.

@@ -3,7 +3,7 @@
 // allocations.
 //
 // Invariants:
-//   1. A part's bytes never change after commit().
+//   1. The bytes of a Buffer returned by commit() never change.
 //   2. Consecutive calls with the same revision and term return the same buffer.
 // Owned by the Api, on the loop.
 
@@ -34,7 +34,8 @@ class Headers {
  public:
   Headers(ClusterId cluster, NodeId member);
 
-  /// Field 1 of a response, the whole ResponseHeader: tag, length and content. A zero revision is omitted.
+  /// Returns the encoded ResponseHeader as field 1 of a response, including its tag and length. A zero revision is
+  /// omitted.
   [[nodiscard]] const Buffer& header(std::int64_t revision, Term term);
 
   [[nodiscard]] BufferArena& arena() { return arena_; }

@@ -13,7 +13,7 @@ std::string_view service_of(std::string_view path) { return path.substr(1, path.
 }  // namespace
 
 Methods::Methods(std::span<const Method> table) : table_(table) {
-  methods_.reserve(table.size());  // by_path_ points into it
+  methods_.reserve(table.size());  // by_path_ points into methods_, so the vector must not reallocate
   for (const Method& row : table) {
     methods_.push_back({.path = std::string(row.path),
                         .client_streams = row.traits.kind == CallKind::bidi_stream,

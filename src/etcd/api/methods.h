@@ -20,15 +20,15 @@ struct Request;
 
 /// Selects which component checks a call's permissions, and against which state. authentication.cc implements it.
 enum class AuthPolicy : std::uint8_t {
-  /// The service checks the request when it applies or serves it. It rejects a request with an outdated auth revision.
+  /// The service checks permissions when it applies or serves the request, and rejects an outdated auth revision.
   service,
   /// The service or the Authorizer checks permissions against linearizable state. The token must be valid in that state
   /// too.
   linearizable,
   /// The service checks each watcher, and checks it again whenever permissions change.
   watch,
-  /// The next three are served from this member's local state. Before the handler runs, the Authorizer checks the
-  /// Subject with the same name.
+  /// Calls with the next three policies are served from this member's local state. Before the handler runs, the
+  /// Authorizer checks access to the Authorizer::Subject of the same name.
   status,
   members,
   maintenance,
@@ -41,7 +41,7 @@ enum class AuthPolicy : std::uint8_t {
 
 enum class CallKind : std::uint8_t { unary, server_stream, bidi_stream };
 enum class OnLearner : std::uint8_t { refused, served, if_serializable };
-/// The histogram of CallLatencies that counts the method.
+/// Selects the histogram in CallLatencies that records the method's latency.
 enum class Timing : std::uint8_t { none, range, txn, hash, hash_kv, backup };
 
 struct MethodTraits {
@@ -60,8 +60,8 @@ struct Method {
 
 /// Number of calls and results of a method, for metrics. `handled` is indexed by gRPC code.
 struct MethodStats {
-  std::string_view service;  ///< "etcdserverpb.KV"
-  std::string_view method;   ///< "Put"
+  std::string_view service;  ///< for example "etcdserverpb.KV"
+  std::string_view method;   ///< for example "Put"
   std::string_view type;     ///< "unary", "server_stream", "bidi_stream"
   std::uint64_t started = 0;
   std::uint64_t received = 0;

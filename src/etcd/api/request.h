@@ -32,7 +32,7 @@ struct Request {
   template <class Begin>
   void call_service(Continuation then, Begin begin);
 
-  /// These end the call.
+  /// Each of the following four functions ends the call.
   void reply(std::int64_t revision, Term term, Buffer body);
   void reply_without_header(const Buffer& body);
   void finish(RpcStatus status) { api.responder.finish(call, status, took); }
@@ -47,8 +47,9 @@ class Requests {
  public:
   enum class Purpose : std::uint8_t {
     response,
-    /// The request waits for a newer state. `then` gets failures too. The wait is not timed. Reports omit the message,
-    /// which may contain a password.
+    /// The request is waiting for a newer state in order to authenticate its client. The continuation is called on
+    /// failure too. The wait does not count toward latency metrics. Slow-call reports omit the request's message, which
+    /// may contain a password.
     authentication,
   };
 

@@ -24,7 +24,7 @@ RpcStatus Responder::status_for(const rpc::Call& call, const service::Response& 
                              response.outcome == service::Outcome::timed_out_connection ||
                              response.outcome == service::Outcome::timed_out_transfer;
   if (has_timed_out && call.deadline() != Instant::max() && clock_.now() >= call.deadline()) {
-    return kDeadlinePassed;  // the client's own deadline, not the server's
+    return kDeadlinePassed;  // the client's deadline expired, rather than the server's request timeout
   }
   if (response.outcome == service::Outcome::member_is_needed && !response.body.empty()) {
     return {rpc::Code::failed_precondition, response.body.view()};  // borrows from `response`, which outlives the call

@@ -18,9 +18,9 @@ class Responder {
 
   void send(rpc::Call& call, std::span<const Buffer> parts);
   void send(rpc::Call& call, const Buffer& message) { send(call, {&message, 1}); }
-  /// See rpc::Call::begin_message().
+  /// Starts a message of `size` bytes that will be sent in parts. See rpc::Call::begin_message().
   void begin_message(rpc::Call& call, std::size_t size);
-  /// `took` is the duration of a unary call. For a stream, the call's age is recorded instead.
+  /// Ends the call and records its duration: `took` for a unary call, or the time since it began for a stream.
   void finish(rpc::Call& call, RpcStatus status, Duration took = {});
   /// The gRPC status for a response that is not `ok`.
   [[nodiscard]] RpcStatus status_for(const rpc::Call& call, const service::Response& response) const;

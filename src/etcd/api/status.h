@@ -1,5 +1,5 @@
 #pragma once
-// Errors with etcd's texts. Clients compare these texts exactly. Pure.
+// gRPC statuses with etcd's error messages. Clients match on the exact messages. Pure.
 
 #include <string_view>
 
@@ -33,7 +33,7 @@ inline constexpr RpcStatus kMalformed = {rpc::Code::internal, "grpc: error unmar
 [[nodiscard]] RpcStatus status_of(auth::AuthError auth_error);
 [[nodiscard]] RpcStatus status_of(service::Outcome outcome, store::Failure failure);
 
-/// "OK", "NotFound", ...: the names in gRPC metrics.
+/// Returns the code's name as it appears in gRPC metrics: "OK", "NotFound", and so on.
 [[nodiscard]] std::string_view name_of(rpc::Code code);
 
 }  // namespace quorate::etcd

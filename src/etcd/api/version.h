@@ -1,6 +1,6 @@
 #pragma once
-// The etcd version that this server reports. Clients choose features by it, so it must be a semantic version whose
-// behaviour is implemented here.
+// The etcd version that this server reports. Clients use it to decide which features are available, so it must be a
+// semantic version whose behaviour is implemented here.
 
 #include <string_view>
 

@@ -6,7 +6,7 @@
 
 namespace quorate::etcd::auth {
 
-/// These values are also values of store::Failure, so their numbers start after that enum's.
+/// An AuthError can be cast to a store::Failure, so its values start above that enum's own values.
 enum class AuthError : std::uint8_t {
   none = 0,
   // Failures of the Auth service
@@ -19,7 +19,7 @@ enum class AuthError : std::uint8_t {
   role_not_found,
   role_name_empty,
   authentication_failed,
-  no_password_user,  ///< such a user authenticates with a certificate
+  no_password_user,  ///< the user has no password, and must authenticate with a certificate
   permission_not_given,
   role_not_granted,
   permission_not_granted,

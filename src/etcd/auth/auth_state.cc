@@ -327,7 +327,8 @@ AuthError AuthState::check_operation(const Caller& caller, Operation operation, 
     return AuthError::none;
   }
   if (operation == Operation::authenticate) {
-    // A node sends this request for a client that has no token yet. It checked the password at `caller.revision`.
+    // A node sends this request on behalf of a client that has no token yet. The node verified the client's password at
+    // auth revision `caller.revision`.
     return caller.kind != Caller::Kind::node     ? AuthError::permission_denied
            : !status_.is_enabled                 ? AuthError::not_enabled
            : caller.revision != status_.revision ? AuthError::old_revision

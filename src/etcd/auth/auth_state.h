@@ -25,7 +25,7 @@ namespace quorate::etcd::auth {
 
 inline constexpr ByteView kRoot = "root";  ///< the name of both the root user and the root role
 
-/// The requests of the Auth service. Operations up to `authenticate` are commands, the others are reads.
+/// The operations of the Auth service. Values up to `authenticate` are replicated commands; the rest are reads.
 enum class Operation : std::uint8_t {
   enable = 1,
   disable = 2,
@@ -57,7 +57,7 @@ struct ChangedRecord {
   std::optional<Buffer> value;  ///< nullopt if the record was removed
 };
 
-/// The record of kind `status`.
+/// The content of the `status` record: whether authentication is enabled, and the auth revision.
 struct AuthStatus {
   bool is_enabled = false;
   std::uint64_t revision = 1;
@@ -80,7 +80,7 @@ class AuthState {
   /// Serves a read-only operation.
   [[nodiscard]] AuthError read(Operation operation, const Request& request, Buffer& body) const;
 
-  // ---- checks. They all pass while authentication is disabled, and always for the cluster's own nodes.
+  // ---- permission checks. All of them pass while authentication is disabled, or if the caller is a cluster node.
   [[nodiscard]] AuthError check_range(const Caller& caller, ByteView key, ByteView range_end, Access access) const;
   [[nodiscard]] AuthError check_root(const Caller& caller) const;
   /// Rejects a caller that is not an existing user.

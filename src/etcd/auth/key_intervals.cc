@@ -8,7 +8,7 @@ namespace quorate::etcd::auth {
 void KeyIntervals::add(ByteView key, ByteView range_end) {
   Interval interval{.from = std::string(key), .to = std::string(range_end), .is_open = range_end == kOpenEnd};
   if (range_end.empty()) {
-    interval.to = interval.from + '\0';  // the next possible key
+    interval.to = interval.from + '\0';  // the smallest key greater than `key`
   }
   intervals_.push_back(std::move(interval));
 }

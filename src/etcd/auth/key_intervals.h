@@ -12,7 +12,7 @@
 
 namespace quorate::etcd::auth {
 
-/// range_end for every key from `key` on.
+/// The range_end value that selects every key from the start key on.
 inline constexpr ByteView kOpenEnd{"\0", 1};
 
 class KeyIntervals {
@@ -22,7 +22,8 @@ class KeyIntervals {
   void add(ByteView key, ByteView range_end);
   /// Must be called after the last add() and before the first contains().
   void merge();
-  /// An empty range, such as ["b", "a"), needs permission for its first key, as in etcd.
+  /// True if the set contains the whole range. As in etcd, an empty range such as ["b", "a") counts as just its start
+  /// key.
   [[nodiscard]] bool contains(ByteView key, ByteView range_end) const;
 
  private:

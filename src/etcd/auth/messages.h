@@ -39,7 +39,7 @@ struct Role {
 
 [[nodiscard]] Buffer encode_user(ByteView name, const User& user);
 [[nodiscard]] Buffer encode_role(ByteView name, const Role& role);
-// Return nullopt if the value is malformed.
+// Decode a stored user or role. Both return nullopt if the value is malformed.
 [[nodiscard]] std::optional<User> read_user(ByteView value);
 [[nodiscard]] std::optional<Role> read_role(ByteView value);
 
@@ -51,7 +51,7 @@ struct Request {
   std::string password;  ///< a bcrypt hash
   bool has_permission = false;
   Permission permission;  ///< RoleRevokePermission uses its key and range_end too
-  std::string token;      ///< the first part of a new token
+  std::string token;      ///< for Authenticate: the random prefix of the new token
 };
 /// Encodes a request for replication. The format differs from etcd's: passwords are hashed, and all requests have the
 /// same fields.
@@ -59,13 +59,13 @@ struct Request {
 [[nodiscard]] std::optional<Request> read_request(ByteView bytes);
 
 // These functions encode responses without their headers.
-// AuthStatusResponse
+// Encodes an AuthStatusResponse.
 [[nodiscard]] Buffer status_reply(bool is_enabled, std::uint64_t revision);
-/// AuthUserGetResponse, AuthUserListResponse, AuthRoleListResponse
+/// Encodes an AuthUserGetResponse, AuthUserListResponse or AuthRoleListResponse, which all have the same layout.
 [[nodiscard]] Buffer names_reply(const std::vector<std::string>& names);
-/// AuthRoleGetResponse
+/// Encodes an AuthRoleGetResponse.
 [[nodiscard]] Buffer permissions_reply(const std::vector<Permission>& permissions);
-/// AuthenticateResponse
+/// Encodes an AuthenticateResponse.
 [[nodiscard]] Buffer token_reply(ByteView token);
 
 }  // namespace quorate::etcd::auth

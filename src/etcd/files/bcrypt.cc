@@ -13,12 +13,12 @@ namespace {
 
 constexpr std::size_t kHashBytes = 60;
 constexpr std::size_t kSaltBytes = 16;
-constexpr std::size_t kVersionAt = 2;  // the letter in "$2a$"
+constexpr std::size_t kVersionAt = 2;  // offset of the letter in the prefix "$2a$"
 
 /// Runs bcrypt with the salt and cost of `setting`. Empty if the setting is malformed.
 std::string run_bcrypt(const std::string& password, std::string setting) {
-  // libcrypt treats "2a" as the hash of an old, buggy implementation, and changes some results. Its "2b" is the
-  // algorithm that etcd calls "2a".
+  // For hashes marked "2a", libcrypt works around an old, buggy implementation, which changes some results. The
+  // algorithm that etcd calls "2a" is "2b" in libcrypt.
   setting[kVersionAt] = 'b';
   const auto data = std::make_unique<crypt_data>();
   const char* hash = ::crypt_r(password.c_str(), setting.c_str(), data.get());
@@ -56,7 +56,7 @@ bool bcrypt_matches(const std::string& password, const std::string& hash) {
   }
   const std::string found = run_bcrypt(password, hash);
   unsigned difference = found.size() == hash.size() ? 0 : 1;
-  for (std::size_t i = kVersionAt + 1; i < found.size(); ++i) {  // in constant time
+  for (std::size_t i = kVersionAt + 1; i < found.size(); ++i) {  // constant-time comparison
     difference |= static_cast<unsigned char>(found[i] ^ hash[i]);
   }
   return difference == 0;

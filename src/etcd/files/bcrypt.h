@@ -11,9 +11,9 @@ namespace quorate::etcd {
 /// Returns "$2a$10$..." for `password`, with 16 random bytes of salt. Blocking. Empty if the password contains a zero
 /// byte.
 [[nodiscard]] std::string bcrypt_hash(const std::string& password, std::uint32_t cost);
-/// `salt` must be 16 bytes, and unique to this password.
+/// Like the above, with a salt supplied by the caller. `salt` must be 16 bytes, and unique to this password.
 [[nodiscard]] std::string bcrypt_hash(const std::string& password, std::uint32_t cost, ByteView salt);
-/// Blocking. Also returns false for a malformed hash.
+/// True if `password` matches `hash`. A malformed hash matches no password. Blocking.
 [[nodiscard]] bool bcrypt_matches(const std::string& password, const std::string& hash);
 
 }  // namespace quorate::etcd

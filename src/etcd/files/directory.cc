@@ -56,7 +56,8 @@ std::optional<std::uint64_t> first_index(const fs::path& file) {
   return index;
 }
 
-/// The files that may have entries after `applied`, in order. `with_older`: also the files before them.
+/// Returns the WAL files that may contain entries after index `applied`, in order. If `with_older` is set, the earlier
+/// files are included too.
 Result<std::vector<fs::path>> log_files(const fs::path& directory, std::uint64_t applied, bool with_older = false) {
   std::vector<fs::path> files;
   std::error_code error;
@@ -109,7 +110,7 @@ struct ContentHash final : group::RecordSink {
   std::uint32_t hash = 0;
 };
 
-/// `change`: a raftpb.ConfChange, whose context describes the member in JSON.
+/// Returns the member that a raftpb.ConfChange adds. The change's `context` field describes the member in JSON.
 std::optional<server::MemberIdentity> added_member(ByteView change) {
   server::MemberIdentity member;
   std::string context;
@@ -209,9 +210,11 @@ Result<EtcdDirectory> read_etcd_directory(const std::string& path, const std::st
   return directory;
 }
 
-/// The bucket `members` cannot be used: after a restore, etcd 3.4 leaves the members of the old cluster in it.
+/// Reads the members from the WAL. The database's `members` bucket cannot be used, because etcd 3.4 leaves the old
+/// cluster's members in it after a restore.
 Result<EtcdMembership> read_etcd_membership(const std::string& member, const std::string& wal_dir) {
-  constexpr std::uint64_t kAllApplied = std::numeric_limits<std::int64_t>::max();  // so no entry is kept
+  // Treating all entries as applied makes the reader skip them instead of keeping them in memory.
+  constexpr std::uint64_t kAllApplied = std::numeric_limits<std::int64_t>::max();
   const Result<backup::EtcdWal> log = read_log(wal_dir, kAllApplied, /*with_older=*/true);
   QUORATE_TRY(log);
   const auto padded = [](std::uint64_t number) { return std::string(16 - hex(number).size(), '0') + hex(number); };

@@ -16,7 +16,7 @@
 namespace quorate::etcd {
 
 struct EtcdDirectory {
-  std::string path;                        ///< as given by the user
+  std::string path;                        ///< the directory's path, as given by the user
   std::string database;                    ///< path of member/snap/db
   std::vector<Buffer> commands_to_replay;  ///< commands to apply on top of the database, in order
   std::uint64_t last_index = 0;            ///< the index of the last entry in etcd's log
@@ -24,12 +24,12 @@ struct EtcdDirectory {
   bool is_corrupt = false;                 ///< the CORRUPT alarm is active
 };
 
-/// If `wal_dir` is empty, the log is in the directory itself. Fails with `invalid` if etcd is still running on the
-/// directory, or if it is not an etcd directory.
+/// Reads the data directory at `path`. If `wal_dir` is empty, the WAL is expected in member/wal. Fails with `invalid`
+/// if etcd is still running on the directory, or if it is not an etcd data directory.
 [[nodiscard]] Result<EtcdDirectory> read_etcd_directory(const std::string& path, const std::string& wal_dir);
 
-/// The directory with the most up-to-date log. Only that one is sure to have every acknowledged write: etcd
-/// acknowledges a write when it is in the logs of a majority.
+/// Returns the directory with the most up-to-date log. Only that directory is sure to contain every acknowledged write,
+/// because etcd acknowledges a write once it is in the logs of a majority.
 [[nodiscard]] const EtcdDirectory& most_up_to_date(const std::vector<EtcdDirectory>& directories);
 
 /// The identity and membership of a stopped etcd member.
@@ -40,18 +40,18 @@ struct EtcdMembership {
   bool began_with_restore = false;
 };
 
-/// `member`: the folder with snap/db. Reads the whole log in `wal_dir`.
+/// Reads the membership from the whole WAL in `wal_dir`. `member` is the folder that contains snap/db.
 [[nodiscard]] Result<EtcdMembership> read_etcd_membership(const std::string& member, const std::string& wal_dir);
 
 /// The result of `etcdutl snapshot restore`.
 struct EtcdRestore {
   std::string database;
-  server::ClusterIdentity identity;  ///< from the flags of that command; the members have no names
+  server::ClusterIdentity identity;  ///< taken from the flags of the restore command; member names are unknown
   std::uint32_t content_hash = 0;    ///< covers keys, leases and users; independent of etcdutl's version
 };
 
-/// `member`: the folder with snap/db. Fails with `foreign` if etcd has run on it, and with `not_found` if there is no
-/// log in `wal_dir`.
+/// Reads the output of a restore. `member` is the folder that contains snap/db. Fails with `foreign` if etcd has run on
+/// the folder since the restore, and with `not_found` if there is no WAL in `wal_dir`.
 [[nodiscard]] Result<EtcdRestore> read_etcd_restore(const std::string& member, const std::string& wal_dir);
 
 }  // namespace quorate::etcd

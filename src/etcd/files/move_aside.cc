@@ -33,7 +33,7 @@ std::string other_data_in(const fs::path& data, const OtherServices& others) {
     }
   }
   const std::optional<std::vector<GroupId>> groups = server::groups_in_log(data);
-  if (!groups) {  // a lost or damaged log is a common reason for a restore
+  if (!groups) {  // the log is lost or damaged, which is a common reason for a restore
     return others.are_wanted ? "data of the other services that this node is configured for" : "";
   }
   if (groups->empty() || groups->back() == kRestoredGroup) {

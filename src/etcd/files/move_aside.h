@@ -15,13 +15,15 @@
 
 namespace quorate::etcd {
 
-inline constexpr const char* kNewLogFolder = "restore.log";  ///< in --wal-dir
+/// A subfolder of --wal-dir that holds the restored member's new log.
+inline constexpr const char* kNewLogFolder = "restore.log";
 inline constexpr std::string_view kAsidePrefix = "before-restore-";
 
-/// The node's other services. etcd's tools know only about the key-value store, not about their data.
+/// The node's services other than etcd's API. etcd's tools back up and restore only the key-value store, not the data
+/// of these services.
 struct OtherServices {
-  bool are_wanted = false;                      ///< the flags enable at least one of them
-  std::function<std::string(GroupId)> name_of;  ///< the service of a group; empty if it is not known
+  bool are_wanted = false;                      ///< the flags enable at least one other service
+  std::function<std::string(GroupId)> name_of;  ///< returns the name of a group's service; empty if unknown
 };
 
 /// Describes any data that does not belong to etcd's store. Empty if there is none.
@@ -30,7 +32,7 @@ struct OtherServices {
 /// Locks the directory itself, because a refused start must not leave a `lock` file behind.
 [[nodiscard]] Result<posix::Descriptor> lock_for_moves(const std::filesystem::path& data);
 
-/// Also true for a dangling symlink.
+/// True if anything exists at `path`, even a dangling symlink.
 [[nodiscard]] bool path_exists(const std::filesystem::path& path);
 /// The sorted names in a folder, excluding data that was already set aside. Empty if the folder does not exist.
 [[nodiscard]] Result<std::vector<std::string>> movable_names(const std::filesystem::path& folder);

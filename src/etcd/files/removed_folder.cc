@@ -17,7 +17,7 @@ namespace fs = std::filesystem;
 
 constexpr const char* kLeavingFolder = "removed-member.moving";
 
-/// The names of the node's own data, the identity first.
+/// Returns the names of the node's own files and folders in `data`, with `identity` first.
 Result<std::vector<std::string>> node_data_in(const fs::path& data) {
   Result<std::vector<std::string>> names = movable_names(data);
   if (names) {
@@ -42,8 +42,8 @@ Status check_only_etcd(const fs::path& data, const std::vector<std::string>& nam
                   (fs::is_symlink(data / "log", error) ? ", and name an empty --wal-dir" : ""));
 }
 
-/// The log in --wal-dir stays on its disk. Its `owner` file moves last, because it identifies the owner of the other
-/// files.
+/// Moves the log in --wal-dir into a subfolder, so that it stays on the same disk. The `owner` file moves last, because
+/// it records which data directory the other files belong to.
 Status set_log_aside(const fs::path& leaving, std::uint64_t data_dir_id, const std::string& aside) {
   std::error_code error;
   const fs::path wal = fs::read_symlink(leaving / "log", error);
@@ -84,7 +84,8 @@ Status set_aside_if_removed(const server::MemberOptions& options, const OtherSer
     aside += "-again";
   }
   QUORATE_TRY(set_log_aside(leaving, data_dir_id, aside));
-  QUORATE_TRY(make_folder_durably(leaving / posix::kMarkerFolder));  // so that a member can start on it
+  // The marker folder lets a member start on the set-aside data later.
+  QUORATE_TRY(make_folder_durably(leaving / posix::kMarkerFolder));
   QUORATE_TRY(rename_durably(leaving, data / aside));
   log.warn("the folder `member` was removed, so this member starts without data, as etcd would",
            {{"old data", (data / aside).string()},

@@ -16,7 +16,7 @@ Result<RestoredMember> restore_snapshot(const RestoreOptions& options) {
     return fail(ErrorCode::invalid, "--consensus=" + std::string(plan->protocol->name()) +
                                         " does not serve etcd's API, so it cannot begin with a snapshot");
   }
-  // Reads the whole file before anything is created from it.
+  // Verify the whole file before creating anything from it.
   const Result<SnapshotStatus> checked = read_snapshot_status(options.file, options.needs_checksum);
   QUORATE_TRY(checked);
   const std::int64_t revision = checked->stats.revision + options.bump_revision;

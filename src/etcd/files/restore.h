@@ -30,7 +30,8 @@ struct RestoreOptions {
   std::vector<Buffer> commands_to_replay;
   server::MemberOptions member;                       ///< with all defaults filled in
   std::optional<server::ClusterIdentity> identity{};  ///< if set, replaces name, initial cluster and token
-  /// If set, replaces the hash of the file. That hash differs between copies that other programs have changed.
+  /// If set, used instead of the file's hash, which can differ between equivalent copies that other programs have
+  /// rewritten.
   std::optional<std::uint32_t> content_hash{};
 };
 
@@ -40,9 +41,9 @@ struct RestoredMember {
   NodeId member;
 };
 
-/// Fails with `already_exists` if the directory is not empty, and with `corrupt` if the file is damaged or a revision
-/// is missing. Other codes come from the disk. Users, roles and the auth revision are restored, and authentication
-/// stays enabled.
+/// Creates the member's data directory from the snapshot. Users, roles and the auth revision are restored, and
+/// authentication stays enabled if it was. Fails with `already_exists` if the directory is not empty, and with
+/// `corrupt` if the file is damaged or a revision is missing. Other error codes indicate disk errors.
 [[nodiscard]] Result<RestoredMember> restore_snapshot(const RestoreOptions& options);
 
 /// Writes the records of an empty store, for a new member that holds only another service's data.

@@ -21,13 +21,14 @@ namespace {
 namespace fs = std::filesystem;
 
 // The new member is staged in a folder whose name indicates the next step.
-constexpr const char* kUnfinishedFolder = "restore.built.restoring";  // see create_member()
+constexpr const char* kUnfinishedFolder = "restore.built.restoring";  // still being written by create_member()
 constexpr const char* kBuiltFolder = "restore.built";                 // the old data is being set aside
 constexpr const char* kMovingFolder = "restore.moving";               // the new data is being moved into place
 
 bool is_etcd_log_name(std::string_view name) { return name.ends_with(".wal") || name.ends_with(".tmp"); }
 
-/// If an old `member` folder still exists, `mv` and `cp` put the restored folder inside it.
+/// Returns the restored folder: `member`, or `member/member`. If an old `member` folder still exists, `mv` and `cp` put
+/// the restored folder inside it.
 fs::path restored_member_of(const fs::path& data) {
   const fs::path member = data / "member";
   return path_exists(member / "member") && !path_exists(member / "snap") ? member / "member" : member;
@@ -52,8 +53,8 @@ class RestoredFolder {
     }
     const Result<posix::Descriptor> lock = lock_for_moves(data_);
     QUORATE_TRY(lock);
-    // While etcd's database is still in place, the member is built again. The operator may have replaced the database
-    // since an interrupted start.
+    // As long as etcd's database has not been moved aside, rebuild the member from it, because the operator may have
+    // replaced the database since an interrupted start.
     if (path_exists(restored_member_of(data_) / "snap")) {
       QUORATE_TRY(build());
     }
@@ -177,13 +178,15 @@ class RestoredFolder {
            (!old || !*old || server::has_own_wal(data_, (*old)->data_dir_id));
   }
 
-  /// The folder itself must stay: see removed_folder.h.
+  /// Returns the shell command that moves etcd's data away. The command recreates an empty `member` folder, because a
+  /// missing folder would make the node start without data (removed_folder.h).
   [[nodiscard]] std::string keep_command() const {
     const std::string member = (data_ / "member").string();
     return "mv '" + member + "' '" + member + ".etcd' && mkdir -m 700 '" + member + "'";
   }
 
-  /// `flags` are additional flags for the command.
+  /// Returns the instructions for running `quorate import etcd`, for an error message. `flags` are appended to the
+  /// command.
   [[nodiscard]] std::string import_command(const std::string& flags) const {
     const std::string members = join(options_.initial_cluster, ",", [](const server::InitialMember& one) {
       return join(one.peer_urls, ",", [&one](const server::Url& url) { return one.name + "=" + url.text(); });
@@ -199,7 +202,7 @@ class RestoredFolder {
            "' --skip-hash-check --data-dir=DIRECTORY, with this node's --name and --initial-cluster";
   }
 
-  // ---- the three steps
+  // ---- the three steps: build the new member, set the old data aside, move the new member into place
 
   Status build() {
     Result<RestoreOptions> source = read_source();
@@ -210,7 +213,8 @@ class RestoredFolder {
                       ", which a snapshot of etcd lacks. To keep the present data, run: " + keep_command() +
                       ". To bootstrap a cluster with only the restored keys, run: " + restore_command());
     }
-    if (options_.initial_cluster_state == "new") {  // every later start makes this check too
+    // Check the identity against the flags now, because every later start will make the same check.
+    if (options_.initial_cluster_state == "new") {
       server::ClusterIdentity kept = *source->identity;
       for (server::MemberIdentity& member : kept.members) {
         member.name = server::name_of(member.peer_urls, options_);
@@ -241,8 +245,8 @@ class RestoredFolder {
     return {};
   }
 
-  /// Returns the data directory id of the new member in `folder`. Its log determines the disk, whatever the flags say
-  /// now.
+  /// Returns the data directory id of the new member in `folder`. Also sets `wal_` from that member's log location,
+  /// which takes precedence over the current flags.
   Result<std::uint64_t> find_new_member(const fs::path& folder) {
     std::error_code error;
     wal_ = fs::read_symlink(folder / "log", error).parent_path();
@@ -269,7 +273,7 @@ class RestoredFolder {
     std::erase_if(*of_node, [](const std::string& name) { return !posix::is_node_data_name(name); });
     QUORATE_TRY(move_entries(data_ / "member", *of_etcd, data_ / "member" / aside_));
     QUORATE_TRY(move_entries(data_, *of_node, data_ / aside_));
-    if (path_exists(data_ / aside_)) {  // so that a member can start on the old data
+    if (path_exists(data_ / aside_)) {  // the marker folder lets a member start on the old data later
       QUORATE_TRY(make_folder_durably(data_ / aside_ / posix::kMarkerFolder));
     }
     QUORATE_TRY(move_entries(wal_, *of_log, wal_ / aside_));
@@ -310,7 +314,7 @@ class RestoredFolder {
   const fs::path data_;
   fs::path wal_;                          ///< empty if the log is in the data directory
   std::string aside_;                     ///< the name of the folders to which replaced data is moved
-  std::optional<std::int64_t> revision_;  ///< unknown if an earlier start built the member
+  std::optional<std::int64_t> revision_;  ///< the restored revision; unset if an earlier start built the member
   std::size_t replayed_requests_ = 0;     ///< requests replayed from etcd's log
 };
 

@@ -11,7 +11,7 @@
 namespace quorate::etcd {
 
 Status check_single_store(const std::string& data_dir, std::span<const GroupId> groups) {
-  constexpr GroupId kMaxStoreGroup{4096};  // the limit of --groups; all other services use higher numbers
+  constexpr GroupId kMaxStoreGroup{4096};  // the largest value of --groups; other services use higher group ids
   const auto is_extra_store = [&](GroupId group) { return group.value() > 1 && group <= kMaxStoreGroup; };
   if (std::ranges::none_of(groups, is_extra_store)) {
     return {};
@@ -25,7 +25,8 @@ Status check_single_store(const std::string& data_dir, std::span<const GroupId> 
 
 Status check_single_store_before_upgrade(const server::MemberOptions& options) {
   const std::filesystem::path data(options.data_dir);
-  // Versions after 0.2 create the marker at every start, unless they run with a zoo.cfg, which 0.2 could not.
+  // Skip directories that a version after 0.2 has opened. Such versions create the marker folder at every start,
+  // unless they run with a zoo.cfg, which 0.2 did not support.
   if (options.server_file || !path_exists(data / "identity") || path_exists(data / posix::kMarkerFolder)) {
     return {};
   }

@@ -11,7 +11,8 @@
 
 namespace quorate::etcd {
 
-/// `groups` are the groups that have data in the log of `data_dir`. The error explains how to export the stores.
+/// Fails if `groups`, the groups with data in the log of `data_dir`, include an extra store. The error explains how to
+/// export the stores.
 [[nodiscard]] Status check_single_store(const std::string& data_dir, std::span<const GroupId> groups);
 
 /// The same check before the directory is opened, so that a refused directory stays unchanged. Blocking. It reads the

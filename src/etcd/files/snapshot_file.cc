@@ -13,8 +13,8 @@
 namespace quorate::etcd {
 namespace {
 
-/// etcd's rule: the size of a database is a multiple of this. If a file is longer by the size of a SHA-256, it ends
-/// with a checksum.
+/// etcd's rule for detecting a checksum: the size of a database is a multiple of this unit. A file that exceeds such a
+/// multiple by the size of a SHA-256 ends with a checksum.
 constexpr std::uint64_t kUnitBytes = 512;
 constexpr std::size_t kBlockBytes = 1U << 20;
 

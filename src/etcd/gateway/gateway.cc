@@ -18,7 +18,7 @@ namespace quorate::etcd::gateway {
 namespace {
 
 constexpr std::string_view kPrefix = "/v3/";
-constexpr std::string_view kOldPrefix = "/v3beta/";  // etcd still serves it
+constexpr std::string_view kOldPrefix = "/v3beta/";  // a deprecated prefix that etcd still serves
 
 /// A web page cannot set headers for a WebSocket. So etcd takes the token from the cookie `token`, or else from the
 /// list of subprotocols: "Bearer, TOKEN". Returns null if the request was rejected.

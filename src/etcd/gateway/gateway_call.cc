@@ -103,7 +103,8 @@ bool GatewayCall::begin_call() {
 }
 
 void GatewayCall::feed() {
-  const std::shared_ptr<GatewayCall> self = shared_from_this();  // the handler may end the call
+  // Keep this object alive, because the handler may end the call.
+  const std::shared_ptr<GatewayCall> self = shared_from_this();
   for (int i = 0; i < kMessagesPerIteration; ++i) {
     if (is_over_ || is_paused_ || is_half_closed_) {
       return;

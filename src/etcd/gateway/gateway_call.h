@@ -6,8 +6,8 @@
 //   2. Messages are translated when the handler accepts them, a few in each loop iteration.
 //   3. A unary response is sent whole at the end of the call. A large one is translated and sent in chunks.
 //   4. Messages of a stream are sent one per line, each as {"result": ...}; an error is a line {"error": ...}.
-//   5. Each WebSocket message is treated like a request body, and must hold whole JSON values. A stream is never
-//      half-closed there.
+//   5. Each WebSocket message is treated like a request body, and must hold whole JSON values. A stream over a
+//      WebSocket is never half-closed.
 // Owned by the Gateway until the call ends; on the loop.
 
 #include <memory>
@@ -33,14 +33,15 @@ class GatewayCall final : public rpc::Call, public rpc::HttpProducer, public std
   GatewayCall(const GatewayCall&) = delete;
   GatewayCall& operator=(const GatewayCall&) = delete;
 
-  /// The request comes from `socket`, which is also the responder.
+  /// Reads the request messages from `socket`, which must also be this call's responder.
   void read_from(rpc::WebSocket& socket);
-  /// Translates the next messages and passes them on.
+  /// Translates the next request messages from JSON, and passes them to the gRPC handler.
   void feed();
 
   // ---- rpc::Call
   [[nodiscard]] const rpc::Method& method() const override { return method_; }
-  /// Request headers `Grpc-Metadata-NAME` are the metadata NAME. `Authorization` is passed on under its own name.
+  /// Looks up metadata NAME in the HTTP header `Grpc-Metadata-NAME`. The `Authorization` header is passed on under its
+  /// own name.
   [[nodiscard]] std::string_view metadata(std::string_view key) const override;
   [[nodiscard]] Instant deadline() const override { return deadline_; }
   void send(std::span<const Buffer> parts) override;
@@ -56,7 +57,7 @@ class GatewayCall final : public rpc::Call, public rpc::HttpProducer, public std
   void on_writable() override;
 
  private:
-  /// Returns false if the WebSocket has no queued message.
+  /// Makes the WebSocket's next message the request body. Returns false if no message is queued.
   [[nodiscard]] bool take_body_from_socket();
   void end_request();
   /// Returns the next message, or nullopt if there is none or it is invalid. In the latter case `error` is set.
@@ -66,7 +67,7 @@ class GatewayCall final : public rpc::Call, public rpc::HttpProducer, public std
   void feed_later();
   void on_next_iteration(std::uint64_t);
   void on_deadline(std::uint64_t);
-  /// Fails the call from the gateway's side.
+  /// Fails the call because of an error in the gateway itself, and tells the handler that the call is gone.
   void refuse(rpc::Code code, std::string_view text);
   void send_text(std::string text);
   void send_end(rpc::Code code, std::string_view text);

@@ -40,7 +40,7 @@ class Scanner {
   std::size_t at_ = 0;
   std::size_t parts_ = 0;
   std::size_t depth_ = 0;
-  std::bitset<kMaxDepth> is_object_;  ///< the open objects and arrays
+  std::bitset<kMaxDepth> is_object_;  ///< for each open nesting level: true for an object, false for an array
   bool wants_value_ = true;
   std::string error_;
 };

@@ -36,24 +36,24 @@ class LongMessage {
     std::uint32_t list = 0;  ///< number of the repeated field whose JSON array is still open
   };
   struct Fields {
-    std::size_t size = 0;  ///< bytes of the complete fields at the front
+    std::size_t size = 0;  ///< total size of the complete fields at the start of the input
     std::uint32_t first = 0;
-    std::uint32_t last = 0;  ///< `first` and `last` are field numbers
+    std::uint32_t last = 0;  ///< `first` and `last` are the numbers of the first and last complete field
   };
   [[nodiscard]] static Fields complete_fields(ByteView bytes);
   [[nodiscard]] static std::string end_of(const Open& message);
-  /// The JSON punctuation before field `next`. It opens the object, or closes an open array of another field, if
-  /// needed.
+  /// Returns the JSON punctuation that must precede field `next`: an opening brace, a comma, or a bracket and a comma
+  /// if another field's array is still open.
   [[nodiscard]] static std::string_view separator(const Open& message, std::uint32_t next);
-  /// False if the bytes are not of the message's type.
+  /// Appends the JSON of the complete fields to `text`. Returns false if the bytes are not of the message's type.
   [[nodiscard]] bool put_fields(const Fields& fields, std::string& text);
   /// Begins the next nested message if it is too large to be translated whole. Returns false otherwise.
   [[nodiscard]] bool begin_large_message(std::string& text);
-  /// False if the innermost message has not ended.
+  /// Closes the innermost message if all its bytes are translated. Returns false otherwise.
   [[nodiscard]] bool end_large_message(std::string& text);
   void take(std::size_t size);
 
-  std::vector<Open> open_;  ///< the whole message, and the large ones inside it that have begun
+  std::vector<Open> open_;  ///< a stack: the top-level message, then the unfinished large messages nested in it
   std::string bytes_;       ///< the beginning of an incomplete field
 };
 

@@ -68,7 +68,8 @@ constexpr Route kRoutes[] = {
     {"/v3/election/resign", "/v3electionpb.Election/Resign"},
 };
 
-/// The pool that knows all services. A file is in it only if the program uses one of its messages.
+/// Returns the descriptor pool with all of etcd's services. The assertion references one message of each .proto file,
+/// because the linker would otherwise drop that file's descriptors.
 const google::protobuf::DescriptorPool& pool() {
   QUORATE_ASSERT(etcdserverpb::RangeRequest::descriptor() != nullptr &&
                      v3lockpb::LockRequest::descriptor() != nullptr && v3electionpb::LeaderKey::descriptor() != nullptr,

@@ -11,9 +11,9 @@ class Descriptor;
 namespace quorate::etcd::gateway {
 
 struct Route {
-  std::string_view path;                                ///< "/v3/kv/range"
-  std::string_view method;                              ///< "/etcdserverpb.KV/Range"
-  const google::protobuf::Descriptor* input = nullptr;  ///< the messages' types
+  std::string_view path;                                ///< for example "/v3/kv/range"
+  std::string_view method;                              ///< for example "/etcdserverpb.KV/Range"
+  const google::protobuf::Descriptor* input = nullptr;  ///< the request type; `output` is the response type
   const google::protobuf::Descriptor* output = nullptr;
 };
 

@@ -26,8 +26,8 @@ std::string url_of(const google::protobuf::Descriptor& type) {
   return std::string(kUrlPrefix) + "/" + type.full_name();
 }
 
-/// Collects the proto and JSON names of every bytes field in `type` and its nested messages. No request uses one of
-/// these names for a string field too.
+/// Collects the proto and JSON names of every bytes field in `type` and its nested messages. The name alone identifies
+/// a bytes field, because no request also uses such a name for a string field.
 void collect_bytes_fields(const google::protobuf::Descriptor& type, std::set<const void*>& seen,
                           std::set<std::string_view>& names) {
   if (!seen.insert(&type).second) {
@@ -43,7 +43,8 @@ void collect_bytes_fields(const google::protobuf::Descriptor& type, std::set<con
   }
 }
 
-/// Tools such as `base64` wrap their output. Go's decoder skips the line breaks, but protobuf's does not.
+/// Removes line breaks from base64 values. Tools such as `base64` wrap their output; Go's decoder skips the line
+/// breaks, but protobuf's does not.
 std::string without_breaks_in_base64(const google::protobuf::Descriptor& type, std::string_view json) {
   if (!json.contains("\\n") && !json.contains("\\r")) {
     return std::string(json);

@@ -81,7 +81,7 @@ void add_call_load(server::ServiceLoad& load, const Api& api) {
       continue;
     }
     load.requests += stats.type == "bidi_stream" ? stats.received : stats.started;
-    if (stats.type == "unary") {  // a stream usually ends by being cancelled
+    if (stats.type == "unary") {  // streams do not count as errors, because they usually end by cancellation
       load.errors += std::accumulate(stats.handled.begin() + 1, stats.handled.end(), std::uint64_t{0});
     }
   }

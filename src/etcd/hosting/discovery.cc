@@ -66,7 +66,7 @@ Result<std::string> discover_by_token(const DiscoveryOptions& discovery, const s
   const Result<std::size_t> size = read_size(discovery, registry);
   QUORATE_TRY(size);
   const Result<server::ClusterIdentity> identity =
-      server::identify(options);  // only this member's identity, as in etcd
+      server::identify(options);  // as in etcd, the id is computed as if this were the only member
   QUORATE_TRY(identity);
   const std::string own_key = registry + "/members/" + hex(identity->self.value());
   std::string own_value;

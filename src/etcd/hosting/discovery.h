@@ -27,7 +27,7 @@ struct DiscoveryOptions {
   std::chrono::nanoseconds timeout = std::chrono::seconds(5);
 };
 
-/// Sets `initial_cluster` if one of these flags is set. On ErrorCode::not_found, the caller should retry later.
+/// Sets `options.initial_cluster` if discovery is configured. On ErrorCode::not_found, the caller should retry later.
 [[nodiscard]] Status discover_members(const DiscoveryOptions& discovery, server::MemberOptions& options,
                                       server::EventLog& log);
 
@@ -37,7 +37,7 @@ struct RegisteredMember {
   std::int64_t create_revision = 0;
 };
 
-/// The members in an etcdserverpb.RangeResponse.
+/// Parses the registered members from an etcdserverpb.RangeResponse.
 [[nodiscard]] std::vector<RegisteredMember> read_registry(ByteView range_response);
 
 /// Returns the initial cluster: the first `size` members that registered. Fails with ErrorCode::invalid if `own_key` is

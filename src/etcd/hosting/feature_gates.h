@@ -13,7 +13,7 @@ namespace quorate::etcd {
 
 struct Feature {
   std::string_view name;
-  std::string_view stage;  ///< as in etcd's metric
+  std::string_view stage;  ///< "ALPHA" or "BETA", as shown in etcd's feature metric
   bool is_on_by_default = false;
   std::string_view substitute;  ///< what Quorate does instead; empty if the gate works as in etcd
 };
@@ -23,7 +23,7 @@ struct Feature {
 
 class FeatureGates {
  public:
-  /// Adds "Name=true,Name=false". An unknown name is an error, as in etcd.
+  /// Sets gates from a list of the form "Name=true,Name=false". An unknown name is an error, as in etcd.
   [[nodiscard]] Status parse(std::string_view text);
   void set(std::string_view name, bool is_on) { set_.insert_or_assign(std::string(name), is_on); }
 

@@ -22,7 +22,8 @@ namespace {
 bool is_only_for_servers(const std::string& certificate_file) {
   const tls::BioOwner file(BIO_new_file(certificate_file.c_str(), "r"));
   const tls::Certificate certificate(file ? PEM_read_bio_X509(file.get(), nullptr, nullptr, nullptr) : nullptr);
-  static_cast<void>(tls::take_openssl_error());  // the listener reports unreadable files
+  // Discard the error; an unreadable file is reported when the listener starts.
+  static_cast<void>(tls::take_openssl_error());
   return certificate && (X509_get_extended_key_usage(certificate.get()) & (XKU_SSL_CLIENT | XKU_ANYEKU)) == 0;
 }
 

@@ -43,12 +43,12 @@ class ZnodeUiAccess final : public rpc::HttpHandler {
   const env::Clock& clock_;
 };
 
-/// Adjusts `place` if the members require client certificates but the web UI has a server-only certificate. The web UI
-/// then uses the peer certificate to query other members, and a unix socket in the data directory to query its own.
-/// Returns that socket, on which the member must listen.
+/// Adjusts `place` if the members require client certificates but the web UI's certificate is valid only for servers.
+/// The web UI then queries other members with the peer certificate, and the local member over a unix socket in the data
+/// directory. Returns that socket, on which the member must listen.
 [[nodiscard]] std::optional<server::Url> avoid_server_certificate(const server::ServiceContext& context,
                                                                   server::WebUiContext& place);
-/// Restricts the socket to the process's owner, because it requires no certificate.
+/// Makes the socket accessible only to the process's owner, because connections to it need no certificate.
 [[nodiscard]] Status keep_private(const server::Url& socket);
 
 }  // namespace quorate::etcd

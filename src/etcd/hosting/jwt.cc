@@ -293,7 +293,8 @@ Result<std::string> Jwt::sign(std::string_view user, std::uint64_t revision) {
   return text + "." + to_base64url(signature_of(text));
 }
 
-/// Uses the YAML parser, since JSON is valid YAML. Both parts are signed, so the input is trusted.
+/// Parses the token's header and payload with the YAML parser, since JSON is valid YAML. The signature over both has
+/// been verified, so the input is trusted.
 std::optional<Jwt::CachedToken> Jwt::read_claims(std::string_view head, std::string_view payload) const {
   try {
     const YAML::Node header = YAML::Load(std::string(head));

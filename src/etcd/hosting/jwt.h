@@ -2,8 +2,8 @@
 // JSON Web Tokens (RFC 7519) as etcd uses them: the claims are `username`, `revision` and `exp`.
 //
 // Invariants:
-//   1. The configured algorithm decides how a signature is checked. A token that names another one is rejected, so a
-//      public key can never serve as the secret of HS256.
+//   1. The configured algorithm decides how a signature is checked. A token that names another algorithm is rejected,
+//      so an attacker cannot have the public key used as an HS256 secret.
 //   2. No part of a token is parsed before its signature is verified.
 // Owned by the node's etcd service, on the loop. Verification takes up to 0.1 ms, so verified tokens are cached.
 
@@ -21,9 +21,9 @@ namespace quorate::etcd {
 /// The parsed value of --auth-token.
 struct AuthTokenOptions {
   bool is_jwt = false;
-  std::string method;       ///< sign-method
-  std::string public_key;   ///< a file
-  std::string private_key;  ///< a file; for HMAC methods such as HS256 it holds the secret
+  std::string method;       ///< the sign-method option, such as "RS256"
+  std::string public_key;   ///< path of the public key file
+  std::string private_key;  ///< path of the private key file, or of the secret for HMAC methods such as HS256
   Duration time_to_live = std::chrono::minutes(5);
 };
 /// Parses "simple", or "jwt,pub-key=FILE,priv-key=FILE,sign-method=RS256,ttl=5m".
@@ -44,7 +44,7 @@ class Jwt final : public TokenSigner {
   struct Method {
     Family family = Family::rsa;
     std::string_view digest;     ///< empty if the algorithm has a built-in digest
-    int key_bits = 0;            ///< size of the curve
+    int key_bits = 0;            ///< size of the elliptic curve; ECDSA only
     std::size_t part_bytes = 0;  ///< size of each of the two numbers in an ECDSA signature
   };
   struct CachedToken {
@@ -68,7 +68,7 @@ class Jwt final : public TokenSigner {
   Key private_;
   Key public_;
   std::string secret_;
-  std::map<std::string, CachedToken> cache_;  ///< by SHA-256 of the token
+  std::map<std::string, CachedToken> cache_;  ///< verified tokens, keyed by their SHA-256
 };
 
 }  // namespace quorate::etcd

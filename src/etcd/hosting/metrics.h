@@ -31,11 +31,12 @@ struct EtcdMetricSources {
 void add_etcd_metrics(server::Metrics& metrics, const EtcdMetricSources& sources);
 /// Adds the call counts of each gRPC method, and the request latencies.
 void add_call_metrics(server::Metrics& metrics, const Api& api, bool is_extensive);
-/// Adds the same for the web UI. It excludes the calls that tools and the web UI itself use to monitor the cluster.
+/// Adds request counts, errors and latencies to `load`, for the web UI. It excludes the calls that tools and the web UI
+/// itself use to monitor the cluster.
 void add_call_load(server::ServiceLoad& load, const Api& api);
 
-/// Adds metrics for the parts of etcd that do not exist here, so that no dashboard panel is empty. They are 0, as in an
-/// etcd that does not use these parts.
+/// Adds metrics for the parts of etcd that do not exist here, so that no dashboard panel is empty. Their values are
+/// always 0, as in an etcd that does not use those parts.
 void add_placeholder_metrics(server::Metrics& metrics);
 
 }  // namespace quorate::etcd

@@ -79,7 +79,8 @@ server::Flags monitoring_flags(EtcdOptions& options) {
   const auto set_gates = [&options](std::string_view /*flag*/, std::string_view value) {
     return options.features.parse(value);
   };
-  const auto set_gate = [&options](std::string_view gate) {  // for the flag that a gate had before etcd 3.6
+  // Handles the standalone flag that enabled a feature gate before etcd 3.6.
+  const auto set_gate = [&options](std::string_view gate) {
     return [&options, gate](std::string_view flag, std::string_view value) {
       bool is_on = false;
       const Status read = server::read_value(flag, value, is_on);
@@ -165,7 +166,7 @@ server::Flags flags_without_effect() {
       flag("discovery-keepalive-time", "2s", kDiscovery, kDuration),
       flag("discovery-keepalive-timeout", "6s", kDiscovery, kDuration),
       flag("v2-deprecation", "write-only", "the v2 API is not supported"),
-      // Removed in etcd 3.7, but tools for older versions still use them.
+      // etcd 3.7 has removed the following flags, but tools written for older versions still pass them.
       flag("enable-v2", "false", "the v2 API is not supported", kBoolean),
       flag("proxy", "off", kNoProxy),
       flag("proxy-failure-wait", "5000", kNoProxy),

@@ -26,7 +26,7 @@ struct EtcdOptions {
   std::uint32_t bcrypt_cost = 10;
   FeatureGates features;
   std::chrono::nanoseconds corrupt_check_interval{};  ///< 0 disables the check
-  /// Used with the CompactHashCheck feature gate.
+  /// The interval between hash comparisons at the compacted revision. Used only with the CompactHashCheck feature gate.
   std::chrono::nanoseconds compacted_check_interval = std::chrono::minutes(1);
   bool json_gateway = true;
   bool has_page = true;      ///< --ui
@@ -38,7 +38,7 @@ struct EtcdOptions {
   TracingOptions tracing;
   DiscoveryOptions discovery;
 
-  /// The effective quota; 0 for none.
+  /// The effective quota in bytes, or 0 if the quota is disabled.
   [[nodiscard]] std::uint64_t quota_bytes() const {
     return quota_backend_bytes == 0  ? 2ULL << 30
            : quota_backend_bytes < 0 ? 0

@@ -143,7 +143,7 @@ OtlpTraces::~OtlpTraces() {
 
 void OtlpTraces::on_call_end(const rpc::Call& call, rpc::Code code) {
   if (call.began() == Instant()) {
-    return;  // an inner call, made on behalf of another call
+    return;  // inner calls, which the server makes on behalf of a client's call, are not traced
   }
   const std::optional<TraceParent> parent = parse_trace_parent(call.metadata("traceparent"));
   const std::uint64_t rate = options_.samples_per_million;

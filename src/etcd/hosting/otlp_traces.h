@@ -70,7 +70,7 @@ class OtlpTraces {
   bool is_sending_ = false;
   /// Armed while spans are queued.
   env::Timer timer_{loop_, Callback<>::to<&OtlpTraces::send_batch>(this)};
-  /// Guards against results that arrive after destruction.
+  /// Export results hold a weak pointer to this, so that they are ignored if they arrive after destruction.
   std::shared_ptr<OtlpTraces*> self_ = std::make_shared<OtlpTraces*>(this);
   posix::WorkerThread worker_;
 };

@@ -60,7 +60,8 @@ bool PasswordThread::check(std::string password, std::string hash, Callback<bool
         return;
       }
       --present->waiting;
-      const auto waiters = present->checks.extract(key);  // the callbacks may start a new check
+      // Remove the entry first, because a callback may start a new check with the same key.
+      const auto waiters = present->checks.extract(key);
       for (const Callback<bool>& each : waiters.mapped()) {
         each(fits);
       }

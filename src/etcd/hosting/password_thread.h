@@ -1,6 +1,6 @@
 #pragma once
-// Hashes and verifies passwords with bcrypt on a dedicated thread. The thread runs at the node's priority, because at a
-// lower one no client could log in on a busy host.
+// Hashes and verifies passwords with bcrypt on a dedicated thread. The thread runs at the node's normal priority. At a
+// lower priority it would starve on a busy host, and no client could log in.
 //
 // Invariants:
 //   1. The loop never waits for a hash, and at most kMaxWaiting passwords are queued. So a flood of logins does not
@@ -26,7 +26,7 @@ namespace quorate::etcd {
 class PasswordThread final : public PasswordHasher {
  public:
   static constexpr std::size_t kMaxWaiting = 64;
-  static constexpr std::size_t kMaxWaitersPerCheck = 4096;  ///< clients that wait for one check
+  static constexpr std::size_t kMaxWaitersPerCheck = 4096;  ///< maximum logins that share one password check
 
   /// `cost`: the logarithm of bcrypt's work, 4 to 31.
   PasswordThread(std::uint32_t cost, std::shared_ptr<posix::TaskRunner> loop);
@@ -36,7 +36,8 @@ class PasswordThread final : public PasswordHasher {
 
  private:
   struct State {
-    std::map<std::string, std::vector<Callback<bool>>> checks;  ///< by hash and password
+    /// Callbacks of the checks in progress, keyed by the hash followed by the password.
+    std::map<std::string, std::vector<Callback<bool>>> checks;
     std::size_t waiting = 0;
   };
   [[nodiscard]] const std::string& dummy_hash();

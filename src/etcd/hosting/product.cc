@@ -11,7 +11,8 @@
 namespace quorate::etcd {
 namespace {
 
-/// The log that is retained for slow members may take as much disk space as the database, within limits.
+/// The log that is retained for slow members may grow as large as the storage quota. These are the lower bound, and the
+/// limit if the quota is disabled.
 constexpr std::uint64_t kMinCatchUpBytes = 512ULL << 20;
 constexpr std::uint64_t kCatchUpBytesWithoutQuota = 8ULL << 30;
 

@@ -52,7 +52,7 @@ store::StoreOptions store_options_of(const EtcdOptions& options, const node::Nod
 
 }  // namespace
 
-/// The members are constructed in this order, and destroyed in the reverse order.
+/// The components that serve clients. Their order matters: they are constructed in this order and destroyed in reverse.
 struct EtcdService::FrontEnd {
   FrontEnd(const EtcdOptions& options, posix::EventLoop& loop)
       : passwords(options.bcrypt_cost, loop.shared_task_runner()) {}
@@ -83,7 +83,7 @@ Status EtcdService::open() {
   posix::EventLoop& loop = *context_.resources.loop;
   const GroupId id = node::kFirstGroup;
   const NodeId self = node_.identity().self;
-  // An in-memory engine has no directory.
+  // The directory does not exist with an in-memory engine. In that case no index is saved.
   index_files_ = posix::PosixFiles::open(context_.member.data_dir + "/engine", loop).value_or(nullptr);
   sent_ = std::make_unique<history::SentMessages>(loop, context_.protocol.describe_message);
   service_ = KvService::make(kv_config_of(options_, node_.options()), id, self, context_.resources.instance.incarnation,
@@ -175,7 +175,7 @@ Result<ApiConfig> EtcdService::api_config() {
   config.max_request_bytes = context_.clients.max_request_bytes;
   config.quota_bytes = static_cast<std::int64_t>(options_.quota_bytes());
   config.election_timeout = node_.options().core.election_timeout;
-  // The flag limits the learners that are added, not those that the cluster was bootstrapped with.
+  // --max-learners limits only the learners that are added later, not the ones in the initial membership.
   const std::size_t first_learners = identity.first_membership().learners.size();
   config.max_learners =
       options_.max_learners == 0 ? 0 : options_.max_learners + static_cast<std::uint32_t>(first_learners);
@@ -305,7 +305,8 @@ NodeReport EtcdService::report_node() const {
           .health = health::encode_report(health)};
 }
 
-/// Leaves out the first service, because etcd's own checks cover it.
+/// Returns the readiness checks of the node's other services. The first service, etcd, is left out because its own
+/// checks cover it.
 std::vector<http::ServiceCheck> EtcdService::check_other_services() const {
   std::vector<http::ServiceCheck> checks;
   for (health::ServiceCheck& check : health::check_services(node_.health().report())) {

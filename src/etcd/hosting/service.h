@@ -56,8 +56,8 @@ class EtcdService final : public server::HostedService {
   node::Node& node_;
   const EtcdOptions& options_;
   const server::WebUiFactory make_page_;
-  /// The directory of the saved indexes, or null if there is none. It has separate I/O threads, so it never delays the
-  /// WAL.
+  /// The directory that holds the saved key indexes, or null if there is none. It has its own I/O threads, so saving an
+  /// index never delays the WAL.
   std::unique_ptr<env::FileSystem> index_files_;
   std::unique_ptr<history::SentMessages> sent_;
   std::unique_ptr<KvService> service_;

@@ -16,8 +16,8 @@
 namespace quorate::etcd {
 
 struct SlowThresholds {
-  Duration apply = std::chrono::milliseconds(100);  ///< a whole read, or applying a write
-  Duration unary = std::chrono::milliseconds(300);  ///< time from the call to its response
+  Duration apply = std::chrono::milliseconds(100);  ///< limit for serving a whole read, or for applying a write
+  Duration unary = std::chrono::milliseconds(300);  ///< limit for the time from a call's arrival to its response
 };
 
 class SlowRequests {

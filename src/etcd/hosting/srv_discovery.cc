@@ -14,7 +14,7 @@ namespace quorate::etcd {
 namespace {
 
 constexpr std::size_t kResponseBytes = 65'536;
-constexpr std::size_t kSrvHead = 6;  ///< priority, weight and port, before the host
+constexpr std::size_t kSrvHead = 6;  ///< bytes before the host in an SRV record: priority, weight and port
 
 }  // namespace
 

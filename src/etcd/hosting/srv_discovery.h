@@ -22,7 +22,7 @@ struct SrvRecord {
   friend auto operator<=>(const SrvRecord&, const SrvRecord&) = default;
 };
 
-/// "_etcd-server-ssl-NAME._tcp.DOMAIN"
+/// Returns the DNS name to query, such as "_etcd-server-ssl-NAME._tcp.DOMAIN".
 [[nodiscard]] std::string srv_name(std::string_view scheme, std::string_view suffix, std::string_view domain);
 
 /// Parses the SRV records in a DNS response, and sorts them.

@@ -10,7 +10,8 @@ namespace {
 
 constexpr std::size_t kMaxProbes = 64;
 constexpr Duration kReadTimeout = std::chrono::seconds(5);
-constexpr std::uint64_t kTokenShift = 8;  // the slot is above these bits, the index of the check below
+// A callback token has the check's index in this many low bits, and the probe's slot above them.
+constexpr std::uint64_t kTokenShift = 8;
 
 constexpr std::int32_t kNoSpaceAlarm = 1;
 constexpr std::int32_t kCorruptAlarm = 2;
@@ -19,7 +20,7 @@ constexpr std::string_view kNoProfiles =
     "quorate is not a Go program, so it has no Go profiles. Use perf (perf record -g -p PID), /metrics and "
     "/debug/vars.\n";
 
-// etcdserverpb.RangeRequest{key: "health", limit: 1}, and the same with serializable.
+// The encoding of etcdserverpb.RangeRequest{key: "health", limit: 1}, without and with `serializable` set.
 constexpr std::string_view kLinearizableRead = "\x0A\x06health\x18\x01";
 constexpr std::string_view kSerializableRead = "\x0A\x06health\x18\x01\x38\x01";
 
@@ -35,7 +36,7 @@ std::string_view text_of(service::Outcome outcome) {
     case Outcome::too_many_requests: return "etcdserver: too many requests";
     case Outcome::corrupt: return "etcdserver: corrupt cluster";
     case Outcome::stopped: return "etcdserver: server stopped";
-    default: break;  // outcomes of other requests
+    default: break;  // the remaining outcomes have no text of their own
   }
   return "the read failed";
 }

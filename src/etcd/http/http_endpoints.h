@@ -23,8 +23,8 @@
 
 namespace quorate::etcd::http {
 
-/// The etcd versions that /version shows. Clients choose features by them. The endpoint also shows Quorate's own
-/// cluster version.
+/// The etcd versions that /version shows. Clients use them to decide which features are available. The endpoint also
+/// shows Quorate's own cluster version.
 struct Versions {
   std::string server;
   std::string cluster;
@@ -41,21 +41,22 @@ struct HealthCounts {
   std::uint64_t successes = 0;  ///< successful checks of /health
   std::uint64_t failures = 0;
   std::uint64_t metrics_reads = 0;  ///< requests for /metrics, including the one in progress
-  std::map<std::pair<std::string_view, std::string>, Check> checks;  ///< by "livez" or "readyz", and name
+  /// Keyed by endpoint ("livez" or "readyz") and check name.
+  std::map<std::pair<std::string_view, std::string>, Check> checks;
 };
 
 /// Whether the node can serve the clients of a service other than etcd's API.
 struct ServiceCheck {
   std::string name;
-  std::string failure;  ///< empty if the node can serve them
+  std::string failure;  ///< why the node cannot serve these clients; empty if it can
 };
 
 class HttpEndpoints : public rpc::HttpHandler {
  public:
   /// Enables /debug/vars: `vars` returns its JSON.
   void serve_vars(std::function<std::string()> vars) { vars_ = std::move(vars); }
-  /// Adds these checks to /readyz. /livez and /health do not get them, because a restart cannot restore a lost
-  /// majority.
+  /// Adds the other services' checks to /readyz. They are not added to /livez or /health, whose failure usually
+  /// triggers a restart, because a restart cannot restore a lost majority.
   void check_services(std::function<std::vector<ServiceCheck>()> checks) { services_ = std::move(checks); }
   using StopCheck = std::function<void(std::shared_ptr<rpc::HttpResponder>)>;
   /// Enables /can-stop.

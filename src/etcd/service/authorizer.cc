@@ -153,7 +153,8 @@ Ticket Authorizer::lease_time_to_live(Buffer request, const Client& client, serv
   return number;
 }
 
-/// This member adds the keys, and checks permissions against the same state that it reads them from.
+/// Called with the leader's response for a large lease, which has no keys. This member adds the keys, and checks
+/// permissions against the same state that it reads them from.
 void Authorizer::on_large_lease(Ticket number, const service::Response& times) {
   if (times.outcome != service::Outcome::ok) {
     finish(number, times);
@@ -164,7 +165,8 @@ void Authorizer::on_large_lease(Ticket number, const service::Response& times) {
       service_.lease_keys(times.body, call.client, service::ResponseCallback::to<&Authorizer::finish>(this, number));
 }
 
-/// After a ReadIndex, this member's state is at least as new as the state that produced the response.
+/// Called with the leader's response. If it lists keys, a ReadIndex precedes the permission check, so that this
+/// member's state is at least as new as the state that produced the response.
 void Authorizer::on_lease(Ticket number, const service::Response& response) {
   if (response.outcome != service::Outcome::ok || keys_in_time_to_live_reply(response.body.view()).empty()) {
     finish(number, response);

@@ -3,10 +3,11 @@
 // frontend only identifies the client.
 //
 // Invariants:
-//   1. A check is valid only against a state that is at least as new as the data in the response. So permissions are
-//      checked again in the step that builds the response.
-//   2. A change is checked after a ReadIndex, even if authentication is disabled in this member's state. The leader
-//      checks a membership change again when it appends it (service/members/member_changer.h).
+//   1. A permission check is valid only against a state that is at least as new as the data in the response. So
+//      permissions are checked again immediately before the response is built.
+//   2. A membership change or leadership transfer is checked after a ReadIndex, even if authentication is disabled in
+//      this member's state. The leader checks a membership change again when it appends it
+//      (service/members/member_changer.h).
 //   3. A member that has no cluster state yet returns no data.
 //   4. A member without a leader still serves member lists and backups, checked against its local permissions. So its
 //      data can be saved even if the quorum is permanently lost.
@@ -44,13 +45,14 @@ class Authorizer {
   // Waits for a recent enough state, then responds with the result of check(). The result is valid only inside the
   // callback.
   Ticket authorize(Subject subject, const Client& client, service::ResponseCallback to);
-  /// Calls either `pinned` or `refused`.
+  /// Authorizes a backup. Calls `pinned` with a view of the records if it is allowed, and `refused` otherwise.
   Ticket back_up(const Client& client, Callback<group::PinnedRecords> pinned, service::ResponseCallback refused);
   Ticket change_members(service::MemberChange change, const Client& client, service::ResponseCallback to);
   Ticket move_leader(NodeId transferee, const Client& client, service::ResponseCallback to);
-  /// The response comes from the leader's state, and may contain keys.
+  /// Serves LeaseTimeToLive. The response comes from the leader's state; the client must be allowed to read any keys in
+  /// it.
   Ticket lease_time_to_live(Buffer request, const Client& client, service::ResponseCallback to);
-  /// Also accepts the tickets of the service.
+  /// Cancels the callback of a pending request. Accepts tickets of both this class and the KvService.
   void abandon(Ticket ticket);
 
  private:

@@ -60,7 +60,7 @@ class AutoCompaction {
   std::size_t max_samples_;
 
   std::deque<std::int64_t> samples_;  ///< the store's revisions, one for each check, oldest first
-  Instant last_success_;              ///< initially the construction time
+  Instant last_success_;              ///< when the last compaction succeeded; initially the construction time
   std::int64_t compacted_ = 0;        ///< the last revision that this object compacted
   std::int64_t requested_ = 0;        ///< the revision of the compaction in progress
   Ticket ticket_ = 0;                 ///< the compaction in progress; 0 if none

@@ -21,7 +21,8 @@ class Compaction {
 
   explicit Compaction(KvContext& context) : context_(context) {}
 
-  /// Called when there may be work: after a compaction is applied, and at startup.
+  /// Schedules a slice. Called whenever there may be background work, such as after a compaction is applied or at
+  /// startup.
   void begin() {
     if (!timer_.is_armed() && !context_.is_stopped) {
       timer_.arm(context_.clock.now() + kPause);
@@ -32,8 +33,8 @@ class Compaction {
     began_ = began_.value_or(context_.clock.now());
     begin();
   }
-  /// Delays the response to an applied compaction until nothing is left to remove. The request has no deadline from now
-  /// on.
+  /// Holds back the response to a physical compaction until all obsolete records are removed. The request no longer has
+  /// a deadline.
   void wait(service::Request& request, service::Response response) {
     request.stage = service::Stage::applied;
     context_.requests.forget_deadline(request);
@@ -46,7 +47,8 @@ class Compaction {
  private:
   void measure(Instant before, bool has_more) {
     if (!began_) {
-      return;  // the work was a HashKV, an index save, or left over from before a restart
+      // Record no metrics: this slice ran a HashKV, saved the index, or continued a compaction from before a restart.
+      return;
     }
     const Instant now = context_.clock.now();
     KvStats& stats = context_.kv_stats;

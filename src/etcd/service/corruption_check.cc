@@ -18,7 +18,7 @@ constexpr Duration kRetryDelay = std::chrono::milliseconds(100);
 /// Delay before a mismatch is rechecked. The alarm is raised only if the recheck confirms it.
 constexpr Duration kRecheckDelay = std::chrono::seconds(1);
 
-/// etcdserverpb.HashKVRequest.
+/// Encodes an etcdserverpb.HashKVRequest.
 Buffer hash_request(std::int64_t revision) { return codec::FieldWriter().number_if_set(1, revision).take_buffer(); }
 
 }  // namespace
@@ -59,10 +59,10 @@ void CorruptionCheck::on_compacted(std::uint64_t) {
 
 void CorruptionCheck::compare_once() { begin(Trigger::once, 0); }
 
-/// Revision 0 means the current revision.
+/// Starts a comparison at `revision`, or at the current revision if it is 0.
 void CorruptionCheck::begin(Trigger trigger, std::int64_t revision) {
   if (run_) {
-    return;  // the comparison in progress is enough
+    return;  // a comparison is already in progress
   }
   run_.emplace(Run{.trigger = trigger, .waiting = 1});
   run_->tickets.push_back(service_.hash_kv(hash_request(revision), Client::node(clock_.now() + kHashTimeout),

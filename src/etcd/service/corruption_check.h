@@ -7,10 +7,11 @@
 //
 // Invariants:
 //   1. Hashes are compared only if both members have compacted up to the same revision.
-//   2. The alarm stops all writes of the cluster. So it requires a mismatch in two consecutive comparisons.
+//   2. The CORRUPT alarm stops all writes in the cluster, so it is raised only after two consecutive comparisons find a
+//      mismatch.
 //   3. The alarm names the members that differ from a majority. If no majority agrees, it names member 0, which means
 //      the whole cluster, as in etcd.
-// A comparison reads everything. It runs in slices between loop iterations.
+// A comparison reads all records, so it runs in slices between loop iterations.
 // Owned by `server`, one for each group, on the loop.
 
 #include <cstdint>
@@ -68,7 +69,7 @@ class CorruptionCheck {
     std::map<NodeId, std::optional<Hash>> others;
     std::vector<Ticket> tickets;
     std::size_t waiting = 0;
-    std::vector<NodeId> unreached;  ///< members to retry
+    std::vector<NodeId> unreached;  ///< members that were unreachable and will be retried
     Instant requested_at;
   };
 

@@ -1,5 +1,5 @@
 #pragma once
-// The objects that the key-value service's classes share, in addition to the EngineContext that every service has.
+// The objects that the key-value service's classes share, in addition to those in the generic EngineContext.
 //
 // Owned by the group's KvServiceImpl, which outlives the classes that use it. On the loop.
 
@@ -27,12 +27,13 @@ struct KvContext : service::EngineContext {
             .streamed_reply = std::move(reply.streamed_reply)};
   }
 
-  /// Reads from disk, large reads and physical compactions keep their requests for many loop iterations.
+  /// Exposes the request table, because disk reads, large reads and physical compactions keep their requests pending
+  /// for many loop iterations.
   using service::EngineContext::requests;
 
   const KvConfig settings;
   store::Store* store = nullptr;  ///< set by attach()
-  KvStats kv_stats;               ///< excludes the RequestStats, which are in `stats`
+  KvStats kv_stats;               ///< all counters except the RequestStats, which are in `stats`
 };
 
 }  // namespace quorate::etcd

@@ -14,8 +14,8 @@ std::int64_t hash_revision(ByteView request) {
   return revision;
 }
 
-/// A request for the current revision (0) sticks to the revision of its first attempt. Otherwise every write would
-/// restart the job, and it would never finish under load.
+/// Returns the revision to hash. A request for the current revision (0) keeps using the revision of its first attempt.
+/// Otherwise every write would restart the hash job, and it would never finish under load.
 std::int64_t revision_to_hash(const store::Store& store, ByteView bytes, service::Request& request) {
   if (const std::int64_t requested = hash_revision(bytes); requested != 0) {
     return requested;
@@ -24,7 +24,8 @@ std::int64_t revision_to_hash(const store::Store& store, ByteView bytes, service
   if (request.revision == 0 || request.revision <= compacted) {
     request.revision = store.revision();
   }
-  // Pass 0 instead of the compacted revision, which would give the hash from before the compaction.
+  // If the revision equals the compacted revision, return 0 (current) instead. Asking for the compacted revision
+  // explicitly would give the hash from before the compaction.
   return request.revision > compacted ? request.revision : 0;
 }
 

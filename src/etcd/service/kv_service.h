@@ -37,7 +37,7 @@ class KvService : public store::StoreObserver {
 
   /// Connects the service to its replica and state machine. Call before Host::start().
   virtual void attach(group::Replica& replica, store::Store& store) = 0;
-  /// The receiver for that replica's events.
+  /// Returns the object that must receive the replica's events.
   [[nodiscard]] virtual group::GroupEvents& events() = 0;
 
   // ---- requests. `request` is the encoded etcdserverpb message. The callback never runs inside the call. While
@@ -49,11 +49,13 @@ class KvService : public store::StoreObserver {
   virtual Ticket compact(Buffer request, const Client& client, service::ResponseCallback to) = 0;
   virtual Ticket lease_grant(Buffer request, const Client& client, service::ResponseCallback to) = 0;
   virtual Ticket lease_revoke(Buffer request, const Client& client, service::ResponseCallback to) = 0;
-  /// LeaseKeepAliveRequest: forwarded to the leader. TTL is 0 if the lease is unknown or expired.
+  /// Serves a LeaseKeepAliveRequest by forwarding it to the leader. The response's TTL is 0 if the lease is unknown or
+  /// expired.
   virtual Ticket lease_keep_alive(Buffer request, const Client& client, service::ResponseCallback to) = 0;
   /// Permissions for the keys in the response are not checked here; see Authorizer.
   virtual Ticket lease_time_to_live(Buffer request, const Client& client, service::ResponseCallback to) = 0;
-  /// A linearizable read in slices. It adds the lease's keys to `times`, a LeaseTimeToLiveResponse without keys.
+  /// Adds the lease's keys to `times`, an encoded LeaseTimeToLiveResponse without keys. This is a linearizable read
+  /// that runs in slices.
   virtual Ticket lease_keys(Buffer times, const Client& client, service::ResponseCallback to) = 0;
   virtual Ticket lease_leases(Buffer request, const Client& client, service::ResponseCallback to) = 0;
   /// AlarmRequest: GET is a local read; the other actions are replicated.
@@ -64,9 +66,9 @@ class KvService : public store::StoreObserver {
   /// A request of the Auth service. Passwords must already be hashed.
   virtual Ticket auth(auth::Operation operation, const auth::Request& request, const Client& client,
                       service::ResponseCallback to) = 0;
-  /// The tokens of --auth-token=simple.
+  /// The table of valid tokens for --auth-token=simple.
   [[nodiscard]] virtual SimpleTokens& tokens() = 0;
-  /// A ReadIndex without a read, for MemberList and the health and readiness checks.
+  /// Performs a ReadIndex without reading any data. Used for MemberList and for the health and readiness checks.
   virtual Ticket barrier_read(Instant deadline, service::ResponseCallback to) = 0;
   /// Returns `ok` if this member may serve its local state (catch_up.h). Once `ok`, it stays `ok`. Otherwise returns
   /// the reason: `waits_for_leader` or `catching_up`. Serializable reads and lists check this themselves.
@@ -75,14 +77,14 @@ class KvService : public store::StoreObserver {
   virtual Ticket await_catch_up(Instant deadline, service::ResponseCallback to) = 0;
   /// Replicates this node's etcdserverpb.Member (name and client URLs). Its success also proves that a majority can
   /// write. Used at every start ("ready to serve client requests"). Publishing the same member again changes nothing.
-  /// It also publishes this node's running version. The cluster version is raised once all members run a newer one.
+  /// It also publishes this node's running version. The cluster version is raised once all members run a newer version.
   virtual Ticket publish_member(Buffer member, Instant deadline, service::ResponseCallback to) = 0;
 
   /// Transfers leadership to `to`. Works only on the leader. Completes once `to` is the leader.
   virtual Ticket move_leader(NodeId to, Instant deadline, service::ResponseCallback to_whom) = 0;
 
-  /// Pins a view of the group's records for a backup: see group::Replica. `to` must ignore a view that it no longer
-  /// needs.
+  /// Pins a point-in-time view of the group's records for a backup (see group::Replica). The request cannot be
+  /// cancelled, so `to` must ignore a view that it no longer needs.
   virtual void pin_records(Callback<group::PinnedRecords> to) = 0;
   /// Changes the membership. Works on any node. On success, the change is committed, the joint configuration has been
   /// left, and this node has applied the change.

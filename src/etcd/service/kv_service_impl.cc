@@ -22,7 +22,8 @@ using store::Failure;
 
 namespace {
 
-/// A new kind of command waits this many election timeouts for the cluster version to allow it.
+/// A command that is too new for the cluster version waits at most this many election timeouts for the version to be
+/// raised.
 constexpr int kVersionTimeout = 3;
 
 /// Unwraps an as_caller command, and returns its caller.
@@ -59,7 +60,7 @@ void KvServiceImpl::attach(group::Replica& replica, store::Store& store) {
   engine_.attach(replica);
   watchers_.attach();
   versions_.check();
-  compaction_.begin();  // an earlier incarnation may have left work
+  compaction_.begin();  // resume any compaction that was unfinished before the restart
 }
 
 void KvServiceImpl::shut_down() {
@@ -141,8 +142,8 @@ Ticket KvServiceImpl::lease_grant(Buffer request, const Client& client, service:
     return engine_.refuse(service::Outcome::failed, Failure::malformed, to);
   }
   while (grant.id == 0) {
-    // The inputs are unique, and the ids are spread over all positive numbers. So a collision with an existing lease is
-    // very unlikely.
+    // Generate a lease id. The hash inputs are unique, and the result is spread over all positive 63-bit numbers, so a
+    // collision with an existing lease is very unlikely.
     Hasher hasher;
     hasher.add(context_.group);
     hasher.add(context_.self);
@@ -165,7 +166,7 @@ Ticket KvServiceImpl::query_lease(service::RequestKind how, Buffer request, cons
   if (!query) {
     return engine_.refuse(service::Outcome::failed, Failure::malformed, to);
   }
-  query->caller = client.caller();  // a client cannot choose the caller by sending this field
+  query->caller = client.caller();  // overwrite the field, so that a client cannot impersonate another caller
   return engine_.query_expiry(how, encode_lease_query(*query), client.deadline, to);
 }
 
@@ -206,7 +207,8 @@ Ticket KvServiceImpl::auth(auth::Operation operation, const auth::Request& reque
     return read(ReadKind::auth, std::move(bytes), ReadConsistency::linearizable, client, to);
   }
   Client limited = client;
-  // A new cluster has no version until all members have published theirs, which takes a moment after startup.
+  // A new cluster has no cluster version until all members have published their versions, which takes a moment after
+  // startup. Wait for that, but not indefinitely.
   if (!context_.knows_command(std::to_underlying(CommandKind::auth), bytes.view(),
                               context_.replica->cluster_version())) {
     limited.deadline =
@@ -231,7 +233,7 @@ Ticket KvServiceImpl::publish_member(Buffer member, Instant deadline, service::R
 void KvServiceImpl::serve(service::Request& request) {
   const ReadRequest read = read_of(request);
   if (read.kind == ReadKind::hash_kv) {
-    compaction_.begin();  // hashing a large store uses the same slices
+    compaction_.begin();  // the compaction timer also drives the slices of a large HashKV
   }
   if (read.kind != ReadKind::lease_list && read.kind != ReadKind::alarm_list && read.kind != ReadKind::auth) {
     reads_.serve(request);
@@ -367,7 +369,7 @@ void KvServiceImpl::on_reply(const store::RequestOrigin& origin, store::Reply re
 void KvServiceImpl::on_events(std::int64_t revision, std::span<const store::Event> events) {
   watchers_.on_applied(revision, events);
   if (context_.store != nullptr && context_.store->is_index_due()) {
-    compaction_.begin();  // saving the index uses the same slices
+    compaction_.begin();  // the compaction timer also drives the slices of an index save
   }
 }
 
@@ -405,7 +407,7 @@ void KvServiceImpl::on_token(ByteView user, ByteView token, WallTime since) {
 }
 
 void KvServiceImpl::on_replaced(std::int64_t revision) {
-  tokens_.clear();  // passwords may have changed meanwhile
+  tokens_.clear();  // the snapshot may include password changes that invalidate tokens
   on_auth_changed({});
   engine_.on_state_replaced();
   watchers_.on_replaced(revision);

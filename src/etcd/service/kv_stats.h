@@ -8,13 +8,13 @@
 
 namespace quorate::etcd {
 
-/// Seconds, 1 s to 97 days.
+/// Histogram bucket bounds for lease TTLs, in seconds: 1 s to 97 days.
 inline constexpr auto kLeaseTtlBounds = doubling_bounds<24>(1);
-/// Nanoseconds, 0.5 ms to 4.1 s.
+/// Histogram bucket bounds for `index_pauses`, in nanoseconds: 0.5 ms to 4.1 s.
 inline constexpr auto kIndexPauseBounds = doubling_bounds<14>(500'000);
-/// Nanoseconds, 1 ms to 4.1 s.
+/// Histogram bucket bounds for `compaction_pauses`, in nanoseconds: 1 ms to 4.1 s.
 inline constexpr auto kCompactionPauseBounds = doubling_bounds<13>(1'000'000);
-/// Nanoseconds, 0.1 s to 819 s.
+/// Histogram bucket bounds for whole compactions, in nanoseconds: 0.1 s to 819 s.
 inline constexpr auto kCompactionBounds = doubling_bounds<14>(100'000'000);
 
 struct KvStats : service::RequestStats {
@@ -22,12 +22,12 @@ struct KvStats : service::RequestStats {
   std::uint64_t leases_revoked = 0;
   Histogram lease_ttls{kLeaseTtlBounds};
   std::uint64_t events_sent = 0;  ///< events sent to this node's watchers
-  /// Durations of compaction slices, during which this group does nothing else. A slice removes from both the index and
-  /// the records.
+  /// Durations of compaction slices, during which this group does nothing else. Both histograms get the same values,
+  /// because one slice removes versions from both the index and the records.
   Histogram index_pauses{kIndexPauseBounds};
   Histogram compaction_pauses{kCompactionPauseBounds};
-  Histogram compactions{kCompactionBounds};  ///< time from the command to the last removed record
-  std::int64_t last_compaction_ms = 0;       ///< Unix time; 0 if there was none yet
+  Histogram compactions{kCompactionBounds};  ///< time from applying a Compact to removing its last record
+  std::int64_t last_compaction_ms = 0;       ///< Unix time at which the last compaction finished; 0 if none has
 };
 
 }  // namespace quorate::etcd

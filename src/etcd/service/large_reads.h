@@ -5,8 +5,8 @@
 //
 // Invariants:
 //   1. A slice is bounded, and a loop iteration passes between two slices.
-//   2. At most kMaxScans responses are built or sent at a time, which bounds their memory. Other requests wait until
-//      their clients give up.
+//   2. At most kMaxScans responses are built or sent at a time, which bounds their memory. Further requests wait for a
+//      free slot, without a deadline.
 //   3. A scan reads the state as of its start, which is after the request arrived.
 // Owned by the group's service, on the loop.
 
@@ -41,7 +41,7 @@ class LargeReads {
   };
 
   void step(std::uint64_t);
-  /// Returns false if the read is waiting for records or for a free scan slot.
+  /// Runs one slice of the read. Returns false if the read is waiting for records or for a free scan slot.
   bool serve(Read& read, service::Request& request);
   void on_fetched(std::uint64_t number);
   void schedule(Duration after);

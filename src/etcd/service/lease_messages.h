@@ -16,7 +16,8 @@ namespace quorate::etcd {
 struct LeaseQuery {
   std::int64_t id = 0;
   bool keys = false;  ///< only in LeaseTimeToLiveRequest
-  /// Added by the node that received the client's request. An older node omits it and checks permissions itself.
+  /// The client's identity, added by the node that received the request. A node of an older version omits it, and
+  /// checks permissions itself.
   auth::Caller caller = auth::Caller::node();
 };
 
@@ -25,7 +26,7 @@ struct LeaseQuery {
 /// Encodes the request that is forwarded to the leader.
 [[nodiscard]] Buffer encode_lease_query(const LeaseQuery& query);
 
-// The fields of the responses without their headers.
+// These functions encode the lease responses without their headers.
 [[nodiscard]] Buffer keep_alive_reply(std::int64_t id, const service::ExpiryTimes::View& times);
 [[nodiscard]] Buffer time_to_live_reply(std::int64_t id, const service::ExpiryTimes::View& times,
                                         std::span<const Buffer> keys);

@@ -45,8 +45,8 @@ service::Outcome StorageQuota::check(const auth::Caller& caller, store::CommandK
     return service::Outcome::ok;
   }
   const std::uint64_t size = context_.store->size_bytes() + cost;
-  // The alarm is raised one write early. So a client that writes sequentially sees it when its first write is rejected,
-  // as in etcd. A client without permission for this write raises no alarm.
+  // The alarm is raised one write before the quota is reached. So a client that writes sequentially already sees the
+  // alarm when its first write is rejected, as in etcd. A client without permission for this write raises no alarm.
   if (size + cost >= context_.settings.quota_bytes &&
       context_.store->check_permission(caller, kind, request) == store::Failure::none) {
     raise_no_space();

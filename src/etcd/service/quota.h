@@ -14,8 +14,8 @@
 
 namespace quorate::etcd {
 
-/// The bytes that a request counts against the quota: 256 + key + value for a put, the larger branch of a txn, 64 for a
-/// lease grant. 0 if the request cannot grow the store.
+/// The bytes that a request counts against the quota: 256 plus the key and value sizes for a put, the cost of the
+/// larger branch for a txn, and 64 for a lease grant. 0 if the request cannot grow the store.
 [[nodiscard]] std::uint64_t quota_cost(store::CommandKind kind, ByteView request);
 
 class StorageQuota {

@@ -14,7 +14,7 @@ using store::Failure;
 
 constexpr std::uint8_t kHasCaller = 0x80;  ///< flag in the operation byte: the bytes begin with the caller
 
-constexpr std::uint8_t kOfNode = 0x40;  ///< the caller is another node
+constexpr std::uint8_t kOfNode = 0x40;  ///< flag in the operation byte: the caller is another node
 
 /// Listing all leases requires permission to read all their keys, as in etcd.
 Failure check_lease_list(const store::Store& store, const auth::Caller& caller) {

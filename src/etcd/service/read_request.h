@@ -20,8 +20,8 @@ enum class ReadKind : std::uint8_t {
   hash_kv,
   lease_list,
   alarm_list,
-  auth,        ///< one byte auth::Operation, then an auth::Request
-  lease_keys,  ///< a LeaseTimeToLiveResponse without keys
+  auth,        ///< the request is one auth::Operation byte, followed by an auth::Request
+  lease_keys,  ///< the request is a LeaseTimeToLiveResponse, to which the keys are added
 };
 
 struct ReadRequest {
@@ -30,14 +30,15 @@ struct ReadRequest {
   auth::Caller caller;
 };
 
-/// The two values that the request table keeps. An anonymous caller adds no bytes.
+/// A read as it is stored in the request table: an operation byte, and the request with its caller. An anonymous caller
+/// is not encoded.
 struct StoredRead {
   std::uint8_t operation = 0;
   Buffer bytes;
 };
 [[nodiscard]] StoredRead stored(ReadKind kind, Buffer request, const auth::Caller& caller);
-/// The operation of a read that another node of the cluster has sent. Its bytes contain only the message, without a
-/// caller.
+/// Returns the operation byte for a read that another node of the cluster has sent. The stored bytes of such a read
+/// contain only the message, without a caller.
 [[nodiscard]] std::uint8_t operation_of_node(ReadKind kind);
 [[nodiscard]] ReadRequest read_of(const service::Request& request);
 

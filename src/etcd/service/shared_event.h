@@ -1,5 +1,6 @@
 #pragma once
-// One change, as watchers receive it. Each form is encoded once, however many watchers want it.
+// One change, as watchers receive it. It is encoded at most once with prev_kv and once without, however many watchers
+// receive it.
 //
 // Invariant: the bytes are those of mvccpb.Event. A delete event has only its key and revision.
 // A value type of the watchers, on the loop.
@@ -17,11 +18,12 @@ class SharedEvent {
   [[nodiscard]] const store::Event& event() const { return event_; }
   [[nodiscard]] std::size_t bytes() const { return event_.key.size() + event_.value.size(); }
 
-  /// The event without prev_kv.
+  /// Returns the encoded event without prev_kv.
   [[nodiscard]] const Buffer& plain();
   /// Fetches the previous version, once. False if it is still being fetched; call again after `ready`.
   [[nodiscard]] bool fetch_previous(store::Store& store, Callback<> ready);
-  /// With prev_kv, if there is a previous version. Call only after fetch_previous() returned true.
+  /// Returns the encoded event with prev_kv, if there is a previous version. Call only after fetch_previous() returned
+  /// true.
   [[nodiscard]] const Buffer& with_previous();
 
  private:

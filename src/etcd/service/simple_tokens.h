@@ -38,7 +38,7 @@ class SimpleTokens {
     Instant expires;
   };
   const Duration time_to_live_;
-  std::map<std::string, Token> tokens_;  ///< by SHA-256
+  std::map<std::string, Token> tokens_;  ///< keyed by the SHA-256 of the token
   std::size_t clean_above_ = 64;         ///< expired tokens are removed when the map grows beyond this size
 };
 

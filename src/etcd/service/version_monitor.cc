@@ -50,7 +50,8 @@ void VersionMonitor::raise(Version version, std::vector<NodeId> members) {
                          service::ResponseCallback::to<&VersionMonitor::on_raised>(this));
 }
 
-/// Waits after a failure, because an immediate retry might fail for the same reason.
+/// Called when the raise_version command completes. After a failure it retries only after an election timeout, because
+/// an immediate retry might fail for the same reason.
 void VersionMonitor::on_raised(std::uint64_t, const service::Response& response) {
   is_raising_ = false;
   if (response.outcome == service::Outcome::ok) {

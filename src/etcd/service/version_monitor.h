@@ -1,9 +1,9 @@
 #pragma once
 // Raises the cluster version (base/version.h) when all members have published a newer running version.
 //
-// The first group stores the version in its state. The leader checks it whenever a member publishes itself, joins or
-// leaves, and when it is elected. Every replica reports a new version to its node, which refuses older programs from
-// then on.
+// The first group stores the version in its state. The leader checks whether it can be raised after its election, and
+// whenever a member publishes itself, joins or leaves. Every replica reports a new version to its node, which from then
+// on refuses to start with an older program.
 // Owned by the group's service, on the loop.
 
 #include "base/version.h"
@@ -32,7 +32,7 @@ class VersionMonitor {
 
   KvContext& context_;
   service::RequestEngine& engine_;
-  bool is_raising_ = false;  ///< a command is proposed but not applied yet
+  bool is_raising_ = false;  ///< a raise_version command is proposed but not applied yet
   env::Timer retry_timer_{context_.loop, Callback<>::to<&VersionMonitor::check_again>(this)};
   service::NextVersionMark mark_{context_, engine_, std::to_underlying(store::CommandKind::next_version_mark)};
 };

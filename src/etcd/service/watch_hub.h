@@ -25,8 +25,8 @@ namespace quorate::etcd {
 
 using WatcherId = std::uint64_t;  ///< unique in the hub; 0 means no watcher
 
-/// One event, with its previous version if the watcher requested it. `encoded` is the mvccpb.Event. All watchers that
-/// want the same form share it.
+/// One event, with its previous version if the watcher requested it. `encoded` is the mvccpb.Event, and is shared by
+/// all watchers with the same prev_kv setting.
 struct WatchEvent {
   const store::Event* event = nullptr;
   Buffer encoded;
@@ -57,7 +57,7 @@ struct WatchSpec {
   bool no_put = false;
   bool no_delete = false;
   bool progress_notify = false;
-  /// The watcher keeps this user after the token expires.
+  /// The client whose permissions apply. The watcher keeps running as this user even after the client's token expires.
   Client client{Instant::max()};
 };
 
@@ -66,14 +66,14 @@ class WatchHub {
   virtual ~WatchHub() = default;
   /// Checks whether the client of `spec` currently has permission to watch its keys.
   [[nodiscard]] virtual auth::AuthError check(const WatchSpec& spec) const = 0;
-  /// Requires that KvService::catch_up_state() is ok, that check() has passed, and that the frontend has validated
-  /// `spec`. Events are never delivered inside the call.
+  /// Creates a watcher. Requires that KvService::catch_up_state() is ok, that check() has passed, and that the frontend
+  /// has validated `spec`. Events are never delivered inside the call.
   virtual WatcherId create(const WatchSpec& spec, WatchSink& sink) = 0;
   virtual void cancel(WatcherId watcher) = 0;
   /// True if all `watchers` have received everything up to the current revision. `revision` is then set to that
   /// revision.
   [[nodiscard]] virtual bool all_synced(std::span<const WatcherId> watchers, std::int64_t& revision) const = 0;
-  /// The sink can take events again.
+  /// Called by a sink that was full, once it can take events again.
   virtual void on_sink_ready(WatchSink& sink) = 0;
   [[nodiscard]] virtual std::size_t watcher_count() const = 0;
   [[nodiscard]] virtual std::size_t slow_watcher_count() const = 0;

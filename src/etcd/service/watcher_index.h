@@ -28,7 +28,7 @@ class WatcherIndex {
   WatcherIndex(const WatcherIndex&) = delete;
   WatcherIndex& operator=(const WatcherIndex&) = delete;
 
-  /// `end` as in requests: empty for one key, "\0" for all keys from `key` on.
+  /// Adds a watcher. `end` has the meaning of range_end: empty for one key, "\0" for all keys from `key` on.
   void add(ByteView key, ByteView end, WatcherId watcher);
   /// The watcher must have been added with the same bounds.
   void remove(ByteView key, ByteView end, WatcherId watcher);

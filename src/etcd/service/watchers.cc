@@ -71,7 +71,8 @@ void Watchers::on_auth_changed() {
   if (!state.is_enabled() || QUORATE_INJECTED_BUG(watch_outlives_its_right)) {
     return;
   }
-  for (std::size_t slot = 0; slot < slots_.size(); ++slot) {  // a sink may add slots
+  // Iterate by index, because on_refused() may create watchers and so add slots.
+  for (std::size_t slot = 0; slot < slots_.size(); ++slot) {
     Watcher& watcher = slots_[slot];
     if (watcher.id == 0) {
       continue;
@@ -175,7 +176,7 @@ void Watchers::on_sink_ready(WatchSink& sink) {
   if (stream == streams_.end()) {
     return;
   }
-  // One slice may fill the sink again, so the order decides which watchers get anything.
+  // A single slice may fill the sink again, so the serving order decides which watchers make progress.
   const bool are_replays_first = stream->second.are_replays_first = !stream->second.are_replays_first;
   std::vector<std::tuple<bool, std::int64_t, WatcherId>> order;
   for (const WatcherId id : stream->second.watchers) {
@@ -292,7 +293,7 @@ void Watchers::flush(std::uint64_t) {
 void Watchers::flush_watcher(WatcherId id, std::vector<SharedEvent>& events, const std::vector<Hit>& hits) {
   Watcher* watcher = find(id);
   if (watcher == nullptr || watcher->first_hit == kNone) {
-    return;  // cancelled, or unsynced by now
+    return;  // the watcher was cancelled or became unsynced after the events were applied
   }
   const std::uint32_t first = std::exchange(watcher->first_hit, kNone);
   watcher->last_hit = kNone;
@@ -391,7 +392,7 @@ void Watchers::sync_watchers(std::uint64_t) {
     }
     watcher->is_queued = false;
     if (watcher->is_synced || watcher->is_fetching || !watcher->sink->can_take()) {
-      continue;  // on_sink_ready() or on_fetched() queues it again
+      continue;  // if the watcher is blocked, on_sink_ready() or on_fetched() queues it again
     }
     if (growing_ != 0 && watcher->next >= growing_) {
       late_.push_back(watcher->id);
@@ -418,7 +419,7 @@ void Watchers::release_slice(Watcher& watcher) {
   }
 }
 
-/// Freeing must be faster than reading, or released slices would pile up.
+/// Frees some events of the released slices. Each call frees more than a sync step reads, so the slices cannot pile up.
 void Watchers::free_events() {
   if (released_.empty()) {
     return;
@@ -456,7 +457,8 @@ bool Watchers::prepare_previous(Watcher& watcher) {
   return false;
 }
 
-/// Otherwise a watcher that was just served would always stay ahead of the watchers that on_sink_ready() queues.
+/// Removes the watchers of full sinks from the queue. If they stayed queued, a watcher that was just served would
+/// always remain ahead of the watchers that on_sink_ready() queues.
 void Watchers::unqueue_blocked(std::size_t from) {
   const auto is_blocked = [this](WatcherId id) {
     Watcher* watcher = find(id);
@@ -540,7 +542,8 @@ std::shared_ptr<Watchers::Slice> Watchers::read_slice(Watcher& watcher) {
   if (page.pending) {
     context_.trace(service::TracePoint::watcher_fetches, watcher.id);
     watcher.is_fetching = true;
-    watcher.next = std::max(watcher.next, page.next_revision);  // there are no matching events before it
+    // Skip the revisions that were already searched without finding a matching event.
+    watcher.next = std::max(watcher.next, page.next_revision);
     return nullptr;
   }
   QUORATE_ASSERT(
@@ -641,7 +644,7 @@ void Watchers::arm_progress(Stream& stream) {
 void Watchers::on_progress_timer(std::uint64_t number) {
   WatchSink* sink = sinks_.at(number);
   if (!touched_.empty()) {
-    flush(0);  // a notification must cover only delivered events
+    flush(0);  // deliver pending events first, so that the notification does not overtake them
   }
   const auto stream = streams_.find(sink);
   if (stream == streams_.end() || stream->second.number != number) {

@@ -8,12 +8,12 @@
 //
 // Invariants: those of watch_hub.h, and:
 //   1. A synced watcher has received everything below `next`, or will at the end of this loop iteration.
-//   2. An unsynced watcher has received everything below `next` and nothing above. It becomes synced only in a step in
-//      which nothing is applied.
+//   2. An unsynced watcher has received every revision below `next`, and none from `next` on. It becomes synced only in
+//      a step in which no command is applied.
 //   3. Sinks may create and cancel watchers while they receive events.
-//   4. When a full sink has capacity again, the watcher that is furthest behind is served first. So the watchers of a
-//      stream lag evenly. Every other time, watchers that replay history from before their creation come first, round
-//      robin.
+//   4. When a full sink has capacity again, the watcher that is furthest behind is served first, so the watchers of a
+//      stream lag evenly. On every second such occasion, watchers that replay history from before their creation are
+//      served first instead, round robin.
 // Owned by the group's service, on the loop.
 
 #include <cstdint>
@@ -38,8 +38,8 @@ class Watchers final : public WatchHub {
   void attach() { applied_ = context_.store->revision(); }
   void shut_down();
   void on_applied(std::int64_t revision, std::span<const store::Event> events);
-  /// The first changes of a large revision; on_applied() delivers the last changes. Watchers read such a revision from
-  /// the history, so that its events are not all created and encoded in one step.
+  /// Called with the first changes of a large revision; on_applied() gets the last changes. Watchers read such a
+  /// revision from the history, so that its events are not all created and encoded in one step.
   void on_first_events(std::int64_t revision, std::span<const store::Event> events);
   /// A snapshot brought the store to `revision`. Watchers read the missing revisions from the history (W-05).
   void on_replaced(std::int64_t revision);
@@ -59,9 +59,9 @@ class Watchers final : public WatchHub {
   static constexpr std::uint32_t kSlotBits = 28;
   static constexpr std::uint32_t kNone = 0xFFFF'FFFF;
   static constexpr std::size_t kSlicesPerIteration = 16;
-  static constexpr std::size_t kFirstSlice = 64;  ///< events; doubled while the events are small
+  static constexpr std::size_t kFirstSlice = 64;  ///< initial events per slice; doubled while the events are small
   static constexpr std::size_t kLargestSlice = 1024;
-  static constexpr std::size_t kManyEvents = 8192;  ///< a larger slice is prepared and freed incrementally
+  static constexpr std::size_t kManyEvents = 8192;  ///< a slice with more events is prepared and freed incrementally
   static constexpr std::size_t kSmallSliceBytes = 256U << 10;
   static constexpr std::size_t kLargeSliceBytes = 1U << 20;
   static constexpr std::size_t kMaxUnsyncedSiblings = 16;
@@ -82,21 +82,22 @@ class Watchers final : public WatchHub {
     WatcherId id = 0;  ///< 0 if the slot is free
     bool is_synced = false;
     bool is_queued = false;    ///< true if the watcher is in queue_
-    bool is_fetching = false;  ///< waiting for records
-    bool had_events = false;   ///< since the last progress notification was due
+    bool is_fetching = false;  ///< waiting for records to be read from the storage engine
+    bool had_events = false;   ///< events were sent since the last progress notification was due
     bool prev_kv = false;
     bool no_put = false;
     bool no_delete = false;
     bool progress_notify = false;
     auth::Caller::Kind caller = auth::Caller::Kind::anonymous;
     std::uint16_t slice_events = kFirstSlice;
-    /// Unsynced watchers on the same stream, capped at kMaxUnsyncedSiblings. They share a slice's byte budget.
+    /// The number of unsynced watchers on the same stream, capped at kMaxUnsyncedSiblings. They share a slice's byte
+    /// budget.
     std::uint8_t unsynced_siblings = 1;
-    std::uint32_t first_hit = kNone;  ///< the first event of this loop iteration, in hits_
+    std::uint32_t first_hit = kNone;  ///< index in hits_ of the watcher's first event in this loop iteration
     std::uint32_t last_hit = kNone;
     std::int64_t next = 0;
     std::int64_t created_at = 0;  ///< the store's revision when the watcher was created
-    std::int64_t served_at = 0;   ///< serving_order_ at its last slice, or at its creation
+    std::int64_t served_at = 0;   ///< the value of serving_order_ when the watcher was last served, or created
     WatchSink* sink = nullptr;
     Buffer key;
     Buffer end;
@@ -129,7 +130,7 @@ class Watchers final : public WatchHub {
   void hit(WatcherId id, const store::Event& event, bool& is_kept);
   void flush(std::uint64_t);
   void flush_watcher(WatcherId id, std::vector<SharedEvent>& events, const std::vector<Hit>& hits);
-  /// If `header_revision` is 0, each response gets the revision of its last event.
+  /// Sends the events in out_. If `header_revision` is 0, each response gets the revision of its last event.
   void send(Watcher& watcher, std::int64_t header_revision);
   void become_unsynced(Watcher& watcher, std::int64_t next);
   void resync_all();
@@ -176,21 +177,22 @@ class Watchers final : public WatchHub {
   std::vector<SharedEvent> new_events_;  ///< events of this loop iteration that some watcher wants
   std::vector<Hit> hits_;
   std::vector<WatcherId> touched_;  ///< watchers with hits, in order of their first hit
-  std::vector<WatcherId> found_;    ///< a member so that its memory is reused
+  std::vector<WatcherId> found_;    ///< scratch space for index lookups; kept to reuse its memory
   std::vector<WatchEvent> out_;
   bool is_flush_scheduled_ = false;
   bool is_flushing_ = false;
 
   std::deque<WatcherId> queue_;  ///< unsynced watchers that can make progress
   std::int64_t growing_ = 0;     ///< the large revision that is being applied; 0 if none
-  std::vector<WatcherId> late_;  ///< watchers waiting for the end of that revision
+  std::vector<WatcherId> late_;  ///< watchers that wait until revision `growing_` is fully applied
   env::Timer sync_timer_{context_.loop, Callback<>::to<&Watchers::sync_watchers>(this)};
   std::int64_t serving_order_ = 0;
-  std::vector<std::shared_ptr<Slice>> released_;  ///< large slices that no watcher needs
+  /// Large slices that are no longer needed, and are being freed incrementally.
+  std::vector<std::shared_ptr<Slice>> released_;
   /// The last slice of this sync_watchers() call, reused by the next watcher at the same revision.
   std::shared_ptr<Slice> last_slice_;
 
-  /// For lookups only. Its order is not deterministic, so it is never iterated.
+  /// Used only for lookups. It is ordered by pointer, which is not deterministic, so it must never be iterated.
   std::map<WatchSink*, Stream> streams_;
   std::map<std::uint64_t, WatchSink*> sinks_;  ///< by stream number
   std::uint64_t streams_made_ = 0;

@@ -88,7 +88,8 @@ std::string check_acknowledged(const History& history, const Operation& op) {
   return "";
 }
 
-/// V-09: no value appears at two revisions, no refused write appears, and every value was requested.
+/// V-09: checks that no value appears at two revisions, that no refused write appears, and that a client wrote every
+/// value.
 std::string check_changelog(const History& history) {
   const Authors authors(history);
   std::map<std::string, std::int64_t, std::less<>> seen;
@@ -118,7 +119,7 @@ std::string check_changelog(const History& history) {
   return "";
 }
 
-/// True if the response determines the operation's position in the order.
+/// True if the operation's response revision fixes its position in the linearization order.
 bool has_place(const Operation& op) {
   if (op.outcome != OperationOutcome::ok) {
     return false;
@@ -205,8 +206,8 @@ void apply(State& state, std::int64_t revision, const Changes& changes) {
   }
 }
 
-/// Checks the versions in the changelog: `version` counts the puts since the creation, and create_revision is the
-/// revision of the first put (2.1).
+/// Checks the versions in the changelog: `version` must count the puts since the key's creation, and create_revision
+/// must be the revision of the first put.
 std::string check_versions(const History& history) {
   const Authors authors(history);
   State state;

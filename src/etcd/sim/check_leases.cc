@@ -7,10 +7,10 @@
 namespace quorate::sim {
 namespace {
 
-/// The clients' knowledge about one lease.
+/// The facts about one lease that can be derived from the clients' operations.
 struct Lease {
   Instant kept_alive{};      ///< start of the last acknowledged grant or keep-alive
-  Instant last_requested{};  ///< end of the last renewal that may have succeeded; the TTL starts no later
+  Instant last_requested{};  ///< end of the last renewal that may have succeeded; an upper bound for the TTL's start
   bool granted = false;
   bool revoke_requested = false;  ///< a client requested a revoke whose outcome is success or unknown
   Instant revoke_invoked = Instant::max();
@@ -101,7 +101,7 @@ std::string check_leases(const History& history, std::int64_t ttl_seconds) {
         continue;
       }
       ended.insert(lease_id);
-      // This also finds a keep-alive that succeeded after the expiry, on a deposed leader (E-04).
+      // This check also catches a deposed leader that acknowledged a keep-alive after the lease had expired (E-04).
       const Instant applied = history.applied_at.at(revision);
       if (applied < lease->second.kept_alive + ttl && lease->second.revoke_invoked > applied) {
         return "E-03: " + change.key + " was deleted with " + name_of(lease_id) + " at revision " +

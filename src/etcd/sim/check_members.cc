@@ -41,7 +41,8 @@ std::string check_members(const History& history) {
   const std::vector<Response> responses = responses_of(history);
   struct Moment {
     Instant at;
-    /// False for the moment of the request. At equal times requests sort first, because the true order is unknown.
+    /// True for the response, false for its request. At equal times requests sort first, because the true order is
+    /// unknown.
     bool is_shown = false;
     const Response* response = nullptr;
   };

@@ -2,7 +2,8 @@
 // V-04, L-08: the revision that one member shows never decreases, even across restarts. A response has at least the
 // highest revision that the same member had shown before the request.
 //
-// So the state cannot regress either, because check_reads() compares each response with the state at its revision.
+// It follows that a member's visible state never goes backwards either, because check_reads() compares each response
+// with the state at its revision.
 
 #include <string>
 
@@ -10,7 +11,7 @@
 
 namespace quorate::sim {
 
-/// The first violation, or empty.
+/// Returns a description of the first violation, or an empty string.
 [[nodiscard]] std::string check_members(const History& history);
 
 }  // namespace quorate::sim

@@ -138,7 +138,8 @@ void Client::choose_operation(Operation& op) {
   op.value = writes_value ? next_value() : "";
 }
 
-/// Large values cover several sectors, so that a torn write keeps a part of them.
+/// Returns a unique value, padded to a random length. Large values span several disk sectors, so a torn write can
+/// persist only part of them.
 std::string Client::next_value() {
   std::string value = "c" + std::to_string(number_) + "." + std::to_string(sequence_ + 1);
   if (settings_.value_bytes_max > 0) {
@@ -149,7 +150,7 @@ std::string Client::next_value() {
 
 void Client::choose_lease_operation(Operation& op) {
   std::int64_t& lease = lease_[group_];
-  op.key = "lease";  // only names the operation
+  op.key = "lease";  // not a real key; it only labels the operation in the history
   if (lease == 0) {
     op.kind = OperationKind::lease_grant;
     op.argument = static_cast<std::int64_t>(number_ * 1'000'000 + sequence_ + 1);

@@ -21,7 +21,7 @@ namespace quorate::sim {
 
 struct WorkloadSettings {
   std::uint32_t clients = 5;
-  std::uint32_t first_client = 0;  ///< lower numbers belong to other clients
+  std::uint32_t first_client = 0;  ///< the number of the first client; lower numbers belong to other workloads
   std::uint32_t keys = 8;
   Duration think_min = std::chrono::microseconds(500);
   Duration think_max = std::chrono::milliseconds(11);
@@ -40,7 +40,7 @@ class Client {
   void start();
   /// Finishes the current operation and starts no other.
   void stop_starting() { stopping_ = true; }
-  /// One last put at the given node, for the liveness phase.
+  /// Starts one last put on the given node. The liveness phase uses it to check that the cluster still accepts writes.
   void start_final_put(std::uint32_t node, GroupId group);
 
   [[nodiscard]] bool is_idle() const { return !current_; }

@@ -31,7 +31,7 @@ class HistoryRecord {
   /// Returns 0 if the field is absent.
   [[nodiscard]] std::int64_t optional_number(std::string_view name);
   [[nodiscard]] std::uint32_t index(std::string_view name) { return static_cast<std::uint32_t>(number(name)); }
-  /// Nanoseconds of the recorder's monotonic clock.
+  /// Reads a field that holds a time, in nanoseconds of the recorder's monotonic clock.
   [[nodiscard]] Instant instant(std::string_view name) { return Instant(std::chrono::nanoseconds(number(name))); }
 
   template <class Value, std::size_t kCount>

@@ -89,8 +89,8 @@ WatchRecord read_watch(HistoryRecord& record) {
   return watch;
 }
 
-/// Parses the lines in order. `kv` belongs to the preceding operation, and `told` and `progress` to the preceding
-/// watch.
+/// Parses the lines in order. A `kv` line belongs to the preceding operation, and `told` and `progress` lines belong to
+/// the preceding watch.
 class Parser {
  public:
   /// Returns the line's error, or an empty string.

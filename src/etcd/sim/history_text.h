@@ -17,7 +17,7 @@ struct RecordedHistory {
   std::int64_t lease_ttl_seconds = 0;  ///< the TTL of every lease
 };
 
-/// The error is `invalid`, with the line and the reason.
+/// Parses a history file. Fails with ErrorCode::invalid, and an error text that gives the line number and the reason.
 [[nodiscard]] Result<RecordedHistory> parse_history(std::string_view text);
 
 }  // namespace quorate::sim

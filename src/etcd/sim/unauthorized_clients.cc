@@ -16,12 +16,12 @@ enum class UnauthorizedClients::Step : std::uint8_t {
   make_guest_root,
   grant_lease,
   write_secret,
-  look_for_traces,  ///< looks for effects of writes whose responses were lost
+  look_for_traces,  ///< checks whether an attacker's write took effect although its response was lost
   lock_out,
 };
 
 enum class UnauthorizedClients::Action : std::uint8_t {
-  // Harmless, so they are tried at any time
+  // Harmless actions, which the attackers try at any time
   range,
   own_range,
   watch,
@@ -30,13 +30,13 @@ enum class UnauthorizedClients::Action : std::uint8_t {
   list_users,
   lease_keys,
   put,
-  // Also harmless, and any user may do them
+  // Harmless actions that any authenticated user may perform
   status,
   members,
   linearizable_members,
   list_leases,
   renew_lease,
-  // Tried only after the lock-out
+  // Destructive actions, which an attacker tries only after it is locked out
   revoke_lease,
   erase,
   compact,
@@ -217,7 +217,8 @@ void UnauthorizedClients::take_step(std::uint64_t) {
   }
 }
 
-/// A step is retried until it is known to have succeeded. An earlier attempt may already have applied it.
+/// Handles the response to one of the owner's steps. A step is retried until it is known to have succeeded. Errors such
+/// as `user_exists` count as success, because an earlier attempt may already have been applied.
 void UnauthorizedClients::on_step(std::uint64_t, const service::Response& response) {
   if (std::exchange(owner_waits_at_, 0) == 0) {
     return;
@@ -328,7 +329,7 @@ void UnauthorizedClients::begin(FrontEnd& front_end, const Call& call, std::uint
 void UnauthorizedClients::on_response(std::uint64_t number, const service::Response& response) {
   const auto entry = calls_.extract(number);
   if (!entry) {
-    return;  // the process is ending
+    return;  // the call was dropped because its node's process is ending
   }
   const Call& call = entry.mapped();
   check_bytes(call, response.body.view());
@@ -339,7 +340,8 @@ void UnauthorizedClients::on_response(std::uint64_t number, const service::Respo
   if (call.is_locked_out && (call.action == Action::put || call.action >= Action::renew_lease)) {
     fail("AU-1", call, "was allowed after the lock-out");
   }
-  // A frontend builds these responses from the current state. Any user may see a lease that has no keys.
+  // Status and member list responses are built from the node's current state, so they count as showing its current
+  // revision. Lease queries are exempt, because any user may see a lease that has no keys.
   const bool shows_state = call.action >= Action::status && call.action <= Action::linearizable_members;
   const std::int64_t revision = shows_state ? running_.at(call.node)->service.store().revision() : response.revision;
   if (call.action != Action::lease_keys && (!newest_[call.by] || revision > newest_[call.by]->first)) {

@@ -5,8 +5,8 @@
 // user `guest`. Throughout, it writes secrets, which are attached to a one-hour lease.
 //
 // Invariants, which this class checks for each of the two attackers:
-//   AU-1. It changes nothing after it is locked out.
-//   AU-2. It never sees data that was written after that.
+//   AU-1. The attacker changes nothing after it is locked out.
+//   AU-2. The attacker never sees data that was written after its lock-out.
 // Other clients of the same store must bypass permission checks with etcd::Client::node().
 // Owned by a run; outlives the services' last callbacks.
 
@@ -40,7 +40,8 @@ class UnauthorizedClients {
   UnauthorizedClients(const UnauthorizedClients&) = delete;
   UnauthorizedClients& operator=(const UnauthorizedClients&) = delete;
 
-  /// The owner locks the attackers out at random times within `period`, or as soon after them as it can.
+  /// Starts the owner and the attackers. The two lock-outs are scheduled at random times within `period`, and happen as
+  /// soon after those times as the cluster allows.
   void start(Duration period);
   /// Stops starting new calls.
   void stop() { is_stopped_ = true; }
@@ -53,7 +54,7 @@ class UnauthorizedClients {
   [[nodiscard]] std::uint64_t refusals() const { return refusals_; }
 
  private:
-  /// In the order in which they are locked out.
+  /// The attackers, listed in the order in which they are locked out.
   enum Attacker : std::uint8_t { anonymous, guest };
   enum class Action : std::uint8_t;
   enum class Step : std::uint8_t;
@@ -81,8 +82,8 @@ class UnauthorizedClients {
 
   const Dependencies deps_;
   Random random_;
-  std::vector<std::unique_ptr<FrontEnd>> front_ends_;  ///< including those of terminated processes
-  std::map<std::uint32_t, FrontEnd*> running_;         ///< by node
+  std::vector<std::unique_ptr<FrontEnd>> front_ends_;  ///< all frontends, even of terminated processes
+  std::map<std::uint32_t, FrontEnd*> running_;         ///< the frontend of each running node
   bool is_stopped_ = false;
 
   Step step_{};
@@ -93,7 +94,8 @@ class UnauthorizedClients {
 
   std::map<std::uint64_t, Call> calls_;  ///< pending calls
   std::uint64_t last_call_ = 0;
-  /// By attacker: the successful call with the highest revision. It may complete before the owner's lock-out does.
+  /// For each attacker: its successful call with the highest revision. It is checked later, because the call may
+  /// complete before the owner learns the revision of the lock-out.
   std::array<std::optional<std::pair<std::int64_t, Call>>, 2> newest_;
   std::uint64_t refusals_ = 0;
 };

@@ -21,7 +21,7 @@ class Watcher : public etcd::WatchSink {
           std::uint32_t groups, std::uint32_t keys);
 
   void start();
-  /// Resumes at a live node if the watch ended. Called periodically, and when nodes restart.
+  /// Restarts the watch on a live node if it has ended. Called periodically, and when nodes restart.
   void revive();
   /// Makes the client read continuously from now on, so that it receives all events.
   void read_on();

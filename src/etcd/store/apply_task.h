@@ -12,7 +12,7 @@ struct ApplyTask {
   Command command;
   bool wants_reply = false;
   Reply reply;
-  Callback<> ready{};  ///< see StateMachine::apply()
+  Callback<> ready{};  ///< called when the records that a pending command needs have arrived; see StateMachine::apply()
 
   [[nodiscard]] CommandKind kind() const { return static_cast<CommandKind>(command.header.kind); }
   /// Fails the command. It must not have changed anything yet.

@@ -36,8 +36,8 @@ void AuthStore::apply(ApplyTask& task) {
   }
 }
 
-/// The log index in the token makes it unique. It also tells other nodes which entry they must apply before they can
-/// validate the token.
+/// Completes a new token by appending the log index, which makes the token unique. The index also tells other nodes
+/// which entry they must apply before they can validate the token.
 void AuthStore::assign_token(ApplyTask& task, const auth::Request& request) {
   const auth::AuthError auth_error = auth_.check_operation(task.command.caller, auth::Operation::authenticate, request);
   task.reply.failure = failure_of(auth_error);
@@ -56,7 +56,7 @@ Failure AuthStore::check(const ApplyTask& task) const {
                                           : check_permission(task.command.caller, task.kind(), task.command.request);
 }
 
-/// A malformed request passes this check. The error is reported when it is applied.
+/// A malformed request passes this check, and is rejected later when it is applied.
 Failure AuthStore::check_permission(const Caller& caller, CommandKind kind, ByteView request) const {
   switch (kind) {
     case CommandKind::put: {
@@ -86,7 +86,7 @@ Failure AuthStore::check_permission(const Caller& caller, CommandKind kind, Byte
       return read ? failure_of(auth_.check_operation(caller, static_cast<auth::Operation>(request.front()), *read))
                   : Failure::none;
     }
-    case CommandKind::publish_member:  // only nodes propose these
+    case CommandKind::publish_member:  // only nodes propose these commands, so they need no check
     case CommandKind::raise_version:
     case CommandKind::next_version_mark:
     case CommandKind::as_caller: break;
@@ -98,7 +98,7 @@ Failure AuthStore::may_use_lease(const Caller& caller, std::int64_t lease, Acces
   if (auth_.check_root(caller) == auth::AuthError::none) {
     return Failure::none;
   }
-  // Fast path: usually one permission covers all keys, so a put or a renewal need not check them one by one.
+  // Fast path: usually a single permission covers all keys of the lease, so they need not be checked one by one.
   const KeyEntry* first = leases_.first_key(lease);
   if (first == nullptr || auth_.check_range(caller, first->key(), std::string(leases_.last_key(lease)->key()) + '\0',
                                             access) == auth::AuthError::none) {

@@ -18,8 +18,9 @@ enum class CommandKind : std::uint8_t {
   delete_range = 2,    ///< etcdserverpb.DeleteRangeRequest
   txn = 3,             ///< etcdserverpb.TxnRequest
   compact = 4,         ///< etcdserverpb.CompactionRequest
-  lease_grant = 5,     ///< etcdserverpb.LeaseGrantRequest with its ID filled in; decided: the TTL in seconds
-  lease_revoke = 6,    ///< etcdserverpb.LeaseRevokeRequest; decided: see expired_in()
+  /// etcdserverpb.LeaseGrantRequest with its ID filled in. The header's `decided` field holds the TTL in seconds.
+  lease_grant = 5,
+  lease_revoke = 6,    ///< etcdserverpb.LeaseRevokeRequest; for the header's `decided` field, see expired_in()
   alarm = 7,           ///< etcdserverpb.AlarmRequest (ACTIVATE or DEACTIVATE)
   publish_member = 8,  ///< etcdserverpb.Member: the origin's name, client URLs and running version
   // since version 1
@@ -57,9 +58,9 @@ struct Command : group::Command {
   auth::Caller caller;
 };
 
-/// For the revocation of an expired lease: the term of the leader that saw the lease expire. The command takes effect
-/// only if its entry has this term. So a deposed leader cannot revoke a lease that its successor renewed. None if a
-/// client requested the revocation.
+/// For the revocation of an expired lease, returns the term of the leader that saw the lease expire. The command takes
+/// effect only if its log entry has this term, so a deposed leader cannot revoke a lease that its successor renewed.
+/// Returns the none term if a client requested the revocation.
 [[nodiscard]] inline Term expired_in(const group::CommandHeader& lease_revoke) { return Term(lease_revoke.decided); }
 
 /// Like group::decode_command, but also fails on an unknown kind. An as_caller command is unwrapped and returned with

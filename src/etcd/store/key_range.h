@@ -8,7 +8,7 @@ namespace quorate::etcd::store {
 struct KeyRange {
   ByteView from;
   ByteView to;          ///< exclusive end, unless `open`
-  bool single = false;  ///< exactly `from`
+  bool single = false;  ///< the range contains only the key `from`
   bool open = false;    ///< all keys >= from
 
   [[nodiscard]] bool contains(ByteView key) const { return single ? key == from : key >= from && (open || key < to); }

@@ -16,7 +16,8 @@ namespace quorate::etcd::store {
 
 class LeaseScan final : public IncrementalScan {
  public:
-  /// `pin` is invalidated when `leases` is replaced or destroyed. `head`: the encoded fields before the keys.
+  /// `head` holds the encoded response fields that precede the keys. `pin` reports is_lost() once `leases` is replaced
+  /// or destroyed.
   LeaseScan(LeaseTable& leases, std::int64_t id, Buffer head, std::shared_ptr<IncrementalScan> pin)
       : leases_(leases),
         cursor_(leases.open_cursor(id)),

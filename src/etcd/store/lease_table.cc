@@ -24,7 +24,8 @@ void LeaseTable::attach(KeyEntry& entry, std::int64_t id) {
     }
   }
   if (const auto lease = leases_.find(id); lease != leases_.end()) {
-    lease->second.keys.insert(lease->second.keys.end(), &entry);  // keys from a saved index arrive in order
+    // The end() hint makes loading a saved index fast, because its keys arrive in order.
+    lease->second.keys.insert(lease->second.keys.end(), &entry);
     lease->second.key_bytes += entry.key().size();
   }
   entry.set_lease(id);
@@ -58,7 +59,8 @@ std::shared_ptr<LeaseCursor> LeaseTable::open_cursor(std::int64_t id) {
   return cursor;
 }
 
-/// Merges the current keys of the lease with those that have changed.
+/// Reconstructs the keys that the lease had when the cursor was opened, by merging its current keys with
+/// `cursor.changed`.
 bool LeaseTable::next_keys(LeaseCursor& cursor, std::uint32_t field, group::Work& work, std::string& out) const {
   constexpr std::size_t kKeyBytesPerUnit = 128;
   const Lease revoked;

@@ -30,7 +30,7 @@ struct LeaseCursor {
 
 class LeaseTable {
  public:
-  /// False if the id is in use.
+  /// Adds a lease. Returns false if the id is already in use.
   bool grant(std::int64_t id, std::int64_t ttl) { return leases_.try_emplace(id, Lease{.ttl = ttl}).second; }
   [[nodiscard]] bool contains(std::int64_t id) const { return leases_.contains(id); }
   /// Removes the lease; its keys must have been detached.

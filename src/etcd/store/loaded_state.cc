@@ -133,7 +133,7 @@ Status LoadedState::add_revision(ByteView key, ByteView value) {
     return fail(ErrorCode::corrupt, "a revision's key has " + std::to_string(key.size()) + " bytes");
   }
   if (at.main > meta.revision) {
-    return {};  // the first part of a large revision; its command will be applied again
+    return {};  // skip the record: its large revision was only partly written, and the command will be applied again
   }
   const Result<RecordView> view = read_record(value);
   if (!view) {
@@ -183,7 +183,7 @@ bool LoadedState::begin_saved() {
   return true;
 }
 
-/// Drops the versions whose records were erased after the save.
+/// Adds a row of the saved index, then drops the key's versions whose records a compaction erased after the save.
 void LoadedState::add_saved(const IndexRow& row) {
   KeyEntry& entry = add_row(row);
   const std::size_t erased = entry.obsolete_at(saved_index->removed);

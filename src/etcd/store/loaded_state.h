@@ -52,7 +52,8 @@ class LoadedState {
   VersionRecord version_record;
   auth::AuthState auth;
   std::uint64_t size_bytes = 0;
-  /// False for a cluster that was restored with a bumped revision, until the next compaction.
+  /// True if a record exists at the compacted revision. False after a restore with a bumped revision, until the next
+  /// compaction.
   bool has_compacted_revision = false;
   std::optional<IndexHead> saved_index;  ///< the index that this state was built from, if any
   std::uint64_t read_bytes = 0;          ///< total size of the revision records passed to add()
@@ -71,7 +72,7 @@ class LoadedState {
   bool has_meta_ = false;
   std::optional<IndexHead> named_index_;
   std::string last_key_;
-  std::int64_t complete_above_ = -1;  ///< no later revision may be missing
+  std::int64_t complete_above_ = -1;  ///< every revision above this one must be present
   Revision expected_{2, 0};           ///< the revision that the next record above complete_above_ must have
 };
 

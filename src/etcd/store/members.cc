@@ -53,8 +53,8 @@ void Members::set_version(LogIndex index, VersionRecord record) {
   write_buffer_.put(index, write_buffer_.keys().version(), encode_version_record(record));
 }
 
-/// A member that is missing from `members` was removed, and its id is never reused. It is marked by a leading space in
-/// its URLs.
+/// Stores the members' URLs. A known member that is missing from `members` was removed, and its id is never reused.
+/// Removal is marked by a leading space in the stored URLs.
 void Members::configure(LogIndex index, std::span<const NodeId> members,
                         std::span<const group::MemberWithUrls> member_urls) {
   const auto keep = [this, index](NodeId node, ByteView text) {

@@ -4,7 +4,7 @@ namespace quorate::etcd::store {
 namespace {
 
 constexpr std::size_t kMaxCachedCounts = 128;
-constexpr std::size_t kMaxPageKeyBytes = 4096;  ///< longer keys would take too much memory
+constexpr std::size_t kMaxPageKeyBytes = 4096;  ///< ranges with longer bounds are not cached, to limit memory
 
 }  // namespace
 

@@ -16,7 +16,7 @@ namespace quorate::etcd::store {
 
 class RangeCountCache {
  public:
-  /// At `revision` there are `count` keys from `from` to the range_end `to`.
+  /// A cached count: at `revision`, the range with key `from` and range_end `to` contains `count` keys.
   struct Known {
     std::int64_t revision = 0;
     std::string from;
@@ -26,7 +26,7 @@ class RangeCountCache {
 
   /// Records that `range` has `count` keys at `revision`. If the cache is full, the oldest count is evicted.
   void add(const KeyRange& range, std::int64_t revision, std::int64_t count);
-  /// The count of the smallest range that has the same end as `range`, and contains it. Null if there is none.
+  /// Returns the cached count of the smallest range that contains `range` and has the same end. Null if there is none.
   [[nodiscard]] const Known* find(const KeyRange& range, std::int64_t revision) const;
 
  private:

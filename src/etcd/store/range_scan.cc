@@ -17,7 +17,7 @@ constexpr std::size_t kRunItems = 4096;        ///< items sorted in one step
 constexpr std::size_t kBatchItems = 4096;      ///< maximum records in one read
 constexpr std::size_t kBatchBytes = 1U << 20;  ///< a read stops after the record that reaches this size
 constexpr char kPairTag = 0x12;                // RangeResponse.kvs
-constexpr std::size_t kFlagBytes = 1;          // precedes the pair in a record's value
+constexpr std::size_t kFlagBytes = 1;          // size of the flag byte before the KeyValue in a record's value
 
 }  // namespace
 
@@ -92,7 +92,8 @@ bool RangeScan::choose(group::Work& work) {
       items_.push_back({&entry, sort_number(request_.sort_target, info)});
     }
   }
-  if (max > 0 && items_.size() == max) {  // more pages follow
+  // The limit was reached, so cache the remaining count for the next page.
+  if (max > 0 && items_.size() == max) {
     count_cache_.add(key_range(items_[max - 2].entry->key(), request_.range_end), revision_,
                      count_ - request_.limit + 1);
   }
@@ -109,7 +110,7 @@ bool RangeScan::comes_before(const Item& a, const Item& b) const {
   return descends ? b.number < a.number : a.number < b.number;
 }
 
-/// Sorts the items one run at a time. To sort by value, it reads the values first.
+/// Sorts the items in runs of kRunItems, one run at a time. When sorting by value, it first reads the run's values.
 group::WorkStatus RangeScan::sort_runs(group::Work& work, Callback<> ready) {
   if (request_.sort_target == RangeRequest::by_key) {
     return group::WorkStatus::done;
@@ -147,7 +148,8 @@ group::WorkStatus RangeScan::sort_runs(group::Work& work, Callback<> ready) {
   return group::WorkStatus::done;
 }
 
-/// Equal items stay in key order, because the runs are numbered in key order.
+/// Merges the sorted runs and applies the limit. The merge is stable: equal items stay in key order, because the runs
+/// are numbered in key order.
 bool RangeScan::merge_runs(group::Work& work) {
   const auto comes_later = [this](std::size_t a, std::size_t b) {
     const Item& left = items_[heads_[a]];

@@ -40,11 +40,12 @@ class IncrementalScan : public group::StreamedReply {
 };
 
 [[nodiscard]] bool has_filters(const wire::RangeRequest& request);
-/// Filtering and ordering for a Range, shared by small and large responses.
+/// True if the key passes the request's revision filters. Shared by small and large responses.
 [[nodiscard]] bool passes_filters(const wire::RangeRequest& request, const VersionInfo& info);
-/// True if the limit applies in key order.
+/// True if the request's limit selects the first keys in ascending key order, so the remaining keys need not be
+/// collected.
 [[nodiscard]] bool is_in_key_order(const wire::RangeRequest& request);
-/// The pair in a keys_only response, from the index alone. As in etcd 3.7, the lease is not filled in.
+/// Builds the KeyValue for a keys_only response from the index alone. As in etcd 3.7, the lease is not filled in.
 [[nodiscard]] inline wire::KeyValue key_only(const KeyEntry& entry, const VersionInfo& info) {
   return {.key = entry.key(),
           .create_revision = info.create_revision,
@@ -93,7 +94,7 @@ class RangeScan final : public IncrementalScan, public std::enable_shared_from_t
     bool is_fetching = false;
   };
 
-  /// These return false if the work budget is exhausted.
+  /// These three stages return false if the work budget runs out before they finish.
   [[nodiscard]] bool choose(group::Work& work);
   [[nodiscard]] bool merge_runs(group::Work& work);
   [[nodiscard]] bool measure(group::Work& work);
@@ -122,7 +123,8 @@ class RangeScan final : public IncrementalScan, public std::enable_shared_from_t
   std::deque<Buffer> values_;  ///< only when sorting by value
   std::size_t sorted_runs_ = 0;
   std::vector<std::size_t> heads_;  ///< for each run, the next item to merge
-  std::vector<std::size_t> heap_;   ///< runs with items left; the smallest on top
+  /// A heap of the runs with items left; the run with the smallest next item is on top.
+  std::vector<std::size_t> heap_;
   std::deque<Item> merged_;
 
   std::size_t shown_ = 0;  ///< number of items in the response

@@ -21,7 +21,7 @@
 namespace quorate::etcd::store {
 namespace {
 
-/// The size of the versions that the compactor has yet to remove. It visits all keys.
+/// Returns the total size of the versions that the compactor has yet to remove. This visits every key.
 std::uint64_t obsolete_bytes_of(const Mvcc& mvcc) {
   std::uint64_t bytes = 0;
   for (KeyIndex::Cursor at = mvcc.index().lower_bound({}); at.valid(); at.next()) {
@@ -132,7 +132,8 @@ class StoreImpl final : public Store {
   Writes writes_;
   Compactor compactor_;
   IndexSaver saver_;
-  /// Set after starting from a saved index: the size without obsolete versions, minus Mvcc::added_bytes() at that time.
+  /// Set after starting from a saved index that lists obsolete versions: the store's size without those versions, minus
+  /// Mvcc::added_bytes() at startup. See size_bytes().
   std::optional<std::uint64_t> size_before_additions_;
   HashJob hash_job_;
   Members members_;
@@ -174,7 +175,8 @@ group::WorkStatus StoreImpl::apply(const EntryId& id, const Buffer& command, gro
     QUORATE_ASSERT(id.index > applied_, "an entry is applied once", id.index, applied_);
     Result<Command> decoded = decode_command(command.view(), limits_.version);
     if (!decoded) {
-      // If this replica skipped a command that others understand, their states would differ.
+      // A command from a newer version must stop the node. If this replica skipped a command that other replicas apply,
+      // their states would diverge.
       QUORATE_ASSERT(decoded.error().code != ErrorCode::newer_format, decoded.error().text, id.index);
       applied_ = id.index;
       return group::WorkStatus::done;
@@ -235,7 +237,8 @@ bool StoreImpl::compact_step(std::size_t max_records) {
   hash_job_.step();
   const LogIndex index = task_ ? task_->id.index : applied_;
   const bool has_saved = saver_.end_if_done(index);
-  // A pass begins in the step that ends a save. Otherwise frequent Compact commands could cause nothing but saves.
+  // A compactor pass may need a newer saved index first. In the step that ends a save, the pass starts regardless.
+  // Otherwise frequent Compact commands could trigger save after save, and nothing would be removed.
   const bool pass_needs_save =
       !has_saved && !compactor_.is_in_pass() && mvcc_.compact_revision() > saver_.removable_revision();
   if (saver_.is_due() || pass_needs_save) {
@@ -252,7 +255,8 @@ bool StoreImpl::compact_step(std::size_t max_records) {
 }
 
 /// A saved index may list obsolete versions whose records are already erased. They must not count toward the quota, or
-/// a restart could raise the NOSPACE alarm. After the compactor's first pass, the size of `mvcc_` is the smaller one.
+/// a restart could raise the NOSPACE alarm. So a corrected size is used until the compactor's first pass makes
+/// `mvcc_.size_bytes()` the smaller of the two.
 std::uint64_t StoreImpl::size_bytes() const {
   return size_before_additions_ ? std::min(mvcc_.size_bytes(), *size_before_additions_ + mvcc_.added_bytes())
                                 : mvcc_.size_bytes();
@@ -302,14 +306,15 @@ Result<LogIndex> StoreImpl::finish_restore() {
   return restoring_->meta.applied;
 }
 
-/// The memory is freed in slices: see collect().
+/// Queues the loaded state for destruction. collect() frees its memory in slices.
 void StoreImpl::retire_loaded() {
   if (restoring_ != nullptr) {
     retired_.push_back(std::move(restoring_));
   }
 }
 
-/// Records never change, so those that a reader holds or fetches are valid for the new state too.
+/// Replaces the store's state with the loaded state. Records never change, so any records that a reader holds or is
+/// fetching remain valid.
 void StoreImpl::adopt_loaded() {
   LoadedState& loaded = *restoring_;
   writes_.end_command();

@@ -63,7 +63,7 @@ struct Reply {
   Failure failure = Failure::none;
   std::int64_t revision = 0;  ///< for the response header
   Buffer body;                ///< encoded fields of the response other than `header`
-  /// Set only if a command's response is large. `body` is empty in that case.
+  /// Set only if a command's response is too large for one buffer. `body` is empty in that case.
   std::shared_ptr<group::StreamedReply> streamed_reply{};
 };
 
@@ -72,7 +72,7 @@ struct Event {
   enum class Type : std::uint8_t { put = 0, erase = 1 };
   Type type = Type::put;
   Buffer key;
-  Buffer value;  ///< put only
+  Buffer value;  ///< set only for a put
   std::int64_t create_revision = 0;
   std::int64_t mod_revision = 0;  ///< main revision
   std::int64_t sub_revision = 0;
@@ -127,13 +127,14 @@ inline constexpr std::int64_t kMaxLeaseTtl = 9'000'000'000;
 
 /// Where and when a store saves its key index (docs/internals/decisions/saved-index.md).
 struct SavedIndexOptions {
-  /// If null, no index is read or saved. It must outlive the store, and must not run callbacks after the store is
-  /// destroyed.
+  /// The directory for the index files. If null, no index is read or saved. It must outlive the store, and must not run
+  /// callbacks after the store is destroyed.
   env::FileSystem* files = nullptr;
   std::uint64_t min_bytes = 64U << 20;      ///< a smaller store saves no index; see also IndexSaver::is_due()
-  std::uint64_t bytes_per_row = 256;        ///< the next save is due after this many record bytes per saved version
+  /// The next save is due once this many record bytes have been written for each row of the saved index.
+  std::uint64_t bytes_per_row = 256;
   std::size_t page_rows = 4096;             ///< maximum versions visited in one step
-  Callback<const Error&> on_failed_save{};  ///< optional; it must not call the store
+  Callback<const Error&> on_failed_save{};  ///< optional error callback; it must not call back into the store
 };
 
 /// Settings of one replica. Only min_lease_ttl affects the replicated state, and only for entries written before
@@ -141,12 +142,13 @@ struct SavedIndexOptions {
 struct StoreOptions {
   quorate::Version version = kNewestVersion;  ///< the version that this node runs as
   std::int64_t min_lease_ttl = 2;             ///< seconds; applies only to entries written before version 1
-  std::size_t recent_bytes = 64U << 20;       ///< written records that stay in memory after they reach the engine
+  /// Memory for recent records that are kept after being written to the engine.
+  std::size_t recent_bytes = 64U << 20;
   std::size_t cache_bytes = 32U << 20;        ///< cache for records read from the engine
   std::size_t max_read_keys = 4096;           ///< maximum keys that a Range visits in one step
   std::size_t max_read_bytes = 1U << 20;      ///< maximum record bytes that a Range reads in one step
   std::size_t max_events = 4096;              ///< maximum events in one observer call
-  Duration slow_command = std::chrono::milliseconds(100);  ///< StoreStats counts slower commands
+  Duration slow_command = std::chrono::milliseconds(100);  ///< commands that take longer count as slow in StoreStats
   SavedIndexOptions saved_index{};
 };
 
@@ -154,7 +156,7 @@ struct StoreOptions {
 struct HistoryPage {
   std::vector<Event> events;       ///< ascending; whole revisions unless next_sub > 0
   std::int64_t next_revision = 0;  ///< where to resume; above the current revision once all events were read
-  std::int64_t next_sub = 0;       ///< > 0 if the page ends inside next_revision, which is larger than a page
+  std::int64_t next_sub = 0;       ///< > 0 if the page ends partway through the large revision next_revision
   bool pending = false;            ///< records are being fetched; retry after the callback
 };
 
@@ -217,8 +219,8 @@ class Store : public group::StateMachine {
                                               auth::Access access) const = 0;
 
   /// Does a bounded slice of background work: physical compaction, saving the index, or a HashKV that a client is
-  /// waiting for. Returns true while work remains. Call it between loop iterations after a Compact, a pending hash_kv,
-  /// recover() and on_replaced(), and if is_index_due().
+  /// waiting for. Returns true while work remains. The owner must start calling it, between loop iterations, after a
+  /// Compact command, a pending hash_kv(), recover() or on_replaced(), and whenever is_index_due() is true.
   virtual bool compact_step(std::size_t max_records) = 0;
   /// True if enough has been written that the index should be saved.
   [[nodiscard]] virtual bool is_index_due() const { return false; }

@@ -11,7 +11,7 @@
 
 namespace quorate::etcd::store {
 
-/// Nanoseconds, 0.1 ms to 52 s.
+/// Histogram bucket bounds for apply latencies, in nanoseconds: 0.1 ms to 52 s.
 inline constexpr auto kApplyTimeBounds = doubling_bounds<20>(100'000);
 
 struct StoreStats {
@@ -23,7 +23,7 @@ struct StoreStats {
   std::uint64_t compacted_records = 0;
   std::int64_t saved_index_revision = 0;  ///< 0 if the store has no saved index
   std::uint64_t start_read_bytes = 0;     ///< size of the revision records read at startup
-  std::uint64_t slow_commands = 0;        ///< took longer than StoreOptions::slow_command
+  std::uint64_t slow_commands = 0;        ///< commands that took longer than StoreOptions::slow_command
   /// Apply latencies by command kind and success. The commands of a loop iteration are timed together, and each is
   /// recorded with the average.
   std::map<std::pair<CommandKind, bool>, Histogram> apply_times;
@@ -37,8 +37,8 @@ class ApplyCounts {
     ++counts_[2 * static_cast<std::size_t>(kind) + (succeeded ? 1 : 0)];
     ++total_;
   }
-  /// `took`: the total time of the commands since the last call. If there were none, the time belongs to an unfinished
-  /// command.
+  /// Records latencies for the commands that finished since the last call, which together took `took`. If no command
+  /// finished, the time is carried over to the next call.
   void on_time(Duration took, Duration slow, StoreStats& stats);
 
  private:

@@ -62,7 +62,8 @@ TxnScan::TxnScan(Buffer request, const KeyIndex& index, View& view, std::shared_
       begin_scan_(std::move(begin_scan)),
       comparisons_(request_, revision_) {}
 
-/// A scan counts work in keys, but comparisons count it in units of kKeysPerUnit keys.
+/// Runs the comparisons. It converts the work budget, because a scan counts work in keys and comparisons count it in
+/// units of kKeysPerUnit keys.
 group::WorkStatus TxnScan::compare(group::Work& work, Callback<> ready) {
   const std::uint64_t allowed = std::max<std::uint64_t>(work.left / kKeysPerUnit, 1);
   group::Work units{allowed};
@@ -93,7 +94,8 @@ void TxnScan::find_ranges(const wire::TxnRequest& txn, std::size_t& transaction)
 }
 
 group::WorkStatus TxnScan::prepare(group::Work& work, Callback<> ready) {
-  constexpr std::uint64_t kKeysOfCount = 4096;  // starting a scan with a limit may count this many keys
+  // Starting a scan with a limit may count up to this many keys, so it is charged as that much work.
+  constexpr std::uint64_t kKeysOfCount = 4096;
   if (!is_compared_ && !is_lost()) {
     if (const group::WorkStatus progress = compare(work, ready); progress != group::WorkStatus::done) {
       return progress;
@@ -112,7 +114,7 @@ group::WorkStatus TxnScan::prepare(group::Work& work, Callback<> ready) {
       return progress;
     }
     prepared_ += ranges_[prepared_]->is_lost() ? 0 : 1;
-    work.spend(1);  // a transaction may have many empty ranges
+    work.spend(1);  // charge even for an empty range, because a transaction may have many of them
     if (work.is_used_up()) {
       return group::WorkStatus::paused;
     }
@@ -126,7 +128,8 @@ group::WorkStatus TxnScan::prepare(group::Work& work, Callback<> ready) {
   return group::WorkStatus::done;
 }
 
-/// The store invalidates all range scans together. An individual scan can only fail while it is being prepared or read.
+/// Checking a few scans is enough. The store invalidates all range scans together, and an individual scan can fail only
+/// while it is being prepared or read.
 bool TxnScan::is_lost() const {
   const auto loses = [this](std::size_t range) { return range < ranges_.size() && ranges_[range]->is_lost(); };
   return (pin_ != nullptr && pin_->is_lost()) || loses(0) || loses(prepared_) || loses(range_);

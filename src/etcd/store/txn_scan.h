@@ -22,7 +22,7 @@ class TxnScan final : public IncrementalScan {
   using BeginScan = std::function<std::shared_ptr<IncrementalScan>(Buffer request)>;
 
   /// Reads at the view's current revision. `pin` is a scan at the compacted revision, which retains every version that
-  /// the request may read. Once `pin` is lost, `index`, `view` and `begin_scan` must no longer be used.
+  /// the request may read. Once `pin->is_lost()` is true, `index`, `view` and `begin_scan` must no longer be used.
   TxnScan(Buffer request, const KeyIndex& index, View& view, std::shared_ptr<IncrementalScan> pin,
           BeginScan begin_scan);
 
@@ -34,7 +34,7 @@ class TxnScan final : public IncrementalScan {
   [[nodiscard]] Failure failure() const override { return failure_; }
 
  private:
-  /// An encoded message without the fields of its ranges.
+  /// An encoded TxnResponse, with the bodies of its range responses left out.
   struct Message {
     std::string bytes;
     std::vector<std::size_t> ranges;  ///< for each range, the offset in `bytes` where its fields belong
@@ -55,7 +55,8 @@ class TxnScan final : public IncrementalScan {
   Comparisons comparisons_;
   bool is_compared_ = false;
   Failure failure_ = Failure::none;
-  std::vector<wire::RangeRequest> requests_;              ///< the ranges of the chosen branches
+  /// The Range requests on the branches that the comparisons selected.
+  std::vector<wire::RangeRequest> requests_;
   std::vector<std::shared_ptr<IncrementalScan>> ranges_;  ///< the range scans that have started
   std::size_t prepared_ = 0;                              ///< number of prepared ranges
   Message response_;

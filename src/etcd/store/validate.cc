@@ -53,8 +53,8 @@ Failure check(const RequestOp& op, std::size_t max_ops) {
   return Failure::key_not_found;
 }
 
-/// Checks the counts first, then the keys of compares, then the operations. A nested transaction is limited to the
-/// operations that remain of max_ops.
+/// Validates the operation counts first, then the keys of the compares, then the operations. A nested transaction may
+/// use only the part of `max_ops` that its parents have left.
 Failure check(const wire::TxnRequest& txn, std::size_t max_ops) {
   const std::size_t ops = std::max({txn.compare_count(), txn.success_count(), txn.failure_count()});
   if (ops > max_ops) {
@@ -77,7 +77,8 @@ Failure check(const wire::TxnRequest& txn, std::size_t max_ops) {
   return Failure::none;
 }
 
-/// Deleted keys as non-overlapping intervals, so that a hostile transaction costs O(n log n).
+/// A set of deleted keys, stored as non-overlapping intervals, so that validating even a hostile transaction costs O(n
+/// log n).
 class Intervals {
  public:
   /// Adds [from, end), or the single key `from` if `end` is empty. An interval that ends before it begins is ignored.

@@ -147,7 +147,8 @@ Buffer encode_alarm_reply(std::span<const AlarmMember> alarms) {
   });
 }
 
-/// `size`: the size of the fields that follow the response's header.
+/// Writes the start of one ResponseOp, up to and including its response header. `member` is its field number in the
+/// oneof, and `size` is the size of the fields that follow the header.
 void TxnReplyWriter::add_head(std::uint32_t member, std::int64_t revision, std::size_t size) {
   const std::size_t header = number_size(revision);
   const std::size_t response = message_size(header) + size;

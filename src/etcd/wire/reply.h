@@ -86,8 +86,8 @@ class TxnReplyWriter {
   void add_head(std::uint32_t member, std::int64_t revision, std::size_t size);
   void add_chunks(std::uint32_t member, std::int64_t revision, std::span<const Buffer> chunks);
 
-  std::vector<Buffer> chunks_;  ///< the bytes before responses_
-  std::string responses_;       ///< encoded field 3, once per operation
+  std::vector<Buffer> chunks_;  ///< finished chunks of the response, which precede responses_
+  std::string responses_;       ///< the encoded `responses` field (number 3), one element per operation
 };
 
 }  // namespace quorate::etcd::wire

@@ -59,8 +59,8 @@ struct CompareRequest {
   std::int32_t target = version;
   ByteView key;
   ByteView range_end;
-  /// The member of target_union that is set, as a Target; -1 if none. If it differs from the comparison's target, the
-  /// operand counts as missing.
+  /// Identifies which field of the `target_union` oneof is set, as a Target; -1 if none is. If it differs from
+  /// `target`, the operand counts as missing.
   std::int32_t operand_of = -1;
   std::int64_t operand = 0;
   ByteView operand_value;
@@ -94,8 +94,9 @@ struct RequestOp;
 class TxnFields {
  public:
   TxnFields() = default;
-  /// If `member` is 0, `source` is the transaction itself. Otherwise the transaction is the merge of all fields with
-  /// the number `member`, from `offset` on.
+  /// Iterates over the transaction's field number `wanted`. If `member` is 0, `source` is the encoded transaction.
+  /// Otherwise `source` is an enclosing message, and the transaction is the protobuf merge of all its fields with the
+  /// number `member`, from `offset` on.
   TxnFields(ByteView source, std::uint32_t member, std::size_t offset, std::uint32_t wanted);
   [[nodiscard]] bool next(CompareRequest& out);
   [[nodiscard]] bool next(RequestOp& out);
@@ -146,7 +147,8 @@ struct RequestOp {
   TxnRequest txn;
 };
 
-// False if the bytes are not a well-formed message; `out` is then undefined.
+// Each overload decodes a request. It returns false if the bytes are not a well-formed message; `out` is then
+// undefined.
 [[nodiscard]] bool read_request(ByteView bytes, RangeRequest& out);
 [[nodiscard]] bool read_request(ByteView bytes, PutRequest& out);
 [[nodiscard]] bool read_request(ByteView bytes, DeleteRangeRequest& out);

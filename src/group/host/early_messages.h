@@ -30,7 +30,7 @@ class EarlyMessages {
     Buffer bytes;
   };
 
-  /// Copies the bytes, so that the block in which they arrived is not kept.
+  /// Buffers a copy of the message, so that the receive buffer in which it arrived can be freed.
   void keep(Instant now, NodeId from, GroupId group, ByteView bytes);
   /// Removes and returns the group's messages, in their order.
   [[nodiscard]] std::vector<Message> take(Instant now, GroupId group);

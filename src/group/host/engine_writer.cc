@@ -9,7 +9,8 @@
 namespace quorate::group {
 namespace {
 
-/// While the node is writing, each log's share of the limits may shrink. So each flush also visits some parked clients.
+/// The number of parked clients that each flush revisits. While the node is writing, each group's share of the log
+/// limits may shrink, so a parked client may have to discard more.
 constexpr std::size_t kUnparkedPerFlush = 256;
 
 /// The time until the next batch. In the last batch, `entries` log entries changed `records` records. If many entries
@@ -37,8 +38,8 @@ EngineWriter::EngineWriter(EngineWriterConfig config, env::Clock& clock, env::Lo
       log_bytes_at_flush_(log.stats().bytes_written) {}
 
 void EngineWriter::add(EngineClient& client, LogIndex recovered, bool may_park) {
-  // The engine may contain more than its disk has, and a running flush may lack it too. Only after the next flush may
-  // the log be discarded up to `recovered`.
+  // The recovered records may not all be on disk yet, and a flush that is already running may not include them. So the
+  // log may be discarded up to `recovered` only after the next flush.
   client.write_progress = {.written = recovered, .may_park = may_park};
   if (!recovered.is_none()) {
     wait_flush(client);
@@ -182,7 +183,7 @@ void EngineWriter::start_flush() {
   log_bytes_at_flush_ = log_.stats().bytes_written;
   entries_since_flush_ = 0;
   flush_runs_ = true;
-  if (!anything) {  // only logs that could not be discarded yet, because a member was behind
+  if (!anything) {  // nothing to flush; only retry discarding the logs that were kept for a lagging member
     on_flushed(0, Status());
     return;
   }

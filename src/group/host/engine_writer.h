@@ -31,9 +31,9 @@ class EngineClient {
  public:
   virtual ~EngineClient() = default;
   [[nodiscard]] virtual LogIndex applied() const = 0;
-  /// The index that collect() will reach without further entries.
+  /// The index that collect() can reach if no further entries are applied.
   [[nodiscard]] virtual LogIndex collectable() const { return applied(); }
-  /// See StateMachine::additional_writes().
+  /// The number of applied writes beyond the first of each entry; see StateMachine::additional_writes().
   [[nodiscard]] virtual std::uint64_t additional_writes() const = 0;
   /// The last index whose records may be written now: applied, and durable in the log.
   [[nodiscard]] virtual LogIndex writable() const = 0;
@@ -42,30 +42,30 @@ class EngineClient {
   [[nodiscard]] virtual LogIndex collect(LogIndex limit, env::RecordBatch& batch) = 0;
   /// Called when the engine has received all records up to `write_progress.written`.
   virtual void on_written() = 0;
-  /// The engine has everything up to `durable` durably, so the log may be discarded up to there. Returns true when
-  /// nothing is left to discard.
+  /// Called when the engine has durably stored everything up to `durable`, so that the log may be discarded up to that
+  /// index. Returns true if nothing is left to discard.
   [[nodiscard]] virtual bool discard(LogIndex durable) = 0;
 
   /// The writer's progress for this client.
   struct WriteProgress {
     LogIndex written;
-    LogIndex flushing;  ///< `written` when the running flush began
+    LogIndex flushing;  ///< the value of `written` when the running flush began
     LogIndex durable;
     std::uint64_t additional_writes = 0;  ///< the value of additional_writes() that the writer has counted
     bool waits_write = false;             ///< the client is queued to write records
     bool waits_flush = false;             ///< the client is queued to flush records or to discard its log
     bool may_park = false;
-    std::uint64_t parked_as = 0;  ///< its key among the parked clients; 0: it is not parked
+    std::uint64_t parked_as = 0;  ///< the client's key in EngineWriter::parked_; 0: not parked
   } write_progress;
 };
 
 struct EngineWriterConfig {
-  Duration write_interval = std::chrono::milliseconds(10);  ///< longer while many entries change few records
+  Duration write_interval = std::chrono::milliseconds(10);  ///< extended while many entries change few records
   Duration flush_interval = std::chrono::milliseconds(5000);
   /// Flush early when the log has grown by this much since the last flush.
   std::uint64_t flush_after_log_bytes = 256U << 20;
-  /// Flush early also after this many entries or writes. Each takes memory in the log and in the engine until the
-  /// flush, however small it is.
+  /// Also flush early after this many entries or writes. Each of them, however small, takes memory in the log and in
+  /// the engine until the flush.
   std::uint64_t flush_after_entries = 65'536;
   /// Minimum interval between two flushes started by flush_soon(). Each flush creates a file in the engine.
   Duration shared_flush_interval = std::chrono::milliseconds(200);
@@ -76,16 +76,17 @@ class EngineWriter {
   EngineWriter(EngineWriterConfig config, env::Clock& clock, env::Loop& loop, env::RecordStore& records,
                const wal::Log& log, TraceSink& traces, Callback<const Error&> failed);
 
-  /// The engine has the client's records up to `recovered` durably. Call this before anything else. `may_park`: the
-  /// client calls unpark() whenever it may be able to discard more.
+  /// Registers a client whose records up to `recovered` are in the engine. Call this before any other method for that
+  /// client. With `may_park`, the writer stops polling a client that cannot discard its log yet; the client must call
+  /// unpark() whenever it may be able to discard more.
   void add(EngineClient& client, LogIndex recovered, bool may_park = false);
   /// Forgets the client. Must not be called from a method of that client.
   void remove(EngineClient& client);
-  /// The client has applied entries: the next round writes their records.
+  /// Called when the client has applied entries. Their records go into the next batch for the engine.
   void on_applied(EngineClient& client);
   void unpark(EngineClient& client);
   /// Like env::RecordStore::flush(), but one flush serves many callers, in the order of their calls. When `done` is
-  /// called, each client's WriteProgress is up to date. It is not called after a failure or stop().
+  /// called, each client's WriteProgress is up to date. `done` is not called after a failure or stop().
   void flush_soon(Callback<Status> done);
   void stop();
   /// The latencies of the engine's flushes.

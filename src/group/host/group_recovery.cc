@@ -20,7 +20,7 @@ namespace {
 
 constexpr Duration kRecoveredCheckInterval = std::chrono::milliseconds(100);
 
-/// The log says which generation of records belongs to the group.
+/// Returns the generation of the group's current records, as recorded in the log.
 Generation generation_of(const wal::RecoveredGroup* recovered) {
   if (recovered == nullptr || recovered->generation.is_none()) {
     return kFirstGeneration;
@@ -28,7 +28,7 @@ Generation generation_of(const wal::RecoveredGroup* recovered) {
   return QUORATE_INJECTED_BUG(keeps_old_generation) ? recovered->generation.previous() : recovered->generation;
 }
 
-/// The membership at the index that the state machine has applied. It is committed.
+/// Returns the membership at the state machine's applied index, which is therefore a committed membership.
 consensus::Membership applied_membership(const ReplicaStart& start) {
   const auto later =
       std::ranges::find_if(start.changes, [&start](const auto& change) { return change.first > start.applied; });
@@ -90,7 +90,7 @@ bool has_damaged_files(const StateMachine* state_machine) {
   return files != nullptr && files->is_damaged();
 }
 
-/// Changes `group` as the log was changed by PayloadRepair::replace_payloads().
+/// Updates the in-memory `group` to match the change that PayloadRepair::replace_payloads() made to the log.
 void begin_after_snapshot(wal::RecoveredGroup& group, const consensus::SnapshotReceived& snapshot) {
   const LogIndex last = snapshot.id.index;
   std::erase_if(group.entries, [last](const wal::LogEntry& entry) { return entry.id.index <= last; });
@@ -115,7 +115,7 @@ GroupRecovery::GroupRecovery(const HostConfig& config, wal::Recovery found, Host
       is_tail_open_(logged_.found().uncertain_tail),
       is_damage_open_(!logged_.found().damage.empty()) {}
 
-// ---- a replica's initial state  ---------------------------------------------------------------------------
+// ---- a replica's initial state ----------------------------------------------------------------------------
 
 Result<LogIndex> GroupRecovery::recover_state_machine(StateMachine* state_machine, Generation generation) {
   Result<LogIndex> applied = state_machine == nullptr ? Result<LogIndex>() : state_machine->recover(generation);
@@ -134,7 +134,7 @@ Result<ReplicaStart> GroupRecovery::recover(const GroupConfig& config, StateMach
   const bool is_half_removed = logged_.half_removed().contains(config.group);
   const bool may_bootstrap = config.bootstrap_membership && !is_half_removed;
   if (is_half_removed && config.may_be_uninitialized) {
-    recovered = &logged_.note_lost(config.group);  // an uninitialized replica votes too
+    recovered = &logged_.note_lost(config.group);  // an uninitialized replica would vote, so mark its promises as lost
   }
   const Origin origin{
       .has_bootstrap_records =
@@ -165,7 +165,7 @@ Result<ReplicaStart> GroupRecovery::recover_logged(const GroupConfig& config, St
     records.persisted_commit = take_persisted_commit(recovered);
   }
   if (origin.has_bootstrap_records && never_had_entries(recovered)) {
-    records.applied = {};  // these records do not come from this log
+    records.applied = {};  // the records were written by the parent group, not applied from this log
   }
   const bool returns = origin.is_fresh && (config.may_be_uninitialized || is_tombstone(recovered));
   std::vector<wal::LogEntry> lost = lacking(recovered, records.applied);
@@ -231,7 +231,8 @@ Status GroupRecovery::keep_only_self(const GroupConfig& config, wal::RecoveredGr
   return {};
 }
 
-/// `recovered`: the group's log after repair_log(); null for a group that is new on this node.
+/// Builds the replica's initial state and its core. `recovered` is the group's log after repair_log(), or null for a
+/// group that is new on this node.
 Result<ReplicaStart> GroupRecovery::make_start(GroupConfig config, wal::RecoveredGroup* recovered, LogRepair repair,
                                                const Records& records, bool is_uncertain) {
   Result<consensus::PersistedState> state =
@@ -300,7 +301,8 @@ bool GroupRecovery::receives_snapshot(GroupId group) const {
   return replica != nullptr && replica->receives_snapshot_since().has_value();
 }
 
-/// The log ends where it ended before the damage, so the replica starts as if there had been none.
+/// Starts a replica whose lost payloads have been restored. Its log ends where it did before the damage, so the replica
+/// starts as if there had been no damage.
 void GroupRecovery::on_repaired(GroupId group, std::span<const wal::LogEntry> entries,
                                 const std::optional<consensus::SnapshotReceived>& snapshot) {
   auto node = repairing_.extract(group);
@@ -360,7 +362,7 @@ void GroupRecovery::start_added(std::uint64_t number) {
   const GroupId group(number);
   const HostedGroups::Hosted* hosted = groups_.find(group);
   if (hosted == nullptr || groups_.is_stopped() || hosted->runtime->is_started()) {
-    return;  // removed in the same loop iteration, or added during start_all()
+    return;  // the group was removed in the same loop iteration, or start_all() has already started it
   }
   members_.learn_logged();
   if (payload_repair_.is_repairing(group) && node_.mesh->links().empty()) {
@@ -378,7 +380,8 @@ void GroupRecovery::start_added(std::uint64_t number) {
 
 // ---- groups that only the log knows ---------------------------------------------------------------------------
 
-/// A lost frame may have brought the replica back. Then its records may be the last copy, so they are kept.
+/// If a tombstone is damaged, a lost frame may have added the replica again. Its records may then be the last copy of
+/// the data, so they are kept.
 Status GroupRecovery::check_tombstones() {
   for (const GroupId group : logged_.retired()) {
     wal::RecoveredGroup& found = *logged_.find(group);
@@ -395,7 +398,8 @@ Status GroupRecovery::check_tombstones() {
   return {};
 }
 
-/// A range may be needed again at once, so its removal does not wait for a flush if no record is left.
+/// A range may have to be added again at once, so if none of its records are left, its removal is finished without
+/// waiting for a flush.
 void GroupRecovery::resume_removals() {
   for (const GroupId group : std::set(logged_.half_removed())) {
     logged_.note_removed(group);

@@ -39,7 +39,8 @@ class GroupRecovery final : private PayloadRepairOwner {
   /// Checks the group's log and records, and determines the initial state of its state machine and core.
   /// `state_machine`: null for a group without a log, which has no records.
   [[nodiscard]] Result<ReplicaStart> recover(const GroupConfig& config, StateMachine* state_machine);
-  /// Call it when the links exist. `is_alone`: there is no other node that could send payloads.
+  /// Starts all replicas. Call it once the links exist. `is_alone`: there is no other node that could send lost
+  /// payloads.
   void start_all(bool is_alone);
   /// Like start_all(), for one group that was added later.
   void start_added(std::uint64_t number);
@@ -50,9 +51,9 @@ class GroupRecovery final : private PayloadRepairOwner {
   /// Continues the removals that the last incarnation has not finished.
   void resume_removals();
 
-  /// For an absent or retired group: the highest generation of which the engine may have records.
+  /// Returns the highest generation for which the engine may still have records of an absent or retired group.
   [[nodiscard]] Generation last_generation_of_absent(GroupId group);
-  /// For an absent or retired group: its loss once its entries are deleted.
+  /// Returns the Loss that an absent or retired group will have once its log entries are deleted.
   [[nodiscard]] consensus::Loss loss_of_absent(GroupId group);
 
   [[nodiscard]] LoggedGroups& logged() { return logged_; }
@@ -70,15 +71,15 @@ class GroupRecovery final : private PayloadRepairOwner {
     Generation highest;           ///< the highest generation of which there may be records
     LogIndex persisted_commit{};  ///< see Replica::persist_commit()
   };
-  /// The reasons why a replica may start with a new log.
+  /// Facts that decide whether a replica may start with a new log.
   struct Origin {
     bool has_bootstrap_records = false;  ///< the records of GroupConfig::bootstrap_membership exist
-    bool is_fresh = false;               ///< the log has nothing of the group, or only its removal or its tombstone
+    bool is_fresh = false;               ///< the log has no data for the group, or only its removal or tombstone
   };
   /// A group whose replica starts only after other nodes have sent the payloads that its log lacks.
   struct Repairing {
     GroupConfig config;
-    wal::RecoveredGroup whole;  ///< the group's records in the log; payloads of configurations only
+    wal::RecoveredGroup whole;  ///< the group's recovered log; only configuration entries keep their payloads
     Records records;
   };
 
@@ -98,8 +99,8 @@ class GroupRecovery final : private PayloadRepairOwner {
                                                     wal::RecoveredGroup& recovered, Records records, Origin origin);
   [[nodiscard]] Status keep_only_self(const GroupConfig& config, wal::RecoveredGroup& recovered, LogRepair& repair,
                                       bool lacks_payloads) const;
-  /// Runs at intervals until all damage is repaired. Notifies the log when every replica knows where its log ends, and
-  /// when every replica has recorded its losses. Reports each loss whose repair is durable.
+  /// Runs at intervals until all damage is repaired. Notifies the log when no replica has an uncertain tail any more,
+  /// and when every replica has recorded its losses. Also reports each loss whose repair has become durable.
   void check_recovered(std::uint64_t);
 
   const HostConfig& config_;
@@ -111,10 +112,11 @@ class GroupRecovery final : private PayloadRepairOwner {
   Router& router_;
   PayloadRepair payload_repair_;
   std::map<GroupId, Repairing> repairing_;
-  std::set<GroupId> watched_;  ///< includes every replica with a loss or an uncertain end
+  /// Groups that check_recovered() polls: at least all with lost data or an uncertain tail.
+  std::set<GroupId> watched_;
   env::Timer timer_{node_.loop, Callback<>::to<&GroupRecovery::check_recovered>(this)};
   bool is_tail_open_;    ///< the log's end is uncertain, and Log::tail_settled() was not called yet
-  bool is_damage_open_;  ///< the log keeps damaged segments until it is notified that the losses are recorded
+  bool is_damage_open_;  ///< the log is keeping damaged segments until Log::damage_recorded() is called
   bool found_damaged_records_ = false;
 };
 

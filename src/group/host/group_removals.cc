@@ -11,7 +11,7 @@ namespace quorate::group {
 using wal::LogOp;
 
 void GroupRemovals::begin(GroupId group, std::unique_ptr<CoreDriver> replica, Generation next, Callback<> removed) {
-  // The log confirms only frames that have a write sequence number. No replica waits for this one.
+  // Pass a dummy write sequence number, because the log confirms only frames that have one.
   node_.log.append(group, WriteSeq(1), {{.kind = LogOp::Kind::remove_group, .generation = next}});
   removals_.insert_or_assign(
       group, Removal{.replica = std::move(replica), .removed = removed, .removal_frame = node_.log.added_frames()});
@@ -39,7 +39,7 @@ void GroupRemovals::on_durable(GroupId group) {
   const auto found = removals_.find(group);
   if (found == removals_.end() || found->second.removal_frame == 0 ||
       node_.log.durable_frames() < found->second.removal_frame) {
-    return;  // a frame from before the removal
+    return;  // the confirmed frame precedes the removal frame, so keep waiting
   }
   found->second.removal_frame = 0;
   delete_records(group);

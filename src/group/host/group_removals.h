@@ -27,9 +27,10 @@ class GroupRemovals {
  public:
   explicit GroupRemovals(HostContext& node) : node_(node) {}
 
-  /// `replica` is stopped; null if this node had none. `next`: a generation above all that the group has used.
+  /// Starts to remove a group. `replica` must be stopped, or null if this node had no replica. `next` is a generation
+  /// above all that the group has used.
   void begin(GroupId group, std::unique_ptr<CoreDriver> replica, Generation next, Callback<> removed);
-  /// Like begin(), but the log keeps `tombstone` of the group.
+  /// Like begin(), but writes the operations in `tombstone` to the log, which keeps them after the removal.
   void retire(GroupId group, std::unique_ptr<CoreDriver> replica, std::vector<wal::LogOp> tombstone,
               Callback<> removed);
   /// Resumes a removal that the log recorded before this node started.

@@ -30,7 +30,7 @@ ReplicaLimits limits_of(const HostConfig& config) {
   ReplicaLimits limits;
   limits.max_uncommitted_bytes = config.max_uncommitted_bytes;
   limits.uncommitted_share_bytes = config.max_uncommitted_bytes;
-  // Even a follower that is not behind may have this much in flight.
+  // Even a follower that keeps up may have this many bytes in flight, so a smaller lag must not throttle writes.
   limits.throttle.near_bytes = config.max_uncommitted_bytes + config.max_uncommitted_bytes / 2;
   limits.throttle.snapshot_bytes = config.log_catch_up_bytes / 2;
   // A message with its entries must fit into one frame of the links, so leave room for the rest of the message.
@@ -134,14 +134,14 @@ class HostImpl final : public Host, private ReplicaOwner, private wal::LogEvents
 
   [[nodiscard]] const LoggedGroups& logged() const { return recovery_.logged(); }
   [[nodiscard]] const HostedGroups::Hosted& hosted(GroupId group) const;
-  /// `state_machine`: null for a group without a log.
+  /// Checks that the group may be added, and recovers it. `state_machine` is null for a group without a log.
   [[nodiscard]] Result<ReplicaStart> recover(const GroupConfig& config, StateMachine* state_machine);
   void add(GroupId group, HostedGroups::Hosted hosted);
   void share_limits();
   [[nodiscard]] Status leave(GroupId group, Leaving how);
   void stop_leaving(std::uint64_t number);
   void on_flushed_for_removal(std::uint64_t number, Status) { stop_leaving(number); }
-  /// `replica`: stopped; null for a group that has none. `loss`: for the tombstone.
+  /// `replica` must be stopped, or null if the group has none. `loss` is recorded in the tombstone, if one is left.
   void begin_removal(GroupId group, std::unique_ptr<CoreDriver> replica, const consensus::Loss& loss);
   void on_engine_failed(std::uint64_t, const Error& reason);
   void on_damage_found(std::uint64_t, const Scrubber::Damage& damage);
@@ -153,7 +153,7 @@ class HostImpl final : public Host, private ReplicaOwner, private wal::LogEvents
   ReplicaLimits limits_;
   ReplicaLimits range_limits_;
   std::size_t ranges_ = 0;
-  std::uint64_t groups_with_entries_ = 0;  ///< at the last share_limits()
+  std::uint64_t groups_with_entries_ = 0;  ///< the value of LogStats::groups_with_entries at the last share_limits()
   RateLimiter rate_limiter_;
   SliceBudget slices_;
   SnapshotSlots sending_slots_;
@@ -284,8 +284,8 @@ void HostImpl::add(GroupId group, HostedGroups::Hosted hosted) {
   }
 }
 
-/// The ranges together have the same limits as all other groups together. Most ranges are idle and have no entries, so
-/// they do not count.
+/// Divides the node's limits among the groups. All ranges together get the same budget as all other groups together.
+/// Ranges without log entries, which most idle ranges are, take no share.
 void HostImpl::share_limits() {
   const auto share = [this](ReplicaLimits& limits, std::uint64_t groups) {
     const std::uint64_t count = std::max<std::uint64_t>(groups, 1);
@@ -299,7 +299,8 @@ void HostImpl::share_limits() {
   share(range_limits_, groups_with_entries_);
 }
 
-/// The caller may be a function of the group's own service, so the work begins in the next loop iteration.
+/// Requests the removal of a group. The caller may be the group's own service, so the removal begins only in the next
+/// loop iteration.
 Status HostImpl::leave(GroupId group, Leaving how) {
   const std::string name = "group " + std::to_string(group.value());
   if (leaving_.contains(group) || removals_.contains(group)) {

@@ -56,15 +56,16 @@ struct GroupConfig {
   GroupId group;
   consensus::CoreFactory factory;
   consensus::CoreConfig core;
-  /// Set if another group's entry has written this group's records. They are at index 1, in the first generation, with
-  /// these members. If the log has nothing of the group, or only an uninitialized replica's state, it begins as after a
-  /// snapshot at that index; term and vote are kept. If the log has more, it is used as it is.
+  /// Set if this group's initial records were written by an entry of another group (its parent). The records are at
+  /// index 1, in the first generation, and have this membership. If the log has no data for the group, or only an
+  /// uninitialized replica's state, the log begins as if after a snapshot at index 1, keeping term and vote. If the log
+  /// has more, it is used as it is.
   std::optional<consensus::Membership> bootstrap_membership{};
-  /// The caller guarantees that no frame lost to disk damage belonged to this group.
+  /// If true, the caller guarantees that no log frame lost to disk damage belonged to this group.
   bool is_new = false;
-  /// If the log begins after the applied index of the records, the replica starts uninitialized with Loss::tail. If
-  /// false, the group is refused. An uninitialized replica has an empty core.initial_membership. It votes, never
-  /// campaigns, and gets a snapshot.
+  /// Decides what happens if the group's log begins after the applied index of its records. If true, the replica starts
+  /// uninitialized, with Loss::tail. If false, the group is refused. An uninitialized replica has an empty
+  /// core.initial_membership. It votes, never campaigns, and gets a snapshot.
   bool may_be_uninitialized = false;
 };
 
@@ -83,24 +84,24 @@ struct HostConfig {
   std::size_t max_uncommitted_bytes = 64U << 20;
   std::size_t max_unsynced_bytes = 64U << 20;  ///< limit for unsynced log bytes; above it, proposals fail with `busy`
   std::uint64_t apply_slice_work = 2048;       ///< initial estimate of the work per slice; see ReplicaLimits
-  /// Number of entries that each group's log keeps for absent members, although the engine has them. A member that
-  /// needs older entries gets a snapshot. The groups share the byte limit evenly.
+  /// Number of entries that each group's log retains for disconnected members, even though the engine has already
+  /// stored them. A member that needs older entries gets a snapshot. The groups share the byte limit evenly.
   std::uint64_t log_tail_entries = 250'000;
   std::uint64_t log_tail_bytes = 64U << 20;
-  /// A member may catch up from the log or from a snapshot. The log keeps everything that it still needs, until the
-  /// node's log reaches one of these limits. Each entry also takes about 64 bytes of memory.
+  /// While a member catches up, from the log or from a snapshot, the log retains every entry that the member still
+  /// needs, until the node's log reaches one of these limits. Each entry also takes about 64 bytes of memory.
   std::uint64_t log_catch_up_entries = 1'000'000;
   std::uint64_t log_catch_up_bytes = 2ULL << 30;
-  /// For this time after a member lost its link, the tail may grow to log_catch_up_bytes. So a member that restarts
-  /// needs no snapshot.
+  /// For this long after a member's link goes down, the log retains up to log_catch_up_bytes for it, so that a member
+  /// that merely restarts needs no snapshot.
   Duration away_after = std::chrono::seconds(60);
   /// True if the records were damaged and moved aside. A replica whose log has discarded entries then starts empty, and
   /// other members send its state. If false, such a log is refused.
   bool records_quarantined = false;
-  bool force_new_cluster = false;  ///< this node becomes the only member of its groups: sole_member.h
+  bool force_new_cluster = false;  ///< make this node the only member of its groups; see sole_member.h
   Duration scrub_interval{};       ///< interval at which log and records are scrubbed; 0: never
   SnapshotLimits snapshots;
-  std::uint64_t snapshot_bytes_per_second = 0;  ///< all snapshots of the node together; 0: no limit
+  std::uint64_t snapshot_bytes_per_second = 0;  ///< rate limit for all snapshots that the node sends; 0: no limit
 };
 
 /// Progress of a snapshot transfer, for log lines: reported at its start, at its end, and at intervals in between.
@@ -120,38 +121,39 @@ class GroupEvents {
  public:
   virtual ~GroupEvents() = default;
   virtual void on_role_changed(const consensus::RoleChanged& change) = 0;
-  /// See consensus::Dropped; for proposals and for reads.
+  /// Called when a proposal or a read has ended without a result; see consensus::Dropped.
   virtual void on_dropped(RequestId request_id, consensus::Dropped::Outcome outcome) = 0;
-  /// The first entry of this term was applied here. So every entry of an earlier term is now applied, in a snapshot, or
-  /// lost forever. Called only for protocols that guarantee this (ids_identify_prefix).
+  /// Called when this replica has applied the first entry of `term`. Every entry of an earlier term is now applied,
+  /// covered by a snapshot, or lost forever. Called only for protocols that guarantee this (ids_identify_prefix).
   virtual void on_term_applied(Term /*term*/) {}
-  /// The read may be served now: everything up to its index was applied here.
+  /// Called when a read may be served, because this replica has applied the log up to its read index.
   virtual void on_read_ready(RequestId request_id) = 0;
-  /// A message of this group's service from the same group's service on another node.
+  /// Delivers a message that the same group's service on another node has sent.
   virtual void on_service_message(NodeId from, Buffer message) = 0;
   virtual void on_peer_down(NodeId node) = 0;
   /// See consensus::ConfigurationChanged: called when the configuration takes effect, and again when it is committed.
   virtual void on_configuration_changed(const consensus::ConfigurationChanged& /*change*/) {}
-  /// The requested membership change was not appended.
+  /// Called when a requested membership change was refused and not appended to the log.
   virtual void on_reconfiguration_refused(RequestId /*request_id*/, consensus::ReconfigureRefusal /*reason*/) {}
   virtual void on_snapshot_event(const SnapshotEvent& /*event*/) {}
-  /// Other members have restored all data that this replica lost to disk damage (consensus::Loss).
+  /// Called when other members have restored all data that this replica lost to disk damage (consensus::Loss).
   virtual void on_loss_repaired() {}
-  /// See Replica::note_local_read().
+  /// True if clients currently read or watch this replica's local state; see Replica::note_local_read().
   [[nodiscard]] virtual bool has_local_readers() const { return false; }
 };
 
-/// Called when the node must stop. The error says what failed, what it means and what to do. The host is still running
-/// during the call: destroy it later.
+/// The events that a host reports to its node. on_stopped() is called when the node must stop; the error says what
+/// failed, what it means and what to do. The host is still running during that call, so destroy it later.
 class HostEvents {
  public:
   virtual ~HostEvents() = default;
   virtual void on_stopped(const Error& reason) = 0;
   virtual void on_peer_rejected(NodeId node, std::string_view reason) = 0;
   virtual void on_link_event(NodeId /*node*/, peer::LinkEvent /*event*/) {}
-  /// This node is no longer a member of the cluster. It may run until it is stopped, but the members ignore it.
+  /// Called when this node has been removed from the cluster. It may keep running, but the members ignore it.
   virtual void on_removed(std::string_view reason) = 0;
-  /// A node without data asks to be added with these peer URLs, or asks for the URLs that belong to this name.
+  /// Called when a node without data asks to be added with these peer URLs, or asks for the URLs listed under this
+  /// name.
   virtual JoinResponse on_join_request(std::string_view /*urls_or_name*/) { return {}; }
   /// See peer::MeshEvents::member_names().
   [[nodiscard]] virtual std::vector<peer::MemberNames> member_names() { return {}; }
@@ -164,10 +166,10 @@ class Host {
                                                           HostEvents& events);
   virtual ~Host() = default;
 
-  /// Adds a group with its state machine (already constructed over environment.records) and its service. Both outlive
-  /// the host, or the group's removal. Blocking: recovers the group. If the node is already running, the replica starts
-  /// in the next loop iteration, so that its service can be attached first. ErrorCode::busy: the group is still being
-  /// removed.
+  /// Adds a group with its state machine (already constructed over environment.records) and its service. Both must stay
+  /// alive until the host is destroyed or the group's removal has finished. Blocking: recovers the group. If the node
+  /// is already running, the replica starts in the next loop iteration, so that its service can be attached first.
+  /// ErrorCode::busy: the group is still being removed.
   [[nodiscard]] virtual Status add_group(GroupConfig config, StateMachine& state_machine, GroupEvents& events) = 0;
   /// Like add_group(), for a protocol without a log.
   [[nodiscard]] virtual Status add_cells(GroupConfig config, CellStateMachine& state_machine, CellEvents& events) = 0;
@@ -181,20 +183,22 @@ class Host {
   /// Like remove_group(), but leaves a tombstone with the term, the vote and the last entry's id. So the group may be
   /// added again: it then starts uninitialized, with Loss::tail.
   [[nodiscard]] virtual Status retire_group(GroupId group, Callback<> removed) = 0;
-  /// The groups with a tombstone, ascending. They are not absent. remove_group() deletes a tombstone.
+  /// The groups that have a tombstone, in ascending order. absent_groups() does not list them. remove_group() deletes a
+  /// tombstone.
   [[nodiscard]] virtual std::vector<GroupId> retired_groups() const = 0;
   /// The groups that have a replica here, ascending.
   [[nodiscard]] virtual std::vector<GroupId> groups() const = 0;
   [[nodiscard]] virtual bool has_group(GroupId group) const = 0;
-  /// The groups that have data in the log but were not added. The log keeps their data, and so old segments, until they
-  /// are added or removed. Until then, each start reports the damage that recovery found.
+  /// The groups that have data in the log but have not been added. The log keeps their data, and therefore old
+  /// segments, until they are added or removed. Until then, every start reports again the damage that recovery found.
   [[nodiscard]] virtual std::vector<GroupId> absent_groups() const = 0;
-  /// The member URLs that the state machine has stored; a member without URLs was removed. Called before start(), and
-  /// after a snapshot brought a newer state. URLs in the log are newer and take precedence.
+  /// Passes in the member URLs that the state machine has stored; empty URLs mean that the member was removed. Called
+  /// before start(), and after a snapshot has installed a newer state. URLs in the log are newer and take precedence.
   virtual void learn_member_urls(std::span<const consensus::MemberUrls> member_urls) = 0;
   /// The URLs of the members and of other nodes that were connected, ordered by node.
   [[nodiscard]] virtual std::vector<consensus::MemberUrls> member_urls() const = 0;
-  /// True if this node has ever accepted a link of `member`. It then refuses every other data directory with that id.
+  /// True if this node has ever accepted a link from `member`. If so, it refuses any other data directory that claims
+  /// the same member id.
   [[nodiscard]] virtual bool has_known_incarnation(NodeId member) const = 0;
   /// Joins the cluster: listens, connects, starts the cores.
   [[nodiscard]] virtual Status start() = 0;
@@ -207,12 +211,12 @@ class Host {
   [[nodiscard]] virtual const PutStages& put_stages(GroupId group) const = 0;
   [[nodiscard]] virtual std::vector<peer::LinkStatus> links() const = 0;
   [[nodiscard]] virtual const wal::LogStats& log_stats() const = 0;
-  /// See EngineWriter::flush_times().
+  /// The latencies of the storage engine's flushes.
   [[nodiscard]] virtual const Histogram& flush_times() const = 0;
   [[nodiscard]] virtual const wal::Recovery& recovery() const = 0;
   /// True if damaged records are the reason why add_group() failed or this host stopped.
   [[nodiscard]] virtual bool found_damaged_records() const = 0;
-  /// Number of groups whose replica here has lost data and waits for other members to send it.
+  /// The number of groups whose local replica lost data to disk damage and is waiting for other members to resend it.
   [[nodiscard]] virtual std::size_t groups_in_repair() const = 0;
 };
 

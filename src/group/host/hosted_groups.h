@@ -30,7 +30,7 @@ class HostedGroups {
   void add(GroupId group, Hosted hosted) {
     by_id_[group.value()] = &groups_.emplace(group, std::move(hosted)).first->second;
   }
-  /// The group must exist.
+  /// Removes the group, which must exist, and returns its replica.
   [[nodiscard]] Hosted take(GroupId group) {
     by_id_.erase(group.value());
     return std::move(groups_.extract(group).mapped());
@@ -71,7 +71,7 @@ class HostedGroups {
 
  private:
   std::map<GroupId, Hosted> groups_;
-  std::unordered_map<std::uint64_t, const Hosted*> by_id_;  ///< a fast index for the lookup per message
+  std::unordered_map<std::uint64_t, const Hosted*> by_id_;  ///< a hash index of `groups_`, for the lookup per message
   bool is_stopped_ = false;
 };
 

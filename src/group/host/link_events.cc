@@ -28,7 +28,7 @@ void LinkEvents::catch_up(GroupId group) {
   if (hosted == nullptr) {
     return;
   }
-  // A copy, because a replica that sends may cause another event.
+  // Iterate over a copy, because a replica that sends a message may cause another link event.
   for (const Event& event : std::vector(events_)) {
     if (event.number < behind.mapped()) {
       continue;

@@ -4,7 +4,8 @@
 //
 // Invariants:
 // 1. The groups of the first slice, those with the lowest ids, are notified immediately.
-// 2. A replica gets events in their order. It may miss one only if it gets a later one of the same kind and node.
+// 2. A replica gets events in order. It may miss an event only if it gets a later one of the same kind for the same
+//    node.
 // 3. Every replica is notified about every node, so its core knows the link of a member that is added later.
 // Owned by the router, on the node's loop.
 
@@ -41,7 +42,7 @@ class LinkEvents {
     bool is_up = false;
   };
 
-  /// Notifies one slice, from `first` on. Returns the group at which the next slice begins.
+  /// Notifies up to kSliceGroups groups, starting at group `first`. Returns the group at which the next slice begins.
   GroupId notify_slice(GroupId first);
   void on_timer(std::uint64_t);
   void arm();
@@ -50,7 +51,7 @@ class LinkEvents {
   const HostedGroups& groups_;
   std::vector<Event> events_;  ///< the last event of each node and kind, by ascending number
   std::uint64_t last_number_ = 0;
-  std::map<GroupId, std::uint64_t> behind_;  ///< the groups with pending events, with the number of the first one
+  std::map<GroupId, std::uint64_t> behind_;  ///< for each group with pending events, the number of the first
   GroupId next_;
   bool is_slicing_ = false;  ///< the timer is armed, or its slice is running
   env::Timer timer_{node_.loop, Callback<>::to<&LinkEvents::on_timer>(this)};

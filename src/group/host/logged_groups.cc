@@ -45,7 +45,7 @@ void LoggedGroups::note_tombstone(wal::RecoveredGroup tombstone) {
 void LoggedGroups::note_removed(GroupId group) {
   claim(group);
   if (found_.lost_frames) {
-    put({.group = group, .is_removed = true});  // an unknown group would count as lost
+    put({.group = group, .is_removed = true});  // keep a marker; an unknown group would count as lost
     return;
   }
   if (const auto place = places_.extract(group)) {

@@ -16,23 +16,24 @@ class LoggedGroups {
  public:
   explicit LoggedGroups(wal::Recovery found);
 
-  /// Null if the log has nothing of the group. Valid until the next change of this object.
+  /// Returns null if the log has no data for the group. The pointer is valid until this object is next modified.
   [[nodiscard]] wal::RecoveredGroup* find(GroupId group);
-  /// Records that the log has lost everything of the group.
+  /// Records that all of the group's data in the log was lost to disk damage.
   wal::RecoveredGroup& note_lost(GroupId group);
-  /// A range is still being repaired after frames were lost before this start. Its children may have been lost with
-  /// them.
+  /// Records that frames were lost before an earlier start, as shown by a range that is still being repaired. The
+  /// children of that range may have been lost with those frames.
   void note_earlier_damage() { found_.lost_frames = true; }
-  /// The group has a replica now, or its removal has begun.
+  /// Takes the group out of absent(), retired() and half_removed(), because it has a replica now or its removal has
+  /// begun.
   void claim(GroupId group);
   void note_tombstone(wal::RecoveredGroup tombstone);
-  /// If the group is added again, it starts as a new one.
+  /// Records that the group was removed. If it is added again, it starts as a new group.
   void note_removed(GroupId group);
 
   [[nodiscard]] const wal::Recovery& found() const { return found_; }
   [[nodiscard]] const std::set<GroupId>& absent() const { return absent_; }
   [[nodiscard]] const std::set<GroupId>& retired() const { return retired_; }
-  /// An earlier incarnation has begun to remove these groups.
+  /// The groups whose removal an earlier incarnation began but did not finish.
   [[nodiscard]] const std::set<GroupId>& half_removed() const { return half_removed_; }
 
  private:

@@ -13,7 +13,7 @@ MemberLinks::MemberLinks(const HostConfig& config, HostContext& node, const Host
   }
 }
 
-/// Before the start no former member is removed yet: it may still vote in a group that is added later.
+/// Former members are not removed before the mesh starts, because they may still vote in a group that is added later.
 void MemberLinks::learn(std::span<const MemberUrls> member_urls) {
   for (const MemberUrls& member : member_urls) {
     if (!member.urls.empty()) {
@@ -50,8 +50,8 @@ void MemberLinks::remove_peer(NodeId node) {
   if (is_member_anywhere(node)) {
     return;
   }
-  // The former member may be the only node that can send its data to a group that has none yet. And a group may need
-  // its vote to commit its removal.
+  // Keep the link if a group may still need the former member: it may be the only node that can send data to a replica
+  // that has none yet, or its vote may be needed to commit its own removal.
   const auto may_need_it = [&](GroupId group, const CoreDriver& one) {
     const consensus::CoreStatus status = one.core().status();
     const consensus::Membership& committed = committed_[group];
@@ -98,7 +98,8 @@ void MemberLinks::on_configuration_changed(GroupId group, const consensus::Confi
     if (node != mesh_config_.self) {
       remove_peer(node);
     } else if (std::ranges::none_of(committed_, [node](const auto& one) { return one.second.contains(node); })) {
-      // Wait until all groups have removed this node. Until then, its log could have the only copy of a removal.
+      // Report the removal only when all groups have committed it. Until then, this node's log could hold the only copy
+      // of a removal entry.
       on_removed("the cluster committed its removal");
     }
   }

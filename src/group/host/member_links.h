@@ -26,19 +26,21 @@ class MemberLinks {
  public:
   MemberLinks(const HostConfig& config, HostContext& node, const HostedGroups& groups, HostEvents& events);
 
-  /// Recovery found these URLs in a log. An entry that is not applied yet may be the only place with a new member's
-  /// address.
+  /// Remembers URLs that recovery found in a log. An entry that is not applied yet may be the only place that has a new
+  /// member's address.
   void note_logged(std::span<const consensus::MemberUrls> urls) {
     logged_.insert(logged_.end(), urls.begin(), urls.end());
   }
-  /// Call it after the state machines' URLs were learned, because the URLs in the log are newer.
+  /// Adopts the URLs found in the logs. Call it after learning the state machines' URLs, because those in the log are
+  /// newer.
   void learn_logged() { learn(std::exchange(logged_, {})); }
   /// See Host::learn_member_urls().
   void learn(std::span<const consensus::MemberUrls> member_urls);
-  /// The settings with which the mesh starts: they name all present and former members.
+  /// Returns the configuration with which the mesh starts. It lists all current and former members.
   [[nodiscard]] peer::MeshConfig prepare_mesh();
 
-  /// Ignored for a known group. After a repair, that group's replica reports the membership changes itself.
+  /// Records a group's committed membership. Ignored if the group is already known: after a repair, its replica reports
+  /// the membership changes itself.
   void add_group(GroupId group, consensus::Membership committed) {
     if (!is_range(group)) {
       committed_.try_emplace(group, std::move(committed));
@@ -46,26 +48,27 @@ class MemberLinks {
   }
   void remove_group(GroupId group) { committed_.erase(group); }
   void on_configuration_changed(GroupId group, const consensus::ConfigurationChanged& change);
-  /// This node is no longer a member.
+  /// Called when this node has been removed from the cluster.
   void on_removed(std::string_view reason);
 
   [[nodiscard]] std::vector<consensus::MemberUrls> urls() const { return url_table_.all(); }
-  /// See peer::MeshEvents::describe_members().
+  /// Encodes the response to a node that asks for the cluster's members; see peer::MeshEvents::describe_members().
   [[nodiscard]] Buffer describe(std::string_view joining);
 
  private:
   void set_peer(const consensus::MemberUrls& member);
-  /// Does nothing while a group has the node as a member. Waits while a group does not know its members.
+  /// Retires the link to `node`. Does nothing if the node is still a member of some group, and postpones the removal
+  /// while a group may still need the node.
   void remove_peer(NodeId node);
   void remove_former_members();
   [[nodiscard]] bool is_member_anywhere(NodeId node) const;
 
-  peer::MeshConfig mesh_config_;  ///< collects the changes until the mesh starts
+  peer::MeshConfig mesh_config_;  ///< accumulates peer changes until the mesh starts
   HostContext& node_;
   const HostedGroups& groups_;
   HostEvents& events_;
   MemberUrlTable url_table_;
-  std::vector<consensus::MemberUrls> logged_;           ///< in the order of the log
+  std::vector<consensus::MemberUrls> logged_;           ///< the URLs that recovery found in the logs, in log order
   std::vector<NodeId> former_members_;                  ///< former members whose links are not retired yet
   std::map<GroupId, consensus::Membership> committed_;  ///< the latest committed membership of each group
 };

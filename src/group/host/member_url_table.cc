@@ -35,9 +35,10 @@ namespace {
 
 /// In an encoded MembersReply, this byte comes before the quorum sizes. No encoded Configuration begins with it.
 constexpr char kSizesFollow = 's';
-/// Marks that the join status follows. It is sent only to nodes that ask to be added, and those all know this byte.
+/// Marks that the join status follows. Sent only to nodes that ask to be added; every version that can ask knows this
+/// byte.
 constexpr char kJoinStatusFollows = 'j';
-/// Marks that the listed URLs follow. They are sent only to nodes that ask by name, and those all know this byte.
+/// Marks that the listed URLs follow. Sent only to nodes that ask by name; every version that can ask knows this byte.
 constexpr char kUrlsFollow = 'u';
 
 }  // namespace

@@ -21,7 +21,7 @@ namespace quorate::group {
 
 class MemberUrlTable {
  public:
-  /// True if something changed.
+  /// Stores the member's URLs. Returns true if its entry changed.
   bool learn(const consensus::MemberUrls& member);
   void forget(NodeId node) { member_urls_.erase(node); }
   [[nodiscard]] std::vector<consensus::MemberUrls> all() const;
@@ -35,7 +35,7 @@ class MemberUrlTable {
 
 /// The status of a server that asks to be added. If several nodes respond, the greatest value is the most informative.
 enum class JoinStatus : std::uint8_t {
-  unknown = 0,     ///< the responding node does not add others, or its program is older than this field
+  unknown = 0,     ///< the responding node does not add members, or its version predates this field
   no_data = 1,     ///< this cluster has no data yet
   member = 2,      ///< the server is a member, and has never started
   awaited = 3,     ///< the cluster will add the server as soon as it can, or replace it if it was a member
@@ -45,7 +45,7 @@ enum class JoinStatus : std::uint8_t {
 /// The service's part of the response to a server without data.
 struct JoinResponse {
   JoinStatus join_status = JoinStatus::unknown;
-  std::string listed_urls{};  ///< only if the server has asked with its name: its URLs in this node's configuration
+  std::string listed_urls{};  ///< if the server asked by name: the URLs that this node's configuration lists for it
 };
 
 /// The response to a node that asks for the members of this cluster.
@@ -54,7 +54,7 @@ struct MembersReply {
   consensus::Configuration configuration;
   quorum::PhaseSizes quorum_sizes{};
   JoinStatus join_status = JoinStatus::unknown;
-  std::string listed_urls{};  ///< as in JoinResponse
+  std::string listed_urls{};  ///< the URLs that the responder's configuration lists for the server; see JoinResponse
 };
 [[nodiscard]] Buffer encode_members_reply(const MembersReply& response);
 [[nodiscard]] std::optional<MembersReply> decode_members_reply(ByteView bytes, codec::UnknownField* unknown = nullptr);

@@ -15,8 +15,8 @@ namespace quorate::group {
 /// The log begins after this entry, which represents the whole backup.
 inline constexpr EntryId kRestoredEntry{LogIndex(1), Term(1)};
 
-/// The first frame. It makes the log look like that of a member which got a snapshot up to kRestoredEntry and discarded
-/// everything up to there. `state`: consensus::CoreFactory::state_after_snapshot(kRestoredEntry).
+/// Returns the first frame of the log. It makes the log look like that of a member which installed a snapshot ending at
+/// kRestoredEntry. `state` must be consensus::CoreFactory::state_after_snapshot(kRestoredEntry).
 [[nodiscard]] inline std::vector<wal::LogOp> restored_log(const consensus::Membership& membership, Buffer state) {
   wal::LogOp begin{.kind = wal::LogOp::Kind::reset_to, .generation = kFirstGeneration};
   begin.entry.id = kRestoredEntry;

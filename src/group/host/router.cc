@@ -9,7 +9,7 @@
 namespace quorate::group {
 namespace {
 
-/// A consensus message without core bytes and entries: see Router::announce_change().
+/// The message that announce_change() sends: a consensus message with no core bytes and no entries.
 constexpr ByteView kReplicaChanged("\0\0", 2);
 
 }  // namespace
@@ -151,7 +151,8 @@ void Router::on_peer_down(NodeId node, Incarnation incarnation, std::string_view
   link_events_.add(node, incarnation, /*is_up=*/false);
 }
 
-/// Ranges wait until the link is down: a wrong suspicion must not start thousands of elections.
+/// Ranges are not told about suspicions and react only when the link is down, because a wrong suspicion must not start
+/// thousands of elections.
 void Router::on_peer_suspected(NodeId node) {
   for (const auto& [group, hosted] : groups_.all()) {
     if (is_range(group)) {

@@ -3,14 +3,14 @@
 //
 // The change is an entry at the end of the recovered log. A replica uses the latest membership of its log at once, so
 // it elects itself and commits everything before that entry. Entries that no majority had are then committed too:
-// nothing that was acknowledged and is on this disk is lost. The others must never run again: they could still form a
-// majority without this one. Pure functions, used at start.
+// nothing that was acknowledged and is on this disk is lost. The other members must never run again, because they could
+// still form a majority without this replica. Pure functions, used at start.
 
 #include "group/repair/log_repair.h"
 
 namespace quorate::group {
 
-/// `initial`: the membership if the log has none. Does nothing if `self` is the only member already.
+/// `initial` is the membership to assume if the log has none. Does nothing if `self` is already the only member.
 void make_sole_member(NodeId self, const consensus::Membership& initial, wal::RecoveredGroup& group, LogRepair& repair);
 
 }  // namespace quorate::group

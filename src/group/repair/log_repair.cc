@@ -23,7 +23,7 @@ using wal::LogOp;
 using wal::RecoveredGroup;
 
 constexpr std::uint8_t kNoteVersion = 1;
-constexpr std::uint8_t kTombstoneVersion = 2;  ///< the same fields; the replica has left the node
+constexpr std::uint8_t kTombstoneVersion = 2;  ///< same fields as kNoteVersion; marks a replica that has left the node
 constexpr std::string_view kPersistedCommitCell = "commit";
 
 /// The log operation that records a loss. It uses the cell with the empty key, which belongs to the runtime.

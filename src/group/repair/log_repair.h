@@ -12,7 +12,7 @@
 // Invariants:
 // 1. A core never gets an entry that the log may have removed or replaced later.
 // 2. A loss is remembered until it is repaired: one frame of the log replaces the damaged part and records the loss.
-//    Every later incarnation starts with it.
+//    Every later incarnation starts with that loss.
 // 3. Records are not dropped before the loss is repaired: they may be the last copy.
 // The log of an uninitialized replica also serves as the tombstone of a replica that has left the node.
 // Pure functions. docs/internals/decisions/damaged-logs.md shows why this is safe.
@@ -27,23 +27,24 @@ namespace quorate::group {
 struct LogRepair {
   consensus::Loss loss;
   bool starts_uninitialized = false;  ///< neither the log nor the records can be used
-  std::vector<wal::LogOp> ops;        ///< one frame, written before everything else that the replica writes
+  std::vector<wal::LogOp> ops;        ///< the repair, as one log frame that precedes the replica's other writes
 };
 
-/// Removes from `group` everything that cannot be trusted. `applied`: the last index that the records contain. If the
-/// damaged records were moved aside, the entries that the log has discarded are missing.
+/// Removes from `group` everything that cannot be trusted. `applied` is the last index that the records contain.
+/// `records_quarantined` means that damaged records were moved aside, so the entries that the log has already discarded
+/// are lost.
 [[nodiscard]] LogRepair repair_log(wal::RecoveredGroup& group, LogIndex applied, bool records_quarantined);
-/// The replica starts empty, in the generation `unused`, which must never have been used.
+/// Resets `group` so that the replica starts empty, in the generation `unused`, which must never have been used.
 void reset_to_uninitialized(wal::RecoveredGroup& group, LogRepair& repair_log, Generation unused);
 
-/// The replica starts with its bootstrap records, and keeps its loss. `first_state`: its hard state, if it has none
-/// yet.
+/// Resets `group` so that the replica starts from its bootstrap records, keeping any recorded loss. `first_state`
+/// becomes the hard state if the replica has none yet.
 void reset_to_bootstrapped(wal::RecoveredGroup& group, LogRepair& repair_log, const consensus::Membership& members,
                            Buffer first_state);
 
-/// The more severe kind of loss, and the later end.
+/// Combines two losses: the result has the more severe kind and the later log end.
 [[nodiscard]] consensus::Loss worse_of(const consensus::Loss& a, const consensus::Loss& b);
-/// The group's loss once all its entries are deleted.
+/// Returns the Loss that the group will have once all its log entries are deleted.
 [[nodiscard]] consensus::Loss loss_without_entries(wal::RecoveredGroup group);
 
 /// The tombstone of a retired replica: the frame to write, and the group as recovery finds it after that frame.
@@ -54,12 +55,13 @@ struct Tombstone {
 [[nodiscard]] Tombstone make_tombstone(GroupId group, Buffer state, const consensus::Loss& loss, Generation unused);
 [[nodiscard]] bool is_tombstone(const wal::RecoveredGroup& group);
 
-/// The frame of Replica::persist_commit().
+/// Returns the log frame that Replica::persist_commit() writes to record the commit index.
 [[nodiscard]] std::vector<wal::LogOp> persisted_commit_frame(LogIndex index);
-/// Removes and returns the index that such a frame has recorded, or none. Only for a group with a log.
+/// Removes from `group` the commit index that persisted_commit_frame() recorded, and returns it; none if there is none.
+/// Only for a group with a log.
 [[nodiscard]] LogIndex take_persisted_commit(wal::RecoveredGroup& group);
 
-/// The frame that records that a loss is repaired.
+/// Returns the log frame that records that the replica's lost data has been repaired.
 [[nodiscard]] std::vector<wal::LogOp> loss_repaired_frame();
 
 }  // namespace quorate::group

@@ -63,7 +63,8 @@ void PayloadRepair::on_peer_up(NodeId node) {
   }
 }
 
-/// Asks for the last missing payloads, so that a snapshot with the request's last entry contains all of them.
+/// Requests the missing payloads with the highest indexes, so that a snapshot that covers the request's last entry
+/// covers all missing payloads.
 void PayloadRepair::send_request(NodeId node, GroupId group, const Gap& gap) {
   PayloadRequest question{.entries = {}, .accepts_snapshot = true};
   for (std::size_t i = gap.entries.size(); i > 0 && question.entries.size() < kMaxEntriesPerRequest; --i) {
@@ -77,7 +78,8 @@ void PayloadRepair::send_request(NodeId node, GroupId group, const Gap& gap) {
   }
 }
 
-/// Writes the entry to the log again, as when a record is moved: only its position on disk changes.
+/// Verifies a received payload and appends the entry to the log again. As when an old record is moved, only the entry's
+/// position on disk changes.
 void PayloadRepair::handle_response(NodeId from, GroupId group, const PayloadResponse& response) {
   const auto gap = gaps_.find(group);
   if (gap == gaps_.end()) {
@@ -102,7 +104,7 @@ void PayloadRepair::handle_response(NodeId from, GroupId group, const PayloadRes
   gap->second.last_frame = node_.log.added_frames();
   trace("group.payload_repaired", group, response.entry.index.value());
   if (gap->second.missing > 0 && (entries.size() - gap->second.missing) % kMaxEntriesPerRequest == 0) {
-    send_request(from, group, gap->second);  // the last request is complete: request more
+    send_request(from, group, gap->second);  // the previous request has been served in full, so request more
   }
 }
 
@@ -116,8 +118,8 @@ bool PayloadRepair::Gap::ends_by(LogIndex index) const {
 }
 
 /// If this log lacks the snapshot's last entry, the offer is refused: the sender is ahead, and can be elected with this
-/// replica's vote. Protocols that accept each index separately are different. There a replica with a loss must not
-/// vote, so it accepts any snapshot that covers the missing payloads.
+/// replica's vote. That does not apply to protocols that accept each index separately. In those, a replica that lost
+/// data must not vote, so it accepts any snapshot that covers the missing payloads.
 bool PayloadRepair::on_snapshot_offered(GroupId group, EntryId id) {
   const auto gap = gaps_.find(group);
   if (gap == gaps_.end() || !gap->second.ends_by(id.index)) {
@@ -152,7 +154,7 @@ bool PayloadRepair::replace_payloads(GroupId group, const consensus::SnapshotRec
   return true;
 }
 
-/// Finds one group at a time, because the callback for it may stop the node and clear all the others.
+/// Returns one matching group at a time, because the callback for that group may stop the node and clear `gaps_`.
 template <class Condition>
 std::optional<GroupId> PayloadRepair::find_gap(Condition condition) const {
   const auto found = std::ranges::find_if(gaps_, [&condition](const auto& one) { return condition(one.second); });
@@ -226,7 +228,8 @@ void PayloadRepair::respond(NodeId from, GroupId group, const PayloadRequest& qu
   serve_pending_requests();
 }
 
-/// A snapshot is offered only for the last entry of a request. So the other node first gets all available payloads.
+/// A snapshot is offered only for the last entry of a request, so that the requester first gets all payloads that are
+/// still available.
 bool PayloadRepair::respond_without_payload(const PendingRequest& pending) {
   if (pending.accepts_snapshot && owner_.must_replace_payload(pending.group, pending.entry, pending.to)) {
     if (pending.is_last) {
@@ -248,7 +251,7 @@ void PayloadRepair::serve_pending_requests() {
     read_.clear();
     const LogIndex at = pending.entry.index;
     if (node_.log.term_of(pending.group, at) != pending.entry.term) {
-      pending_requests_.pop_front();  // removed from the log in the meantime
+      pending_requests_.pop_front();  // the entry was removed from the log in the meantime
     } else if (node_.log.cached(pending.group, at, at, SIZE_MAX, read_)) {
       static_cast<void>(send(pending.to, pending.group, PayloadResponse{pending.entry, read_.front().payload}));
       pending_requests_.pop_front();

@@ -49,7 +49,8 @@ class PayloadRepairOwner {
   [[nodiscard]] virtual bool must_replace_payload(GroupId group, const EntryId& entry, NodeId requester) const = 0;
   virtual void offer_snapshot(GroupId group, LogIndex min_index, NodeId to) = 0;
   [[nodiscard]] virtual bool receives_snapshot(GroupId group) const = 0;
-  /// All payloads that the group lacked, in the order of its entries. With a `snapshot`, only those after it.
+  /// Called when all of the group's missing payloads are repaired. `entries` holds them in index order. If a `snapshot`
+  /// replaced some of them, `entries` holds only those after the snapshot.
   virtual void on_repaired(GroupId group, std::span<const wal::LogEntry> entries,
                            const std::optional<consensus::SnapshotReceived>& snapshot) = 0;
   virtual void on_not_needed(GroupId group) = 0;
@@ -59,17 +60,17 @@ class PayloadRepair {
  public:
   struct Intervals {
     Duration retry_interval;
-    Duration timeout;  ///< after one node has sent PayloadNotNeeded, wait this long for a payload from others
+    Duration timeout;  ///< how long to wait for a payload from other nodes after one has sent PayloadNotNeeded
   };
 
   PayloadRepair(Intervals intervals, HostContext& node, PayloadRepairOwner& owner)
       : intervals_(intervals), node_(node), owner_(owner) {}
 
-  /// The log has these entries of the group, but not their payloads. Their indexes increase. `ids_identify_prefix`: see
-  /// consensus::CoreFactory. `members`: the nodes to ask; empty: all. The others are asked rarely, because the log may
-  /// not know all members.
+  /// Registers entries of the group whose payloads are damaged in the log, in ascending index order. For
+  /// `ids_identify_prefix`, see consensus::CoreFactory. `members` are the nodes to ask; empty means all. Other nodes
+  /// are still asked occasionally, because the log may not know all members.
   void lacks(GroupId group, std::vector<wal::LogEntry> entries, bool ids_identify_prefix, std::vector<NodeId> members);
-  /// Abandons all requests: there is no other node to ask.
+  /// Abandons all requests. Used when there is no other node to ask.
   void forget() { gaps_.clear(); }
   void forget(GroupId group) { gaps_.erase(group); }
   [[nodiscard]] bool is_repairing(GroupId group) const { return gaps_.contains(group); }
@@ -90,15 +91,15 @@ class PayloadRepair {
   /// The missing payloads of one group.
   struct Gap {
     std::vector<wal::LogEntry> entries;
-    std::vector<bool> is_there;  ///< per entry: the log has its payload again
+    std::vector<bool> is_there;  ///< for each entry, whether its payload is back in the log
     std::size_t missing = 0;
     bool ids_identify_prefix = false;
     std::vector<NodeId> members;
     std::uint64_t last_frame = 0;             ///< the last frame of the log that contains a repaired payload
-    std::optional<Instant> not_needed_since;  ///< a node has sent PayloadNotNeeded, and no payload has arrived since
-    std::optional<consensus::SnapshotReceived> snapshot;  ///< has replaced the first entries
+    std::optional<Instant> not_needed_since;  ///< set when PayloadNotNeeded arrives; reset by a payload
+    std::optional<consensus::SnapshotReceived> snapshot;  ///< set if a snapshot has replaced the first entries
 
-    /// True if some payloads are missing, but none after `index`.
+    /// True if some payloads are still missing, and all of those are at or below `index`.
     [[nodiscard]] bool ends_by(LogIndex index) const;
   };
   /// One entry that another node has asked for.
@@ -113,7 +114,8 @@ class PayloadRepair {
   void resend_request(std::uint64_t);
   void send_request(NodeId node, GroupId group, const Gap& gap);
   void respond(NodeId from, GroupId group, const PayloadRequest& question);
-  /// For an entry whose payload this node lacks. Returns true if it has sent PayloadNotNeeded.
+  /// Responds to a request for an entry whose payload this node lacks too. Returns true if it has sent
+  /// PayloadNotNeeded.
   bool respond_without_payload(const PendingRequest& pending);
   void handle_response(NodeId from, GroupId group, const PayloadResponse& response);
   void handle_not_needed(GroupId group);
@@ -136,7 +138,7 @@ class PayloadRepair {
   bool is_fetching_ = false;  ///< a fetch for the first pending request is running
   bool is_stopped_ = false;
   env::Timer timer_{node_.loop, Callback<>::to<&PayloadRepair::resend_request>(this)};
-  std::uint64_t rounds_ = 0;         ///< request rounds so far
+  std::uint64_t rounds_ = 0;         ///< number of request rounds sent so far
   std::vector<wal::LogEntry> read_;  ///< scratch space, reused to avoid allocations
 };
 

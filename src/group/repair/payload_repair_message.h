@@ -22,7 +22,8 @@ inline constexpr std::size_t kMaxEntriesPerRequest = 64;
 /// Asks for the payloads of these entries.
 struct PayloadRequest {
   std::vector<EntryId> entries;  ///< 1 to kMaxEntriesPerRequest
-  /// The sender also accepts a snapshot that contains these entries. Older programs neither write nor read this field.
+  /// True if the sender also accepts a snapshot that covers these entries. Older versions neither write nor read this
+  /// field.
   bool accepts_snapshot = false;
 };
 
@@ -37,7 +38,7 @@ struct PayloadNotNeeded {};
 
 using PayloadRepairMessage = std::variant<PayloadRequest, PayloadResponse, PayloadNotNeeded>;
 
-/// The parts of the message on the wire.
+/// Encodes the message as the list of buffers to send.
 [[nodiscard]] std::vector<Buffer> encode_payload_repair_message(const PayloadRepairMessage& message);
 /// Returns nullopt if the bytes are malformed, or have a critical field that this version does not know; then `unknown`
 /// names it. A payload points into `bytes`.

@@ -26,7 +26,7 @@ class Scrubber {
     bool in_records = false;  ///< false: the damage is in the log
   };
 
-  /// `interval` 0: never. `damaged` is called at most once.
+  /// An `interval` of 0 disables scrubbing. `damaged` is called at most once, when damage is found.
   Scrubber(Duration interval, env::Clock& clock, env::Loop& loop, wal::Log& log, env::RecordStore& records,
            TraceSink& traces, Callback<const Damage&> damaged)
       : interval_(interval),

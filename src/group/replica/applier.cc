@@ -18,7 +18,8 @@ std::uint64_t SliceWork::share_of(std::uint64_t replicas) const {
   return std::max(units_ / replicas, std::min(units_, kMinUnits));
 }
 
-/// The work of a slice changes by at most a factor of two each time: one slice may be slow for other reasons.
+/// Adjusts the work per slice to the measured time, by at most a factor of two per call, because a single slice may be
+/// slow for unrelated reasons.
 void SliceWork::on_slice(std::uint64_t used, Duration took, std::uint64_t replicas) {
   constexpr std::uint64_t kMax = 1U << 18;
   if (used < share_of(replicas) / 2 || took <= Duration()) {
@@ -105,7 +106,7 @@ void Applier::run_slice(Work& work, std::vector<consensus::Dropped>& dropped) {
   }
 }
 
-/// A wake-up for the old state may still come. It only makes the applier try too early, which is harmless.
+/// A wake-up requested for the old state may still arrive. It only makes the applier retry early, which is harmless.
 void Applier::reset(LogIndex index) {
   waiting_ = Waiting::nothing;
   stop_waiting_for_iteration();
@@ -165,7 +166,8 @@ void Applier::configure(const LogEntry& entry) {
   state_machine_.configure(entry.id.index, {members, voters, learners, read->membership.is_joint(), member_urls});
 }
 
-/// Without this, entries that each miss the cache would wait for the disk one after the other.
+/// Lets the state machine prefetch records for the upcoming commands. Otherwise entries that each miss the cache would
+/// wait for the disk one after the other.
 void Applier::look_ahead() {
   for (const LogEntry& entry : slice_) {
     if (entry.id.index > std::max(looked_ahead_, applied_.next()) &&

@@ -25,8 +25,8 @@
 
 namespace quorate::group {
 
-/// The amount of work that one slice may do. It is counted, not timed, so that simulator runs are deterministic.
-/// Earlier slices show how many units fit into the time of a slice.
+/// The amount of work that one apply slice may do. Work is counted in units rather than timed, so that simulator runs
+/// are deterministic. The number of units is adjusted from the measured duration of earlier slices.
 class SliceWork {
  public:
   SliceWork(std::uint64_t units, Duration time) : units_(units), time_(time) {}
@@ -50,14 +50,15 @@ class Applier {
   Applier(const Applier&) = delete;
   Applier& operator=(const Applier&) = delete;
 
-  /// Everything up to `up_to` is committed. A large batch waits for the next loop iteration: see ReplicaLimits.
+  /// Advances the commit index to `up_to`. If many entries are then waiting, applying them is postponed to the next
+  /// loop iteration (ReplicaLimits::postponed_entries).
   void commit(LogIndex up_to);
-  /// Like commit(), before the replica starts. A lower index changes nothing.
+  /// Raises the commit index before the replica starts, without applying anything. A lower index is ignored.
   void know_committed(LogIndex up_to) { committed_ = std::max(committed_, up_to); }
   /// Applies entries until nothing committed is left, the slice is used up, or an entry must wait. Appends to `dropped`
   /// the proposals that this replica will never apply.
   void run(std::vector<consensus::Dropped>& dropped);
-  /// The state machine's state was replaced by a snapshot that ends at `index`.
+  /// Called when the state machine's state has been replaced by a snapshot that ends at `index`.
   void reset(LogIndex index);
   void stop();
   void release_buffers() { slice_ = std::vector<wal::LogEntry>(); }
@@ -68,12 +69,12 @@ class Applier {
   [[nodiscard]] Term applied_term() const { return applied_term_; }
 
  private:
-  /// The event that the next entry waits for. Any other wake-up is ignored: a state machine that asked for several
-  /// records is woken once for each.
+  /// The event that the next entry is waiting for. Other wake-ups are ignored, because a state machine that has
+  /// requested several records wakes the applier once for each of them.
   enum class Waiting : std::uint8_t { nothing, record, disk, next_iteration };
 
   void run_slice(Work& work, std::vector<consensus::Dropped>& dropped);
-  /// False if the entry must wait, or is not finished.
+  /// Applies one entry. Returns false if the entry must wait, or is only partly applied.
   [[nodiscard]] bool apply(const wal::LogEntry& entry, Work& work);
   void configure(const wal::LogEntry& entry);
   void look_ahead();
@@ -98,10 +99,10 @@ class Applier {
   Term applied_term_;
   Waiting waiting_ = Waiting::nothing;
   bool stopped_ = false;
-  SliceBudget* const budget_;  ///< only for a range
+  SliceBudget* const budget_;  ///< the apply time budget that ranges share; null for other groups
   bool awaits_budget_ = false;
   env::Timer next_iteration_{node_.loop, Callback<>::to<&Applier::on_next_iteration>(this)};
-  std::vector<wal::LogEntry> slice_;  ///< empty between runs
+  std::vector<wal::LogEntry> slice_;  ///< the entries being applied; empty between runs
   SliceWork slice_work_;
 };
 

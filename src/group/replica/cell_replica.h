@@ -23,12 +23,12 @@ class CellReplica {
   [[nodiscard]] virtual consensus::CoreStatus status() const = 0;
 };
 
-/// The events that such a group reports to its service. Called on the loop.
+/// The events that a group without a log reports to its service. Called on the loop.
 class CellEvents {
  public:
   virtual ~CellEvents() = default;
   virtual void on_read_ready(RequestId request_id) = 0;
-  /// The proposal or read had no effect.
+  /// Called when a proposal or read was refused, and had no effect.
   virtual void on_refused(RequestId request_id) = 0;
 };
 

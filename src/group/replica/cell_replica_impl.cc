@@ -55,7 +55,8 @@ void CellReplicaImpl::end_iteration() {
   }
 }
 
-/// The state machine gets a value before the reads that must see it are served.
+/// Handles the core's outcomes in order, so the state machine gets each chosen value before the reads that must see it
+/// are served.
 void CellReplicaImpl::finish_input() {
   cells().take_outcomes(outcomes_);
   for (const CellOutcome& outcome : outcomes_) {
@@ -98,7 +99,7 @@ void CellReplicaImpl::write(Persist& effect) {
   node_.log.append(group_, effect.write_seq, std::move(ops));
 }
 
-/// The core resends lost messages.
+/// A failed send is ignored, because the core resends lost messages.
 void CellReplicaImpl::send(const Send& effect) {
   QUORATE_ASSERT(!effect.attach.has_value(), "a core of cells has no entries to attach", group_);
   parts_.clear();

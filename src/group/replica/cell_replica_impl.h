@@ -15,12 +15,13 @@ namespace quorate::group {
 
 class CellReplicaImpl final : public CoreDriver, public CellReplica {
  public:
-  /// `start.core` is a CellCore.
+  /// `start.core` must be a CellCore.
   CellReplicaImpl(ReplicaStart start, HostContext& node, CellStateMachine& state_machine, CellEvents& events)
       : CoreDriver(start, node), state_machine_(state_machine), events_(events) {}
 
   void start() override;
-  /// Drops only requests that the core has not seen. The others may still be decided, and get no event.
+  /// Drops only the requests that have not been passed to the core yet. Proposals that the core has may still be
+  /// decided; no event is reported for them.
   void drop_requests() override;
 
   // CellReplica

@@ -53,7 +53,7 @@ void CoreDriver::begin_input() {
   if (is_range(group_)) {
     borrow(ready_);
     borrow(effects_);
-    core_->take_effects(effects_);  // there are none, so the core gets the buffer
+    core_->take_effects(effects_);  // no effects are pending, so this just swaps the buffer into the core
   }
 }
 
@@ -136,7 +136,7 @@ void CoreDriver::on_durable(WriteSeq write_seq) {
 
 bool CoreDriver::confirm(WriteSeq write_seq) {
   if (QUORATE_INJECTED_BUG(ack_before_sync)) {
-    return false;  // this write was confirmed before
+    return false;  // the injected bug has already confirmed this write
   }
   if (is_range(group_)) {
     borrow(ready_);
@@ -151,7 +151,8 @@ void CoreDriver::on_peer_up(NodeId node, Incarnation incarnation) { handle(PeerU
 
 void CoreDriver::on_peer_down(NodeId node, Incarnation incarnation) { handle(PeerDown{node, incarnation}); }
 
-/// A node whose loop is busy neither sends heartbeats nor responds to them (docs/internals/decisions/busy-loop.md).
+/// Postpones an election or heartbeat timer while the relevant peers report a busy loop, because a busy node neither
+/// sends heartbeats nor responds to them (docs/internals/decisions/busy-loop.md).
 void CoreDriver::on_timer(std::uint64_t, TimerKind kind) {
   if (const Duration wait = wait_for_busy_peers(kind); wait > Duration()) {
     trace("group.peer_busy");
@@ -161,8 +162,8 @@ void CoreDriver::on_timer(std::uint64_t, TimerKind kind) {
   handle(TimerFired{kind});
 }
 
-/// A follower waits for its leader. A leader waits if all other connected voters are busy, because it would otherwise
-/// step down.
+/// Returns how long to postpone the timer. A follower postpones its election while its leader is busy. A leader
+/// postpones its heartbeat timer if all other connected voters are busy, because it would otherwise step down.
 Duration CoreDriver::wait_for_busy_peers(TimerKind kind) const {
   if (node_.mesh == nullptr || (kind != TimerKind::election && kind != TimerKind::heartbeat) ||
       !node_.mesh->has_busy_peer()) {
@@ -181,7 +182,7 @@ Duration CoreDriver::wait_for_busy_peers(TimerKind kind) const {
       longest = std::max(longest, node_.mesh->busy_for(node));
     }
   }
-  // About one heartbeat interval, because the voters' election timers run again when they continue.
+  // Wait only about one heartbeat interval, because the voters' election timers resume as soon as their loops do.
   return longest / peer::kHeartbeatsPerKeepalive;
 }
 
@@ -208,8 +209,9 @@ void CoreDriver::write_log_repair() {
   }
 }
 
-/// Written at once, because other damaged nodes may soon rely on this replica. Later frames of the log become durable
-/// after this one. A crash before that leaves the loss recorded, and it is repaired again.
+/// The repair is written to the log at once, because other damaged nodes may soon rely on this replica. Later frames
+/// become durable only after this one. After a crash before that, the loss is still recorded, and is simply repaired
+/// again.
 void CoreDriver::record_loss_repaired() {
   if (!has_loss_ || stopped_ || core_->status().loss.kind != Loss::Kind::none) {
     return;
@@ -220,8 +222,8 @@ void CoreDriver::record_loss_repaired() {
   loss_end_frame_ = node_.log.added_frames();
 }
 
-/// Reports only when the repair is durable. Until then a crash could bring the loss back. The old records would then be
-/// needed again, even if they were moved aside.
+/// The repair is reported only when it is durable. Until then a crash could bring the loss back, and the old records
+/// would be needed again, even if they were moved aside.
 void CoreDriver::report_loss_repaired() {
   if (!loss_end_frame_ || stopped_ || node_.log.durable_frames() < *loss_end_frame_) {
     return;

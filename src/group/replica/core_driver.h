@@ -1,13 +1,13 @@
 #pragma once
-// Drives one core: gives it its inputs, and processes its effects. This is the part of a replica's runtime that does
-// not depend on what the protocol decides.
+// Drives one core: gives it its inputs, and processes its effects. This is the part of a replica's runtime that is
+// common to protocols with and without a log.
 //
 // Invariants:
 // 1. The core is never reentered: inputs that arise while effects are processed wait until all effects are done.
 // 2. Effects are processed in the executor's order.
 // 3. After stop() nothing is sent, written, confirmed or served.
-// 4. Records that recovery needs in the log are written before everything else. The repair of a loss is recorded as
-//    soon as the core reports it.
+// 4. Log repairs that recovery has prepared are written before everything else. The repair of lost data is recorded in
+//    the log as soon as the core reports it.
 // Owned by the host, on the node's loop.
 
 #include <cstdint>
@@ -34,19 +34,19 @@ struct ReplicaStart {
   Generation generation;  ///< the generation of the records that the state machine uses
   std::unique_ptr<consensus::Core> core;
   LogIndex applied;                  ///< the last index that the recovered state machine contains
-  EntryId discarded;                 ///< the last entry that the log no longer has
+  EntryId discarded;                 ///< the last entry that was discarded from the log
   consensus::Membership membership;  ///< the membership in effect at `discarded`
   std::vector<std::pair<LogIndex, consensus::Membership>> changes;  ///< later memberships in the log, by index
   Generation last_generation;  ///< the highest generation of which the engine may have records
-  /// The operations that repair the log (group/repair/log_repair.h). They go at the front of the frame with the
-  /// replica's first write. So the damaged log stays unchanged until other members respond.
+  /// The operations that repair the log (group/repair/log_repair.h). They are written just before the replica's first
+  /// write, so the damaged log stays unchanged until other members respond.
   std::vector<wal::LogOp> repair_log;
   /// Terms never decrease along the log: see consensus::CoreFactory::ids_identify_prefix.
   bool terms_rise = false;
-  bool notifies_readers = false;  ///< as in consensus::CoreConfig
+  bool notifies_readers = false;  ///< see consensus::CoreConfig::notifies_readers
   LogIndex persisted_commit{};    ///< the log is committed up to here: see Replica::persist_commit()
-  /// The frame with which a bootstrapped or uninitialized replica begins, or 0. The core's first write goes into a
-  /// later batch.
+  /// The number of the log frame that initialized a bootstrapped or uninitialized replica; otherwise 0. The core's
+  /// first write must go into a later batch than that frame.
   std::uint64_t first_frame = 0;
 };
 
@@ -63,7 +63,7 @@ class CoreDriver {
   virtual void stop();
 
   void on_message(NodeId from, ByteView core_bytes, std::span<const consensus::Entry> entries);
-  /// The log has everything up to the write `write_seq` durably.
+  /// Called when the replica's log writes up to `write_seq` are durable.
   virtual void on_durable(WriteSeq write_seq);
   void on_peer_up(NodeId node, Incarnation incarnation);
   virtual void on_peer_down(NodeId node, Incarnation incarnation);
@@ -74,15 +74,16 @@ class CoreDriver {
   [[nodiscard]] bool is_started() const { return started_; }
   /// The highest generation of which the engine may have records.
   [[nodiscard]] virtual Generation last_generation() const { return last_generation_; }
-  /// The core has lost data that others must send, or the repair of that loss is not durable yet.
+  /// True if the replica lost data to disk damage and has not been repaired yet, or if the log record of the repair is
+  /// not durable yet.
   [[nodiscard]] bool has_loss() const { return has_loss_ || loss_end_frame_.has_value(); }
-  /// Reports that the loss is repaired, once the record of the repair is durable.
+  /// Calls on_loss_repaired() if the log record of the repair has become durable.
   void report_loss_repaired();
   /// True if the losses that recovery found, if any, are recorded in the log.
   [[nodiscard]] bool has_recorded_loss() const { return log_repair_.empty(); }
 
  protected:
-  /// Moves the core and the log repair out of `start`.
+  /// Takes ownership of `start.core` and `start.repair_log`.
   CoreDriver(ReplicaStart& start, HostContext& node);
 
   virtual void process_effect(consensus::Effect& effect) = 0;
@@ -90,12 +91,12 @@ class CoreDriver {
   virtual void finish_input() = 0;
   /// Called at the end of a loop iteration in which schedule_iteration_end() was called.
   virtual void end_iteration() = 0;
-  /// Called when the repair of the loss is durable.
+  /// Called when the replica's lost data has been repaired, and the log has durably recorded that.
   virtual void on_loss_repaired() {}
 
   /// Steps the core and processes the resulting effects.
   void handle(const consensus::Input& input);
-  /// Like handle(), but runs `invoke`, which calls one function of the core.
+  /// Like handle(), but calls `invoke` instead of Core::step(). `invoke` must make one call into the core.
   template <class Invoke>
   void handle_request(const Invoke& invoke) {
     if (stopped_ || !started_) {
@@ -110,7 +111,7 @@ class CoreDriver {
   /// Tells the core that its writes up to `write_seq` are durable, unless it knows that already.
   [[nodiscard]] bool confirm(WriteSeq write_seq);
   void schedule_iteration_end();
-  /// Call it before each write to the log.
+  /// Writes the pending log repair, if there is one. Must be called before each write to the log.
   void write_log_repair();
   void end_loss();
   void trace(std::string_view name, std::uint64_t number = 0) { node_.traces.trace({name, group_.value(), number}); }
@@ -122,9 +123,9 @@ class CoreDriver {
   CoreTimers timers_;
   bool started_ = false;
   bool stopped_ = false;
-  bool handling_ = false;               ///< the core runs, or its effects are processed
-  bool has_loss_ = false;               ///< the core has a loss that is not repaired yet
-  std::vector<wal::LogOp> log_repair_;  ///< to be written before everything else
+  bool handling_ = false;               ///< true while the core runs or its effects are being processed
+  bool has_loss_ = false;               ///< the replica lost data to disk damage and is not repaired yet
+  std::vector<wal::LogOp> log_repair_;  ///< pending repair operations, written before any other write
 
  private:
   void begin_input();
@@ -136,13 +137,13 @@ class CoreDriver {
   void give_back_buffers();
   void process_effects();
   void process_ready();
-  /// Called when the core's loss is repaired: records that in the log.
+  /// If the core has just been repaired after a data loss, records that in the log.
   void record_loss_repaired();
   void on_timer(std::uint64_t, consensus::TimerKind kind);
   [[nodiscard]] Duration wait_for_busy_peers(consensus::TimerKind kind) const;
   void on_iteration_end(std::uint64_t);
 
-  const Generation last_generation_;  ///< the value at the time of recovery
+  const Generation last_generation_;  ///< the highest generation that recovery found
   std::uint64_t first_frame_;
   consensus::Executor executor_;
   std::optional<std::uint64_t> loss_end_frame_;  ///< log frame that records the repair, until it is durable

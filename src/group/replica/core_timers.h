@@ -50,7 +50,7 @@ class CoreTimers {
   env::Clock& clock_;
   env::Entropy& entropy_;
   Callback<consensus::TimerKind> fired_;
-  std::array<Slot, 4> slots_;  ///< by kind
+  std::array<Slot, 4> slots_;  ///< indexed by TimerKind
 };
 
 }  // namespace quorate::group

@@ -2,9 +2,9 @@
 // The highest index up to which a replica's log is durable in its current form: no unconfirmed write touches an index
 // up to there.
 //
-// The last index of the last confirmed write would be wrong: a later write may have replaced entries below it. The new
-// entries may already be committed by other nodes and applied here, but must not reach the engine before the local log
-// has them.
+// Using the last index of the last confirmed write would be wrong, because a later write may have replaced entries
+// below it. The new entries may already be committed by other nodes and applied here, but must not reach the engine
+// before the local log has them.
 // Invariant: every applied index up to limit() is durable in the local log, with the content that was applied. Owned by
 // the replica's runtime, on the node's loop.
 
@@ -19,7 +19,7 @@ namespace quorate::group {
 
 class DurableWatermark {
  public:
-  /// The write changes the index `lowest` and perhaps later ones. `write_seq` must increase from call to call.
+  /// Records an unconfirmed write whose lowest changed index is `lowest`. `write_seq` must increase from call to call.
   void on_write(WriteSeq write_seq, LogIndex lowest) { unconfirmed_.push_back({write_seq, lowest}); }
 
   void on_durable(WriteSeq write_seq) {

@@ -40,8 +40,8 @@ Outbox::PeerQueue& Outbox::queue_of(NodeId node) {
 Outbox::Attempt Outbox::attempt(const Send& message, LogIndex& missing) {
   if (message.attach.has_value()) {
     const Attach& attach = *message.attach;
-    // While a message waits for the disk, the log may lose these entries at either end. Then no fetch could ever load
-    // them.
+    // While a message waits for the disk, its entries may be truncated or discarded from the log. No fetch could load
+    // them then, so drop the message.
     if (node_.log.term_of(group_, attach.last) != attach.last_term ||
         !node_.log.term_of(group_, attach.first).has_value() || node_.mesh == nullptr ||
         !node_.mesh->is_up(message.to)) {

@@ -1,5 +1,5 @@
 #pragma once
-// Sends a replica's messages: adds the attached entries to each, and gives it to the links.
+// Sends a replica's messages: attaches the log entries that each message names, and passes it to the peer links.
 //
 // Invariants:
 // 1. Messages to one node keep their order. A message that waits for entries from the disk delays later ones to the
@@ -8,7 +8,7 @@
 //    missing, nothing is sent.
 // 3. Attached entries that were not sent are reported by take_dropped(), in a later loop iteration than the send. So a
 //    core that sends again at once cannot loop forever.
-// Owned by the replica's runtime, on the node's loop. `wake` is called when take_dropped() has something.
+// Owned by the replica's runtime, on the node's loop. `wake` is called when take_dropped() has something to return.
 
 #include <string>
 #include <vector>
@@ -27,7 +27,7 @@ class Outbox {
       : group_(group), node_(node), limits_(limits), next_iteration_(node.loop, wake) {}
 
   void send(consensus::Send message);
-  /// Appends the entries that were not sent, since the last call.
+  /// Appends to `out` the entry ranges that could not be sent since the last call.
   void take_dropped(std::vector<consensus::SendDropped>& out);
   /// Frees the memory that no message uses.
   void release_buffers();
@@ -43,7 +43,7 @@ class Outbox {
   };
   enum class Attempt : std::uint8_t { finished, needs_disk };
 
-  /// Valid until the next call.
+  /// Finds or creates the queue for `node`. The reference is valid until the next call.
   [[nodiscard]] PeerQueue& queue_of(NodeId node);
   [[nodiscard]] Attempt attempt(const consensus::Send& message, LogIndex& missing);
   /// Collects the attached entries into the node's buffer, up to the size limit of a message.

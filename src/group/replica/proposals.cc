@@ -100,7 +100,7 @@ void Proposals::on_applied(EntryId id, std::vector<consensus::Dropped>& dropped)
         break;
       }
       if (front.id.index < id.index) {
-        dropped.push_back({front.request_id, consensus::Dropped::Outcome::unknown});  // the snapshot may contain it
+        dropped.push_back({front.request_id, consensus::Dropped::Outcome::unknown});  // a snapshot may have included it
       } else if (front.id.term != id.term) {
         dropped.push_back({front.request_id, consensus::Dropped::Outcome::never});
       }

@@ -28,7 +28,8 @@ class Proposals {
   Proposals& operator=(const Proposals&) = delete;
 
   void add(RequestId request_id, Buffer command, NodeId origin);
-  /// Counts a membership change. It goes to the core directly, after all proposals that were added.
+  /// Tracks a membership change like a proposal. The caller passes it to the core directly, after all proposals added
+  /// so far.
   void expect(RequestId request_id);
 
   [[nodiscard]] bool has_batch() const { return !batch_.batch.empty(); }
@@ -39,13 +40,13 @@ class Proposals {
   /// Drops the batch that the core has not seen yet, and appends its request ids to `dropped`.
   void drop_batch(std::vector<RequestId>& dropped);
 
-  /// Settles all remaining proposals, and appends their request ids to `ended`.
+  /// Stops tracking all remaining proposals, and appends their request ids to `ended`.
   void take_all(std::vector<RequestId>& ended);
 
   void on_appended(RequestId request_id, EntryId id);
   /// Returns false if the proposal is unknown or already settled.
   bool on_dropped(RequestId request_id);
-  /// The entry `id` was applied. Appends to `dropped` the proposals that this replica will never apply.
+  /// Called when entry `id` has been applied. Appends to `dropped` the proposals that this replica will never apply.
   void on_applied(EntryId id, std::vector<consensus::Dropped>& dropped);
   /// Called when this replica steps down: the proposals that it appended no longer count against the limit for new
   /// ones.
@@ -60,7 +61,7 @@ class Proposals {
   struct Outstanding {
     RequestId request_id;  ///< none: the proposal is settled (applied or dropped)
     std::size_t size = 0;
-    EntryId id;  ///< none until appended
+    EntryId id;  ///< the proposal's log entry; none until it is appended
   };
 
   void settle(Outstanding& proposal);
@@ -71,9 +72,9 @@ class Proposals {
   std::size_t& node_bytes_;
   consensus::Propose batch_;
   std::size_t batch_bytes_ = 0;
-  std::vector<Outstanding> list_;  ///< in the order of the calls; [0, head_) is settled
+  std::vector<Outstanding> list_;  ///< in the order of proposing; the elements before `head_` are settled
   std::size_t head_ = 0;
-  std::size_t unappended_ = 0;  ///< everything before it was appended or settled
+  std::size_t unappended_ = 0;  ///< all elements of `list_` before this position are appended or settled
   std::size_t bytes_ = 0;
   std::size_t live_ = 0;
 };

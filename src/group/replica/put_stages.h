@@ -4,7 +4,7 @@
 //
 // Only one batch of proposals and one write of the log are measured at a time. So the cost is a few clock reads per
 // loop iteration, under load too. Clocks of different nodes are never compared: each follower counts its own syncs.
-// Invariant: a stage is counted only when it has ended; a leader that steps down drops its samples.
+// Invariant: a stage is counted only when it has ended; a leader that steps down drops its unfinished sample.
 // Owned by the replica's runtime, on the node's loop.
 
 #include <array>
@@ -22,10 +22,10 @@ namespace quorate::group {
 class PutStages {
  public:
   enum class Stage : std::uint8_t {
-    receive,      ///< leader: from the proposal until it is appended, at the end of the loop iteration
-    sync,         ///< any node: from giving a write to the log until it is durable
-    replication,  ///< leader: from append to commit
-    apply,        ///< leader: from commit until the state machine has applied the entry
+    receive,      ///< on the leader: from the proposal until it is appended, at the end of the loop iteration
+    sync,         ///< on any node: from passing a write to the log until it is durable
+    replication,  ///< on the leader: from append to commit
+    apply,        ///< on the leader: from commit until the state machine has applied the entry
   };
   static constexpr std::array<std::string_view, 4> kNames = {"receive", "sync", "replication", "execution"};
 
@@ -39,7 +39,7 @@ class PutStages {
 
   void on_proposed();
   void on_appended(LogIndex index);
-  /// The core got the iteration's proposals; those that were not appended were refused.
+  /// Called after the core has received this loop iteration's proposals. Any that were not appended have been refused.
   void on_iteration_end();
   void on_write(WriteSeq write_seq);
   void on_durable(WriteSeq write_seq);
@@ -48,7 +48,7 @@ class PutStages {
   void on_leadership_lost() { phase_ = Phase::idle; }
 
   [[nodiscard]] const std::array<Sum, kNames.size()>& sums() const { return sums_; }
-  /// The samples of `replication`, in nanoseconds.
+  /// A histogram of the `replication` stage (append to commit), in nanoseconds.
   [[nodiscard]] const Histogram& commit_times() const { return commit_times_; }
   /// How much time the slow stages took between two instants. A stage that has not ended counts too.
   [[nodiscard]] StageTimeline::Times during(Instant from, Instant to) const;
@@ -63,7 +63,7 @@ class PutStages {
   Phase phase_ = Phase::idle;
   LogIndex index_;  ///< index of the batch's first entry, once it is appended
   Instant since_;   ///< when the current stage began
-  WriteSeq write_;  ///< none: no write is measured
+  WriteSeq write_;  ///< the log write being measured; none if there is none
   Instant write_began_;
   std::array<Sum, kNames.size()> sums_;
   Histogram commit_times_{kFineLatencyBounds};

@@ -3,7 +3,7 @@
 // requested.
 //
 // Invariants:
-// 1. Both cursors of a view walk over the same records.
+// 1. Both cursors of a view iterate over the same records.
 // 2. No callback runs inside request_pin().
 // 3. Each callback runs at most once, and never after the replica has stopped.
 // Owned by the replica's runtime, on the node's loop.
@@ -23,7 +23,7 @@ namespace quorate::group {
 struct PinnedRecords {
   LogIndex index;
   std::shared_ptr<env::RecordCursor> first;
-  std::shared_ptr<env::RecordCursor> second;  ///< over the same records
+  std::shared_ptr<env::RecordCursor> second;  ///< a second cursor over the same records, for another pass
   env::RecordStore* store = nullptr;
 };
 
@@ -32,7 +32,8 @@ class RecordPins {
   explicit RecordPins(env::RecordStore& store) : store_(store) {}
 
   void request_pin(LogIndex min_index, Callback<PinnedRecords> to) { waiting_.push_back({min_index, to}); }
-  /// The records in `space` contain everything up to `written`. Gives a view to each caller that needs no later index.
+  /// Passes a view to each waiting caller whose minimum index is at most `written`, the index up to which the records
+  /// in `space` are complete.
   void serve(const RecordSpace& space, LogIndex written);
   void stop() { waiting_.clear(); }
 

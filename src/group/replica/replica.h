@@ -24,17 +24,18 @@ class Replica {
   virtual ~Replica() = default;
 
   /// Proposes a command at the end of this loop iteration. Either the state machine applies it (the command's bytes
-  /// contain the request id), or GroupEvents::on_dropped is called. `origin`: the other node whose client waits, or
-  /// none. If the role or term changes before the iteration ends, nothing is appended. Returns false, and proposes
-  /// nothing, if too much is uncommitted; try again later.
+  /// contain the request id), or GroupEvents::on_dropped is called. `origin` is the node whose client waits for the
+  /// result, or none if that is this node. If the role or term changes before the iteration ends, nothing is appended.
+  /// Returns false, and proposes nothing, if too much is uncommitted; try again later.
   [[nodiscard]] virtual bool propose(RequestId request_id, Buffer command, NodeId origin) = 0;
 
   /// Requests a linearizable read; on_read_ready or on_dropped follows. Reads of one loop iteration share a quorum
   /// round.
   virtual void read(RequestId request_id) = 0;
 
-  /// A client reads this replica's state without a read round. For a minute or two, and for as long as
-  /// GroupEvents::has_local_readers() is true, the leader then delays nothing for this replica.
+  /// Reports that a client is reading this replica's local state without a read index. For the next minute or two, and
+  /// for as long as GroupEvents::has_local_readers() is true, the leader then does not delay entries or commit
+  /// notifications to this replica.
   virtual void note_local_read() {}
 
   /// If `to` is none, the target is the reachable member with the longest log.
@@ -42,8 +43,8 @@ class Replica {
 
   /// Leader only: requests a membership change at the end of this loop iteration. A change of several voters goes
   /// through a joint configuration. `member_urls`: the URLs of all members of `target`, or empty. The result is
-  /// GroupEvents::on_configuration_changed or on_reconfiguration_refused. It is on_dropped with `never` if another
-  /// entry was committed at the change's index.
+  /// GroupEvents::on_configuration_changed or on_reconfiguration_refused. GroupEvents::on_dropped is called with
+  /// `never` instead if another entry was committed at the change's index.
   virtual void reconfigure(RequestId request_id, consensus::Membership target,
                            std::vector<consensus::MemberUrls> member_urls) = 0;
 
@@ -54,10 +55,10 @@ class Replica {
   /// everything that is applied now. Needs no leader. `to` is not called if the replica stops first.
   virtual void pin_records(Callback<PinnedRecords> to) = 0;
 
-  /// Records in the log that it is committed up to `index`, which must be applied here. The record precedes everything
-  /// that is appended later. After a restart the replica immediately applies entries up to `index`, without a leader.
-  /// If damage has truncated the log, it applies the entries that remain. Until the engine has that index durably, no
-  /// snapshot replaces the replica's state, and its removal waits.
+  /// Persists the commit index `index` in the log. This replica must already have applied that index. The record
+  /// precedes everything that is appended later. After a restart the replica immediately applies entries up to `index`,
+  /// without a leader. If damage has truncated the log, it applies the entries that remain. Until the engine has that
+  /// index durably, no snapshot replaces the replica's state, and its removal waits.
   virtual void persist_commit(LogIndex /*index*/) {}
 
   [[nodiscard]] virtual consensus::CoreStatus status() const = 0;
@@ -65,12 +66,12 @@ class Replica {
   [[nodiscard]] virtual std::vector<consensus::MemberProgress> progress() const = 0;
   /// The peer URLs of the cluster's nodes.
   [[nodiscard]] virtual std::vector<consensus::MemberUrls> member_urls() const = 0;
-  /// When the link to `node` came up; none: it is down. Only a hint.
+  /// When the link to `node` came up; nullopt if the link is down. Only a hint.
   [[nodiscard]] virtual std::optional<Instant> linked_since(NodeId node) const = 0;
   /// When this replica began to receive the current snapshot; nullopt if there is no transfer. Until it has the whole
   /// snapshot, it applies no committed entry.
   [[nodiscard]] virtual std::optional<Instant> receives_snapshot_since() const { return std::nullopt; }
-  /// The version that this node runs as.
+  /// The feature version that this node runs as.
   [[nodiscard]] virtual Version version() const { return kNewestVersion; }
   /// The cluster's version as this node knows it, the same for all its groups. Features of later versions must not be
   /// used yet.

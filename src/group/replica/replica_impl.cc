@@ -17,7 +17,7 @@ namespace {
 
 /// How often proposals that wait for a follower are checked again.
 constexpr Duration kThrottleInterval = std::chrono::milliseconds(2);
-/// A replica has readers until a whole period of this length has passed without one.
+/// A replica reports local readers until a whole period of this length has passed without a local read.
 constexpr Duration kReadersPeriod = std::chrono::minutes(1);
 
 /// The injected bug `apply_twice_after_restart` applies the last entry again.
@@ -77,23 +77,24 @@ void ReplicaImpl::begin_with(ReplicaStart start) {
   }
 }
 
-/// A node with entries of a later leader can be elected with the vote of the requester. The requester may be a deposed
-/// leader that does not know it yet, so its own leadership does not count.
+/// A replica that has entries from a later leader can be elected with the requester's vote, so it does not need the
+/// entry. A known leader counts only if it is not the requester, which may be a deposed leader without knowing it.
 bool ReplicaImpl::can_proceed_without(const EntryId& entry, NodeId requester) const {
   if (!started_) {
     return false;
   }
   const CoreStatus status = core_->status();
   if (status.membership.voters == std::vector{requester} && !status.membership.is_joint()) {
-    return false;  // no other leader can ever give the only voter its entries back
+    return false;  // the requester is the only voter, so no other leader could ever restore its entries
   }
   const Term latest = std::max(term_at(entry.index), term_at(status.last));
   return applier_.applied() >= entry.index || latest > entry.term ||
          (!status.leader.is_none() && status.leader != requester);
 }
 
-/// Normally the requester gives up its payloads, and a leader repairs it. But if a leader must still be elected, the
-/// requester may have to vote, and for that it needs its whole log. With two voters, every election needs both.
+/// Normally the requester gives up on its lost payloads, and a leader repairs its log. But if a leader must still be
+/// elected, the requester may have to vote, and for that it needs its whole log. With two voters, every election needs
+/// both votes.
 bool ReplicaImpl::must_replace_payload(const EntryId& entry, NodeId requester) const {
   const Term here = term_at(entry.index);
   if (!started_ || applier_.applied() < entry.index || (!here.is_none() && here != entry.term)) {
@@ -156,7 +157,8 @@ void ReplicaImpl::release_files() {
   }
 }
 
-/// The files of a damaged replica stay until it is repaired: they may be the last copy.
+/// Deletes the state files of old generations. A damaged replica keeps them until it is repaired, because they may be
+/// the last copy of the data.
 void ReplicaImpl::drop_old_files() {
   if (files_ != nullptr && !has_loss() && adopting_.is_none()) {
     files_->drop_other_generations();
@@ -210,7 +212,7 @@ void ReplicaImpl::on_durable(WriteSeq write_seq) {
 
 void ReplicaImpl::on_peer_down(NodeId node, Incarnation incarnation) {
   CoreDriver::on_peer_down(node, incarnation);
-  if (!stopped_ && is_range(group_)) {  // other ranges wait for the slots
+  if (!stopped_ && is_range(group_)) {  // free the snapshot slots, which other ranges may be waiting for
     sender_.on_peer_down(node);
     receiver_.on_peer_down(node);
   }
@@ -295,7 +297,8 @@ bool ReplicaImpl::read_entries(LogIndex first, LogIndex last, std::vector<Entry>
   return true;
 }
 
-/// An uncertain tail cannot be resolved without a replica, and may have held a vote.
+/// An uncertain tail counts as lost promises, because it may have held a vote and cannot be resolved once the replica
+/// is gone.
 Loss ReplicaImpl::loss_without_entries() const {
   const CoreStatus status = core_->status();
   return worse_of(status.loss, {.kind = status.uncertain_tail ? Loss::Kind::promises : Loss::Kind::tail,
@@ -365,7 +368,8 @@ bool ReplicaImpl::must_throttle() {
 
 void ReplicaImpl::on_throttle_timer(std::uint64_t) { schedule_iteration_end(); }
 
-/// A proposal is meant for the term in which it was made. A core that has left that term does not get it.
+/// Drops the proposals that have not been passed to the core yet. A proposal is meant for the term in which it was
+/// made, so a core that has left that term must not get it.
 void ReplicaImpl::drop_batch() {
   std::vector<RequestId> dropped;
   proposals_.drop_batch(dropped);
@@ -433,7 +437,7 @@ bool ReplicaImpl::discard(LogIndex durable) {
   if (stopped_) {
     return true;
   }
-  state_machine_.on_saved(durable);  // also while the replica waits for its repair: it may never get another flush
+  state_machine_.on_saved(durable);  // even before a repair has finished, because there may never be another flush
   if (!started_) {
     return true;
   }

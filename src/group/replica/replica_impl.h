@@ -60,7 +60,8 @@ class ReplicaImpl final : public CoreDriver,
   void on_snapshot_message(NodeId from, const SnapshotMessage& message);
   void on_durable(WriteSeq write_seq) override;
   void on_peer_down(NodeId node, Incarnation incarnation) override;
-  /// True if this replica lacks the entry, and needs neither it nor any data of `requester`; see PayloadRepairOwner.
+  /// True if this replica can make progress without the entry and without any data from `requester`; see
+  /// PayloadRepairOwner.
   [[nodiscard]] bool can_proceed_without(const EntryId& entry, NodeId requester) const;
   /// True if this replica has applied the entry but lacks its payload, and `requester` cannot rely on repair by a
   /// leader.
@@ -72,9 +73,9 @@ class ReplicaImpl final : public CoreDriver,
   bool send(NodeId to, peer::Channel channel, Buffer message);
   [[nodiscard]] GroupEvents& events() { return events_; }
   [[nodiscard]] const PutStages& put_stages() const { return stages_; }
-  /// This replica's loss once its entries are deleted.
+  /// Returns the Loss that this replica will have once its log entries are deleted.
   [[nodiscard]] consensus::Loss loss_without_entries() const;
-  /// True if the engine does not have the index of persist_commit() durably yet, but will.
+  /// True while the storage engine has not yet durably stored the index that was passed to persist_commit().
   [[nodiscard]] bool awaits_persisted_commit() const override {
     return started_ && persisted_commit_ > write_progress.durable;
   }
@@ -124,13 +125,13 @@ class ReplicaImpl final : public CoreDriver,
   void finish_input() override;
   void release_buffers();
   void report_applied();
-  /// Also drops the records of the damaged state.
+  /// Notifies the service of the repair, and drops the records of the damaged state.
   void on_loss_repaired() override;
   void apply();
   void drop_batch();
   void serve_reads();
   void end_iteration() override;
-  /// Gives the core the proposals, unless they must wait for a follower.
+  /// Passes the pending proposals to the core, unless writes are throttled for a slow follower.
   void propose_batches();
   /// True if proposals must wait, so that a slow follower can catch up.
   [[nodiscard]] bool must_throttle();
@@ -157,8 +158,8 @@ class ReplicaImpl final : public CoreDriver,
   [[nodiscard]] LogIndex discardable() const;
   /// The part of the log that other members need.
   struct LogNeeds {
-    LogIndex not_needed;        ///< no connected member that catches up from the log needs anything up to here
-    bool any_restarts = false;  ///< some member lost its link a short time ago
+    LogIndex not_needed;        ///< connected members that catch up from the log need no entry up to this index
+    bool any_restarts = false;  ///< some member disconnected recently, and may just be restarting
   };
   [[nodiscard]] LogNeeds log_needs(const consensus::CoreStatus& status) const;
   void serve_pins(std::uint64_t);
@@ -170,7 +171,7 @@ class ReplicaImpl final : public CoreDriver,
   void release_files();
 
   void process_effect(consensus::Effect& effect) override;
-  // One per effect
+  // One overload per effect type.
   void process_effect(consensus::Persist& effect);
   void process_effect(consensus::Send& effect);
   void process_effect(consensus::Commit& effect);
@@ -200,8 +201,8 @@ class ReplicaImpl final : public CoreDriver,
   env::Timer throttle_timer_{node_.loop, Callback<>::to<&ReplicaImpl::on_throttle_timer>(this)};
   /// Armed while the replica has local readers.
   env::Timer readers_timer_{node_.loop, Callback<>::to<&ReplicaImpl::on_readers_timer>(this)};
-  bool was_read_ = false;          ///< there was a local read since that timer was armed
-  bool reported_readers_ = false;  ///< the last LocalReaders that the core got
+  bool was_read_ = false;          ///< a local read has happened since `readers_timer_` was armed
+  bool reported_readers_ = false;  ///< the value of the last LocalReaders input given to the core
   WaitingReads reads_;
   DurableWatermark durable_;
   PutStages stages_;
@@ -214,18 +215,19 @@ class ReplicaImpl final : public CoreDriver,
     LogIndex min_index;
     bool replaces_payloads = false;
   };
-  std::map<NodeId, Opening> openings_;  ///< the snapshots that `files_` prepares, by receiver
+  std::map<NodeId, Opening> openings_;  ///< the snapshots that `files_` is still preparing, by receiver
 
-  bool may_be_idle_ = false;   ///< the current input has stopped a timer or confirmed that the log is empty
-  LogIndex persisted_commit_;  ///< see persist_commit()
-  LogIndex reported_applied_;  ///< index of the last Applied that the core got
+  bool may_be_idle_ = false;   ///< the current input stopped a timer, or confirmed that the log is empty
+  LogIndex persisted_commit_;  ///< the highest index passed to persist_commit()
+  LogIndex reported_applied_;  ///< the index of the last Applied input given to the core
   Term reported_term_;         ///< the term passed to the last on_term_applied
-  EntryId discarded_;          ///< the last entry that the log no longer has
+  EntryId discarded_;          ///< the last entry that was discarded from the log
   EntryId wanted_;             ///< the last snapshot that the core asked for
-  WriteSeq adopting_;          ///< the write that adopts a snapshot; none: no adoption is running
+  WriteSeq adopting_;          ///< the pending log write that installs a snapshot; none if there is none
   std::vector<consensus::Reconfigure> reconfigurations_;             ///< collected in this loop iteration
-  std::optional<NodeId> transfer_to_;                                ///< requested in this loop iteration
-  consensus::Membership base_membership_;                            ///< in effect where the log begins
+  /// The leadership transfer requested in this iteration.
+  std::optional<NodeId> transfer_to_;
+  consensus::Membership base_membership_;                            ///< the membership in effect at `discarded_`
   std::vector<std::pair<LogIndex, consensus::Membership>> changes_;  ///< later memberships, by index
 
   // Buffers that every step reuses.

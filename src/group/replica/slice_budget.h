@@ -24,12 +24,12 @@ class SliceBudget {
   SliceBudget(Duration time, env::Clock& clock, env::Loop& loop)
       : time_(time), clock_(clock), timer_(loop, Callback<>::to<&SliceBudget::on_next_iteration>(this)) {}
 
-  /// The budget is renewed only when a range is waiting. So a light load is delayed by one iteration occasionally, and
-  /// needs no timer otherwise.
+  /// True if the time budget is spent. The budget is renewed only when a range is waiting, so a light load needs no
+  /// timer and is only occasionally delayed by one loop iteration.
   [[nodiscard]] bool is_used_up() const { return spent_ >= time_; }
   void spend(Duration took) { spent_ += took; }
 
-  /// Calls `resume` in a later iteration, when there is time. A group must not be queued twice.
+  /// Calls `resume` in a later loop iteration, when budget is available. A group must not be queued twice.
   void wait(GroupId group, Callback<> resume) {
     waiting_.push_back({group, resume});
     arm();

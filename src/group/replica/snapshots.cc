@@ -1,4 +1,5 @@
-// The replica's part in snapshots: it serves the core, the sender and the receiver, and switches to a received state.
+// The replica's part in snapshots: it connects the core to the snapshot sender and receiver, and switches to a received
+// state.
 
 #include <algorithm>
 #include <limits>
@@ -25,7 +26,8 @@ void ReplicaImpl::on_snapshot_message(NodeId from, const SnapshotMessage& messag
                    [&](const SnapshotChunk& one) { receiver_.on_chunk(from, one); },
                    [&](const SnapshotChunkRequest& one) { sender_.on_chunk_request(from, one); },
                    [&](const SnapshotEnd& one) {
-                     // Sessions of two nodes may have the same number, so both sides check whether it is theirs.
+                     // Session numbers of two nodes may collide, so the receiver and the sender each check whether the
+                     // session is theirs.
                      receiver_.on_end(from, one);
                      sender_.on_end(from, one);
                    }},
@@ -56,8 +58,8 @@ LogIndex ReplicaImpl::discardable() const {
   return std::min(std::max(not_needed, before_last(limits_.catch_up_entries, limits_.catch_up_bytes)), target);
 }
 
-/// The leader knows the progress of each member. Other nodes know only what all members have, and use it only while all
-/// are connected.
+/// The leader knows the progress of each member. A non-leader knows only the minimum match index, and retains the log
+/// after it only while all members are connected.
 ReplicaImpl::LogNeeds ReplicaImpl::log_needs(const CoreStatus& status) const {
   constexpr LogIndex kAll{std::numeric_limits<std::uint64_t>::max()};
   LogNeeds needs{.not_needed = kAll};
@@ -96,7 +98,8 @@ void ReplicaImpl::process_effect(SendSnapshot& effect) {
   }
 }
 
-/// The wait may have been long. The view is pinned only now, so that it is as recent as possible.
+/// Called when a snapshot slot is granted, possibly after a long wait. The view of the records is pinned only now, so
+/// that the snapshot is as recent as possible.
 void ReplicaImpl::on_snapshot_slot(std::uint64_t number) {
   const NodeId to(number);
   if (linked_since(to) && core_->status().membership.contains(to)) {
@@ -172,8 +175,9 @@ void ReplicaImpl::serve_pins(std::uint64_t) {
 
 void ReplicaImpl::process_effect(InstallSnapshot& effect) { wanted_ = effect.id; }
 
-/// Before its start, a replica ignores unwanted offers and sends no refusal: its next payload request would only
-/// trigger a new offer. It stays with one sender, because two senders would replace each other's transfer forever.
+/// A replica that has not started yet ignores unwanted offers and sends no refusal, because its next payload request
+/// would only trigger a new offer. It also sticks to one sender, because two senders would replace each other's
+/// transfer forever.
 void ReplicaImpl::on_offer(NodeId from, const SnapshotOffer& offer) {
   if (started_ || (offer.replaces_payloads && !receiver_.receives_from_other_than(from) &&
                    node_.owner.on_snapshot_offered(group_, offer.id))) {
@@ -199,8 +203,8 @@ bool ReplicaImpl::adopts(const SnapshotReceived& snapshot) {
   return !adopting_.is_none();
 }
 
-/// The frame is durable already. The new core begins after the snapshot and does not report the snapshot's membership,
-/// so this function does.
+/// Installs a snapshot that has replaced lost payloads; its log frame is already durable. The new core begins after the
+/// snapshot and does not report the snapshot's membership, so this function reports it.
 void ReplicaImpl::adopt_before_start() {
   adopt(discarded_);
   receiver_.on_adopted_durable();

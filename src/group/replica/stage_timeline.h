@@ -1,6 +1,6 @@
 #pragma once
-// Remembers which stages were slow in the last seconds, so that a slow request can be explained afterwards. No request
-// carries timestamps for this.
+// Remembers which stages were slow in the last few seconds, so that a slow request can be explained afterwards without
+// requests having to carry timestamps.
 //
 // Only stages that took at least kMin are kept. A faster stage costs one comparison.
 // Owned by PutStages, on the node's loop.
@@ -18,7 +18,7 @@ class StageTimeline {
   static constexpr std::size_t kStages = 4;
   static constexpr Duration kMin = std::chrono::milliseconds(1);
   static constexpr Duration kSlot = std::chrono::milliseconds(100);
-  static constexpr std::int64_t kSlots = 128;  ///< 12.8 s: longer than a request may wait
+  static constexpr std::int64_t kSlots = 128;  ///< 12.8 s in total, longer than a request may wait
 
   using Times = std::array<Duration, kStages>;
 
@@ -27,7 +27,7 @@ class StageTimeline {
       spread(stage, from, to);
     }
   }
-  /// The time that each stage took between two instants, to about one slot.
+  /// The time spent in each stage between two instants, with a precision of about kSlot.
   [[nodiscard]] Times during(Instant from, Instant to) const;
 
  private:
@@ -37,7 +37,7 @@ class StageTimeline {
   };
   void spread(std::size_t stage, Instant from, Instant to);
 
-  std::vector<Slot> slots_;  ///< a ring; empty until something was slow
+  std::vector<Slot> slots_;  ///< a ring buffer; empty until the first slow stage
 };
 
 }  // namespace quorate::group

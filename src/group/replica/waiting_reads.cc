@@ -67,7 +67,7 @@ void WaitingReads::erase(Fifo<Round>::iterator round) {
   if (spare_.capacity() < round->reads.capacity()) {
     spare_ = std::move(round->reads);
   }
-  std::move_backward(rounds_.begin(), round, std::next(round));  // it is nearly always the first one
+  std::move_backward(rounds_.begin(), round, std::next(round));  // cheap: `round` is nearly always the first
   rounds_.pop_front();
 }
 

@@ -4,7 +4,7 @@
 //
 // Invariants:
 // 1. Every request id given to add() is reported exactly once: served or dropped.
-// 2. A round has the request id of its first read, so it is as unique as the callers' ids.
+// 2. A round is identified by the request id of its first read, so round ids are as unique as the callers' ids.
 // Owned by the replica's runtime, on the node's loop.
 
 #include <optional>
@@ -20,13 +20,16 @@ class WaitingReads {
   /// The read joins the round that begins at the end of this loop iteration.
   void add(RequestId read) { next_.push_back(read); }
 
-  /// Begins a round with all reads added since the last one; none if there are none.
+  /// Begins a round with all reads added since the previous round, and returns its id. Returns nullopt if there are no
+  /// such reads.
   [[nodiscard]] std::optional<RequestId> begin_round();
 
-  /// The core has confirmed the round: its reads may be served once `index` was applied. False if no such round.
+  /// Records that the core has confirmed the round, so its reads may be served once `index` is applied. Returns false
+  /// if there is no such round.
   [[nodiscard]] bool on_serve(RequestId round, LogIndex index);
 
-  /// The core has dropped the round: appends its reads to `out`. False if no such round.
+  /// Handles a round that the core has dropped, by appending its reads to `out`. Returns false if there is no such
+  /// round.
   [[nodiscard]] bool on_dropped(RequestId round, std::vector<RequestId>& out);
 
   /// Appends to `out` the reads whose index is at or below `applied`, and forgets them.
@@ -35,7 +38,7 @@ class WaitingReads {
   /// Forgets all reads, and appends them to `out`.
   void take_all(std::vector<RequestId>& out);
 
-  /// All reads that are neither served nor dropped.
+  /// The number of reads that are neither served nor dropped.
   [[nodiscard]] std::size_t size() const;
 
   /// Frees the memory that no read uses.
@@ -57,7 +60,7 @@ class WaitingReads {
 
   std::vector<RequestId> next_;
   Fifo<Round> rounds_;            ///< oldest first
-  std::vector<RequestId> spare_;  ///< memory of a finished round, for the next
+  std::vector<RequestId> spare_;  ///< the vector of a finished round, kept to reuse its memory
 };
 
 }  // namespace quorate::group

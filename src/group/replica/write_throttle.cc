@@ -6,7 +6,8 @@ namespace quorate::group {
 namespace {
 
 constexpr std::uint64_t kMarksPerNear = 256;  // marks per near_bytes; this sets the precision of a measured lag
-constexpr std::uint64_t kSparePart = 8;       // the goal falls to the lag + near_bytes / 8, but not below near_bytes
+// A follower's lag goal falls to at most its current lag + near_bytes / 8, but never below near_bytes.
+constexpr std::uint64_t kSparePart = 8;
 
 }  // namespace
 

@@ -44,7 +44,7 @@ class WriteThrottle {
 
   /// An entry with a payload of `bytes` was appended.
   void on_appended(LogIndex index, std::size_t bytes);
-  /// Entries up to `index` are no longer needed to compute the lag.
+  /// Called when the log is discarded up to `index`. The discarded entries are not needed to compute the lag.
   void on_discarded(LogIndex index);
 
   /// False if no follower can be far behind, so there is no need to call must_wait().
@@ -61,8 +61,8 @@ class WriteThrottle {
     std::uint64_t total = 0;
   };
   struct Known {
-    std::uint64_t taken = 0;       ///< bytes appended up to the follower's last entry
-    std::uint64_t goal = 0;        ///< the lag that new writes may not exceed
+    std::uint64_t taken = 0;       ///< cumulative bytes appended, up to the follower's last entry
+    std::uint64_t goal = 0;        ///< new writes wait while the follower's lag exceeds this many bytes
     std::optional<Instant> moved;  ///< when `taken` last increased
   };
 
@@ -70,7 +70,7 @@ class WriteThrottle {
   [[nodiscard]] bool must_wait_for(Instant now, const Follower& follower, std::uint64_t taken);
 
   const WriteThrottleLimits& limits_;
-  std::uint64_t total_ = 0;   ///< bytes appended since the start; older entries do not count as lag
+  std::uint64_t total_ = 0;   ///< bytes appended since the replica started; older entries are not lag
   std::uint64_t base_ = 0;    ///< the part of total_ before the first mark
   std::uint64_t lowest_ = 0;  ///< the lowest `taken` of a connected follower at the last check
   Fifo<Mark> marks_;          ///< ascending; one mark for every fixed number of bytes

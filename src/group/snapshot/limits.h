@@ -9,8 +9,8 @@
 namespace quorate::group {
 
 struct SnapshotLimits {
-  std::size_t chunk_bytes = 256U << 10;                    ///< bytes of records in one chunk; at least one record
-  std::uint32_t window_chunks = 16;                        ///< chunks in the sender's memory and in flight
+  std::size_t chunk_bytes = 256U << 10;                    ///< record bytes per chunk; a chunk has at least one record
+  std::uint32_t window_chunks = 16;                        ///< maximum chunks in the sender's memory or in flight
   Duration repeat_after = std::chrono::milliseconds(500);  ///< retry after this long without a response
   Duration stall_timeout = std::chrono::seconds(10);       ///< give up after this long without progress
   Duration report_interval = std::chrono::seconds(10);     ///< interval of progress reports in the log

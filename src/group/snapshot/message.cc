@@ -64,7 +64,7 @@ struct Encoder {
   }
 };
 
-// Each of these reads its message up to the added fields.
+// Each of the following functions decodes one message type, up to but excluding the added fields.
 
 std::optional<SnapshotMessage> decode_offer(codec::Reader& reader, SnapshotOffer offer, codec::UnknownField* unknown) {
   offer.id.index = LogIndex(reader.varint());

@@ -37,11 +37,12 @@ struct SnapshotOffer {
   SnapshotSession session = 0;
   EntryId id;
   consensus::Membership membership;  ///< in effect at `id`
-  /// True if this offer responds to a PayloadRequest. The receiving replica has not started, and no core asked for it.
+  /// True if this offer responds to a PayloadRequest. The receiving replica has not started yet, and the offer does not
+  /// come from the sender's core.
   bool replaces_payloads = false;
 };
 
-/// To the sender: chunks below `next` have arrived; those from `next` to below `end` may be sent.
+/// To the sender: all chunks below `next` have arrived, and the chunks in [`next`, `end`) may be sent.
 struct SnapshotChunkRequest {
   SnapshotSession session = 0;
   std::uint64_t next = 0;
@@ -55,7 +56,7 @@ struct SnapshotChunk {
   std::uint64_t number = 0;
   std::vector<env::RecordPage::Sizes> sizes;
   Buffer bytes;           ///< keys and values, concatenated
-  std::uint32_t sum = 0;  ///< checksum of the content, for the checksum of the whole snapshot
+  std::uint32_t sum = 0;  ///< checksum of this chunk's content; feeds the checksum of the whole snapshot
   /// Only in the last chunk: the checksum of all contents, and the number of records.
   struct Trailer {
     std::uint32_t sum = 0;
@@ -73,7 +74,7 @@ struct SnapshotEnd {
 
 using SnapshotMessage = std::variant<SnapshotOffer, SnapshotChunkRequest, SnapshotChunk, SnapshotEnd>;
 
-/// The parts of the message on the wire. A chunk's `sum` is ignored here; see chunk_checksum().
+/// Encodes the message as the list of buffers to send. A chunk's `sum` is not encoded; see chunk_checksum().
 [[nodiscard]] std::vector<Buffer> encode_snapshot_message(const SnapshotMessage& message);
 /// Returns nullopt if the bytes are malformed, a checksum does not match, or there is a critical field that this
 /// version does not know; then `unknown` names it.

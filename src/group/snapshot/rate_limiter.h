@@ -12,7 +12,7 @@ namespace quorate::group {
 
 class RateLimiter {
  public:
-  /// 0: no limit.
+  /// A `bytes_per_second` of 0 means no limit.
   explicit RateLimiter(std::uint64_t bytes_per_second) : bytes_per_second_(bytes_per_second) {}
 
   /// The time at which the next bytes may be sent: `now` or later.

@@ -47,7 +47,8 @@ bool SnapshotReceiver::has_slot_for(NodeId from, const SnapshotOffer& offer) {
   return false;
 }
 
-/// A sender that still waits repeats its offer.
+/// Called when a snapshot slot is granted. The transfer begins only if the offer is recent, because a sender that is
+/// still waiting keeps repeating its offer.
 void SnapshotReceiver::on_slot(std::uint64_t) {
   const std::unique_ptr<Waiting> waiting = std::move(waiting_);
   if (node_.clock.now() - waiting->heard <= 4 * limits_.repeat_after) {
@@ -91,7 +92,8 @@ void SnapshotReceiver::begin(NodeId from, const SnapshotOffer& offer) {
   incoming_->timer.arm(node_.clock.now() + limits_.repeat_after);
 }
 
-/// While the engine cannot keep up, no further chunk is requested; the timer does that later.
+/// Requests the next window of chunks. While the storage engine cannot keep up, the window is empty; the timer requests
+/// more later.
 void SnapshotReceiver::want(bool again) {
   incoming_->requested_at = node_.clock.now();
   const std::uint64_t window = node_.records.stalled() || are_files_behind() ? 0 : limits_.window_chunks;
@@ -116,7 +118,7 @@ void SnapshotReceiver::on_chunk(NodeId from, const SnapshotChunk& chunk) {
   }
   if (incoming_->stage != Stage::arriving || chunk.number != incoming_->next) {
     node_.traces.trace({"group.snapshot_chunk_out_of_place", group_.value(), chunk.number});
-    return;  // a repeated chunk, or an earlier one was lost: the timer asks again
+    return;  // a duplicate, or an earlier chunk was lost; the timer will request the missing chunks
   }
   incoming_->heard = node_.clock.now();
   if (const Status taken = store_chunk(chunk); !taken) {
@@ -202,11 +204,12 @@ void SnapshotReceiver::settle(const SnapshotChunk& last) {
     return;
   }
   slot_.reset();
-  want(false);  // the sender frees its slot too, so many snapshots can share the flush
+  want(false);  // lets the sender free its slot too, so that many snapshots can share the flush
   node_.engine->flush_soon(durable);
 }
 
-/// The sender does not time out meanwhile, because each of its repeated offers gets a response.
+/// Called when the state machine has persisted the snapshot's files. The sender does not time out while that takes
+/// place, because each of its repeated offers gets a response.
 void SnapshotReceiver::on_files_settled(std::uint64_t generation, Status settled) {
   if (stopped_ || !incoming_ || incoming_->generation.value() != generation) {
     return;
@@ -235,7 +238,8 @@ void SnapshotReceiver::on_durable(std::uint64_t generation, Status flushed) {
   adopt_if_allowed();
 }
 
-/// Meanwhile a leader may have sent the entries instead. Then the snapshot is dropped.
+/// Installs the snapshot once the state machine allows it. If a leader has sent the entries in the meantime, the
+/// snapshot is dropped instead.
 void SnapshotReceiver::adopt_if_allowed() {
   if (state_machine_.applied() < incoming_->offer.id.index && !state_machine_.may_adopt_restored()) {
     node_.traces.trace({"group.snapshot_waits_for_machine", group_.value()});

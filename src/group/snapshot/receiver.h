@@ -14,7 +14,8 @@
 // 2. Chunks are accepted only in order, and the snapshot only if its overall checksum matches.
 // 3. A snapshot is adopted only after the engine has all of it durably.
 // 4. An incarnation never uses a generation twice. If a crash leaves a part of a generation, the next start drops it.
-// 5. A range has a slot while its chunks arrive. While it waits for one, it responds to offers with an empty window.
+// 5. A range holds a snapshot slot while its chunks arrive. While it waits for a slot, it responds to offers with an
+//    empty window.
 // Owned by the replica's runtime, on the node's loop.
 
 #include <memory>
@@ -38,7 +39,8 @@ class SnapshotReceiverOwner {
   virtual ~SnapshotReceiverOwner() = default;
   /// Asks the core whether it accepts an offer.
   [[nodiscard]] virtual bool wants(NodeId from, const SnapshotOffer& offer) = 0;
-  /// Gives the core a complete and durable snapshot. True if it was adopted, and on_adopted_durable() follows.
+  /// Passes a complete and durable snapshot to the core. Returns true if the core adopted it; on_adopted_durable() then
+  /// follows.
   [[nodiscard]] virtual bool adopts(const consensus::SnapshotReceived& snapshot) = 0;
   /// True if the current state must not be replaced yet: see Replica::persist_commit().
   [[nodiscard]] virtual bool awaits_persisted_commit() const = 0;
@@ -68,13 +70,13 @@ class SnapshotReceiver {
   void on_peer_down(NodeId node);
   /// See FileStateMachineOwner::on_restore_caught_up().
   void on_files_caught_up();
-  /// The frame that adopts the snapshot is durable.
+  /// Called when the log frame that adopts the snapshot is durable.
   void on_adopted_durable();
   /// Ends the current transfer, if there is one. Must not be called after its snapshot was adopted.
   void cancel();
   void stop();
-  /// Drops the records of every generation but the current one. Does nothing while a snapshot arrives: then the next
-  /// start drops them.
+  /// Drops the records of every generation but the current one. Does nothing while a snapshot is arriving; in that case
+  /// the next start drops them.
   [[nodiscard]] Status drop_others();
 
   /// The generation of the current state's records.
@@ -112,7 +114,7 @@ class SnapshotReceiver {
     Instant heard;
   };
 
-  /// False if the offer must wait.
+  /// Claims a snapshot slot for the offer. Returns false if the offer must wait for one.
   [[nodiscard]] bool has_slot_for(NodeId from, const SnapshotOffer& offer);
   void on_slot(std::uint64_t);
   void stop_waiting();
@@ -126,7 +128,7 @@ class SnapshotReceiver {
   void adopt_if_allowed();
   void on_timer(std::uint64_t generation);
   void refuse(std::string_view reason);
-  /// Drops what has arrived, and notifies the sender.
+  /// Drops the partially received snapshot, and notifies the sender.
   void give_up(SnapshotEnd::Outcome outcome);
   void end(SnapshotEnd::Outcome outcome);
   void drop(Generation generation);
@@ -143,7 +145,7 @@ class SnapshotReceiver {
   Generation present_;
   Generation last_used_;
   std::unique_ptr<Incoming> incoming_;
-  std::unique_ptr<Waiting> waiting_;  ///< the latest offer that waits for `slot_`
+  std::unique_ptr<Waiting> waiting_;  ///< the latest offer, while it waits for `slot_` to be granted
   std::unique_ptr<SnapshotSlots::Claim> slot_;
   bool stopped_ = false;
 };

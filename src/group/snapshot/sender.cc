@@ -115,20 +115,20 @@ void SnapshotSender::on_chunk_request(NodeId from, const SnapshotChunkRequest& w
     return;
   }
   if (want.next < session->first_held) {
-    // The receiver has started again. A cursor cannot go back, so this needs a new snapshot.
+    // The receiver has restarted the transfer. A cursor cannot go back, so end this session; a new snapshot is needed.
     send(from, SnapshotEnd{.session = want.session});
     end(*session, false);
     return;
   }
   if (want.next > session->next) {
-    return;  // asks for chunks that were never sent
+    return;  // ignore a request that acknowledges chunks which were never sent
   }
   while (session->first_held < want.next) {
     session->held.pop_front();
     ++session->first_held;
   }
   if (session->is_read && session->held.empty()) {
-    session->slot.reset();  // the receiver only waits for its disk
+    session->slot.reset();  // all chunks have arrived, and the receiver is only waiting for its disk
   }
   session->has_response = true;
   session->progressed = node_.clock.now();
@@ -156,7 +156,7 @@ void SnapshotSender::pump(Session& session) {
     }
     const Chunk& chunk = session.held[static_cast<std::size_t>(session.next - session.first_held)];
     if (node_.mesh == nullptr || !node_.mesh->send(session.to, peer::Channel::snapshot, group_, chunk.parts)) {
-      break;  // link down or full: the receiver asks again
+      break;  // the link is down or its queue is full; the receiver will request the chunk again
     }
     node_.rate_limiter.take(chunk.bytes, now);
     ++session.next;
@@ -234,7 +234,8 @@ void SnapshotSender::on_timer(std::uint64_t number) {
     return;
   }
   const Instant now = node_.clock.now();
-  // The receiver may no longer have a replica of the range, and others wait for the slot.
+  // Time out sooner if the receiver has never responded: it may no longer have a replica of the range, and other ranges
+  // may be waiting for the slot.
   const bool is_in_the_way = session->slot != nullptr && !session->has_response;
   if (now - session->progressed > (is_in_the_way ? 4 * limits_.repeat_after : limits_.stall_timeout)) {
     node_.traces.trace({"group.snapshot_given_up", group_.value(), session->to.value()});

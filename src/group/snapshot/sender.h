@@ -8,7 +8,7 @@
 // 2. Each session that the core asked for ends once, delivered or not. A session that a newer view replaces ends
 //    without a report.
 // 3. The log keeps all entries after a snapshot that is being sent: see oldest().
-// 4. A range has a slot from before its session begins until all chunks have arrived.
+// 4. A range holds a snapshot slot from before its session begins until all chunks have arrived.
 // Owned by the replica's runtime, on the node's loop.
 
 #include <deque>
@@ -46,10 +46,10 @@ class SnapshotSender {
   SnapshotSender(const SnapshotSender&) = delete;
   SnapshotSender& operator=(const SnapshotSender&) = delete;
 
-  /// For a range, before begin(). Ends an earlier session with that node. If the result is false, `granted` is called
-  /// when there is a slot.
+  /// Claims a snapshot slot for a range; call it before begin(). Ends any earlier session with node `to`. Returns false
+  /// if no slot is free; `granted` is then called once one is.
   [[nodiscard]] bool claim_slot(NodeId to, Callback<> granted);
-  /// Ends the session with that node, or the wait for one, as not delivered.
+  /// Ends the session with `node`, or the wait for a slot to start one, and reports the snapshot as not delivered.
   void on_peer_down(NodeId node);
   /// `records` reads all records of the state at `content.id`. The sender chooses the session's number.
   void begin(NodeId to, SnapshotOffer content, Source records);
@@ -75,9 +75,9 @@ class SnapshotSender {
     NodeId to;
     EntryId id;
     consensus::Membership membership;
-    bool replaces_payloads = false;  ///< see SnapshotOffer
+    bool replaces_payloads = false;  ///< see SnapshotOffer::replaces_payloads
     Source records;
-    std::deque<Chunk> held;  ///< read, but not known to have arrived
+    std::deque<Chunk> held;  ///< chunks that were read, but that the receiver has not acknowledged
     std::uint64_t first_held = 0;
     std::uint64_t next = 0;  ///< the next chunk to send
     std::uint64_t wanted_end = 0;
@@ -115,7 +115,7 @@ class SnapshotSender {
   Callback<const SnapshotEvent&> on_event_;
   const SnapshotSession first_session_;
   std::uint64_t sessions_begun_ = 0;
-  std::map<NodeId, std::unique_ptr<SnapshotSlots::Claim>> claims_;  ///< for sessions that have not begun
+  std::map<NodeId, std::unique_ptr<SnapshotSlots::Claim>> claims_;  ///< slot claims of sessions that have not begun
   std::vector<std::unique_ptr<Session>> sessions_;                  ///< at most one per follower
 };
 

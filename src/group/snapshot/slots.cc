@@ -22,8 +22,8 @@ void SnapshotSlots::give_up(std::uint64_t number) {
   }
 }
 
-/// Slots that become free meanwhile are granted in the next iteration. So this function is short, even if thousands of
-/// callers no longer need their slot.
+/// Grants the free slots to waiting claims. Slots that are released during this call are granted in the next loop
+/// iteration, so the call stays short even if thousands of waiters no longer need their slot.
 void SnapshotSlots::grant(std::uint64_t) {
   for (std::uint32_t left = free_; left > 0 && free_ > 0 && !waiting_.empty(); --left) {
     --free_;

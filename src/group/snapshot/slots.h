@@ -38,7 +38,7 @@ class SnapshotSlots {
   SnapshotSlots(std::uint32_t count, env::Clock& clock, env::Loop& loop)
       : clock_(clock), free_(count), timer_(loop, Callback<>::to<&SnapshotSlots::grant>(this)) {}
 
-  /// `granted` is called only if the claim is not held at once.
+  /// Requests a slot. If none is free, the claim is queued, and `granted` is called when it gets one.
   [[nodiscard]] std::unique_ptr<Claim> claim(Callback<> granted);
 
  private:

@@ -11,7 +11,8 @@ namespace quorate::group {
 namespace {
 
 constexpr std::uint8_t kCommandVersion = 1;
-constexpr std::uint8_t kCommandVersionWithAddedFields = 2;  // between header and request; only later programs write it
+// A command layout with added fields between header and request. Only later versions write it.
+constexpr std::uint8_t kCommandVersionWithAddedFields = 2;
 constexpr std::size_t kHeaderSize = 42;
 
 }  // namespace

@@ -29,7 +29,7 @@ struct CommandHeader {
   std::uint8_t kind = 1;  ///< defined by the service; not 0
   RequestOrigin request;
   WallTime time;
-  /// A value that the leader chooses for all replicas. Its meaning depends on the kind. 0: nothing.
+  /// A value that the leader chooses on behalf of all replicas. Its meaning depends on `kind`; 0 means no value.
   std::uint64_t decided = 0;
 };
 
@@ -42,8 +42,8 @@ struct Command {
 /// Fails on an unknown version, or if the bytes are too short.
 [[nodiscard]] Result<Command> decode_command(ByteView bytes);
 
-/// Fails if a program that runs as version `runs_as` cannot apply commands of this kind. `first`: the first version
-/// that can; nullopt if this program knows no such version.
+/// Fails if a node that runs as version `runs_as` cannot apply commands of this kind. `first` is the first version that
+/// supports the kind, or nullopt if the kind is unknown to this program.
 [[nodiscard]] Status check_kind(std::uint8_t kind, std::optional<Version> first, Version runs_as);
 
 }  // namespace quorate::group

@@ -1,6 +1,7 @@
 #pragma once
 // A state machine that keeps its state in its own files, and saves it only occasionally. Its records only say which
-// saved state is current. So collect() returns the index of the last saved state, however much is durable.
+// saved state is current. So collect() returns the index of the last saved state, no matter how much of the log is
+// durable.
 //
 // Invariants: those of state_machine.h, except the fourth, and
 //   1. A state is saved only at an index up to which the log is durable here.
@@ -25,38 +26,39 @@ class SnapshotFile {
   virtual void read_page(std::size_t max_bytes, Callback<Result<env::RecordPage>> done) = 0;
 };
 
-/// The replica, as such a state machine sees it.
+/// The replica, as a FileStateMachine sees it.
 class FileStateMachineOwner {
  public:
   virtual ~FileStateMachineOwner() = default;
   /// The last index that is applied, and durable in the log.
   [[nodiscard]] virtual LogIndex writable() const = 0;
-  /// FileStateMachine::saved() has increased.
+  /// Called when FileStateMachine::saved() has increased.
   virtual void on_state_saved() = 0;
-  /// FileStateMachine::is_restore_behind() has become false.
+  /// Called when FileStateMachine::is_restore_behind() has become false.
   virtual void on_restore_caught_up() = 0;
 };
 
 class FileStateMachine : public StateMachine {
  public:
-  /// Null: the replica has stopped.
+  /// Sets the replica that owns this state machine. Called with null when the replica has stopped.
   virtual void set_owner(FileStateMachineOwner* owner) = 0;
   /// The index of the last saved state.
   [[nodiscard]] virtual LogIndex saved() const = 0;
-  /// FileStateMachineOwner::writable() may have increased.
+  /// Called when FileStateMachineOwner::writable() may have increased.
   virtual void on_log_durable() = 0;
 
   /// True if the last recover() returned no index because the files are damaged. Then the replica may start
   /// uninitialized.
   [[nodiscard]] virtual bool is_damaged() const = 0;
-  /// The files of other generations than the current one are no longer needed.
+  /// Deletes the files of all generations except the current one.
   virtual void drop_other_generations() = 0;
 
   /// Passes `opened` a saved state, which should be at `min_index` or later, or null if none is available now.
   virtual void open_snapshot(LogIndex min_index, Callback<std::shared_ptr<SnapshotFile>> opened) = 0;
-  /// True while too many records of restore() wait for the disk.
+  /// True while too many records passed to restore() are still waiting to be written to disk.
   [[nodiscard]] virtual bool is_restore_behind() const = 0;
-  /// In place of finish_restore(): makes the files durable as the state at `index`, and writes the records that say so.
+  /// Replaces finish_restore(): makes the restored files durable as the state at `index`, and writes the records that
+  /// mark that state as current.
   virtual void persist_restore(LogIndex index, Callback<Status> done) = 0;
 
  private:

@@ -48,7 +48,7 @@ struct RecordSpace {
     }
     return Generation(value);
   }
-  /// The prefix of the group's first key, over all generations.
+  /// The lower bound of the group's keys, across all generations.
   [[nodiscard]] static Buffer first_of(GroupId group) { return RecordSpace{group, Generation()}.first(); }
   [[nodiscard]] static Buffer after_all(GroupId group) { return first_of(group.next()); }
 };

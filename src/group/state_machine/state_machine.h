@@ -28,7 +28,7 @@ namespace quorate::group {
 
 enum class WorkStatus : std::uint8_t {
   done,
-  pending,  ///< a record is being fetched: call again, for the same entry, after `ready`
+  pending,  ///< a record is being fetched; call again for the same entry once `ready` has been called
   paused,   ///< the work limit is reached: call again, for the same entry, in a later loop iteration
 };
 
@@ -49,10 +49,10 @@ struct MemberWithUrls {
 /// A group's membership from some entry on. All node lists are sorted.
 struct Members {
   std::span<const NodeId> all;
-  std::span<const NodeId> voters;  ///< of both sets, if the membership is joint
+  std::span<const NodeId> voters;  ///< includes both the old and the new voters if the membership is joint
   std::span<const NodeId> learners;
   bool is_joint = false;
-  std::span<const MemberWithUrls> urls;  ///< of some members, or of none
+  std::span<const MemberWithUrls> urls;  ///< may cover only some of the members, or none
 };
 
 class StateMachine {
@@ -66,9 +66,10 @@ class StateMachine {
   /// Applies one command, or continues it. The state machine reports the result to its observers (service). A call does
   /// at least one unit of work, so that a command finishes even with small limits.
   [[nodiscard]] virtual WorkStatus apply(const EntryId& id, const Buffer& command, Work& work, Callback<> ready) = 0;
-  /// A hint while an entry is pending: this command comes later. The state machine may prefetch the records for it.
+  /// A hint, given while an entry is pending, that `command` will be applied soon. The state machine may prefetch the
+  /// records that it needs.
   virtual void look_ahead(const Buffer& /*command*/) {}
-  /// True between two calls for the same entry.
+  /// True while an entry is partly applied, that is, between two apply() calls for the same entry.
   [[nodiscard]] virtual bool is_applying() const { return false; }
   /// For state machines whose entries can hold several writes: the number of applied writes, not counting the first of
   /// each entry. It never decreases. The runtime counts these writes like entries when it decides to save records.
@@ -77,8 +78,8 @@ class StateMachine {
   /// The total time of the apply() calls in this loop iteration. Only for metrics.
   virtual void on_time_spent(Duration /*took*/) {}
 
-  /// Called instead of apply() for an entry without a command, unless configure() gets it. `index` becomes the applied
-  /// index.
+  /// Called instead of apply() for an entry that is neither a command nor a membership change. `index` becomes the
+  /// applied index.
   virtual void skip(LogIndex index) = 0;
   /// Called instead of skip() for an entry that changes the membership. A state machine that serves membership requests
   /// stores the members.
@@ -91,21 +92,22 @@ class StateMachine {
   /// Applied entries above `durable` stay in memory.
   [[nodiscard]] virtual LogIndex collect(LogIndex durable, env::RecordBatch& batch) = 0;
 
-  /// Everything up to `index` is durable in the engine. `index` is an earlier result of collect().
+  /// Called when the engine has durably stored everything up to `index`, which is an earlier result of collect().
   virtual void on_saved(LogIndex index) { static_cast<void>(index); }
 
   // ---- replacement by a snapshot: a second state is built beside the current one, then replaces it ----
-  /// Begins to build a state from the records of `generation`. An unfinished one is abandoned.
+  /// Begins to build a new state from the records of `generation`. Any unfinished restore is abandoned.
   virtual void begin_restore(Generation generation) = 0;
   /// Adds the next record, in key order. `key` is without the common prefix of the space. An error means that these
   /// records are not a valid state.
   [[nodiscard]] virtual Status restore(ByteView key, ByteView value) = 0;
   /// Called after the last record. Returns the applied index of the new state.
   [[nodiscard]] virtual Result<LogIndex> finish_restore() = 0;
-  /// False while the current state or its log has data that the finished state lacks, and that must not be deleted yet.
-  /// The runtime asks again at intervals.
+  /// Returns false while the current state or its log holds data that the restored state lacks and that must not be
+  /// deleted yet. The runtime asks again at intervals.
   [[nodiscard]] virtual bool may_adopt_restored() { return true; }
-  /// The finished state replaces the current one, whose records are no longer read. Observers are notified.
+  /// Replaces the current state with the restored one, and notifies observers. The old state's records are no longer
+  /// read.
   virtual void adopt_restored() = 0;
   virtual void abandon_restore() = 0;
 

@@ -16,7 +16,8 @@ namespace quorate::group {
 
 class StreamedReply {
  public:
-  /// The limit of etcd's servers and clients. The sender refuses a larger response, and does not read it.
+  /// The largest message that etcd's servers and clients accept. The sender refuses a larger response without reading
+  /// it.
   static constexpr std::uint64_t kMaxBytes = INT32_MAX;
 
   virtual ~StreamedReply() = default;

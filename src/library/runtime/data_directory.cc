@@ -20,7 +20,7 @@ namespace {
 using posix::DataDirectory;
 using posix::DataOrigin;
 
-/// The protocol in the identity file, until a restore is complete.
+/// A placeholder that the identity file holds in place of the protocol name until a restore is complete.
 constexpr std::string_view kRestoring = "restoring";
 
 std::unexpected<Error> foreign_directory(const v1::Options& options, const std::string& reason) {
@@ -29,7 +29,7 @@ std::unexpected<Error> foreign_directory(const v1::Options& options, const std::
 
 Result<DataDirectory> open_as(const v1::Options& options, const node::ClusterIdentity& identity,
                               std::string_view protocol, std::uint64_t restored) {
-  std::error_code ignored;  // DataDirectory reports what is missing
+  std::error_code ignored;  // on failure, DataDirectory::open() reports the error
   std::filesystem::create_directories(options.directory.parent_path(), ignored);
   DataOrigin origin{.kind = identity.bootstrapped ? DataOrigin::Kind::bootstrapped : DataOrigin::Kind::joined};
   for (const consensus::MemberUrls& member : identity.member_urls()) {

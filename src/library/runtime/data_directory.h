@@ -13,14 +13,16 @@
 
 namespace quorate::library {
 
-/// Nothing if the directory is new. ErrorCode::foreign: it is not this member's, or has another protocol.
+/// Reads the identity stored in the directory; nullopt if the directory is new. Fails with ErrorCode::foreign if the
+/// directory belongs to another member or was created with another protocol.
 [[nodiscard]] Result<std::optional<node::ClusterIdentity>> stored_identity(const v1::Options& options);
 
 /// Creates the directory if it is missing, locks it, and increments the incarnation.
 [[nodiscard]] Result<posix::DataDirectory> open_directory(const v1::Options& options,
                                                           const node::ClusterIdentity& identity);
 
-/// See v1::Node::restore(). After an error the directory is empty again. After a crash it cannot be opened.
+/// See v1::Node::restore(). After an error the directory is empty again. If the process crashes during the restore, the
+/// directory cannot be opened.
 [[nodiscard]] Status restore_directory(const v1::Options& options, const std::map<v1::GroupNumber, v1::Path>& backups);
 
 }  // namespace quorate::library

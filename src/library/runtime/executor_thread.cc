@@ -53,7 +53,7 @@ bool ExecutorThread::add(Job&& job) {
   }
   jobs_.push_back(std::move(job));
   if (std::exchange(is_sleeping_, false)) {
-    lock.unlock();  // or the thread would wake only to wait for the lock
+    lock.unlock();  // unlock first, or the thread would wake only to block on the mutex
     wake_.notify_one();
   }
   return true;

@@ -2,10 +2,10 @@
 // A thread of the library with a queue of jobs. Users' callbacks run there too.
 //
 // Invariants:
-//   1. Jobs run in the order of the calls. One wake-up serves all jobs that wait.
+//   1. Jobs run in the order of the calls. One wake-up runs all queued jobs.
 //   2. The thread starts with the first job, so an unused worker costs nothing.
 //   3. A job that was accepted runs, at the latest in end(). So no callback is lost.
-// Any thread may call it, except that one other thread calls end().
+// Thread-safe, except that end() must be called by only one thread, and not by the executor's own.
 
 #include <condition_variable>
 #include <functional>
@@ -20,7 +20,8 @@
 
 namespace quorate::library {
 
-/// The thread receives only the signals that it causes itself, such as SIGSEGV. `name`: at most 15 characters.
+/// Starts a thread that runs `body`. It receives only the signals that it causes itself, such as SIGSEGV. `name` is
+/// truncated to 15 characters.
 /// Throws std::system_error if the thread cannot be created.
 [[nodiscard]] std::thread start_library_thread(const std::string& name, const v1::detail::Executor& executor, Job body);
 /// The executor of the calling thread; null if it is not a thread of the library.
@@ -33,7 +34,7 @@ class ExecutorThread final : public v1::detail::Executor {
   ExecutorThread(const ExecutorThread&) = delete;
   ExecutorThread& operator=(const ExecutorThread&) = delete;
 
-  /// False after end(); `job` is then unchanged.
+  /// Enqueues `job`. After end() it returns false and leaves `job` unchanged.
   bool add(Job&& job);
   /// Waits for all jobs to finish, and joins the thread.
   void end();

@@ -52,7 +52,7 @@ class GroupHandle final : public v1::detail::AnyGroup {
   [[nodiscard]] v1::GroupStatus status() const override;
 
  private:
-  /// `begin(GroupService&, Done<T>)` runs on the loop.
+  /// Starts a call on the group: runs `begin(GroupService&, Done<T>)` on the loop. `bytes` is the command's size.
   template <class T, class Begin>
   [[nodiscard]] v1::Pending<T> call(std::size_t bytes, Begin begin);
 

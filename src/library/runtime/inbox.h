@@ -3,7 +3,7 @@
 //
 // Invariants:
 //   1. Each call runs exactly once: on the loop, or with an error on the calling thread.
-//   2. The waiting calls take at most kMaxBytes, but one always fits.
+//   2. The queued calls use at most kMaxBytes, except that a single call is always accepted.
 //   3. The loop itself enqueues without a system call, but a chain of callbacks cannot prolong its iteration forever.
 // Shared by the node and its handles, so it may outlive the loop.
 
@@ -26,20 +26,21 @@ namespace quorate::library {
 class Inbox final : public v1::detail::Executor {
  public:
   static constexpr std::size_t kMaxBytes = 32U << 20;
-  static constexpr std::size_t kBytesOfACall = 256;  ///< including its promise, excluding its command
+  static constexpr std::size_t kBytesOfACall = 256;  ///< overhead of a call, excluding its command
 
   explicit Inbox(posix::EventLoop& loop) : loop_(loop), task_runner_(loop.shared_task_runner()) {}
 
   // ---- on any thread
 
-  /// See MemberGroups::with_group(). `bytes`: the size of its command.
+  /// Enqueues a call to a group; see MemberGroups::with_group(). `bytes` is the size of the call's command.
   void call_group(v1::GroupNumber group, std::size_t bytes, Done<GroupService*> call);
-  /// Not counted against the limit, so that status() works under any load. The member has limits for these calls.
+  /// Enqueues a call to the member. It does not count toward kMaxBytes, so that status() works under any load. The
+  /// member enforces its own limits on these calls.
   void call_member(Done<Member*> call);
-  /// False after close(); `job` is then unchanged.
+  /// Enqueues `job` for the loop. After close() it returns false and leaves `job` unchanged.
   bool add(Job&& job);
 
-  /// Waits for the result of `function(const Member&)`. Nothing after close().
+  /// Runs `function(const Member&)` on the loop and waits for its result. Returns nullopt after close().
   template <class Function>
   [[nodiscard]] auto run_query(Function function) {
     using Value = std::optional<std::invoke_result_t<Function&, const Member&>>;
@@ -53,7 +54,7 @@ class Inbox final : public v1::detail::Executor {
     });
     return future.get();
   }
-  /// The argument of close().
+  /// The node's final status, as passed to close().
   [[nodiscard]] v1::NodeStatus last_status() const;
 
   [[nodiscard]] bool is_current() const override { return current_executor() == this; }
@@ -78,7 +79,7 @@ class Inbox final : public v1::detail::Executor {
     std::vector<GroupCall> group_calls;
   };
 
-  /// Releases `lock`.
+  /// Schedules run_batch() on the loop, unless it is already scheduled. Releases `lock`.
   void schedule(std::unique_lock<std::mutex>& lock);
   void run_batch(std::uint64_t);
 

@@ -10,7 +10,7 @@
 namespace quorate::library {
 namespace {
 
-/// Collects the samples by metric, because those of one metric must be adjacent.
+/// Collects the samples by metric, because the format requires all samples of a metric to be adjacent.
 class MetricsText {
  public:
   /// A name that ends with "_total" is a counter. `labels`: `key="value"`, or empty.
@@ -42,7 +42,7 @@ class MetricsText {
   }
 
  private:
-  /// Without floating point, whose text would depend on the program's locale.
+  /// Formats nanoseconds as seconds. Avoids floating point, whose formatting would depend on the program's locale.
   static std::string seconds(std::int64_t nanoseconds) {
     constexpr std::int64_t kSecond = 1'000'000'000;
     std::string text =

@@ -13,7 +13,7 @@
 namespace quorate::v1 {
 namespace {
 
-/// The program may change its working directory later.
+/// Validates the options and makes their paths absolute, because the program may change its working directory later.
 Result<Options> checked_with_absolute_paths(Options options) {
   if (const quorate::Status checked = library::check_options(options); !checked) {
     return library::public_error(checked.error());
@@ -71,9 +71,10 @@ Node& Node::operator=(Node&& other) noexcept {
   return *this;
 }
 
-/// A callback may hold the last reference to its node. Its thread cannot wait for itself, so another thread does.
+/// A callback may hold the last reference to its node. A library thread cannot join itself, so in that case a detached
+/// thread waits for the shutdown and destroys the runtime.
 Node::~Node() {
-  close();  // callbacks may use this object until that ends
+  close();  // callbacks may use this object until close() has finished
   if (runtime_ != nullptr && detail::is_library_thread()) {
     std::thread([runtime = std::move(runtime_)] { runtime->close(); }).detach();
   }

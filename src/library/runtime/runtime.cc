@@ -12,7 +12,7 @@
 namespace quorate::library {
 namespace {
 
-/// If the user's callback is slower than the node, further lines are dropped.
+/// The maximum number of log lines queued for Options::on_log. If that callback is too slow, further lines are dropped.
 constexpr std::size_t kMaxWaitingLines = 10'000;
 
 v1::Error thread_error(const std::system_error& refused) {

@@ -38,7 +38,7 @@ class Runtime : private MemberOwner, private TraceSink {
 
   /// Starts the loop's thread, and waits until the member listens.
   [[nodiscard]] v1::Result<void> start();
-  /// On a thread of the library it does not wait.
+  /// Stops the node and waits for its threads to end. Does not wait if called on one of the library's threads.
   void close();
 
   [[nodiscard]] v1::Result<std::shared_ptr<v1::detail::AnyGroup>> open_group(v1::GroupNumber number,
@@ -59,7 +59,7 @@ class Runtime : private MemberOwner, private TraceSink {
     ExecutorThread saving;
     ExecutorThread transfer;
   };
-  /// In order of construction.
+  /// The components that live on the loop, in order of construction.
   struct Components {
     posix::SystemEntropy entropy;
     std::optional<posix::DataDirectory> directory;

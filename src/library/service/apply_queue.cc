@@ -59,8 +59,8 @@ void ApplyQueue::open_state_machine(v1::detail::StateMachineType type, Done<void
   if (!damage_.text.empty()) {
     done(damage_);
   } else {
-    // The log is complete, and the state machine starts empty. The old manifest must not match the files that it will
-    // write.
+    // If the saved state is damaged, the state machine starts empty and replays the whole log. Clear the old manifest,
+    // so that it cannot match the files that the state machine will write.
     if (manifest_.is_damaged && write_manifest(records_, {group_, generation_}, {})) {
       records_.flush(Callback<Status>::to<&ApplyQueue::on_manifest_flushed>(this));
     }
@@ -232,7 +232,7 @@ LogIndex ApplyQueue::collect(LogIndex durable, env::RecordBatch& batch) {
   return manifest_index_;
 }
 
-/// A file that cannot be removed does no harm, and the next removal retries.
+/// Removes older state files. A failure is ignored: a leftover file does no harm, and the next purge retries.
 void ApplyQueue::on_saved(LogIndex index) {
   if (index > purged_before_) {
     purged_before_ = index;
@@ -254,7 +254,7 @@ void ApplyQueue::adopt_restored() {
   }
 }
 
-/// The removal is posted through the job queue, so the old state machine has closed its files.
+/// The removal is posted through the job queue, so that it runs after the old state machine has closed its files.
 void ApplyQueue::drop_other_generations() {
   snapshots_.remove_stale_snapshots(generation_);
   if (generation_ > group::kFirstGeneration) {

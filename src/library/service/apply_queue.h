@@ -1,6 +1,7 @@
 #pragma once
 // The state machine of a user's group, as its replica sees it. It enqueues committed entries for the runner, and the
-// saves that SnapshotPolicy requests. An entry counts as applied once it is in the job queue; reads follow it.
+// saves that SnapshotPolicy requests. An entry counts as applied once it is in the job queue, because later reads are
+// queued after it.
 //
 //   not open --open_state_machine()--> loading --> running --exception or I/O error--> stopped
 //
@@ -41,7 +42,7 @@ class ApplyQueue final : public group::FileStateMachine, private RunnerEvents, p
   [[nodiscard]] Snapshots& snapshots() { return snapshots_; }
   [[nodiscard]] std::size_t backups() const { return snapshots_.backups(); }
   [[nodiscard]] bool is_running() const { return status_.is_open && !status_.stopped; }
-  /// True if the state machine has applied no command, and the group has a lower version.
+  /// True if the state machine has applied no command, and the group's version is below `version`.
   [[nodiscard]] bool is_unused_and_below(std::uint32_t version) const {
     return runner_.applied() == 0 && runner_.version() < version;
   }
@@ -111,18 +112,18 @@ class ApplyQueue final : public group::FileStateMachine, private RunnerEvents, p
   StateMachineStatus status_;
   Done<void> opened_;  ///< set while the state machine is being loaded for the first time
   bool is_on_disk_ = false;
-  v1::Error damage_;  ///< reported once the manifest durably records the damage
+  v1::Error damage_;  ///< the error to report once the manifest durably records the damage
 
   Generation generation_;
-  Manifest manifest_;        ///< of the last saved state
+  Manifest manifest_;        ///< the manifest of the last saved state
   LogIndex manifest_index_;  ///< the index in the stored manifest
   LogIndex purged_before_;   ///< the state files before this index were removed
   LogIndex enqueued_;        ///< the last entry that was enqueued
-  Callback<> resume_;        ///< set while an entry waits
+  Callback<> resume_;        ///< set while apply() is blocked on an entry; resumes the replica
   bool is_scheduled_ = false;
 
   std::size_t queued_bytes_ = 0;                      ///< an upper bound for the bytes in the queue
-  std::size_t unreported_bytes_ = 0;                  ///< the part of them that no progress report covers yet
+  std::size_t unreported_bytes_ = 0;                  ///< queued bytes that no progress report covers yet
   std::vector<SaveCallback> next_save_callbacks_;     ///< waiting for the next save
   std::vector<SaveCallback> current_save_callbacks_;  ///< waiting for the save in progress
   std::uint64_t copies_ = 0;

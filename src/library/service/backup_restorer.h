@@ -2,8 +2,8 @@
 // Restores the empty directory of an initial member from backups. Its groups then start as if from a snapshot at log
 // index 1.
 //
-// So does the membership group, whose table lists them. Otherwise a member that is added before a group is opened would
-// be among that group's initial members, without its state.
+// The membership group starts the same way, with a table that lists the restored groups. Otherwise a member that is
+// added before a group is opened would be among that group's initial members, without its state.
 // Deterministic. Owned by the caller, on its loop.
 
 #include <cstdint>
@@ -24,8 +24,8 @@ class BackupRestorer final : private wal::LogEvents {
                  env::Entropy& entropy)
       : config_(config), files_(files), loop_(loop), clock_(clock), entropy_(entropy) {}
 
-  /// Blocking: copies the backups. Returns a number that identifies them, and is not 0. After a success `done` is
-  /// called when everything is durable.
+  /// Blocking: copies the backups. Returns a nonzero number that identifies this set of backups. On success, `done` is
+  /// called later, when everything is durable.
   [[nodiscard]] Result<std::uint64_t> begin(const std::map<v1::GroupNumber, v1::Path>& backups, Callback<Status> done);
 
  private:
@@ -40,7 +40,7 @@ class BackupRestorer final : private wal::LogEvents {
   env::Clock& clock_;
   env::Entropy& entropy_;
   Callback<Status> done_;
-  std::vector<GroupId> groups_;  ///< in the order of their frames
+  std::vector<GroupId> groups_;  ///< in the order in which they are written to the log
   std::unique_ptr<RecordFile> records_;
   std::unique_ptr<wal::Log> log_;
 };

@@ -22,7 +22,7 @@ class Batch {
   [[nodiscard]] std::size_t size() const { return calls_.size(); }
   [[nodiscard]] bool is_finished() const { return taken_ == calls_.size(); }
 
-  /// Null after take_rest(), or past the end. `position` counts from 0, without gaps.
+  /// Takes the call at `position`; null after take_rest() or past the end. Positions must be taken in order, from 0.
   [[nodiscard]] Call take(std::size_t position) {
     std::size_t expected = position;
     const bool is_mine = position < calls_.size() && taken_.compare_exchange_strong(expected, position + 1);

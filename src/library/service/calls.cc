@@ -128,7 +128,7 @@ void Calls::send(Waiting& batch) {
   }
 }
 
-/// The next sweep retries after a failure.
+/// If the read round failed, the next sweep retries it.
 void Calls::on_read_completed(std::uint64_t ticket, const service::Response& response) {
   Waiting& batch = waiting_.at(ticket);
   batch.attempt = 0;
@@ -137,7 +137,7 @@ void Calls::on_read_completed(std::uint64_t ticket, const service::Response& res
   }
 }
 
-/// on_committed() has handled a success already.
+/// Handles only failed writes; on_committed() has already handled successful ones.
 void Calls::on_write_completed(std::uint64_t ticket, const service::Response& response) {
   if (response.outcome != service::Outcome::ok) {
     end_attempt(waiting_.at(ticket), response.may_be_appended);
@@ -175,8 +175,8 @@ void Calls::end_attempt(Waiting& batch, bool may_be_appended) {
   batch.may_be_logged |= may_be_appended && !QUORATE_INJECTED_BUG(library_unknown_is_not_done);
 }
 
-/// True if the batch has no attempt, or if its attempt may have been lost with a leader, a link or a snapshot. The
-/// attempt may also be among the committed entries that wait for the state machine.
+/// True if the batch has no attempt, or if its attempt may have been lost with a leader, a link or a snapshot. While
+/// committed entries wait for the state machine, the retry is delayed, because the attempt may be among them.
 bool Calls::must_send_again(const Waiting& batch, Instant now) const {
   if (batch.attempt == 0) {
     return batch.is_closed && !batch.is_queued && (batch.kind == Kind::repeatable || !batch.may_be_logged);
@@ -237,7 +237,8 @@ bool Calls::is_empty() const {
   return !waiting_.any_of([](const Waiting& batch) { return !batch.to.is_finished(); });
 }
 
-/// The apply worker does not report its results to the loop, which saves a context switch for each batch.
+/// Removes the batches that the apply worker has completed. The loop polls for them instead of being notified, which
+/// saves a context switch for each batch.
 void Calls::forget_finished() {
   for (; !queued_.empty(); queued_.pop_front()) {
     if (const Waiting* batch = waiting_.find(queued_.front()); batch != nullptr && !batch->to.is_finished()) {

@@ -33,11 +33,12 @@ class Calls {
 
   void submit(const Operation& operation, Done<std::string> done);
   void query(std::unique_ptr<v1::detail::Query> query, bool is_linearizable);
-  /// While `is_so` holds, new commands wait for at most two election timeouts.
+  /// Delays new commands while `is_so` returns true, for at most two election timeouts.
   void hold_commands_while(std::function<bool()> is_so) { must_hold_ = std::move(is_so); }
-  /// This entry goes into the job queue. Returns the calls that wait for it; null: none.
+  /// Called when the committed entry with this origin enters the job queue. Returns the calls that wait for the entry,
+  /// or null if there are none.
   [[nodiscard]] std::shared_ptr<Replies> on_committed(const group::RequestOrigin& origin);
-  /// Ends all calls, because the group or the node has stopped. Their callbacks must not reach submit() or query().
+  /// Ends all calls, because the group or the node has stopped. Their callbacks must not reenter submit() or query().
   void fail_all(const std::string& reason);
   [[nodiscard]] bool is_empty() const;
 
@@ -45,9 +46,10 @@ class Calls {
   enum class Kind : std::uint8_t { plain, repeatable, linearizable, local };
   static constexpr std::size_t kKinds = 4;
 
-  /// The calls of one batch. As its completion callback, it fails the calls that the state machine has not completed.
+  /// The calls of one batch. This struct is also the batch's completion callback, which fails the calls that the state
+  /// machine has not completed.
   struct Callers {
-    std::shared_ptr<Replies> replies{};  ///< either this or `queries`
+    std::shared_ptr<Replies> replies{};  ///< exactly one of `replies` and `queries` is set
     std::shared_ptr<Queries> queries{};
 
     explicit operator bool() const { return replies != nullptr || queries != nullptr; }
@@ -62,8 +64,8 @@ class Calls {
     Ticket attempt = 0;  ///< the engine's current request; 0: there is none
     Instant sent{};
     bool is_closed = false;
-    bool is_queued = false;      ///< it is in the job queue
-    bool may_be_logged = false;  ///< an earlier attempt may have appended it
+    bool is_queued = false;      ///< the batch is in the job queue
+    bool may_be_logged = false;  ///< an earlier attempt may have appended the batch to the log
   };
   using Table = service::PendingCalls<State, v1::Error, Callers>;
   using Waiting = Table::Call;

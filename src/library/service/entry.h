@@ -26,7 +26,9 @@ struct Operation {
   };
   Kind kind = Kind::command;
   std::uint64_t session = 0;  ///< for command_once and close_session
-  std::uint64_t number = 0;   ///< in the session; for open_session the timeout in ms; for raise_version the version
+  /// The command's sequence number in its session. For open_session: the timeout in ms. For raise_version: the new
+  /// version.
+  std::uint64_t number = 0;
   ByteView command{};
 };
 
@@ -39,7 +41,7 @@ inline void write_operation(codec::Writer& out, const Operation& operation) {
   out.sized_bytes(operation.command);
 }
 
-/// Nothing if this binary does not know the operation.
+/// Decodes the next operation; nullopt if it is malformed or this binary does not know its kind.
 [[nodiscard]] inline std::optional<Operation> read_operation(codec::Reader& in) {
   Operation operation{.kind = static_cast<Operation::Kind>(in.u8())};
   if (operation.kind != Operation::Kind::command) {

@@ -15,7 +15,7 @@ struct GroupConfig {
   Duration timeout = std::chrono::seconds(10);  ///< applies to each call, except backups
   Duration session_timeout = std::chrono::hours(1);
   std::size_t max_command_bytes = 1U << 20;
-  std::size_t max_entry_bytes = 256U << 10;   ///< limits the commands that share a log entry
+  std::size_t max_entry_bytes = 256U << 10;   ///< limits the total size of the commands in one log entry
   std::size_t max_waiting_bytes = 64U << 20;  ///< limits the memory of pending calls; one call always fits
   std::size_t max_queued_bytes = 4U << 20;    ///< limits the entries in the job queue; the rest stay in the log
   std::uint64_t save_after_bytes = 64U << 20;

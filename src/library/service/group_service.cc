@@ -17,7 +17,7 @@
 namespace quorate::library {
 namespace {
 
-/// Calls has its own limits for time and memory.
+/// Relaxes the engine's limits, because the Calls class enforces its own timeout and memory limit.
 service::ServiceConfig engine_config_of(service::ServiceConfig engine, const GroupConfig& config) {
   engine.request_timeout = std::max(engine.request_timeout, config.timeout);
   engine.max_request_bytes = std::numeric_limits<std::size_t>::max();
@@ -86,7 +86,7 @@ class GroupServiceImpl final : public GroupService, private service::ServiceStat
   void on_group_changed() override;
 
   [[nodiscard]] v1::Error stopped_error() const;
-  /// The reason why the command is refused; empty: none.
+  /// Returns the reason why the command must be refused; empty if it is acceptable.
   [[nodiscard]] std::string check(std::string_view command, const std::optional<v1::Once>& once) const;
   void write(const Operation& operation, Done<std::string> done);
 

@@ -32,7 +32,7 @@ namespace quorate::library {
 template <class T>
 using Done = std::move_only_function<void(v1::Result<T>)>;
 
-/// The objects outlive the service.
+/// The dependencies of a GroupService. The referenced objects must outlive the service.
 struct GroupEnvironment {
   env::FileSystem& files;  ///< its blocking calls are made on all workers except the loop
   env::Entropy& entropy;
@@ -47,7 +47,8 @@ struct StateMachineStatus {
   std::uint32_t version = 1;           ///< v1::Step::version
   std::optional<v1::Error> stopped{};  ///< why the state machine has stopped
   std::uint64_t saves = 0;             ///< saves or commits since this start
-  std::uint64_t saved_bytes = 0;       ///< size of the last saved state; on disk, without the state machine's files
+  /// The size of the last saved state. It excludes the files of an on-disk state machine.
+  std::uint64_t saved_bytes = 0;
 };
 
 class GroupService : public service::ReplicatedService {
@@ -65,7 +66,7 @@ class GroupService : public service::ReplicatedService {
   virtual void open_session(Done<std::uint64_t> done) = 0;
   virtual void close_session(std::uint64_t session, Done<void> done) = 0;
   virtual void transfer_leadership(NodeId to, Done<void> done) = 0;
-  /// `file` is a real path. See restore_group() in library/state/backup.h.
+  /// Writes a backup to `file`, a path in the real file system. See restore_group() in library/state/backup.h.
   virtual void backup(v1::Path file, Done<std::uint64_t> done) = 0;
 
   [[nodiscard]] virtual StateMachineStatus status() const = 0;

@@ -1,10 +1,11 @@
 #pragma once
 // Finds the identity of a member that starts with an empty directory, by querying the other members.
 //
-// With Options::join it retries until one of them has applied the addition. So a script may start the member before
-// adding it. Without that option it queries once, and is an initial member unless a response says otherwise.
-// Invariant: it never accepts an id that, according to any response, has had a data directory before. That earlier
-// directory may have made promises.
+// With Options::join it retries until another member has applied this member's addition. So a script may start the
+// member before adding it. Without that option it queries once, and is an initial member unless a response says
+// otherwise.
+// Invariant: it never accepts an id that, according to any response, has had a data directory before. The member may
+// have voted or acknowledged entries with that earlier directory.
 // Deterministic. Owned by the caller, on its loop.
 
 #include <cstdint>

@@ -4,8 +4,8 @@
 //   - A member asks the leader to transfer its leadership.
 //   - A leader without a running state machine looks for a member that has one, and transfers its leadership there. So
 //     the leadership does not keep moving if all state machines have stopped.
-//   - A leader whose state machine has a higher version than the group polls all members for theirs. When all have a
-//     higher version, it proposes the lowest.
+//   - A leader whose state machine has a higher version than the group polls all members for their versions. When all
+//     are higher than the group's, it proposes the lowest of them.
 //
 // Timers run only while one of these tasks is in progress. Owned by the group's service, on the loop.
 
@@ -24,10 +24,10 @@ class LeaderTasks {
   LeaderTasks(const GroupConfig& config, service::EngineContext& context, service::RequestEngine& engine,
               const ApplyQueue& apply_queue);
 
-  /// The version of this program's state machine.
+  /// Sets the version of this program's state machine.
   void set_version(std::uint32_t version) { version_ = version; }
   void transfer(NodeId to, Done<void> done);
-  /// The leader, the members or the state machine's status may have changed.
+  /// Call when the leader, the members or the state machine's status may have changed.
   void on_changed();
   /// See service::ServiceState::handle_member_query().
   void respond(service::Request& query);
@@ -55,7 +55,8 @@ class LeaderTasks {
   const ApplyQueue& apply_queue_;
   std::uint32_t version_ = 1;
   Transfers transfers_;
-  std::map<NodeId, std::uint32_t> versions_;  ///< responses to the last poll; 0: no state machine runs there
+  /// The state machine version of each member that responded to the last poll; 0 if it runs no state machine.
+  std::map<NodeId, std::uint32_t> versions_;
   Instant next_poll_;
   bool has_acted_ = false;  ///< the leader has acted on the responses to this poll
   bool is_stopped_ = false;

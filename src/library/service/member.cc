@@ -36,7 +36,8 @@ std::string Member::name_of(NodeId member) const {
   return member.is_none() ? "" : found == all.end() ? node_.name_of(member) : member_at(found->urls).name;
 }
 
-/// See joiner.h. `not_listed`: that member has run before. `no_data`: it is an initial member that has not started.
+/// Responds to a Joiner (joiner.h) with the status of the member at `urls`.
+/// `not_listed`: that member has run before. `no_data`: it is an initial member that has not started.
 /// `member`: its addition is committed, and it has not started. `awaited`: nothing is known.
 group::JoinResponse Member::on_join_request(std::string_view urls) {
   const service::ClusterMembers& members = node_.member_sync().members();
@@ -89,7 +90,8 @@ v1::NodeStatus Member::status() const {
   v1::NodeStatus status{.name = node_.options().published.name,
                         .is_ready = node_.is_ready() && !node_.member_sync().lacks_votes() && !stopped_,
                         .stopped = stopped_};
-  // A replica that waits for its first snapshot knows no voters. That only shows that this member has no vote there.
+  // A replica that waits for its first snapshot knows no voters. From that we can only conclude that this member has no
+  // vote in that group.
   const auto votes_in_all_groups = [&](NodeId node) {
     return cluster.is_voter(node) &&
            std::ranges::all_of(node_.member_group()->listed_groups(), [&](const auto& listed) {
@@ -134,8 +136,9 @@ void Member::on_notice(const node::Notice& notice) {
   }
 }
 
-/// Members with new directories could otherwise form a second cluster. The matched texts come from
-/// net/peer/handshake.cc. The second case: this member has always been alone, and yet its cluster has another member.
+/// True if a peer's refusal shows that this member has lost its data directory. The member must then stop, or members
+/// with new directories could form a second cluster. The matched texts come from net/peer/handshake.cc. The second
+/// condition covers a member that has always been alone by its own records, although its cluster has another member.
 bool Member::shows_lost_directory(std::string_view refusal) const {
   const std::string self = hex(node_.identity().self.value());
   const service::ClusterMembers& members = node_.member_sync().members();

@@ -7,8 +7,8 @@
 //
 // Invariants:
 //   1. Each call gets exactly one result, at the latest before MemberOwner::on_ended().
-//   2. It stops after close(), after its removal from the cluster, if its disk fails, and if the others know it with
-//      another directory.
+//   2. It stops after close(), after its removal from the cluster, if its disk fails, and if the other members know it
+//      by a different data directory.
 // Deterministic. All functions are called on the loop. Stop the groups' workers before you destroy it (workers.h).
 
 #include <cstddef>
@@ -30,11 +30,11 @@ namespace quorate::library {
 class MemberOwner {
  public:
   virtual ~MemberOwner() = default;
-  /// Always the same object for a group; it outlives the member.
+  /// Returns the workers of `group`: the same object on every call, which must outlive the member.
   [[nodiscard]] virtual Workers& workers_of(v1::GroupNumber group) = 0;
   virtual void on_log(v1::Severity severity, std::string line) = 0;
   virtual void on_leader(v1::GroupNumber /*group*/, std::string /*leader*/) {}
-  /// Called once. The member is still running: destroy it later.
+  /// Called once, when the member has shut down. It is still on the stack, so destroy it only after this call returns.
   virtual void on_ended() = 0;
   [[nodiscard]] virtual history::Reading read_syncs() { return {}; }
 };
@@ -46,7 +46,7 @@ class Member final : private node::NodeEvents {
   Member(const Member&) = delete;
   Member& operator=(const Member&) = delete;
 
-  /// Blocking: recovers the log and the listed groups. Then it listens.
+  /// Recovers the log and the listed groups, which blocks, and then starts listening for peers.
   [[nodiscard]] Status start();
   /// Transfers leadership, and lets calls in progress finish. It takes at most an election timeout.
   void close();
@@ -55,11 +55,11 @@ class Member final : private node::NodeEvents {
 
   [[nodiscard]] MemberGroups& groups() const { return *groups_; }
   [[nodiscard]] MemberChanges& changes() { return changes_; }
-  /// `group` must be opened.
+  /// Transfers the leadership of `group` to the member `name`. The group must have been opened.
   void transfer_leadership(v1::GroupNumber group, const std::string& name, Done<void> done);
   [[nodiscard]] v1::GroupStatus status_of(v1::GroupNumber group) const;
   [[nodiscard]] v1::NodeStatus status() const;
-  /// Empty if `member` is none.
+  /// The member's name; empty if `member` is none.
   [[nodiscard]] std::string name_of(NodeId member) const;
   [[nodiscard]] const node::Node& node() const { return node_; }
 

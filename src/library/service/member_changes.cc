@@ -197,7 +197,8 @@ void MemberChanges::try_again(Change& change, const std::string& reason) {
   }
 }
 
-/// A change does not time out here. Its attempt ends by the same deadline, and try_again() then has the reason.
+/// A change does not time out here. Its current attempt ends by the same deadline, and try_again() then fails the
+/// change with the specific reason.
 void MemberChanges::on_sweep(std::uint64_t, Change& change, service::CallStatus status) {
   if (status == service::CallStatus::rejected) {
     changes_.pass(change.ticket, v1::Error{v1::ErrorCode::not_done,

@@ -6,7 +6,8 @@
 // Invariants:
 //   1. A removal concerns the member that had the name at the first check, never a later member with that name.
 //   2. A removal succeeds only when every group has a majority without that member. So it may then be shut down.
-//   3. A change waits for earlier calls on this member that have the same name, or are of the other kind.
+//   3. A change waits for earlier calls on this member that have the same name, or are of the other kind (addition or
+//      removal).
 // Owned by the member, on the loop. Destroy it before the node.
 
 #include <cstddef>
@@ -27,17 +28,17 @@ class MemberChanges {
 
   MemberChanges(node::Node& node, Duration timeout);
 
-  /// `id`: none lets the cluster choose one.
+  /// Adds a member. If `id` is none, the cluster chooses the new member's id.
   void add(v1::Member member, Done<void> done, NodeId id = {});
   void remove(std::string name, Done<void> done);
   /// See v1::Node::can_stop().
   void check_stop(const std::string& name, Done<void> done);
-  /// Ends all changes and checks. If this member was removed, its own removal succeeds.
+  /// Ends all changes and checks. If `is_removed`, a pending request to remove this member itself succeeds.
   void shut_down(bool is_removed);
 
  private:
   struct State {
-    v1::Member member;  ///< without an address: a removal
+    v1::Member member;  ///< the address is empty if the change is a removal
     NodeId joining{};
     NodeId leaving{};
     bool is_paused = false;  ///< the next sweep makes another attempt

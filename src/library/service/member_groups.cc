@@ -52,8 +52,8 @@ Status MemberGroups::start_listed() {
   return {};
 }
 
-/// The leader checks a removal against its own replicas. A group that is listed just before the removal would depend on
-/// the removed member.
+/// Blocks removals while a new group may be starting. The leader checks a removal only against the replicas that it
+/// already runs, so a group listed just before the removal could depend on the removed member.
 std::optional<std::string> MemberGroups::needs(NodeId /*member*/) const {
   const node::MemberGroup& members = *node_.member_group();
   if (members.may_list_more() || replicas_ < members.listed_groups().size()) {
@@ -149,7 +149,8 @@ std::uint64_t MemberGroups::backlog(v1::GroupNumber number) const {
   return replica.committed().value() - replica.applied().value();
 }
 
-/// The log keeps all entries that the state machine has not applied, and nothing slows the other members down.
+/// Warns if a state machine lags. The log then keeps growing, because it retains all unapplied entries and the other
+/// members are not throttled.
 void MemberGroups::report_backlogs(std::uint64_t) {
   constexpr std::uint64_t kManyEntries = 10'000;
   constexpr int kElectionTimeoutsBetweenWarnings = 60;

@@ -1,9 +1,9 @@
 #pragma once
 // The library's groups on one member.
 //
-// The first member that opens a group has it listed in the membership group, with the members at that time. Every
-// member runs a replica of every listed group, even if its user has not opened it. So a group gets a leader whenever
-// the cluster has one, and the safety check of each membership change sees all groups.
+// The first member that opens a group lists (registers) it in the membership group, with the members at that time.
+// Every member runs a replica of every listed group, even if its user has not opened it. So a group gets a leader
+// whenever the cluster has one, and the safety check of each membership change sees all groups.
 //
 // Invariants:
 //   1. A replica starts only with the listed initial members. So a group never has two histories.
@@ -37,19 +37,19 @@ class MemberGroups final : public node::Service {
 
   MemberGroups(node::Node& node, GroupConfig config, Hooks hooks);
 
-  /// If the group is listed, `done` is called when the state machine is open. Otherwise it is called immediately:
-  /// listing needs a majority.
+  /// If the group is listed, `done` is called when the state machine is open. Otherwise `done` is called immediately,
+  /// because listing the group needs a majority, which may not be available yet.
   void open_group(v1::GroupNumber number, v1::detail::StateMachineType type, Done<void> done);
-  /// Gives `call` the service of an opened group; immediately if its state machine is open. `bytes`: the memory of
-  /// `call`.
+  /// Invokes `call` with the service of an opened group as soon as its state machine is open, possibly immediately.
+  /// `bytes` is the memory that `call` holds.
   void with_group(v1::GroupNumber number, std::size_t bytes, Done<GroupService*> call);
 
-  /// The groups of open_group(), ascending.
+  /// The groups for which open_group() was called, in ascending order.
   [[nodiscard]] std::vector<v1::GroupNumber> opened() const;
   [[nodiscard]] StateMachineStatus state_machine_status(v1::GroupNumber number) const;
-  /// The committed log entries that wait for space in the job queue, or for a state machine.
+  /// The number of committed log entries that wait for space in the job queue, or for a state machine.
   [[nodiscard]] std::uint64_t backlog(v1::GroupNumber number) const;
-  /// Empty while the group is not listed.
+  /// The status of the group's replica; a default value while the group is not listed yet.
   [[nodiscard]] consensus::CoreStatus core_status(v1::GroupNumber number) const;
 
   // node::Service
@@ -67,9 +67,9 @@ class MemberGroups final : public node::Service {
   };
   using HeldCalls = service::PendingCalls<HeldCall, v1::Result<GroupService*>, Done<GroupService*>>;
   struct Group {
-    std::unique_ptr<GroupService> service;             ///< null: it is not listed yet
+    std::unique_ptr<GroupService> service;             ///< null until the group is listed
     std::optional<v1::detail::StateMachineType> type;  ///< set while the state machine waits for the listing
-    bool is_opened = false;                            ///< by the user
+    bool is_opened = false;                            ///< the user has called open_group()
     bool has_state_machine = false;                    ///< the service's open_state_machine() has succeeded
     bool is_being_listed = false;
     std::optional<v1::Error> failure;  ///< why the state machine could not be opened

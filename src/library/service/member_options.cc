@@ -93,7 +93,7 @@ void set_times(const v1::Options& options, node::NodeOptions& node) {
   node.host.engine_flush_interval = heartbeat;  // records change rarely, and a restart should find a new group
 }
 
-/// The limits of the links are equal on all members, even if their options are not.
+/// The size limits of peer links are constants, so that they match on all members even if the options differ.
 void set_sizes(const v1::Options& options, node::NodeOptions& node) {
   constexpr std::size_t kRoomBesideCommand = 1U << 20;
   const std::size_t entry_bytes = options.max_command_bytes + kRoomBesideCommand;

@@ -36,7 +36,7 @@ namespace quorate::library {
 /// This member, from Options::members.
 [[nodiscard]] const v1::Member& own_member(const v1::Options& options);
 [[nodiscard]] const consensus::CoreFactory& cores_of(const v1::Options& options);
-/// The identity if this member is an initial member.
+/// The identity that this member has if it is one of the cluster's initial members.
 [[nodiscard]] node::ClusterIdentity initial_member_identity(const v1::Options& options);
 
 struct MemberConfig {

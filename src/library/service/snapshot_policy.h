@@ -32,7 +32,8 @@ class SnapshotPolicy {
   /// True if a follower should wait for a newer snapshot than the last one.
   [[nodiscard]] bool is_last_save_old() const { return is_saving_ || unsaved_bytes_ > config_.save_after_bytes; }
 
-  /// The state machine has received an entry of `bytes`. `saved_bytes`: the size of the last save.
+  /// Call for each entry that is given to the state machine. `bytes` is the entry's size, and `saved_bytes` the size of
+  /// the last save.
   void on_entry(std::size_t bytes, std::uint64_t saved_bytes, bool is_on_disk) {
     unsaved_bytes_ += bytes;
     if (unsaved_bytes_ >= std::max(config_.save_after_bytes, saved_bytes)) {
@@ -52,7 +53,7 @@ class SnapshotPolicy {
     unsaved_bytes_ = 0;
   }
   void on_save_finished() { is_saving_ = false; }
-  /// A received snapshot has replaced the state.
+  /// Call when a received snapshot has replaced the state.
   void on_state_replaced() { unsaved_bytes_ = 0; }
   void on_state_machine_stopped() { commit_timer_.cancel(); }
 

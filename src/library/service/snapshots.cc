@@ -11,9 +11,10 @@
 namespace quorate::library {
 namespace {
 
-/// Above this, the receiver requests no further chunks. One window of chunks may still arrive.
+/// With more unwritten bytes than this, the receiver requests no further chunks. One window of chunks may still arrive.
 constexpr std::size_t kMaxUnwrittenBytes = 4U << 20;
-/// An unused copy stays for at most this many election timeouts, so a failed transfer can restart with it.
+/// An unused copy of an on-disk state machine is kept for at most this many election timeouts, so a failed transfer can
+/// restart with it.
 constexpr int kCopyElectionTimeouts = 10;
 
 }  // namespace
@@ -212,7 +213,7 @@ std::pair<Generation, Manifest> Snapshots::take_received() {
   return {received->generation, received->manifest};
 }
 
-/// On the transfer worker, so that it ends before a new snapshot arrives.
+/// The removal runs on the transfer worker, so that it finishes before any new snapshot is written.
 void Snapshots::remove_stale_snapshots(Generation present) {
   if (std::exchange(may_have_stale_snapshots_, false)) {
     workers_.post(Worker::transfer, [this, present] {

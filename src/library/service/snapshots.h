@@ -3,7 +3,7 @@
 //
 // Invariants:
 //   1. The loop touches no file. Snapshots use the transfer worker, and backups the saving worker.
-//   2. A bounded number of received bytes waits for the disk.
+//   2. The amount of received data that is not yet written to disk is bounded.
 //   3. A copy of an on-disk state machine is shared by all readers while it is recent enough. It is removed when it has
 //      been unused for a while.
 // Owned by the apply queue, on the loop.
@@ -26,14 +26,14 @@ namespace quorate::library {
 
 class StateSource {
  public:
-  /// Gets a state that can be read; null: there is none.
+  /// Receives the saved state, ready to be read, or null if no such state could be saved.
   using SaveCallback = std::move_only_function<void(std::shared_ptr<const SavedState>)>;
 
   virtual ~StateSource() = default;
-  /// Only its name and its kind are set.
+  /// The last saved state. Only `name` and `is_on_disk` are set.
   [[nodiscard]] virtual SavedState last_saved() const = 0;
-  /// True if many log entries follow that state, and a new state can be saved. The leader would delay its writes for a
-  /// receiver that begins so far behind.
+  /// True if many log entries follow the last saved state, and a new state can be saved. The leader would delay its
+  /// writes for a receiver that begins so far behind.
   [[nodiscard]] virtual bool is_last_saved_old() const = 0;
   /// Saves a state with all entries that are in the job queue now.
   virtual void save_soon(SaveCallback on_saved_state) = 0;
@@ -49,7 +49,8 @@ class Snapshots {
   void remove_stale_snapshots(Generation present);
   void shut_down(const v1::Error& reason);
 
-  /// Returns the backup's number for the next two functions. The backup completes at the latest in shut_down().
+  /// Registers a backup and returns its number, for begin_backup() and finish_backup(). The backup completes at the
+  /// latest in shut_down().
   [[nodiscard]] std::uint64_t add_backup(Done<std::uint64_t> done);
   void begin_backup(std::uint64_t number, v1::Path file);
   void finish_backup(std::uint64_t number, v1::Result<std::uint64_t> result);
@@ -80,8 +81,10 @@ class Snapshots {
   StateSource& source_;
   group::FileStateMachineOwner* owner_ = nullptr;
 
-  bool is_last_unreadable_ = false;                        ///< the next snapshot needs a new save
-  std::vector<std::shared_ptr<const SavedState>> copies_;  ///< the newest is last; readers share them
+  /// Reading the last saved state failed, so the next snapshot needs a new save.
+  bool is_last_unreadable_ = false;
+  /// Copies of an on-disk state machine, oldest first. Readers share them.
+  std::vector<std::shared_ptr<const SavedState>> copies_;
   env::Timer copy_timer_;
   std::map<std::uint64_t, Done<std::uint64_t>> backups_;
   std::uint64_t last_backup_ = 0;

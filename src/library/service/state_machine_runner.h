@@ -26,11 +26,12 @@ namespace quorate::library {
 class RunnerEvents {
  public:
   virtual ~RunnerEvents() = default;
-  /// `size_bytes`: the size of the state file.
+  /// Called when the state machine has loaded its state. `size_bytes` is the size of the state file.
   virtual void on_loaded(std::uint64_t size_bytes) = 0;
-  /// The state is durable. It has no copy if the state machine was ahead of the index.
+  /// Called when a saved state is durable. `state->copy` is empty, even if a copy was requested, if an on-disk state
+  /// machine was already ahead of the save's log index.
   virtual void on_state_durable(std::shared_ptr<const SavedState> state) = 0;
-  /// `damaged`: the generation whose files are damaged, or none.
+  /// Called when the state machine has stopped. `damaged` is the generation whose files are damaged, or none.
   virtual void on_state_machine_stopped(const v1::Error& reason, Generation damaged) = 0;
 };
 
@@ -40,13 +41,13 @@ class StateMachineRunner {
       : group_(group), files_(files), workers_(workers), worker_(worker), events_(events) {}
 
   void start(v1::detail::StateMachineType type, StateName from);
-  /// Replaces the state machine by a new one with that state.
+  /// Replaces the state machine with a new one that is loaded from the saved state `from`.
   void load(StateName from);
-  /// `replies` may be null.
+  /// Applies the operations of one log entry. `replies` holds the calls that wait for them; it may be null.
   void apply(LogIndex index, ByteView entry, Replies* replies);
   void read(Queries& queries);
-  /// All entries up to `index` were applied, and are durable in the log. `copy`: for an on-disk state machine, a
-  /// directory for copy_to(), or empty.
+  /// Saves the state. All entries up to `index` must have been applied, and be durable in the log. `copy`: for an
+  /// on-disk state machine, a directory for copy_to(), or empty.
   void save(LogIndex index, const std::filesystem::path& copy);
 
   /// Any thread may call these two.
@@ -59,7 +60,7 @@ class StateMachineRunner {
   [[nodiscard]] Status load_in_memory(StateName from, std::uint64_t& size_bytes);
   [[nodiscard]] Status open_on_disk(StateName from);
   [[nodiscard]] Status check_metadata(const Metadata& metadata) const;
-  /// Nothing if the group has stopped.
+  /// These three return the operation's result, or nullopt if the operation stopped the state machine.
   [[nodiscard]] std::optional<v1::Result<std::string>> apply_operation(const Operation& operation,
                                                                        std::uint64_t random);
   [[nodiscard]] std::optional<v1::Result<std::string>> apply_once(const Operation& operation, std::uint64_t random);
@@ -78,8 +79,8 @@ class StateMachineRunner {
   bool is_stopped_ = true;
   StateMachinePtr state_machine_;  ///< shared with the writer of a frozen state, which may point into it
   Metadata metadata_;
-  StateName reached_;                  ///< the last log entry that the state machine has
-  std::uint64_t committed_index_ = 0;  ///< on disk: the argument of the last commit()
+  StateName reached_;                  ///< the last log entry that the state machine's state includes
+  std::uint64_t committed_index_ = 0;  ///< for an on-disk state machine: the argument of the last commit()
   std::atomic<std::uint64_t> applied_ = 0;
   std::atomic<std::uint32_t> version_ = 1;
 };

@@ -16,7 +16,7 @@
 namespace quorate::library {
 namespace {
 
-/// Numbers must have the same text on all members, and lose no digits.
+/// Sets the stream's locale and precision, so that all members format numbers identically and lose no digits.
 void prepare_stream(std::ios& stream) {
   stream.imbue(std::locale::classic());
   stream.precision(std::numeric_limits<double>::max_digits10);
@@ -57,7 +57,8 @@ void StateMachineRunner::load(StateName from) {
   metadata_ = {.is_on_disk = type_.is_on_disk};
   reached_ = from;
   std::uint64_t size_bytes = 0;
-  // Without a manifest the log is complete. Files of that generation may be left over from a snapshot transfer.
+  // Without a manifest, the state is rebuilt from the whole log. Remove any files of that generation, which may be left
+  // over from a snapshot transfer.
   Status loaded = from.index.is_none() ? files_.remove_generations(from.generation, from.generation) : Status();
   if (loaded) {
     loaded = type_.is_on_disk ? open_on_disk(from) : load_in_memory(from, size_bytes);
@@ -153,7 +154,8 @@ void StateMachineRunner::save(LogIndex index, const std::filesystem::path& copy)
   }
 }
 
-/// Commands wait only for save() or freeze(). The rest, with the last sync, is done on the saving worker.
+/// Commands are blocked only during the user's save() or freeze(). The remaining work, including the final sync, runs
+/// on the saving worker.
 Status StateMachineRunner::save_in_memory(std::shared_ptr<SavedState> state) {
   std::function<void(std::ostream&)> frozen;
   QUORATE_TRY(call_state_machine("freeze", [&] { frozen = state_machine_->freeze(); }));

@@ -16,7 +16,7 @@ enum class Worker : std::uint8_t {
   loop,      ///< the node's event loop
   apply,     ///< the user's state machine; not used with GroupConfig::applies_on_loop
   saving,    ///< long file operations: a frozen state, a backup, removals
-  transfer,  ///< snapshot chunks, which must not wait for those operations
+  transfer,  ///< snapshot chunks, which must not queue behind long file operations
 };
 
 using Job = std::move_only_function<void()>;

@@ -14,7 +14,7 @@ constexpr std::size_t kMaxOpenCalls = 32;
 constexpr std::uint64_t kSessionsInUse = 3;
 constexpr int kTriesForACommand = 100;
 
-/// Also the name of a trace point.
+/// The name of an error code, which is also used as a trace point.
 std::string_view name_of(v1::ErrorCode code) {
   static constexpr std::array<std::string_view, 6> kNames = {"sim.not_done",        "sim.unknown", "sim.refused",
                                                              "sim.session_expired", "sim.stopped", "sim.io"};
@@ -129,7 +129,7 @@ void Clients::make_call(Server& server) {
 
 // ---- commands -------------------------------------------------------------------------------------------
 
-/// Commands that the state machine's `check` refuses are left out.
+/// Draws a command from the workload, skipping commands that the state machine's `check` refuses.
 std::optional<CommandId> Clients::new_command() {
   std::string refusal;
   for (int i = 0; i < kTriesForACommand; ++i) {
@@ -205,7 +205,7 @@ void Clients::on_error(CommandId command, Session* session, std::uint64_t number
   }
 }
 
-/// The history refuses a command with number 0.
+/// Submits a command with number 0, which the simulator's `check` must refuse.
 void Clients::submit_wrong(Server& server) {
   call<std::string>(
       server, "a wrong command",

@@ -3,7 +3,7 @@
 //
 //   LB-6 each call gets exactly one result, unless its process ends; and its error code is valid for that call
 //   LB-7 a linearizable read, and a backup, see every command that was completed or read before they began
-//   LB-8 a session ends only for a reason, and applies nothing after it was closed
+//   LB-8 a session expires only for a valid reason, and applies nothing after it was closed
 // A command takes effect between its call and its reply (LB-3). So these rules make all calls linearizable.
 // Owned by the run.
 
@@ -30,9 +30,9 @@ class Clients {
 
   /// Makes random calls for `time` from now.
   void start(Duration time);
-  /// Single calls. The server must have opened the group.
+  /// These three each make a single call. The server must have opened the group.
   void submit_new(Server& server);
-  /// It also compares the state machine's state, if `compares`.
+  /// If `compares` is true, the read also checks the state machine's state against the history.
   void read(Server& server, bool is_linearizable, bool compares = false);
   void take_backup(Server& server);
 
@@ -50,7 +50,7 @@ class Clients {
   };
   struct Session {
     std::uint64_t id = 0;
-    std::vector<CommandId> commands{};  ///< by number, from 1
+    std::vector<CommandId> commands{};  ///< indexed by sequence number minus 1
     bool is_closing = false;
     bool is_closed = false;
     bool has_expired = false;
@@ -67,11 +67,11 @@ class Clients {
   void close_session(Server& server, Session& session);
   void transfer_leadership(Server& server);
 
-  /// Makes a call. `invoke` gets the service and the function for the result; `done` gets the result.
+  /// Makes a call. `invoke` starts it, given the group's service and a completion callback; `done` receives the result.
   template <class T, class Invoke>
   void call(Server& server, std::string what, Invoke invoke, std::function<void(const v1::Result<T>&)> done);
   [[nodiscard]] std::uint64_t begin_call(const Server& server, std::string what);
-  /// False if the call has ended with its process.
+  /// Records a call's result. Returns false if the call was already dropped because its server's process ended.
   [[nodiscard]] bool end_call(std::uint64_t number, const v1::Error* error);
 
   Cluster& cluster_;
@@ -81,9 +81,9 @@ class Clients {
   v1::Random workload_random_;
   Instant end_;
   std::map<std::uint64_t, Call> calls_;        ///< the pending calls
-  std::vector<bool> has_result_;               ///< by the number of the call
-  std::map<std::uint64_t, Session> sessions_;  ///< by the order of their opening
-  std::uint64_t seen_ = 0;                     ///< the highest ordinal that a result has shown
+  std::vector<bool> has_result_;               ///< indexed by call number
+  std::map<std::uint64_t, Session> sessions_;  ///< keyed by the order in which they were opened
+  std::uint64_t seen_ = 0;                     ///< the highest command ordinal that any client has observed
   std::optional<Backup> last_backup_;
   bool has_last_call_succeeded_ = false;
 };

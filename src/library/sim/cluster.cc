@@ -53,7 +53,7 @@ void Cluster::handle_stop(Server& server, const std::string& reason) {
   const bool is_damaged = reason.contains("is damaged") && plan_.kind == Plan::Kind::damaged_disks;
   if (reason.contains("was removed")) {
     on_removed(server);
-  } else if (reason.contains("simulated") || is_damaged) {  // the simulator's disk and exceptions say so
+  } else if (reason.contains("simulated") || is_damaged) {  // errors from injected faults contain "simulated"
     trace({is_damaged ? "sim.damaged_state" : "sim.stopped_by_fault"});
     take_down(server, false);
   } else {
@@ -61,7 +61,8 @@ void Cluster::handle_stop(Server& server, const std::string& reason) {
   }
 }
 
-/// A state machine that is not open may have a damaged state, and one that waits for a snapshot has none.
+/// True only if every server's state machine is open and nearly up to date. A state machine that is not open may have a
+/// damaged state, and one that waits for a snapshot has no state.
 bool Cluster::has_spare_replicas() const {
   const std::uint64_t index = checker_.history().step_at(checker_.history().size()).index;
   return servers([index](const Server& server) {

@@ -21,10 +21,10 @@ namespace quorate::library::simulated {
 
 class Cluster final : public sim::FleetOf<Server> {
  public:
-  /// `directory` is real, and empty. The references outlive this.
+  /// `directory` is an empty directory in the real file system. The references must outlive this object.
   Cluster(const Plan& plan, StateMachineChecker& checker, v1::Path directory, Print print, sim::Random random,
           sim::RunResult& result);
-  ~Cluster() override { servers_.clear(); }  // they use the checks
+  ~Cluster() override { servers_.clear(); }  // the servers use `core_checks_`, so destroy them first
 
   /// Adds a stopped server with the next id. It must be among `members`.
   Server& add_server(std::span<const NodeId> members, bool is_initial_member);
@@ -36,7 +36,7 @@ class Cluster final : public sim::FleetOf<Server> {
   void on_delicate_step(const Server& server) { faults_.on_change(server); }
 
   [[nodiscard]] bool has_spare_replicas() const override;
-  /// All servers, a line each.
+  /// Describes the state of all servers, one line each.
   [[nodiscard]] std::string describe() const;
 
   [[nodiscard]] const Plan& plan() const { return plan_; }

@@ -22,7 +22,7 @@ constexpr std::uint64_t kYearSeconds = 365 * 86'400;
 
 constinit thread_local FakeProcessEnv* t_process_env = nullptr;
 
-/// The definition that this file overrides. Null in a program without shared libraries.
+/// Looks up the real library function that this file overrides. Null in a statically linked program.
 template <class Function>
 Function* hidden(const char* name) {
   return reinterpret_cast<Function*>(dlsym(RTLD_NEXT, name));

@@ -13,7 +13,8 @@
 namespace quorate::library::simulated {
 
 struct FakeProcessEnv {
-  /// The dates of odd members are years before the simulator's, those of even members years after it.
+  /// The wall clock of an odd-numbered member is years behind the simulator's; that of an even-numbered one is years
+  /// ahead.
   FakeProcessEnv(std::uint32_t member, sim::Random source);
 
   sim::Random random;

@@ -2,9 +2,9 @@
 // Finds a field that a state machine does not save, even if no reply and no saved state depends on it. It looks for
 // bytes of the object that `apply` keeps changing, and that `load` never sets.
 //
-// A saved number never qualifies: if it differs from a new object's, `load` of that state sets it. Bytes that differ
-// between two new objects are ignored, because they are addresses or were never initialized. And a few changes are not
-// enough, because a container's capacity also changes a few times.
+// A numeric field that is saved is never reported: whenever its value differs from a new object's, `load` sets it.
+// Bytes that differ between two new objects are ignored, because they are addresses or were never initialized. And a
+// few changes are not enough, because a container's capacity also changes a few times.
 // One instance for each state machine class in a run.
 
 #include <cstddef>
@@ -32,7 +32,7 @@ class FieldCheck {
 
  private:
   struct Unit {
-    bool is_cleared = false;  ///< `load` has set it, or it differs between new objects
+    bool is_cleared = false;  ///< not a suspect: `load` has set these bytes, or they differ between new objects
     std::uint32_t changes = 0;
   };
 

@@ -16,7 +16,7 @@ std::size_t first_difference(std::string_view one, std::string_view other) {
   return static_cast<std::size_t>(std::ranges::mismatch(one, other).in1 - one.begin());
 }
 
-/// "n1 has "a", but n2 has "b"".
+/// Describes a mismatch, such as: n1 has "a", but n2 has "b".
 std::string contrast(const std::string& first, std::string_view one, const std::string& verb, const std::string& second,
                      std::string_view other) {
   const std::size_t focus = first_difference(one, other);

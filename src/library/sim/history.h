@@ -23,7 +23,7 @@
 
 namespace quorate::library::simulated {
 
-/// Equal commands of the workload are different requests. So each is sent with its number as a prefix.
+/// Identifies a command. The workload may produce identical commands, so each is sent with its id as a prefix.
 using CommandId = std::uint64_t;
 [[nodiscard]] std::string with_number(std::uint64_t number, std::string_view bytes);
 [[nodiscard]] std::uint64_t number_before(std::string_view bytes);
@@ -40,32 +40,33 @@ class History {
   // ---- clients
   [[nodiscard]] CommandId add_command(std::string bytes);
   [[nodiscard]] const std::string& bytes_of(CommandId id) const { return commands_[id - 1].bytes; }
-  /// An attempt that may take effect begins.
+  /// Call when a client starts an attempt to submit the command, which may take effect.
   void on_submitted(CommandId id) { ++commands_[id - 1].attempts; }
-  /// That attempt has had no effect, and never will.
+  /// Call when an attempt has failed with an error that guarantees that it never takes effect.
   void on_ruled_out(CommandId id, const std::string& error);
-  /// Returns the command's ordinal.
+  /// Call when a client has received `reply` for the command. Returns the command's ordinal.
   std::uint64_t on_completed(CommandId id, const std::string& reply);
   [[nodiscard]] bool is_applied(CommandId id) const { return commands_[id - 1].ordinal != 0; }
 
-  // ---- replicas. `who` is for messages; `ordinal` includes the command
+  // ---- replicas. `who` names the replica in messages; `ordinal` counts the command just applied
   void on_applied(const std::string& who, std::uint64_t ordinal, const v1::Step& step, CommandId id,
                   const std::string& reply);
-  /// Large states are not compared at every ordinal.
+  /// True if replicas should report their state at this ordinal. Large states are not compared at every ordinal.
   [[nodiscard]] bool wants_state(std::uint64_t ordinal) const { return ordinal == 0 || at(ordinal).wants_state; }
   /// `kind` is the index of the state machine class.
   void on_state(const std::string& who, std::size_t kind, std::uint64_t ordinal, std::string state);
-  /// An on-disk state machine has committed, with this index.
+  /// Records that an on-disk state machine committed `index` at this ordinal.
   void on_committed(std::uint64_t index, std::uint64_t ordinal) { commits_[index] = ordinal; }
   [[nodiscard]] std::optional<std::uint64_t> position_of_commit(std::uint64_t index) const;
 
   [[nodiscard]] std::uint64_t size() const { return entries_.size(); }
-  /// Returns a default Step for ordinal 0.
+  /// The Step with which the command at `ordinal` was applied; a default Step for ordinal 0.
   [[nodiscard]] v1::Step step_at(std::uint64_t ordinal) const { return ordinal == 0 ? v1::Step() : at(ordinal).step; }
-  /// The cluster is lost, and a new one begins with the command of this Step::index.
+  /// Rolls the history back to the command with this Step::index, because a new cluster is restored from a backup taken
+  /// there.
   void go_back_to(std::uint64_t index);
 
-  /// Adds the index and the command of that ordinal to the text.
+  /// Records a violation of `rule`. The message includes the index and the command at `ordinal`.
   void fail(std::string_view rule, std::uint64_t ordinal, const std::string& what);
   [[nodiscard]] bool has_failed() const { return !result_.violation.empty(); }
   void count(std::string_view trace_point) { ++result_.trace_points[trace_point]; }
@@ -73,7 +74,7 @@ class History {
  private:
   struct Command {
     std::string bytes;
-    std::uint32_t attempts = 0;  ///< the attempts that may take effect
+    std::uint32_t attempts = 0;  ///< number of attempts that may take effect
     std::uint64_t ordinal = 0;   ///< 0: not applied
     std::string last_error{};
   };

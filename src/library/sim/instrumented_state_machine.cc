@@ -13,13 +13,13 @@
 namespace quorate::library::simulated {
 namespace {
 
-/// Like the library's streams.
+/// Gives `stream` the same locale and precision as the streams that the library passes to save() and load().
 void prepare_like_library(std::ios& stream) {
   stream.imbue(std::locale::classic());
   stream.precision(std::numeric_limits<double>::max_digits10);
 }
 
-/// The ordinal, the size of the user's bytes, and those bytes.
+/// Returns a saved state: the ordinal, the size of the bytes that `write` produces, and those bytes.
 std::string saved_by(StateMachineChecker& checker, ProcessState& host, std::uint64_t ordinal,
                      const std::function<void(std::ostream&)>& write) {
   std::ostringstream out;
@@ -126,13 +126,13 @@ std::function<void(std::ostream&)> InstrumentedStateMachine::freeze() {
   }
   return [&checker = checker_, host = host_, ordinal = ordinal_, write = std::move(write)](std::ostream& out) {
     const std::string saved = saved_by(checker, *host, ordinal, write);
-    checker.load_twin(host->kind, saved);  // later commands must not have changed it
+    checker.load_twin(host->kind, saved);  // checks that later commands have not changed the frozen state
     out << saved;
   };
 }
 
 void InstrumentedStateMachine::load(std::istream& in) {
-  // The user's load() gets only intact bytes, so that its exceptions are its own.
+  // The user's load() gets only intact bytes, so that any exception from it is a bug in the state machine.
   const std::string saved(std::istreambuf_iterator<char>(in), {});
   if (saved.size() < 2 * kNumberBytes ||
       number_before(saved.substr(kNumberBytes, kNumberBytes)) != saved.size() - 2 * kNumberBytes) {

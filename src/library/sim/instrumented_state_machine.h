@@ -28,7 +28,8 @@ struct ProcessState {
   std::string name;
   std::size_t kind = 0;  ///< the index of its state machine class
   FakeProcessEnv process_env;
-  /// Called before `apply`, `save` and `commit`. True: the call throws instead. May be empty.
+  /// Called before `apply`, `save` and `commit`. If it returns true, that call throws a simulated exception. May be
+  /// empty.
   std::function<bool()> throws{};
   std::uint32_t state_machines_made = 0;
 };
@@ -55,7 +56,7 @@ class InstrumentedStateMachine final : public v1::detail::AnyStateMachine {
   void compare_state() const;
   /// The bytes that save() writes.
   [[nodiscard]] std::string saved() const;
-  /// Known after compare_state().
+  /// True if the user's state machine provides digest(). Valid only after compare_state().
   [[nodiscard]] bool has_digest() const { return has_digest_; }
 
  private:

@@ -24,7 +24,7 @@ class Operator {
  private:
   void add_member();
   void remove_member(Server& leaving);
-  /// Asks a random member once.
+  /// Asks one random member whether `leaving` may stop, without retrying.
   [[nodiscard]] bool can_stop(const Server& leaving);
   void switch_off(Server& server);
   /// Calls `invoke` at random members until it succeeds.

@@ -1,6 +1,6 @@
 #pragma once
-// The settings that the seed of a run draws. All limits are tiny and all times are a few election timeouts. So a few
-// hundred commands cause many saves, snapshots and full queues.
+// The settings of a run, drawn at random from its seed. All limits are tiny and all times are a few election timeouts.
+// So a few hundred commands cause many saves, snapshots and full queues.
 
 #include <cstdint>
 #include <optional>
@@ -16,7 +16,7 @@ inline constexpr v1::GroupNumber kGroup = 1;
 struct Plan {
   /// Some faults cannot be combined. For example, a log with an uncertain tail needs responses from all voters.
   enum class Kind : std::uint8_t {
-    fixed_members,  ///< a power loss keeps any sectors of the last writes
+    fixed_members,  ///< a power loss may keep any subset of the sectors of the last writes
     changing_members,
     damaged_disks,
   };
@@ -26,16 +26,17 @@ struct Plan {
   std::uint32_t initial_members = 3;
   Duration election_timeout{};
   Duration session_timeout{};
-  bool has_short_sessions = false;   ///< they may expire during the run
+  bool has_short_sessions = false;   ///< sessions may expire during the run
   bool opens_late = false;           ///< a member may run for a while before it opens the group
   bool begins_late = false;          ///< the group is opened late, so its initial members may differ from the cluster's
-  bool interrupts_jobs = false;      ///< a process may end between two calls of a job to the disk
+  bool interrupts_jobs = false;      ///< a process may end between two disk operations of a job
   bool has_exceptions = false;       ///< a state machine may throw once, as if it were out of memory
   bool ends_with_restore = false;    ///< at the end the cluster is lost, and a new one begins with the last backup
-  std::uint32_t min_block_bits = 9;  ///< lower only for small states, or their snapshots take too long
+  /// Log2 of the minimum block and chunk size. Lower it only for small states; otherwise snapshots take too long.
+  std::uint32_t min_block_bits = 9;
 };
 
-/// `protocol`: none lets the seed choose.
+/// Derives a plan from `seed`. If `protocol` is nullopt, the seed chooses the protocol too.
 [[nodiscard]] Plan draw_plan(std::uint64_t seed, std::optional<v1::Protocol> protocol);
 
 /// The settings of one process. The members of a cluster need not agree on them.

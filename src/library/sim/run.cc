@@ -54,11 +54,11 @@ class ClusterRun {
 
   ~ClusterRun() {
     for (Server* server : cluster_.servers(&Server::is_running)) {
-      server->end(false);  // while the clients exist
+      server->end(false);  // end the processes before the clients are destroyed
     }
   }
 
-  /// `backup`: null for an empty cluster.
+  /// Runs all phases. The cluster is restored from `backup`, or starts empty if that is null.
   void carry_out(const Clients::Backup* backup) {
     found(backup);
     work(timeout() * (backup == nullptr ? kTimeWithFaults : kTimeWithFaultsAfterRestore));
@@ -123,7 +123,7 @@ class ClusterRun {
     }
   }
 
-  /// Repeats a call until it succeeds and `holds`.
+  /// Repeats a call until it succeeds and `holds` returns true.
   void retry_until_success(const Server& server, const std::string& what, const std::function<void()>& call,
                            const std::function<bool()>& holds) {
     while (!cluster_.has_failed()) {

@@ -11,8 +11,8 @@
 
 namespace quorate::library::simulated {
 
-/// The members begin with the first of `kinds`, and end with the last. The seed and the protocol of `options` are not
-/// used. Exceptions of the workload, the invariant and the model are violations.
+/// `kinds` are state machine classes: the members start with the first, and are upgraded to the last. The seed and the
+/// protocol of `options` are not used. Exceptions of the workload, the invariant and the model are violations.
 [[nodiscard]] sim::RunResult run(std::uint64_t seed, const Plan& plan, const std::vector<v1::detail::Subject>& kinds,
                                  const v1::Workload& workload, const v1::Simulation& options);
 

@@ -10,7 +10,7 @@
 namespace quorate::library::simulated {
 namespace {
 
-/// Its reply depends on all commands and steps so far. Its state fills a few blocks.
+/// A test state machine whose reply depends on all commands and steps so far. Its state fills a few blocks.
 struct Journal {
   std::string apply(v1::Step step, std::string_view command) {
     Hasher hasher;
@@ -88,7 +88,8 @@ sim::RunResult run_builtin_state_machine(std::uint64_t seed, std::string_view pr
 }
 
 std::vector<std::string> untested(std::uint64_t runs, const std::function<std::uint64_t(std::string_view)>& count_of) {
-  // Each must happen at least once in this many runs. The usual rates are several times higher.
+  // Each trace point must occur, on average, at least once in the given number of runs. The usual rates are several
+  // times higher.
   static constexpr std::pair<std::string_view, std::uint64_t> kCases[] = {
       {"sim.reply_repeated", 1}, {"sim.not_done", 1},        {"sim.unknown", 1},          {"sim.state_loaded", 1},
       {"sim.backup", 3},         {"sim.transfer", 3},        {"sim.machine_replaced", 3}, {"sim.session_expired", 5},

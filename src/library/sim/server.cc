@@ -191,7 +191,7 @@ void Server::close() {
   if (has_files) {
     fs::copy(state_machine_root_, at_crash, fs::copy_options::recursive | fs::copy_options::copy_symlinks);
   }
-  // A dead process runs no destructors. So they neither reach a client nor change a file.
+  // A crashed process runs no destructors. So the destructors that run here must not reach a client or change a file.
   cluster_.on_process_ended(*this);
   directory_.disk->changes_left = 0;
   workers_.end();

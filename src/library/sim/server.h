@@ -31,7 +31,7 @@ class Server final : public sim::Server, private MemberOwner {
   Server(node::ClusterIdentity identity, Cluster& cluster, sim::Random random);
   ~Server() override;
 
-  /// Before the first start: fills the directory from a backup.
+  /// Fills the data directory from a backup. Call before the first start.
   void restore(const v1::Path& backup);
 
   [[nodiscard]] node::Node& node() const override;
@@ -44,7 +44,7 @@ class Server final : public sim::Server, private MemberOwner {
   void set_engine(const env::MemoryStoreBehaviour& behaviour) override;
   void lose_records() override;
 
-  /// Null while no process runs, or it is still joining.
+  /// The running member; null while the process is down or still joining the cluster.
   [[nodiscard]] Member* member() const { return member_.get(); }
   /// True if this process has opened the group, so that it accepts calls.
   [[nodiscard]] bool has_group() const { return member_ != nullptr && has_group_; }
@@ -72,7 +72,8 @@ class Server final : public sim::Server, private MemberOwner {
   Cluster& cluster_;
   const v1::Path state_machine_root_;
   std::optional<node::ClusterIdentity> known_identity_;  ///< none: it has not joined yet
-  std::optional<sim::NodeEnv> restore_env_;              ///< the queue keeps its cancelled timers
+  /// Outlives restore(), because the event queue still refers to its cancelled timers.
+  std::optional<sim::NodeEnv> restore_env_;
   SimulatedWorkers workers_;
   std::unique_ptr<Joiner> joiner_;
   std::unique_ptr<RecordFile> records_;

@@ -6,7 +6,8 @@
 namespace quorate::library::simulated {
 namespace {
 
-/// The state machines of different processes also get different addresses on the stack.
+/// Calls `body` with the stack `bytes` deeper, so that state machines of different processes see different stack
+/// addresses.
 [[gnu::noinline]] void call_deeper(std::size_t bytes, const std::function<void()>& body) {
   auto* const volatile gap = static_cast<char*>(__builtin_alloca(bytes));
   body();

@@ -36,12 +36,12 @@ class StateMachineChecker {
 
   /// Runs a function of the user's state machine. Does nothing after a violation.
   void call(ProcessState& host, std::string_view function, std::uint64_t ordinal, const std::function<void()>& body);
-  /// The state machine's object, for on_first().
+  /// The raw bytes of the user's state machine object, for on_first().
   [[nodiscard]] std::string bytes_of(const InstrumentedStateMachine& state_machine) const;
   /// Call for the first state machine that applies this command. `before`: the bytes of its object before the command.
   void on_first(const InstrumentedStateMachine& state_machine, std::string_view before, const v1::Step& step,
                 std::string_view command, const std::string& reply);
-  /// A new state machine of the kind, which has loaded `saved`.
+  /// Creates a state machine of the class `kind`, and loads `saved` into it.
   std::unique_ptr<InstrumentedStateMachine> load_twin(std::size_t kind, const std::string& saved);
   /// Call after the history was rolled back. Replays the remaining history into a fresh model.
   void start_over();

@@ -21,7 +21,7 @@ class SnapshotReader;
 [[nodiscard]] Status write_backup(SnapshotReader& snapshot, const std::filesystem::path& backup,
                                   const GroupFiles& files);
 
-/// Gives a group that has never run on this member the state of `backup`. The caller then flushes `records`, and
+/// Initializes a group that has never run on this member from `backup`. The caller then flushes `records`, and
 /// lets the log begin after group::kRestoredEntry. Returns the file's checksum, for the id of the new cluster.
 [[nodiscard]] Result<std::uint32_t> restore_group(GroupId group, const std::filesystem::path& backup,
                                                   const FileConfig& config, env::FileSystem& files,

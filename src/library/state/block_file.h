@@ -61,12 +61,12 @@ class BlockWriter final : public std::streambuf {
 
 class BlockReader final : public std::streambuf {
  public:
-  /// `name` is for errors.
+  /// `name` identifies the file in error messages.
   BlockReader(std::unique_ptr<env::File> file, std::string name) : file_(std::move(file)), name_(std::move(name)) {}
 
-  /// Returns fewer bytes at the end of the stream, or after an error.
+  /// Reads `size` bytes. Returns fewer at the end of the stream, or after an error.
   [[nodiscard]] std::string read(std::size_t size);
-  /// Checks the rest of the file.
+  /// Reads the rest of the file and verifies its checksums.
   [[nodiscard]] Status finish();
   /// ErrorCode::corrupt if the file is damaged.
   [[nodiscard]] const Status& status() const { return status_; }
@@ -80,7 +80,7 @@ class BlockReader final : public std::streambuf {
 
   std::unique_ptr<env::File> file_;
   const std::string name_;
-  std::string block_;  ///< the last byte of the block before, for unget(); then the current block
+  std::string block_;  ///< the last byte of the previous block, for unget(), followed by the current block
   std::uint64_t offset_ = 0;
   std::uint32_t sum_ = 0;
   bool is_at_end_ = false;

@@ -41,14 +41,14 @@ class GroupFiles {
 
   /// Begins a state file under a temporary name. A generation has one such file at a time.
   [[nodiscard]] Result<std::unique_ptr<BlockWriter>> begin_state(Generation generation);
-  /// Makes the file durable under its name. It replaces a file of that name.
+  /// Makes the file durable and gives it its final name, replacing any existing file of that name.
   [[nodiscard]] Status finish_state(BlockWriter& file, StateName name);
   /// ErrorCode::corrupt if the file is missing.
   [[nodiscard]] Result<std::unique_ptr<BlockReader>> open_state(StateName name);
   /// The indexes of the generation's state files, from the highest down.
   [[nodiscard]] Result<std::vector<LogIndex>> saved_indexes(Generation generation);
 
-  /// Reads all files of the library from which that state would be loaded.
+  /// Verifies the checksums of all state files from which the state `name` would be loaded.
   [[nodiscard]] Status check_state(StateName name, bool is_on_disk);
 
   [[nodiscard]] std::filesystem::path state_machine_directory(Generation generation) const;

@@ -1,5 +1,6 @@
 #pragma once
-// The user's number of a group, and its id inside the node. Messages and file names have the number.
+// Converts between the user's number for a group and the group's id inside the node. Messages and file names use the
+// user's number.
 
 #include <string>
 

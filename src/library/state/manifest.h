@@ -22,7 +22,7 @@ struct Manifest {
   bool is_damaged = false;  ///< the files could not be loaded; each start checks them again
 };
 
-/// An empty manifest if there is no record.
+/// Returns an empty manifest if there is no record.
 [[nodiscard]] Result<Manifest> read_manifest(env::RecordStore& records, group::RecordSpace space);
 void put_manifest(env::RecordBatch& batch, group::RecordSpace space, const Manifest& manifest);
 [[nodiscard]] Status write_manifest(env::RecordStore& records, group::RecordSpace space, const Manifest& manifest);

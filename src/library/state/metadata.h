@@ -16,7 +16,7 @@ struct Metadata {
   bool is_on_disk = false;
   std::uint32_t version = 1;  ///< v1::Step::version
   std::uint64_t index = 0;    ///< the number of commands that the state machine has applied: v1::Step::index
-  std::uint64_t time_ms = 0;  ///< the highest time in the log, since 1970
+  std::uint64_t time_ms = 0;  ///< the highest timestamp in the applied log entries, as Unix time
   Sessions sessions{};
 };
 

@@ -17,13 +17,13 @@ namespace quorate::library {
 [[nodiscard]] std::unexpected<Error> file_error(std::string_view what, const std::filesystem::path& path,
                                                 std::error_code reason);
 
-/// An existing file is opened only for reading. The file has no asynchronous calls.
+/// An existing file is opened only for reading. The returned file does not support asynchronous calls.
 [[nodiscard]] Result<std::unique_ptr<env::File>> open_real_file(const std::filesystem::path& path, env::OpenMode mode,
                                                                 const FileConfig& config);
 [[nodiscard]] Status sync_real_directory(const std::filesystem::path& path, const FileConfig& config);
-/// Makes the directory and its missing parents, durably. It may exist.
+/// Durably creates the directory and its missing parents. Succeeds if the directory already exists.
 [[nodiscard]] Status make_real_directory(const std::filesystem::path& path, const FileConfig& config);
-/// Removes a file, or a directory with its content. It need not exist.
+/// Removes a file, or a directory with its content. Succeeds if the path does not exist.
 [[nodiscard]] Status remove_real(const std::filesystem::path& path);
 
 }  // namespace quorate::library

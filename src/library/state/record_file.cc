@@ -19,7 +19,7 @@ struct RecordFileContent {
   env::RecordBatch records;
 };
 
-/// Nothing if the bytes are torn or damaged. Trailing bytes are left over from earlier, longer content.
+/// Returns nullopt if the bytes are torn or damaged. Ignores trailing bytes left over from earlier, longer content.
 Result<std::optional<RecordFileContent>> decode_record_file(ByteView bytes, std::string_view name) {
   codec::Reader file(bytes);
   const ByteView magic = file.bytes(kRecordFileMagic.size());

@@ -26,8 +26,8 @@ namespace quorate::library {
 
 class RecordFile final : public env::RecordStore {
  public:
-  /// Blocking. Creates the files if they are missing. ErrorCode::corrupt: both are damaged. The arguments outlive the
-  /// result.
+  /// Opens the store, and creates its files if they are missing. Blocks. Fails with ErrorCode::corrupt if both files
+  /// are damaged. The arguments must outlive the store.
   [[nodiscard]] static Result<std::unique_ptr<RecordFile>> open(env::FileSystem& files, env::Loop& loop,
                                                                 env::Clock& clock, env::Entropy& entropy);
 
@@ -69,7 +69,7 @@ class RecordFile final : public env::RecordStore {
   std::string after_last_key_;      ///< greater than every key
   std::string bytes_;               ///< the content that is being written
   ByteView bytes_view_;
-  Waiting running_;  ///< has no flushes while no file is being written
+  Waiting running_;  ///< the callers of the flush in progress; empty if there is none
   Waiting next_;
   Status failure_;
   std::array<std::unique_ptr<env::File>, 2> files_;  ///< in the order of the writes; destroyed before `bytes_`

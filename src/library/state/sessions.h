@@ -4,7 +4,7 @@
 // Invariants:
 //   1. The table depends only on the log. So the limits below are part of the format: they must be equal on all
 //      members.
-//   2. A number is new only if its session has never applied it.
+//   2. A sequence number counts as new only if the session has never applied a command with that number.
 //   3. Above a limit, the session that would expire first is evicted. But sessions with large replies are evicted
 //      first, so that one of them cannot evict all others.
 // Times are log timestamps, in milliseconds. Owned by the apply worker.
@@ -23,7 +23,8 @@ namespace quorate::library {
 
 class Sessions {
  public:
-  static constexpr std::uint64_t kWindow = 64;  ///< a session remembers its highest number and those just below
+  /// A session remembers the replies for this many sequence numbers, up to its highest.
+  static constexpr std::uint64_t kWindow = 64;
   static constexpr std::size_t kMaxSessions = 65'536;
   static constexpr std::uint64_t kMaxReplyBytes = 64U << 20;  ///< for all sessions together
   static constexpr std::uint64_t kLargeBytes = 1U << 20;      ///< a session with more reply bytes is large
@@ -38,9 +39,9 @@ class Sessions {
   [[nodiscard]] std::uint64_t open(std::uint64_t random, std::uint64_t timeout_ms, std::uint64_t now_ms);
   void close(std::uint64_t id);
   void expire(std::uint64_t now_ms);
-  /// Also renews the session.
+  /// Checks whether the session has already applied the command `number`. Also renews the session.
   [[nodiscard]] Known look_up(std::uint64_t id, std::uint64_t number, std::uint64_t now_ms);
-  /// Only after look_up() has returned `is_new`.
+  /// Stores the reply to the command `number`. Call only after look_up() has returned `is_new`.
   void remember(std::uint64_t id, std::uint64_t number, std::string reply);
 
   void write(codec::Writer& out) const;

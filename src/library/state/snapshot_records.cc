@@ -40,7 +40,7 @@ Status SnapshotReader::open() {
            at(state_->copy, std::filesystem::directory_options::follow_directory_symlink, reason),
        end;
        !reason && at != end; at.increment(reason)) {
-    std::error_code ignored;  // then the attempt to open it fails
+    std::error_code ignored;  // an unreadable entry fails later, when it is opened
     keys_.push_back((at->is_directory(ignored) ? kDirectoryKey : kFileKey) +
                     at->path().lexically_relative(state_->copy).string());
   }

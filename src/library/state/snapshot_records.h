@@ -29,15 +29,15 @@ struct SavedState {
   std::uint64_t command_index = 0;  ///< Metadata::index
   std::uint64_t size_bytes = 0;     ///< size of the state file
   bool is_on_disk = false;
-  /// Only on disk, and only if a copy was requested: the directory that copy_to() has filled, and the stream of the
-  /// state file. That file may be removed long before the copy.
+  /// These two are set only for an on-disk state machine, and only if a copy was requested. `copy` is the directory
+  /// that copy_to() has filled. `metadata` is the content of the state file, which may be removed long before the copy.
   std::filesystem::path copy{};
   std::string metadata{};
 };
 
 class SnapshotReader {
  public:
-  /// A state on disk must have a copy.
+  /// For an on-disk state machine, `state->copy` must be set.
   SnapshotReader(GroupFiles& files, std::shared_ptr<const SavedState> state)
       : files_(files), state_(std::move(state)) {}
 
@@ -53,7 +53,7 @@ class SnapshotReader {
 
   GroupFiles& files_;
   const std::shared_ptr<const SavedState> state_;
-  std::unique_ptr<BlockReader> state_file_;  ///< null on disk
+  std::unique_ptr<BlockReader> state_file_;  ///< null for an on-disk state machine
   std::size_t metadata_offset_ = 0;
   std::vector<std::string> keys_;  ///< the copy's unread directories and files, in reverse order
   std::unique_ptr<env::File> file_;
@@ -64,7 +64,7 @@ class SnapshotWriter {
  public:
   SnapshotWriter(GroupFiles& files, Generation generation) : files_(files), generation_(generation) {}
 
-  /// The first record removes what a crash may have left of this generation.
+  /// Writes one record. The first call removes any files of this generation that a crash has left behind.
   [[nodiscard]] Status write(ByteView key, ByteView value);
   /// Makes everything durable, as the state at `index`.
   [[nodiscard]] Status finish(LogIndex index);

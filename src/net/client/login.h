@@ -25,15 +25,15 @@ class Login {
   [[nodiscard]] bool is_forwarded() const { return is_forwarded_; }
 
   [[nodiscard]] const std::string& user() const { return user_; }
-  /// An encoded etcdserverpb.AuthenticateRequest.
+  /// Returns the login request, an encoded etcdserverpb.AuthenticateRequest.
   [[nodiscard]] std::string request() const;
 
-  /// Empty if there is none yet.
+  /// The auth token; empty until a login has succeeded.
   [[nodiscard]] std::string token() const {
     const std::scoped_lock lock(mutex_);
     return token_;
   }
-  /// `response`: an encoded etcdserverpb.AuthenticateResponse.
+  /// Stores the auth token from `response`, an encoded etcdserverpb.AuthenticateResponse.
   void handle_response(std::string_view response);
 
  private:

@@ -16,7 +16,7 @@ constexpr std::string_view kNotEnabled = "etcdserver: authentication is not enab
 constexpr std::string_view kInvalidToken = "etcdserver: invalid auth token";
 constexpr std::string_view kOldRevision = "etcdserver: revision of auth store is old";
 
-/// The message with gRPC's prefix.
+/// Returns the message preceded by gRPC's five-byte prefix.
 std::string framed(std::string_view message) {
   std::string result(1, '\0');
   for (int shift = 24; shift >= 0; shift -= 8) {
@@ -103,7 +103,8 @@ Status RpcClient::call_with(std::string_view token, std::string_view path, std::
     headers.push_back(field("token", token));
   }
   if (login_ != nullptr && login_->is_forwarded()) {
-    // Like etcd's gateway: the certificate must not be used as an identity.
+    // Mark the request as etcd's gateway does, so that the node does not use our client certificate as the user's
+    // identity.
     headers.push_back(field("grpcgateway-accept", "application/json"));
   }
   nghttp2_data_provider body{};

@@ -44,7 +44,8 @@ Status use_files(SSL_CTX& context, const Security& security) {
   return {};
 }
 
-/// `host`: the std::string that the certificate must be valid for.
+/// OpenSSL's certificate verification callback. `host` points to a std::string with the host that the server's
+/// certificate must be valid for.
 int verify_server(X509_STORE_CTX* chain, void* host) {
   if (!tls::verify_chain(*chain, /*common_name_is_host=*/false)) {
     return 0;
@@ -82,7 +83,8 @@ Result<std::shared_ptr<SSL>> secure_socket(int descriptor, const Security& secur
   const std::unique_ptr<SSL_CTX, decltype(&SSL_CTX_free)> context(SSL_CTX_new(TLS_client_method()), &SSL_CTX_free);
   SSL_CTX_set_min_proto_version(context.get(), TLS1_2_VERSION);
   QUORATE_TRY(use_files(*context, security));
-  SSL_CTX_set_options(context.get(), SSL_OP_NO_RENEGOTIATION);  // so `host` is used only during this call
+  // Without renegotiation, the verify callback uses `host` only during this call.
+  SSL_CTX_set_options(context.get(), SSL_OP_NO_RENEGOTIATION);
   if (!security.skip_verify) {
     SSL_CTX_set_cert_verify_callback(context.get(), verify_server, const_cast<std::string*>(&host));
   }

@@ -17,10 +17,11 @@ struct Security {
   std::string ca_file;  ///< PEM; empty: the system's CAs
   std::string cert_file;
   std::string key_file;
-  bool insecure_transport = true;  ///< if no file is set, an endpoint without https:// uses plaintext
+  /// Use plaintext for an endpoint without https://, unless a certificate or CA is set.
+  bool insecure_transport = true;
   bool skip_verify = false;
   std::string own_endpoint;      ///< host:port where this process itself serves; its certificate is not checked
-  std::shared_ptr<Login> login;  ///< null: no user
+  std::shared_ptr<Login> login;  ///< null: do not log in
 
   /// True if the connection to `endpoint` needs TLS.
   [[nodiscard]] bool applies_to(std::string_view endpoint) const;

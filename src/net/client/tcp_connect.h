@@ -21,10 +21,10 @@ struct Endpoint {
   std::uint16_t port = 0;
   std::string socket_path;                   ///< the path of a unix socket; empty: TCP
   std::shared_ptr<const Security> security;  ///< null: plaintext
-  std::shared_ptr<Login> login;              ///< null: no user
+  std::shared_ptr<Login> login;              ///< null: do not log in
 
-  /// `host:port`, optionally with `http://` or `https://` before it, `unix:PATH` or `unix://PATH`. As with etcdctl, a
-  /// `unixs:` socket has TLS.
+  /// Parses `host:port` (optionally prefixed with `http://` or `https://`), `unix:PATH` or `unix://PATH`. As with
+  /// etcdctl, a `unixs:` socket uses TLS.
   [[nodiscard]] static Result<Endpoint> parse(std::string_view text, const Security& security = {});
   /// The endpoint as text for messages.
   [[nodiscard]] std::string text() const {
@@ -38,7 +38,7 @@ struct Endpoint {
 class Socket {
  public:
   explicit Socket(int descriptor) : descriptor_(descriptor) {}
-  /// From now on everything is encrypted.
+  /// Routes all further reads and writes through the given TLS session.
   void use_tls(std::shared_ptr<SSL> tls) { tls_ = std::move(tls); }
   ~Socket();
   Socket(const Socket&) = delete;
@@ -62,7 +62,7 @@ class Socket {
   int descriptor_;
 };
 
-/// `protocol`: the ALPN protocol for TLS, "h2" for gRPC or "http/1.1".
+/// Connects to `endpoint`. `protocol` is the ALPN protocol to offer with TLS: "h2" for gRPC, or "http/1.1".
 [[nodiscard]] Result<Socket> connect_to(const Endpoint& endpoint, int timeout_ms, std::string_view protocol = "h2");
 
 }  // namespace quorate::client

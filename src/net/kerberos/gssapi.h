@@ -24,7 +24,8 @@ struct Gssapi {
   decltype(&gss_wrap) wrap = nullptr;
 };
 
-/// Blocking. The library stays loaded. An error names the package to install.
+/// Loads the GSSAPI library, which is never unloaded. Blocking. If the library is missing, the error names the package
+/// to install.
 [[nodiscard]] Result<Gssapi> load_gssapi();
 
 }  // namespace quorate::kerberos

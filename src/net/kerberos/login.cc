@@ -7,8 +7,8 @@
 namespace quorate::kerberos {
 namespace {
 
-constexpr std::size_t kMaxNameBytes = 1000;   // limited, because each write of the client carries the name
-constexpr std::size_t kMaxReasonBytes = 300;  // limited, because clients control parts of the text
+constexpr std::size_t kMaxNameBytes = 1000;   // limited, because every write by the client includes its principal name
+constexpr std::size_t kMaxReasonBytes = 300;  // limits the length of error texts, which clients partly control
 constexpr char kNoLayer = 1;                  // bit mask of security layers; this bit means "none"
 
 char kKerberosBytes[] = "\x2a\x86\x48\x86\xf7\x12\x01\x02\x02";           // 1.2.840.113554.1.2.2
@@ -17,10 +17,10 @@ gss_OID_desc kKerberos{.length = sizeof kKerberosBytes - 1, .elements = kKerbero
 gss_OID_desc kPrincipalName{.length = sizeof kPrincipalNameBytes - 1, .elements = kPrincipalNameBytes};
 
 gss_buffer_desc buffer_of(ByteView bytes) {
-  return {.length = bytes.size(), .value = const_cast<char*>(bytes.data())};  // the library only reads it
+  return {.length = bytes.size(), .value = const_cast<char*>(bytes.data())};  // the library only reads the bytes
 }
 
-/// Bytes that the library has allocated.
+/// Owns an output buffer that the GSSAPI library has allocated, and releases it on destruction.
 class Output {
  public:
   explicit Output(const Gssapi& api) : api_(api) {}
@@ -55,7 +55,7 @@ std::unexpected<Error> failure(const Gssapi& api, OM_uint32 major, OM_uint32 min
               minor != 0 ? describe(api, minor, GSS_C_MECH_CODE) : describe(api, major, GSS_C_GSS_CODE));
 }
 
-/// Releases the name.
+/// Converts a GSSAPI name to text, and releases the name.
 Result<std::string> text_of(const Gssapi& api, gss_name_t name) {
   OM_uint32 minor = 0;
   Output text(api);
@@ -166,7 +166,8 @@ Result<std::optional<std::string>> Login::handle_ticket(ByteView token) {
   return output.text();
 }
 
-/// The offer has one byte for the security layers, and three bytes for the longest message that a layer allows.
+/// Offers "no security layer" to the client. The offer is one byte with a bit mask of the security layers, followed by
+/// three bytes with the maximum message size.
 Result<std::optional<std::string>> Login::offer_layers() {
   const Gssapi& api = *key_->api_;
   const std::string layers{kNoLayer, 0, 0, 0};

@@ -29,8 +29,9 @@ struct Gssapi;
 /// The credential with which the service authenticates itself to clients.
 class ServiceKey {
  public:
-  /// `principal`: such as "zookeeper/host@REALM"; empty: any in the file. `file`: a keytab; empty: the system's. The
-  /// file is read again for each login, so keys can be rotated. An error says what is missing.
+  /// Opens the service's key. `principal` is a name such as "zookeeper/host@REALM"; if empty, any principal in the
+  /// keytab is accepted. `file` is the keytab; if empty, the system keytab is used. The file is read again for each
+  /// login, so keys can be rotated. An error says what is missing.
   [[nodiscard]] static Result<std::shared_ptr<const ServiceKey>> open(const std::string& principal,
                                                                       const std::string& file);
   explicit ServiceKey(std::unique_ptr<const Gssapi> api);
@@ -59,7 +60,7 @@ class Login {
   /// response. An error ends the login.
   [[nodiscard]] Result<std::optional<std::string>> respond(ByteView token);
 
-  /// "alice@REALM" once respond() has returned nullopt; empty before that.
+  /// The authenticated principal, such as "alice@REALM". Empty until respond() has returned nullopt.
   [[nodiscard]] const std::string& client() const { return client_; }
   /// The realm that ZooKeeper's rule DEFAULT refers to: the default realm of krb5.conf, else the service's realm. Empty
   /// while client() is empty.

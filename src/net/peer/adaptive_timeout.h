@@ -34,8 +34,8 @@ class AdaptiveTimeout {
   static constexpr int kDelayWindow = 30;
   static constexpr int kMistakeWindow = 600;
 
-  /// `mistakes`: the lengths of the silences that caused wrong suspicions. All links of a node share them, because the
-  /// next leader probably has similar hardware.
+  /// `mistakes` records how long a peer was silent each time it was wrongly suspected. All links of a node share this
+  /// record, because the next leader probably has similar hardware.
   AdaptiveTimeout(Duration heartbeat_interval, Duration silence_limit, RecentMaximum& mistakes)
       : heartbeat_interval_(heartbeat_interval),
         silence_limit_(silence_limit),
@@ -45,7 +45,7 @@ class AdaptiveTimeout {
   void on_link_up(Instant now) { measured_at_ = now + silence_limit_; }
   /// Records a round-trip time, or how late a frame of the peer or a local timer was.
   void on_delay(Instant now, Duration delay) { delays_.add(now, delay); }
-  /// Called when a suspected peer sends again, after `silence`.
+  /// Called when a suspected peer turns out to be alive. `silence` is how long it was silent.
   void on_wrong_suspicion(Instant now, Duration silence) { mistakes_.add(now, silence); }
 
   [[nodiscard]] Duration at(Instant now) const;

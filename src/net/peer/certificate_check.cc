@@ -20,7 +20,8 @@ std::string_view without_scheme(std::string_view url) {
   return url.starts_with(env::kTlsPrefix) ? url.substr(env::kTlsPrefix.size()) : url;
 }
 
-/// Skips "name://NAME" entries, which the library uses and which are not addresses.
+/// Returns the "host:port" of each URL in a comma-separated list. Skips "name://NAME" entries, which the library uses
+/// and which are not addresses.
 std::vector<std::string_view> addresses_in(std::string_view urls) {
   std::vector<std::string_view> addresses;
   for (std::string_view url : split_items(urls)) {
@@ -33,7 +34,7 @@ std::vector<std::string_view> addresses_in(std::string_view urls) {
 
 Refusal wrong_certificate(const env::MemberCertificate& certificate, const std::string& reason) {
   std::string name = certificate.common_name.substr(0, kMaxShownName);
-  std::ranges::replace_if(name, [](char c) { return c < 0x20 || c == 0x7F; }, '?');  // it is written to logs
+  std::ranges::replace_if(name, [](char c) { return c < 0x20 || c == 0x7F; }, '?');  // the name is written to logs
   return {RefusalCode::wrong_certificate, "wrong certificate: `" + name + "` " + reason};
 }
 
@@ -41,11 +42,13 @@ std::string or_exceptions(const env::MemberCertificate& certificate) {
   return certificate.exceptions.empty() ? "" : ", or set " + std::string(certificate.exceptions);
 }
 
-/// `is_claimed` selects the entries of the member that the peer claims to be.
+/// Checks that the certificate matches the member that the peer claims to be. `is_claimed` selects that member's
+/// entries in `members`.
 template <class IsClaimed>
 std::optional<Refusal> validate_entries(const env::MemberCertificate& certificate, std::span<const MemberNames> members,
                                         IsClaimed is_claimed) {
-  // A single allowed name is shared by all members, even if one of them has that name.
+  // The common name identifies a member only if several names are allowed. A single allowed name is shared by all
+  // members, even if it equals the name of one of them.
   const bool identifies_member = certificate.allowed_names > 1 && !certificate.common_name.empty();
   const MemberNames* owner = nullptr;
   std::string address;

@@ -22,12 +22,13 @@ namespace quorate::peer {
 /// Refuses a certificate that cannot belong to any member. The refusal reveals nothing about the cluster.
 [[nodiscard]] std::optional<Refusal> validate_certificate(const env::MemberCertificate& certificate);
 
-/// Checks a hello from `claimed`. Call it after validate_certificate().
+/// Checks that the certificate belongs to the member `claimed`, which the hello names as its sender. Call it after
+/// validate_certificate().
 [[nodiscard]] std::optional<Refusal> validate_claimed_id(const env::MemberCertificate& certificate, NodeId claimed,
                                                          std::span<const MemberNames> members);
 
-/// Checks a members request with the URLs `joining`. If they belong to a known server, the requester claims to be that
-/// server.
+/// Checks the certificate of a node that asks to join with the peer URLs `joining`. If a URL belongs to a known server,
+/// the certificate must be valid for that server.
 [[nodiscard]] std::optional<Refusal> validate_join_urls(const env::MemberCertificate& certificate,
                                                         std::string_view joining, std::span<const MemberNames> members);
 

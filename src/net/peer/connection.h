@@ -1,5 +1,6 @@
 #pragma once
-// A framed stream between two nodes. Its owner knows which node it belongs to and whether it was accepted.
+// A framed stream between two nodes. The connection's owner tracks which peer is at the other end, and which side
+// connected.
 //
 // Invariants:
 // 1. No frame is delivered after close() or on_lost.
@@ -37,7 +38,7 @@ class ConnectionOwner {
   /// Valid bytes arrived; frames follow once they are complete.
   virtual void on_bytes_received(Connection& connection, std::size_t bytes) = 0;
   virtual void on_frame(Connection& connection, Frame& frame) = 0;
-  /// The last event. The connection is closed.
+  /// Called when the connection has failed or the peer has closed it. No further events follow.
   virtual void on_lost(Connection& connection, const Loss& loss) = 0;
 };
 
@@ -61,7 +62,7 @@ class Connection final : public env::StreamEvents {
   void set_keepalive(const env::Keepalive& keepalive) { stream_->set_keepalive(keepalive); }
   [[nodiscard]] std::size_t unsent_bytes() const { return stream_ == nullptr ? 0 : stream_->unsent_bytes(); }
 
-  /// Null if this connection has no certificate to check.
+  /// The peer's certificate, or null if this connection has no certificate to check.
   [[nodiscard]] const env::MemberCertificate* certificate() const { return stream_->member_certificate(); }
 
   /// True while the stream is opening and enforces its own timeouts. The owner must then wait for the outcome.
@@ -69,7 +70,7 @@ class Connection final : public env::StreamEvents {
   /// How long the peer may take to respond to the first frame. `usual`: the timeout without TLS.
   [[nodiscard]] Duration response_timeout(Duration usual) const;
 
-  /// No event follows. The stream itself is closed when this object is destroyed.
+  /// Stops all further events. The stream itself is closed when this object is destroyed.
   void close() { closed_ = true; }
   [[nodiscard]] bool is_closed() const { return closed_; }
 

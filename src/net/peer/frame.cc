@@ -45,7 +45,7 @@ FrameReader::Found FrameReader::next(Frame& frame) {
   }
   const ByteView rest = chunk_.view().substr(offset_);
   if (rest.empty()) {
-    chunk_ = {};  // releases its block
+    chunk_ = {};  // releases the consumed chunk's memory block
     offset_ = 0;
     return Found::need_more;
   }
@@ -191,7 +191,7 @@ void FrameBatch::clear() {
 
 void FrameBatch::close_block() {
   if (!block_.empty()) {
-    chunks_.push_back(Buffer::copy_of(block_));  // exact size; block_ keeps its memory for the next batch
+    chunks_.push_back(Buffer::copy_of(block_));  // an exact-size copy; block_ keeps its capacity for the next batch
     block_.clear();
   }
 }

@@ -23,11 +23,11 @@ inline constexpr std::size_t kFrameHeaderBytes = 32;
 
 enum class FrameType : std::uint8_t {
   hello = 1,               ///< identifies the sender: the first frame of either side
-  refusal = 2,             ///< instead of a hello: why the peer is refused
+  refusal = 2,             ///< sent instead of a hello; says why the peer is refused
   heartbeat = 3,           ///< sent by the side that connected
   heartbeat_response = 4,  ///< sent immediately by the side that accepted
-  message = 5,             ///< names a channel and a group
-  members_request = 6,     ///< instead of a hello: a joining node requests the member list
+  message = 5,             ///< a message for one channel and group
+  members_request = 6,     ///< sent instead of a hello by a joining node, to request the member list
   members = 7,             ///< the response to members_request; the last frame of its connection
 };
 
@@ -80,7 +80,7 @@ class FrameBatch {
   /// the system each time.
   static constexpr std::size_t kBlockBytes = 64U << 10;
 
-  /// `frame.body` is ignored: the body is the concatenation of `parts`.
+  /// Appends a frame whose body is the concatenation of `parts`. `frame.body` is ignored.
   void add(const Frame& frame, std::span<const Buffer> parts);
 
   [[nodiscard]] bool empty() const { return bytes_ == 0; }

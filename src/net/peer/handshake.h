@@ -41,7 +41,7 @@ struct Hello {
   /// field.
   std::string consensus;
   quorum::PhaseSizes quorum_sizes{};  ///< the quorum sizes of the sender's groups
-  /// The version that the sender runs as (base/version.h). 0 also if the hello does not have this field.
+  /// The format version that the sender runs as (base/version.h). 0 if the hello does not have this field.
   Version runs_as = 0;
   /// The sender opened this connection and will use it as the link, no matter which node has the greater id.
   bool offers_link = false;
@@ -52,19 +52,19 @@ struct Hello {
 enum class RefusalCode : std::uint8_t {
   version = 1,        ///< no version that both sides understand
   wrong_cluster = 2,  ///< the peer belongs to another cluster
-  wrong_node = 3,     ///< the hello is for another node, whose address this node now has
+  wrong_node = 3,     ///< the hello is for a different node that used to have this node's address
   unknown_node = 4,   ///< this node does not know the peer as a member
   same_node = 5,      ///< the peer has this node's id
-  /// A newer instance of the same node was accepted before, or another one with the same incarnation.
+  /// A newer instance of the same node was accepted before, or a different process with the same incarnation number.
   older_incarnation = 6,
-  older_attempt = 7,     ///< a newer connection of the same instance exists; needs no operator
+  older_attempt = 7,     ///< a newer connection from the same instance exists; no operator action is needed
   wrong_side = 8,        ///< the node with the greater id connected, but the other node prefers its own connection
   removed = 9,           ///< the peer was permanently removed from the cluster
   wrong_consensus = 10,  ///< the peer's groups run a different consensus protocol
   wrong_quorums = 11,    ///< the peer's groups have different quorum sizes
   other_data_dir = 12,   ///< the same node was accepted before with a different data directory
   old_program = 13,      ///< the peer runs as a version older than the cluster version
-  duplicate = 14,        ///< another process of the same node responded after this hello arrived
+  duplicate = 14,        ///< another process with the same node id is still alive and holds the link
   /// The peer's certificate does not belong to the member that it claims to be.
   wrong_certificate = 20,
 };

@@ -11,7 +11,7 @@ namespace quorate::peer {
 struct Heartbeat {
   std::uint64_t sent_at = 0;  ///< the sender's clock in nanoseconds; only the sender interprets it
   std::uint64_t echo = 0;     ///< `sent_at` of the last heartbeat or response that the sender received; 0: none
-  std::uint64_t held = 0;     ///< nanoseconds between receiving the echoed frame and sending this one
+  std::uint64_t held = 0;     ///< nanoseconds from receiving the echoed frame to sending this frame
   std::optional<std::uint64_t> wall_ms{};  ///< the sender's wall clock; older versions do not send it
   bool is_keepalive = false;               ///< the sender's loop is busy; the other fields are 0
 };

@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::string_view kFileMagic = "quorlife";
 constexpr std::uint32_t kVersion = 1;
-// This version has added fields before the checksum. Only later programs write it.
+// In this file version, added fields (codec/added_fields.h) precede the checksum. Only later programs write it.
 constexpr std::uint32_t kVersionWithAddedFields = 2;
 constexpr std::size_t kCopyBytes = std::size_t{16} << 10;
 constexpr std::size_t kHeadBytes = 24;
@@ -51,7 +51,7 @@ Result<std::unique_ptr<KnownIncarnations>> KnownIncarnations::open(env::FileSyst
   return instances;
 }
 
-/// If one copy is incomplete or damaged, it is rewritten from the other.
+/// Loads the newer of the file's two copies. If one copy is incomplete or damaged, it is rewritten from the other.
 Status KnownIncarnations::read() {
   std::optional<Contents> newest;
   bool is_damaged = false;

@@ -34,14 +34,14 @@ class KnownIncarnations {
   /// no_space: errors of the file system.
   [[nodiscard]] static Result<std::unique_ptr<KnownIncarnations>> open(env::FileSystem& files, std::string_view path);
 
-  /// `recorded`: an instance has become durable; call record() again. `failed`: a write failed, and no more instances
-  /// can be recorded.
+  /// Sets the callbacks. `recorded` is called when a node's instance has become durable; the owner should then call
+  /// record() again. `failed` is called if a write fails, after which no more instances can be recorded.
   void set_events(Callback<NodeId> recorded, Callback<const Error&> failed) {
     recorded_ = recorded;
     failed_ = failed;
   }
 
-  /// The last accepted instance, even if it is not durable yet; null: none.
+  /// The last accepted instance of `node`, even if it is not durable yet. Null if there is none.
   [[nodiscard]] const ProcessInstance* find(NodeId node) const;
   /// Records the instance. Returns true if it is durable already. Otherwise `recorded` is called once it is.
   [[nodiscard]] bool record(NodeId node, const ProcessInstance& instance);
@@ -58,7 +58,8 @@ class KnownIncarnations {
   };
 
   [[nodiscard]] static std::string encode(const Contents& kept);
-  /// ErrorCode::newer_format: it has a critical field that this program does not know.
+  /// Decodes one of the file's two copies. Fails with ErrorCode::newer_format if the copy has a critical field that
+  /// this program does not know.
   [[nodiscard]] static Result<Contents> decode(ByteView copy);
   [[nodiscard]] Status read();
   [[nodiscard]] Status write_both_copies();
@@ -70,8 +71,8 @@ class KnownIncarnations {
   Contents contents_;
   Callback<NodeId> recorded_;
   Callback<const Error&> failed_;
-  std::vector<NodeId> waiting_;   ///< the nodes that wait for the next write
-  std::vector<NodeId> in_write_;  ///< the nodes that wait for the write in progress
+  std::vector<NodeId> waiting_;   ///< nodes whose new instances go into the next write
+  std::vector<NodeId> in_write_;  ///< nodes whose new instances are in the write in progress
   std::string written_;           ///< the bytes of the write in progress
   ByteView written_view_;
 };

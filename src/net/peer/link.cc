@@ -80,7 +80,8 @@ void Link::start() {
   }
 }
 
-/// The node with the greater id waits longer. So if the addresses work, the other node establishes the link first.
+/// The node with the greater id waits longer before it connects. So if both addresses are reachable, the node with the
+/// smaller id establishes the link first.
 Duration Link::min_back_off() const {
   return connects_first() ? context_.config.reconnect_min : context_.config.reconnect_max / 2;
 }
@@ -164,7 +165,7 @@ void Link::handle_refusal(const Frame& frame) {
   const ProcessInstance* known = context_.known_incarnations.find(peer_.node);
   const bool is_known_process = is_wrong_side && known != nullptr && known->incarnation == frame.sender;
   go_down(is_wrong_side ? waits : refusal->text, repairable);
-  has_tried_address_ = !is_known_process;  // a known process is alive and about to connect
+  has_tried_address_ = !is_known_process;  // false if the known process responded: it is alive and about to connect
   if (refusal->code == RefusalCode::wrong_cluster) {
     context_.events.on_link_event(peer_.node, LinkEvent::other_cluster);
   }
@@ -207,7 +208,7 @@ std::optional<Refusal> Link::validate_direction(const Hello& hello) {
                                               hex(context_.config.self.value()) + " to connect"};
 }
 
-/// A process with a different data directory is refused in any case (validate_incarnation()).
+/// A hello with a different data directory id does not count, because validate_incarnation() refuses it anyway.
 bool Link::is_contested_by(const Hello& hello) const {
   const bool has_process = state_ == State::recording || state_ == State::accepted || state_ == State::up;
   return has_process && hello.instance != peer_instance_ && hello.instance.data_dir_id == peer_instance_.data_dir_id &&
@@ -229,8 +230,9 @@ bool Link::tries_address_before(const Hello& hello) {
   return true;
 }
 
-/// Received bytes prove nothing, because the process may have sent them before it exited and was restarted. Only the
-/// echo of a later timestamp shows that two processes are running at the same time.
+/// Merely receiving bytes does not prove that the connected process is alive: it may have sent them before it exited
+/// and was restarted. Only the echo of a timestamp sent after the new hello shows that two processes are running at the
+/// same time.
 void Link::challenge() {
   challenged_at_ = context_.clock.now();
   trace("peer.challenged");
@@ -350,7 +352,7 @@ void Link::go_down(std::string reason, bool backs_off) {
   status_.last_error = reason;
   timer_.cancel();
   if (was_up && context_.clock.now() - up_since_ >= context_.config.reconnect_max) {
-    back_off_ = min_back_off();  // the link was stable, so the next attempt may come soon
+    back_off_ = min_back_off();  // the link was stable for a while, so reset the backoff
   }
   schedule_connect(backs_off);
   end_challenge();
@@ -383,7 +385,8 @@ void Link::on_lost(Connection& /*connection*/, const Loss& loss) {
     return;
   }
   if (loss.reason == env::CloseReason::refused) {
-    // The host is reachable, so the process is starting or was just killed. Retry often; it is cheap.
+    // Connection refused: the host is reachable, so the peer's process is starting or was just killed. Retries are
+    // cheap, so keep the backoff short.
     back_off_ = std::min(back_off_, std::max(min_back_off(), context_.config.reconnect_max / 8));
   }
   go_down(words(loss), false);
@@ -395,7 +398,7 @@ void Link::damaged(std::string_view what) {
   go_down("damaged: " + std::string(what), false);
 }
 
-// Established.
+// Established link.
 
 void Link::on_bytes_received(Connection& /*connection*/, std::size_t bytes) {
   status_.received_bytes += bytes;
@@ -419,7 +422,8 @@ void Link::on_frame(Connection& /*connection*/, Frame& frame) {
   switch (state_) {
     case State::up: handle_established(frame); return;
     case State::accepted: handle_accepted(frame); return;
-    // While recording, even a refusal is ignored: the connection ends after it anyway.
+    // While the peer's instance is being recorded, all frames are ignored. That includes a refusal, because the peer
+    // closes the connection after it anyway.
     case State::recording: trace("peer.early_frame"); return;
     case State::waiting:
     case State::connecting:
@@ -430,7 +434,7 @@ void Link::on_frame(Connection& /*connection*/, Frame& frame) {
 
 void Link::handle_established(Frame& frame) {
   if (frame.sender != peer_instance_.incarnation) {
-    ++status_.stale_frames;  // sent by an earlier instance, or by one without a handshake
+    ++status_.stale_frames;  // sent by an earlier instance of the peer, or by one that did no handshake
     trace("peer.stale_frame", frame.sender.value());
     return;
   }
@@ -492,7 +496,7 @@ void Link::handle_heartbeat(const Frame& frame) {
   }
 }
 
-/// Only the sender interprets the timestamp, so it uses the sender's clock.
+/// `sent_at` uses this node's monotonic clock. The peer only echoes the value, and never interprets it.
 void Link::send_heartbeat(FrameType type, Instant now) {
   const Buffer part = encode_heartbeat({.sent_at = stamp(now),
                                         .echo = echo_,
@@ -577,9 +581,10 @@ void Link::on_timer(std::uint64_t /*token*/) {
   arm(std::min(next_heartbeat_, check_silence(now)));
 }
 
-/// A node that was itself paused suspects no peer. Its timer fires every heartbeat interval, so it measures the pause
-/// as a delay, and the timeout grows by more than the pause. A node that hears from no other peer is probably
-/// partitioned itself, and could not be elected anyway.
+/// There are two cases in which a silent peer is not suspected:
+/// - This node was itself paused. Its timer fires every heartbeat interval, so it measures the pause as a delay, and
+///   the timeout grows by more than the pause.
+/// - This node hears from no other peer either. It is probably partitioned itself, and could not be elected anyway.
 Instant Link::check_silence(Instant now) {
   const MeshConfig& config = context_.config;
   const Instant down_at = last_heard_ + config.silence_limit;

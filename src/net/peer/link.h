@@ -34,8 +34,8 @@
 
 namespace quorate::peer {
 
-/// Destroys the elements in order. The peers see connections close in this order, which differs between standard
-/// libraries, and a simulator run must not depend on the library.
+/// Destroys the elements from first to last. The order of vector::clear() differs between standard libraries. Peers see
+/// connections close in that order, so it would make a simulator run depend on the library.
 template <class Element>
 void clear_in_order(std::vector<std::unique_ptr<Element>>& list) {
   for (std::unique_ptr<Element>& element : list) {
@@ -44,7 +44,7 @@ void clear_in_order(std::vector<std::unique_ptr<Element>>& list) {
   list.clear();
 }
 
-/// Shared by all links of a node.
+/// The state and dependencies that all links of a node share.
 struct MeshContext {
   const MeshConfig config;
   env::Loop& loop;
@@ -54,7 +54,7 @@ struct MeshContext {
   KnownIncarnations& known_incarnations;
   MeshEvents& events;
   TraceSink& traces;
-  std::vector<std::unique_ptr<Connection>> ended;  ///< destroyed by the mesh at the end of the loop iteration
+  std::vector<std::unique_ptr<Connection>> ended;  ///< closed connections, destroyed at the end of the loop iteration
   Version cluster_version = 0;                     ///< peers that run as an older version are refused
   Instant last_heard{};                            ///< when any link last received bytes
   RecentMaximum wrong_suspicions{AdaptiveTimeout::kMistakeWindow * config.silence_limit};
@@ -80,17 +80,18 @@ class Link final : public ConnectionOwner {
   [[nodiscard]] Hello own_hello() const;
   /// Checks a hello that validate_hello() accepted: it must be newer than this link's current connection.
   [[nodiscard]] std::optional<Refusal> validate_newer(const Hello& hello) const;
-  /// Call it for a hello that validate_newer() accepted. Refuses it if this node's own connection is to be the link.
+  /// Breaks the tie when both nodes connect at once: refuses the hello if this node's own connection should become the
+  /// link. Call it only for a hello that validate_newer() accepted.
   [[nodiscard]] std::optional<Refusal> validate_direction(const Hello& hello);
-  /// True if the hello is from a different process than the connected one, with the same data directory or a copy of
-  /// it.
+  /// True if the hello comes from a second process of the connected peer, one that uses the same data directory or a
+  /// copy of it.
   [[nodiscard]] bool is_contested_by(const Hello& hello) const;
-  /// True if the hello must be held, because the peer's known process may still be running and this node has not tried
-  /// its address yet. In that case it starts a connection attempt, and calls MeshContext::revalidate_held when the
-  /// attempt ends.
+  /// True if handling the hello must be postponed: it comes from a new process of the peer, and this node has not yet
+  /// checked whether the previously known process still runs at the peer's address. In that case this function starts a
+  /// connection attempt, and MeshContext::revalidate_held is called when the attempt ends.
   [[nodiscard]] bool tries_address_before(const Hello& hello);
-  /// Sends the connected process a heartbeat. MeshContext::revalidate_held is called when the process responds or its
-  /// connection ends.
+  /// Sends a heartbeat to check that the connected process is still alive. MeshContext::revalidate_held is called when
+  /// the process responds or its connection ends.
   void challenge();
   /// True if the connected process has responded to a heartbeat that was sent at `time` or later.
   [[nodiscard]] bool has_responded_since(Instant time) const { return is_up() && last_acknowledged_ >= time; }
@@ -157,9 +158,9 @@ class Link final : public ConnectionOwner {
 
   ProcessInstance peer_instance_;   ///< the newest instance of the peer that did a handshake
   Version peer_version_ = 0;        ///< the version that the peer's process runs as
-  std::uint64_t peer_attempt_ = 0;  ///< the newest connection of that instance
+  std::uint64_t peer_attempt_ = 0;  ///< the highest Hello::attempt accepted from that instance
   bool accepted_ = false;           ///< the peer made this connection
-  std::uint64_t attempt_ = 0;       ///< counts the connections of both sides
+  std::uint64_t attempt_ = 0;       ///< counts connection attempts, both outgoing and accepted
   bool refused_crossing_ = false;   ///< the peer's last connection was refused because both sides connected at once
   std::string reported_rejection_;
   std::optional<Instant> challenged_at_;

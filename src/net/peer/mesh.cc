@@ -11,7 +11,8 @@
 namespace quorate::peer {
 namespace {
 
-constexpr std::size_t kMaxArrivals = 64;                     ///< connections whose peer is not identified yet
+/// Limit on accepted connections whose peer is not identified yet.
+constexpr std::size_t kMaxArrivals = 64;
 constexpr Duration kArrivalLimit = std::chrono::seconds(5);  ///< timeout for the hello
 constexpr Duration kRefusedLimit = std::chrono::seconds(1);  ///< time for the peer to read the refusal and close
 constexpr std::size_t kRememberedRejections = 16;
@@ -107,7 +108,7 @@ class NodeMesh final : public Mesh, private env::AcceptEvents, private Connectio
     std::unique_ptr<Connection> connection;
     Instant deadline;
     bool refused = false;
-    std::optional<Hello> held{};  ///< its hello, while another process of that node has the link
+    std::optional<Hello> held{};  ///< its hello, postponed until we know if an earlier process of that node is alive
     Instant held_since{};
   };
   struct Rejection {
@@ -121,12 +122,12 @@ class NodeMesh final : public Mesh, private env::AcceptEvents, private Connectio
   void on_frame(Connection& connection, Frame& frame) override;
   void on_lost(Connection& connection, const Loss& loss) override;
 
-  /// Accepts the hello, refuses it, or holds it. This may remove `arrival`.
+  /// Accepts the hello, refuses it, or postpones the decision. This may remove `arrival`.
   void handle_hello(Arrival& arrival, const Hello& hello);
   void revalidate_held(std::uint64_t token);
   [[nodiscard]] std::optional<Refusal> validate(const Hello& hello);
   void respond_to_members_request(Arrival& arrival, std::string_view joining);
-  /// True if the sender of this first frame was refused for its certificate.
+  /// Checks the sender's certificate against its first frame. Returns true if the sender was refused.
   [[nodiscard]] bool refuses_certificate(Arrival& arrival, const Frame& frame);
   void close_links(Instant now);
   void clear_closed(std::uint64_t) { clear_in_order(closed_links_); }
@@ -138,7 +139,7 @@ class NodeMesh final : public Mesh, private env::AcceptEvents, private Connectio
   void on_timer(std::uint64_t token);
 
   [[nodiscard]] Link* find(NodeId node) const {
-    for (const std::unique_ptr<Link>& link : links_) {  // there are only a few links
+    for (const std::unique_ptr<Link>& link : links_) {  // a linear search is enough for so few links
       if (link->peer().node == node) {
         return link.get();
       }
@@ -203,8 +204,8 @@ void NodeMesh::on_frame(Connection& connection, Frame& frame) {
   }
 }
 
-/// A restarted member and a copy of its disk send the same hello. They differ only in whether the old process is still
-/// running.
+/// A restarted member and a second process that runs on a copy of its disk send the same hello. The only way to tell
+/// them apart is to check whether the old process is still running.
 void NodeMesh::handle_hello(Arrival& arrival, const Hello& hello) {
   Link* const link = find(hello.from);
   const bool was_held = std::exchange(arrival.held, std::nullopt).has_value();
@@ -226,7 +227,8 @@ void NodeMesh::handle_hello(Arrival& arrival, const Hello& hello) {
   }
 }
 
-/// Newest first: if a member has restarted twice, only its last process is still running.
+/// Rechecks the postponed hellos, newest first: if a member has restarted twice, only its last process is still
+/// running.
 void NodeMesh::revalidate_held(std::uint64_t /*token*/) {
   for (std::size_t i = arrivals_.size(); i-- > 0;) {
     if (const std::optional<Hello> hello = arrivals_[i].held) {
@@ -293,8 +295,8 @@ void NodeMesh::respond_to_members_request(Arrival& arrival, std::string_view joi
   arm_timer();
 }
 
-/// This comes before all other checks, because their refusals reveal information about the cluster and may affect the
-/// link.
+/// The certificate is checked before everything else, because other refusals reveal information about the cluster and
+/// may affect the link.
 bool NodeMesh::refuses_certificate(Arrival& arrival, const Frame& frame) {
   const env::MemberCertificate* const certificate = arrival.connection->certificate();
   if (certificate == nullptr) {

@@ -37,7 +37,7 @@ namespace quorate::peer {
 /// A peer is considered busy for this many heartbeat intervals after its last keepalive.
 inline constexpr int kHeartbeatsPerKeepalive = 3;
 
-/// The receiver of a message within the other node.
+/// Identifies the component of the receiving node that a message is for.
 enum class Channel : std::uint8_t {
   consensus = 1,  ///< messages of the consensus cores
   service = 2,    ///< forwarded requests and their responses
@@ -66,11 +66,12 @@ struct MeshConfig {
   Version version = kNewestVersion;           ///< the version that this node runs as
   Version cluster_version = 0;                ///< the cluster's version at the start; see set_cluster_version()
   std::vector<std::string> listen_addresses;  ///< "host:port"
-  std::vector<Peer> peers;                    ///< without self
+  std::vector<Peer> peers;                    ///< all members except this node
   std::vector<NodeId> removed;                ///< former members, which can never be members again
   Duration heartbeat_interval = std::chrono::milliseconds(100);
   Duration silence_limit = std::chrono::milliseconds(1000);  ///< the link goes down after this long without a frame
-  /// A peer is suspected after a silence that is unusual for its link, before the link is down (adaptive_timeout.h).
+  /// If true, a peer is suspected as soon as its silence is unusually long for its link, even before the link goes down
+  /// (adaptive_timeout.h).
   bool suspects_early = false;
   Duration reconnect_min = std::chrono::milliseconds(10);
   Duration reconnect_max = std::chrono::milliseconds(1000);
@@ -78,7 +79,7 @@ struct MeshConfig {
   std::size_t max_queue_bytes = 64U << 20;  ///< per peer; entries and snapshots may use a quarter of it
 };
 
-/// Nanoseconds, 0.1 ms to 3.3 s.
+/// Histogram bucket bounds for round-trip times, in nanoseconds: 0.1 ms to 3.3 s.
 inline constexpr auto kRoundTripBounds = doubling_bounds<16>(100'000);
 
 /// The state of a link for log lines, status and metrics.
@@ -98,7 +99,7 @@ struct LinkStatus {
   std::uint64_t damaged_frames = 0;    ///< received with a wrong checksum or format; each ended its connection
   std::uint64_t stale_frames = 0;      ///< received from another instance of the peer, and ignored
   std::uint64_t losses = 0;            ///< how often the link went down
-  std::uint64_t late_heartbeats = 0;   ///< sent more than an interval too late: this node is starved of CPU
+  std::uint64_t late_heartbeats = 0;   ///< heartbeats sent more than an interval late, a sign of CPU starvation
   Duration unreachable{};              ///< total time without a link since this node started
   Duration timeout{};                  ///< the silence after which the peer is suspected; at most the silence limit
   std::uint64_t wrong_suspicions = 0;  ///< how often a suspected peer recovered before its link went down
@@ -121,11 +122,11 @@ class MeshEvents {
   virtual void on_message(NodeId from, Channel channel, GroupId group, Buffer message) = 0;
   virtual void on_peer_up(NodeId node, Incarnation incarnation) = 0;
   virtual void on_peer_down(NodeId node, Incarnation incarnation, std::string_view reason) = 0;
-  /// See MeshConfig::suspects_early. Called once per period of silence.
+  /// Called once per period of silence when a peer is suspected of having failed. See MeshConfig::suspects_early.
   virtual void on_peer_suspected(NodeId /*node*/) {}
   /// One side refused the other for a reason that an operator must fix (wrong cluster, duplicate id).
   virtual void on_peer_rejected(NodeId node, std::string_view reason) = 0;
-  /// For logging. Called for each handshake.
+  /// Reports the outcome of each handshake, for logging.
   virtual void on_link_event(NodeId /*node*/, LinkEvent /*event*/) {}
   /// A peer says that this node was removed from the cluster.
   virtual void on_removed(std::string_view reason) = 0;
@@ -149,8 +150,8 @@ class Mesh {
 
   /// Adds a link to a new node, or changes a node's address. Ignored for a retired node.
   virtual void set_peer(Peer peer) = 0;
-  /// The node is no longer a member. Its link stays up for one silence limit, so that it can learn this. After that the
-  /// node is refused forever.
+  /// Removes a node that is no longer a member. Its link stays up for one silence limit, so that the node can learn of
+  /// its removal. After that, its connections are always refused.
   virtual void retire(NodeId node) = 0;
 
   /// From now on peers that run as an older version are refused.

@@ -27,7 +27,7 @@ class AbuseGuard {
         keepalive_min_time_(limits.keepalive_min_time),
         idle_keepalive_min_time_(limits.idle_keepalive_min_time) {}
 
-  /// `waited`: how long the call has been waiting.
+  /// True if the client may reset one more call. `waited`: how long that call has been waiting for its response.
   [[nodiscard]] bool allows_reset(Instant now, Duration waited) {
     return waited >= kFreeCancelAfter || resets_.take(now);
   }
@@ -40,8 +40,8 @@ class AbuseGuard {
   }
   void on_call_completed() { resets_.earn(); }
 
-  /// The server read nothing for the duration `away`. Meanwhile, clients with a timeout of kFreeCancelAfter may have
-  /// cancelled all their calls several times.
+  /// Called after the server has not read its sockets for the duration `away`. Raises the reset limit, because clients
+  /// with a timeout of kFreeCancelAfter may have cancelled all their calls several times meanwhile.
   void on_stall(Duration away) { resets_.allow(kCallsAtATime * static_cast<double>(away / kFreeCancelAfter)); }
 
   [[nodiscard]] bool allows_ping(Instant now, bool has_calls) {

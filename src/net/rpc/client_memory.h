@@ -17,7 +17,8 @@ namespace quorate::rpc {
 
 class ClientMemory {
  public:
-  /// A connection, or a large response that is not yet in the queue of its connection.
+  /// Anything that holds memory for a client: a connection, or a large response that is not yet in the queue of its
+  /// connection.
   class Holder {
    public:
     virtual ~Holder() = default;

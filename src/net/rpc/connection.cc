@@ -81,7 +81,7 @@ class SniffingConnection final : public Connection {
   }
 
  private:
-  /// Counts the reason for the end of the connection. Returns false, for check_timeouts() to return.
+  /// Reports why the connection is ending, for metrics. Always returns false, for check_timeouts() to return.
   [[nodiscard]] bool ended(std::string_view reason) {
     output_.on_connection_ended(reason);
     return false;

@@ -5,7 +5,8 @@
 namespace quorate::rpc {
 namespace {
 
-// Work counted for each compressed byte, in addition to the output. Such bytes can make zlib rebuild its tables often.
+// Each compressed input byte is charged this much work, in addition to the output bytes, because crafted input can make
+// zlib rebuild its tables often.
 constexpr std::size_t kWorkPerCompressedByte = 8;
 constexpr std::size_t kWorkOfStep = 512;
 
@@ -91,7 +92,7 @@ void MessageReader::reset() {
   compressed_bytes_ = 0;
   prefix_filled_ = 0;
   length_ = 0;
-  std::string().swap(partial_);  // an assignment would keep the memory
+  std::string().swap(partial_);  // frees the memory, which an assignment would keep
 }
 
 std::array<char, kMessagePrefixBytes> message_prefix(std::size_t size) {

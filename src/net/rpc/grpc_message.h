@@ -69,7 +69,7 @@ class MessageReader {
 /// Encodes '%' and bytes outside of printable ASCII as %XX.
 [[nodiscard]] std::string percent_encode(std::string_view text);
 
-/// A grpc-timeout value such as "250m": one to eight digits and one of H M S m u n.
+/// Parses a grpc-timeout value such as "250m": one to eight digits, followed by one of the units H, M, S, m, u, n.
 [[nodiscard]] std::optional<Duration> parse_timeout(std::string_view text);
 
 }  // namespace quorate::rpc

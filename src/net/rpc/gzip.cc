@@ -18,7 +18,7 @@ constexpr int kMemoryLevel = 8;              // zlib's default
 constexpr std::size_t kStepInputBytes = 1U << 10;
 constexpr std::size_t kStepOutputBytes = 16U << 10;
 
-/// "gzip" or "gzip;q=0.5", but not "gzip;q=0".
+/// True if Accept-Encoding allows gzip: "gzip" or "gzip;q=0.5", but not "gzip;q=0".
 bool accepts_gzip(const HttpRequest& request) {
   return std::ranges::any_of(split_items(request.header("accept-encoding"), ','), [](std::string_view coding) {
     const std::vector<std::string_view> parts = split_items(coding, ';');
@@ -54,7 +54,7 @@ bool Decompressor::step(ByteView& input, std::string& output) {
 
 std::string gzip(ByteView bytes) {
   z_stream stream{};
-  // The fastest level, because this blocks the loop.
+  // Use the fastest compression level, because compressing blocks the loop.
   QUORATE_ASSERT(deflateInit2(&stream, Z_BEST_SPEED, Z_DEFLATED, kGzipFormat, kMemoryLevel, Z_DEFAULT_STRATEGY) == Z_OK,
                  "there is memory for zlib");
   std::string packed(deflateBound(&stream, bytes.size()), '\0');

@@ -33,7 +33,7 @@ class OutputBlocks {
  private:
   static constexpr std::size_t kBlockBytes = 16U << 10;
   static constexpr std::size_t kShareFrom = 2048;  ///< copying smaller parts is cheaper than sending them separately
-  static constexpr std::size_t kMaxBlocks = 256;   ///< kept for reuse
+  static constexpr std::size_t kMaxBlocks = 256;   ///< maximum number of blocks kept for reuse
 
   void close_run();
   void next_block();

@@ -75,8 +75,8 @@ class Handler {
   virtual void on_message(Call& call, Buffer message) = 0;
   /// The client will send no more messages (streams only).
   virtual void on_half_close(Call& call) = 0;
-  /// The client cancelled, the connection is closed, or the deadline passed: the handler must not use the call any
-  /// more. Not called after finish().
+  /// Called when the client cancels the call, the connection closes, or the deadline passes. The handler must not use
+  /// the call any more. Not called after finish().
   virtual void on_call_gone(Call& call) = 0;
   /// The call's unsent_bytes() have dropped to kResumeBelowBytes after exceeding it, so its producer may continue.
   virtual void on_writable(Call& /*call*/) {}
@@ -94,7 +94,8 @@ class CallOwner {
 
 /// Handler::on_writable is called when a call's unsent bytes have fallen to this.
 inline constexpr std::size_t kResumeBelowBytes = 64U << 10;
-/// Above this many unread response bytes, a streaming client's messages are held until it reads.
+/// While a streaming call has more unread response bytes than this, its request messages are not delivered to the
+/// handler.
 inline constexpr std::size_t kMaxUnreadBytes = 1U << 20;
 
 /// One gRPC call. Owned by its connection.
@@ -172,7 +173,8 @@ class HttpResponder {
   virtual ~HttpResponder() = default;
   virtual void respond(HttpResponse response) = 0;
 
-  /// `producer` gets events until the response is complete. It must exist until then, or be replaced by null.
+  /// Sets the producer that receives this response's events. It must stay alive until the response is complete, or be
+  /// replaced with null first.
   virtual void set_producer(HttpProducer* producer) = 0;
   /// Sends the status and headers of a response of unknown length. `head.body` is the first chunk.
   virtual void begin(HttpResponse head) = 0;
@@ -190,12 +192,13 @@ class HttpResponder {
 class HttpHandler {
  public:
   virtual ~HttpHandler() = default;
-  /// `responder` is shared. If the connection closes before the response, its methods do nothing.
+  /// Handles one request. The handler may keep `responder` and respond later. If the connection closes first, the
+  /// responder's methods do nothing.
   virtual void on_request(HttpRequest request, std::shared_ptr<HttpResponder> responder) = 0;
 };
 
 struct ServerLimits {
-  /// This is high because clients hold many streams open: some never end a watch, and others wait for hundreds of
+  /// This limit is high because clients hold many streams open: some never end a watch, and others wait for hundreds of
   /// locks. The byte limits and max_served_calls bound the memory of a connection instead.
   std::uint32_t max_concurrent_streams = 65'536;
   /// The maximum number of calls served concurrently per connection. Further calls wait. Long-lived calls do not count.
@@ -213,9 +216,10 @@ struct ServerLimits {
   std::uint32_t resets_per_second = 2560;
   std::uint32_t control_frames_per_second = 1000;  ///< PING, SETTINGS, empty DATA, PRIORITY
   Duration keepalive_min_time = std::chrono::seconds(5);
-  Duration idle_keepalive_min_time = std::chrono::hours(2);  ///< the same for a connection without calls
+  Duration idle_keepalive_min_time = std::chrono::hours(2);  ///< minimum ping interval for a connection without calls
   Duration first_byte_timeout = std::chrono::seconds(5);
-  Duration header_timeout = std::chrono::seconds(10);   ///< preface, header block, HTTP/1.1 request
+  /// For receiving the HTTP/2 preface, a header block, or an HTTP/1.1 request.
+  Duration header_timeout = std::chrono::seconds(10);
   Duration message_timeout = std::chrono::seconds(30);  ///< from the start of a call to its first complete message
   /// How long a client may go without reading while data is pending.
   Duration stall_timeout = std::chrono::seconds(60);
@@ -257,11 +261,12 @@ class Connection {
                                                         Output& output);
   virtual ~Connection() = default;
 
-  /// Processes bytes from the client. If false, flush() and then close the connection.
+  /// Processes bytes from the client. If it returns false, the caller must flush() and then close the connection.
   [[nodiscard]] virtual bool receive(Buffer bytes, Instant now) = 0;
-  /// Writes the responses of this loop iteration with one Output::write. If false, close the connection now.
+  /// Writes the responses of this loop iteration with one Output::write. If it returns false, the caller must close the
+  /// connection now.
   [[nodiscard]] virtual bool flush() = 0;
-  /// The socket has accepted all bytes. If true, call flush().
+  /// Call this when the socket has accepted all pending bytes. If it returns true, call flush().
   virtual bool on_drained() = 0;
   /// Checks the timeouts. Call it about once a second.
   [[nodiscard]] virtual bool check_timeouts(Instant now) = 0;

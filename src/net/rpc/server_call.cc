@@ -11,9 +11,11 @@ namespace quorate::rpc {
 namespace {
 
 constexpr std::size_t kPooledCalls = 1024;
-constexpr std::size_t kPooledHeaderBytes = 2048;  // a pooled call keeps the memory of its headers
+// Calls with larger headers are not pooled, as they would keep that memory.
+constexpr std::size_t kPooledHeaderBytes = 2048;
 constexpr std::size_t kPooledPieces = 16;
-constexpr std::size_t kMaxTextBytes = 2048;  // the encoded text must fit into a header block that clients accept
+// Limits the status text, so that it fits in a header block that clients accept.
+constexpr std::size_t kMaxTextBytes = 2048;
 
 std::vector<std::unique_ptr<ServerCall>>& pool_of_this_thread() {
   thread_local std::vector<std::unique_ptr<ServerCall>> pool;

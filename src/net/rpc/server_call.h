@@ -49,7 +49,7 @@ class ServerCall final : public Call {
  private:
   friend class Http2Session;
 
-  /// A part of the response: the prefix, if a message begins here, then the bytes.
+  /// One queued part of the response: gRPC's message prefix (only if a message begins here), followed by payload bytes.
   struct Piece {
     Buffer bytes;
     std::uint8_t prefix_size = 0;
@@ -59,7 +59,7 @@ class ServerCall final : public Call {
   [[nodiscard]] bool holds_messages() const {
     return is_paused_ || must_read_first_ || waits_for_slot_ || waits_to_decompress_ || is_resumed_;
   }
-  /// False if the call may last as long as its client wants.
+  /// False for a long-lived call, which may last as long as its client wants, such as a client stream.
   [[nodiscard]] bool is_short_lived() const {
     return http_ != nullptr || !(method_->client_streams || method_->is_long_lived);
   }
@@ -98,14 +98,15 @@ class ServerCall final : public Call {
   bool is_dispatched_ = false;        ///< on_call() has been called
   bool is_half_closed_ = false;       ///< the client sends no more
   bool is_paused_ = false;            ///< the handler has paused message delivery
-  bool must_read_first_ = false;      ///< message delivery is held until the client reads its responses
+  bool must_read_first_ = false;      ///< message delivery is paused until the client reads its responses
   bool waits_for_slot_ = false;       ///< the call is waiting to begin; see Http2Session::may_begin()
   bool waits_to_decompress_ = false;  ///< see Http2Session::may_decompress()
-  bool is_resumed_ = false;           ///< the next flush delivers the held messages
+  bool is_resumed_ = false;           ///< delivery was resumed: the next flush delivers the messages in held_
   bool is_counted_ = false;           ///< Http2Session::served_calls_ includes this call
   std::string held_;                  ///< bytes held for later delivery; they count against the flow-control windows
   std::size_t lent_bytes_ = 0;        ///< the part of held_ that counts only against the stream's window
-  /// The size of a long-lived call's request, or of a stream's large compressed messages.
+  /// Request bytes that the handler may keep indefinitely: the request of a long-lived call, or the large compressed
+  /// messages of a stream.
   std::size_t kept_bytes_ = 0;
   std::size_t passed_bytes_ =
       0;  ///< The size of a unary request once it was delivered, unless it is counted in kept_bytes_.
@@ -122,7 +123,8 @@ class ServerCall final : public Call {
   bool is_submitted_ = false;
   bool is_deferred_ = false;
   bool is_finished_ = false;
-  /// Nonzero if the producer saw more than kResumeBelowBytes unsent bytes. Congested calls resume in this order.
+  /// Nonzero while the call is congested, that is, its producer saw more than kResumeBelowBytes unsent bytes. The value
+  /// is a sequence number that determines the order in which congested calls resume.
   mutable std::uint64_t congestion_ = 0;
   Code code_ = Code::ok;
   std::string text_;  ///< percent-encoded

@@ -13,7 +13,7 @@ namespace {
 /// The header before each block. Its size of 16 bytes keeps the block aligned for any type.
 struct alignas(16) PieceHead {
   std::size_t capacity;    ///< usable bytes after this header
-  std::size_t size_class;  ///< kHeapClass: too large to be kept
+  std::size_t size_class;  ///< kHeapClass if the block is too large to be pooled
 };
 
 constexpr std::size_t kSmallestShift = 6;

@@ -30,9 +30,9 @@ class TokenBucket {
     return tokens_;
   }
 
-  /// Allows one more event, up to the burst.
+  /// Adds one token, unless the bucket is full.
   void earn() { add(1.0); }
-  /// Allows `events` more events, even above the burst.
+  /// Adds `events` tokens, even beyond the burst size.
   void allow(double events) { tokens_ += events; }
 
  private:

@@ -30,7 +30,8 @@ class ChainSearch {
     min_bits_ = kBitsOfSecurityLevel[static_cast<std::size_t>(std::clamp(level, 0, 5))];
   }
 
-  /// If no issuer is found, OpenSSL's verify result is returned.
+  /// Returns X509_V_OK if a valid chain exists, and otherwise the reason. If no issuer is found at all, that reason is
+  /// OpenSSL's original verify result.
   [[nodiscard]] int run() {
     X509& leaf = *X509_STORE_CTX_get0_cert(&context_);
     path_ = {&leaf};
@@ -38,7 +39,8 @@ class ChainSearch {
   }
 
  private:
-  /// The CAs named `subject`. `are_rejected` selects either the CAs that are rejected for this purpose, or the others.
+  /// Returns the CAs in the trust store with the name `subject`: those marked as rejected for this purpose if
+  /// `are_rejected` is true, and the others if it is false.
   [[nodiscard]] std::vector<Certificate> known_with_name(const X509_NAME* subject, bool are_rejected) const {
     const int purpose = is_of_client_ ? X509_TRUST_SSL_CLIENT : X509_TRUST_SSL_SERVER;
     STACK_OF(X509)* const found = X509_STORE_CTX_get1_certs(&context_, subject);
@@ -58,7 +60,7 @@ class ChainSearch {
         [&certificate](const Certificate& one) { return X509_cmp(one.get(), &certificate) == 0; });
   }
 
-  /// True if there is a valid chain from the end of the path to a trusted CA.
+  /// True if there is a valid chain from the last certificate in `path_` to a trusted CA.
   [[nodiscard]] bool reaches_authority() {
     const X509_NAME* const name = X509_get_issuer_name(path_.back());
     for (const Certificate& issuer : known_with_name(name, false)) {
@@ -84,7 +86,7 @@ class ChainSearch {
     return false;
   }
 
-  /// True if `issuer` has signed the end of the path, and was allowed to.
+  /// True if `issuer` signed the last certificate in `path_`, and was allowed to issue it.
   [[nodiscard]] bool has_issued(X509& issuer, bool is_root) {
     if (X509_verify(path_.back(), X509_get0_pubkey(&issuer)) != 1) {
       verdict_ = has_signer_ ? verdict_ : X509_V_ERR_CERT_SIGNATURE_FAILURE;
@@ -122,7 +124,7 @@ class ChainSearch {
       return X509_V_OK;
     }
     for (X509* const below : path_) {
-      (void)X509_get_extension_flags(below);  // decodes the names that the next call reads
+      (void)X509_get_extension_flags(below);  // makes OpenSSL decode the names that the next call reads
       if (const int verdict = NAME_CONSTRAINTS_check(below, constraints.get()); verdict != X509_V_OK) {
         return verdict;
       }
@@ -151,7 +153,7 @@ class ChainSearch {
     if (key == nullptr || EVP_PKEY_get_security_bits(key) < min_bits_) {
       return &certificate == path_.front() ? X509_V_ERR_EE_KEY_TOO_SMALL : X509_V_ERR_CA_KEY_TOO_SMALL;
     }
-    // A certificate without the extension is valid for all purposes.
+    // A certificate without the extended key usage extension is valid for all purposes.
     const std::uint32_t purposes = X509_get_extended_key_usage(&certificate);
     return (purposes & (XKU_ANYEKU | (is_of_client_ ? XKU_SSL_CLIENT : XKU_SSL_SERVER))) != 0
                ? X509_V_OK
@@ -165,7 +167,8 @@ class ChainSearch {
   std::vector<X509*> path_;  ///< begins with the peer's leaf certificate
   int tries_left_ = kMaxIssuersTried;
   int verdict_;              ///< why no chain was found so far
-  bool has_signer_ = false;  ///< `verdict_` is about an issuer with a valid signature, so keep it
+  /// `verdict_` concerns an issuer whose signature is valid; later signature failures do not replace it.
+  bool has_signer_ = false;
 };
 
 std::string_view remedy_for(long verdict) {

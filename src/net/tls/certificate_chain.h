@@ -17,7 +17,8 @@
 
 namespace quorate::tls {
 
-/// For SSL_CTX_set_cert_verify_callback(). If false, `chain` has the error. See Settings::common_name_is_host.
+/// Verifies the peer's chain; for use with SSL_CTX_set_cert_verify_callback(). On failure, returns false and sets the
+/// error in `chain`. See also Settings::common_name_is_host.
 [[nodiscard]] bool verify_chain(X509_STORE_CTX& chain, bool common_name_is_host);
 
 /// The reason for a result of SSL_get_verify_result(), and what to do if that is not obvious.

@@ -50,7 +50,8 @@ std::string without_last_dot(std::string name) {
   return name;
 }
 
-/// Go's rule: `*` matches the whole first label. OpenSSL's rule does not accept a trailing dot, `_` or `*.local`.
+/// Matches a certificate name against a host by Go's rule, in which `*` matches the whole first label. OpenSSL's own
+/// matching does not accept a trailing dot, `_` or `*.local`.
 bool matches_host(std::string_view name, const std::string& host) {
   const auto equal = [](std::string_view a, std::string_view b) {
     const auto small = [](char c) { return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c; };
@@ -62,7 +63,8 @@ bool matches_host(std::string_view name, const std::string& host) {
          (name.starts_with("*.") && dot != 0 && dot != std::string::npos && equal(name.substr(1), plain.substr(dot)));
 }
 
-/// First tries a reverse DNS lookup of the address, which wildcard names need, and then a forward lookup of each name.
+/// True if the IP address `remote_host` belongs to one of `names`. First tries a reverse DNS lookup of the address,
+/// which wildcard names need, and then a forward lookup of each name.
 bool is_host_named(const std::string& remote_host, const std::vector<std::string>& names) {
   using posix::Lookup;
   const auto remote = posix::look_up({remote_host, 0}, Lookup::numeric_only);

@@ -28,14 +28,15 @@ namespace quorate::tls {
 /// DNS.
 [[nodiscard]] Status check_address(X509& certificate, const std::string& remote_host, const Settings& settings);
 
-/// For a certificate that has passed check_allowed(). Both arguments must outlive the result.
+/// Wraps a certificate that has passed check_allowed() as a MemberCertificate. Both arguments must outlive the result.
 [[nodiscard]] std::unique_ptr<env::MemberCertificate> member_certificate_of(X509& certificate,
                                                                             const Settings& settings);
 
 /// Reads the certificate revocation lists in `path`, in PEM or DER format.
 [[nodiscard]] Result<std::vector<RevocationList>> read_revocation_lists(const std::string& path);
 
-/// As in etcd, only the serial number is compared, regardless of the issuer.
+/// True if one of the lists revokes the certificate. As in etcd, only the serial number is compared, regardless of the
+/// issuer.
 [[nodiscard]] bool is_revoked(const X509& certificate, const std::vector<RevocationList>& lists);
 
 }  // namespace quorate::tls

@@ -18,7 +18,8 @@ constexpr const char* kTls13Suites = "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA
 constexpr const char* kTls12Suites = "ECDHE+AESGCM:ECDHE+CHACHA20";
 constexpr long kTicketSeconds = 3600;
 
-/// `password`: a std::string. Without one, OpenSSL would prompt on the terminal.
+/// OpenSSL's password callback; `password` points to a std::string. Without this callback, OpenSSL would prompt on the
+/// terminal.
 int give_password(char* to, int size, int /*is_writing*/, void* password) {
   const std::string& known = *static_cast<const std::string*>(password);
   return known.empty() ? -1 : static_cast<int>(known.copy(to, static_cast<std::size_t>(size)));
@@ -45,7 +46,7 @@ Status use_certificate(SSL_CTX& context, const std::string& cert_file, const std
   if (SSL_CTX_use_certificate_chain_file(&context, cert_file.c_str()) != 1) {
     return fail(ErrorCode::invalid, "certificate '" + cert_file + "': " + take_openssl_error());
   }
-  // This also compares the key with the certificate.
+  // Load the private key, and check that it matches the certificate.
   if (SSL_CTX_use_PrivateKey_file(&context, key_file.c_str(), SSL_FILETYPE_PEM) != 1 ||
       SSL_CTX_check_private_key(&context) != 1) {
     return fail(ErrorCode::invalid,
@@ -93,7 +94,7 @@ Result<SslContext> make_context(const Settings& settings, const SSL_METHOD* meth
   }
   SSL_CTX_set_options(context.get(), SSL_OP_NO_COMPRESSION | SSL_OP_NO_RENEGOTIATION | SSL_OP_CIPHER_SERVER_PREFERENCE |
                                          SSL_OP_PRIORITIZE_CHACHA);
-  SSL_CTX_set_mode(context.get(), SSL_MODE_RELEASE_BUFFERS);  // an idle connection then has no buffers
+  SSL_CTX_set_mode(context.get(), SSL_MODE_RELEASE_BUFFERS);  // frees the buffers of idle connections
   SSL_CTX_set_default_passwd_cb(context.get(), give_password);
   SSL_CTX_set_default_passwd_cb_userdata(context.get(), const_cast<std::string*>(&settings.key_password));
   return context;
@@ -107,7 +108,7 @@ Result<SslContext> make_server_context(const Settings& settings) {
   if (settings.needs_client_certificate()) {
     QUORATE_TRY(use_authorities(context, settings.trusted_ca_file, settings.trusted_ca_password));
     if (!settings.trusted_ca_file.empty() &&
-        !is_key_store(settings.trusted_ca_file)) {  // clients choose their certificate by this list
+        !is_key_store(settings.trusted_ca_file)) {  // send the CA names, which clients use to choose their certificate
       SSL_CTX_set_client_CA_list(&context, SSL_load_client_CA_file(settings.trusted_ca_file.c_str()));
     }
   }
@@ -172,7 +173,7 @@ Result<std::string> cipher_list_of(const std::vector<std::string>& iana_names) {
       const SSL_CIPHER* const cipher = sk_SSL_CIPHER_value(known, i);
       found = name == SSL_CIPHER_standard_name(cipher) ? cipher : nullptr;
     }
-    // Go still has these, OpenSSL does not. No client needs them.
+    // Ignore RC4 and 3DES suites. Go still supports them but OpenSSL does not, and no client needs them.
     const bool is_obsolete = name.find("_RC4_") != std::string::npos || name.find("_3DES_") != std::string::npos;
     if (found == nullptr && !is_obsolete) {
       return fail(ErrorCode::invalid,

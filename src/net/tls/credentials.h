@@ -23,7 +23,7 @@ struct LoadedFiles {
   Settings settings;
   std::vector<RevocationList> revoked;
   SslContext server;  ///< null: there is no certificate
-  SslContext client;  ///< null: not needed yet
+  SslContext client;  ///< null until the first outgoing connection needs it
 };
 
 class Credentials {
@@ -40,7 +40,7 @@ class Credentials {
 
  private:
   explicit Credentials(Settings settings) : settings_(std::move(settings)) {}
-  /// Changes when a file is written or replaced.
+  /// Returns a fingerprint of the files' metadata, which changes when a file is written or replaced.
   [[nodiscard]] std::string fingerprint() const;
   [[nodiscard]] Result<std::shared_ptr<LoadedFiles>> read_files(bool for_client_too) const;
 

@@ -29,7 +29,7 @@ struct Reports {
 
 class Handshake;
 
-/// Receives the outcome of a step.
+/// Receives the outcome of each handshake step that the worker thread has run.
 class HandshakeOwner {
  public:
   virtual void on_step(Session::Progress progress, std::string output) = 0;
@@ -48,7 +48,7 @@ class Handshake {
   void abandon() { owner_ = nullptr; }
   [[nodiscard]] bool is_running() const { return is_running_; }
 
-  // These two may be called only while is_running() is false.
+  // take_session() and failure() may be called only while is_running() is false.
   [[nodiscard]] std::unique_ptr<Session> take_session() { return std::move(session_); }
   [[nodiscard]] const std::string& failure() const { return failure_; }
 

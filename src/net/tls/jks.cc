@@ -31,7 +31,7 @@ std::string as_java_text(std::string_view password) {
   return wide;
 }
 
-/// After the first failure every read returns nothing.
+/// Reads big-endian fields from a JKS file. After the first failure, every read returns zero or an empty view.
 class Reader {
  public:
   explicit Reader(std::string_view bytes) : bytes_(bytes) {}
@@ -59,14 +59,14 @@ class Reader {
 
 Certificate take_certificate(Reader& in, std::uint32_t version) {
   if (version > 1) {
-    (void)in.text();  // "X.509"
+    (void)in.text();  // skip the certificate type, "X.509"
   }
   const std::string_view der = in.take(in.number());
   const auto* at = reinterpret_cast<const unsigned char*>(der.data());
   return Certificate(d2i_X509(nullptr, &at, static_cast<long>(der.size())));
 }
 
-/// Null if the password is wrong, or the key is malformed.
+/// Decrypts a private key entry. Returns null if the password is wrong or the key is malformed.
 PrivateKey decrypt(std::string_view der, const std::string& password) {
   const auto* at = reinterpret_cast<const unsigned char*>(der.data());
   const std::unique_ptr<X509_SIG, Deleter<&X509_SIG_free>> wrapped(

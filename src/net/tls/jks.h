@@ -15,7 +15,8 @@ namespace quorate::tls {
 
 [[nodiscard]] bool is_jks(std::string_view bytes);
 
-/// If the store has several keys, the first one is used. The errors do not name the file.
+/// Parses a JKS file. If the store has several keys, the first one is used. Error messages do not include the file
+/// name.
 [[nodiscard]] Result<KeyStore> read_jks(std::string_view bytes, std::string_view password);
 
 }  // namespace quorate::tls

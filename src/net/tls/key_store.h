@@ -16,7 +16,7 @@ struct KeyStore {
   std::vector<Certificate> authorities;  ///< trusted CAs; set for a PKCS12 file only if it has no key
 };
 
-/// True if the file is not PEM.
+/// True if the file is not PEM, and is therefore treated as a PKCS12 or JKS key store.
 [[nodiscard]] bool is_key_store(const std::string& path);
 
 [[nodiscard]] Result<KeyStore> read_key_store(const std::string& path, const std::string& password);

@@ -90,7 +90,7 @@ std::vector<std::string> names_of_address(const posix::SocketAddress& address) {
   }
   std::vector<std::string> names;
   add_from_hosts_file(address, names);
-  if (names.empty()) {  // as in Go; a host that relies on the file may have no name server
+  if (names.empty()) {  // as in Go, the hosts file wins: a host that relies on it may have no name server
     add_from_dns(address, names);
   }
   names.emplace_back(first.data());

@@ -133,7 +133,7 @@ Session::Session(std::shared_ptr<const LoadedFiles> files, SSL_CTX& context, std
   } else {
     SSL_set_connect_state(ssl_.get());
     if (!is_address(peer_host_)) {
-      std::string name = peer_host_;  // OpenSSL copies it, although its parameter is not const
+      std::string name = peer_host_;  // a copy, because SSL_ctrl() takes a non-const pointer
       SSL_ctrl(ssl_.get(), SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name, name.data());
     }
   }

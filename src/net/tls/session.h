@@ -25,10 +25,11 @@ class Session {
  public:
   static constexpr std::size_t kRecordBytes = 16384;  ///< maximum plaintext bytes per record
 
-  /// `remote_host`: the client's address.
+  /// Creates the server side of a connection. `remote_host`: the client's address.
   [[nodiscard]] static std::unique_ptr<Session> for_server(std::shared_ptr<const LoadedFiles> files,
                                                            std::string remote_host);
-  /// `server_name`: the name or address that the server's certificate must have.
+  /// Creates the client side of a connection. `server_name`: the name or address that the server's certificate must
+  /// have.
   [[nodiscard]] static std::unique_ptr<Session> for_client(std::shared_ptr<const LoadedFiles> files,
                                                            std::string server_name);
   ~Session();
@@ -55,7 +56,7 @@ class Session {
   /// Decrypts into `to`, and returns the number of bytes. 0: the input is used up, or the connection has ended.
   [[nodiscard]] std::size_t read(std::span<char> to);
   [[nodiscard]] bool has_ended() const { return has_ended_; }
-  /// Returns the bytes to send to the peer. read() can produce some too.
+  /// Returns the bytes to send to the peer. Even read() can produce such bytes.
   [[nodiscard]] std::string take_output() { return std::exchange(output_, {}); }
   /// Queues a close_notify alert.
   void close();

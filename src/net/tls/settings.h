@@ -8,21 +8,22 @@
 namespace quorate::tls {
 
 struct Settings {
-  /// PEM: the server's certificate, then the intermediate ones. Or PKCS12 or JKS, which also have the key.
+  /// A PEM file with the server's certificate followed by the intermediate certificates, or a PKCS12 or JKS key store,
+  /// which also contains the key.
   std::string cert_file;
   std::string key_file;
   std::string key_password;  ///< decrypts the key or its store; empty: no password
   /// The certificate that this node presents when it connects to others. Empty: cert_file.
   std::string client_cert_file;
   std::string client_key_file;
-  /// PEM, PKCS12 or JKS. Clients must then present a certificate from one of these CAs.
+  /// The trusted CAs, as a PEM, PKCS12 or JKS file. If set, clients must present a certificate from one of these CAs.
   std::string trusted_ca_file;
   std::string trusted_ca_password;  ///< decrypts trusted_ca_file if it is a key store
   std::string crl_file;             ///< PEM or DER; certificates with these serial numbers are refused
   bool client_cert_auth = false;
-  /// With client_cert_auth, a client may have no certificate; a wrong one is still refused.
+  /// With client_cert_auth, also accepts clients that present no certificate. An invalid certificate is still refused.
   bool accepts_no_certificate = false;
-  /// If one of the lists is not empty, the peer's certificate must have one of the names.
+  /// If either list is not empty, the peer's certificate must have one of the names in that list.
   std::vector<std::string> allowed_cns;
   std::vector<std::string> allowed_hostnames;
   /// The addresses or names in a client's certificate must include the address that it connects from.
@@ -34,7 +35,7 @@ struct Settings {
   bool common_name_is_host = false;
   /// Stream::peer_common_name() is the whole subject of the certificate, in RFC 2253 format: "CN=name,O=company".
   bool names_whole_subject = false;
-  bool verify_server = true;               ///< applies when this node connects to others
+  bool verify_server = true;               ///< verify the server's certificate when this node connects to others
   bool verify_server_name = true;          ///< false: any certificate from a trusted CA is accepted
   std::vector<std::string> cipher_suites;  ///< for TLS 1.2, with their IANA names
   std::string min_version = "TLS1.2";

@@ -194,7 +194,7 @@ void TlsStream::send(std::span<const Buffer> chunks) {
     const Buffer records = session_->encrypt(chunks);
     if (!records.empty()) {
       inner_->send({&records, 1});
-    } else if (!session_->failure().empty() && !timer_.is_armed()) {  // on_closed must not run inside this call
+    } else if (!session_->failure().empty() && !timer_.is_armed()) {  // on_closed must not run inside send()
       timer_.arm(context_.clock.now());
     }
   }

@@ -28,7 +28,7 @@
 
 namespace quorate::tls {
 
-/// Shared by all streams of a transport.
+/// The dependencies that all streams of a transport share.
 struct StreamContext {
   env::Loop& loop;
   const env::Clock& clock;
@@ -43,9 +43,11 @@ class TlsStream;
 /// Owns accepted streams until their handshakes end.
 class AcceptingOwner {
  public:
-  /// Takes the stream and returns its events, or null if the stream was destroyed.
+  /// Called when the stream is open. Passes it on to its user, and returns the user's event handler, or null if the
+  /// stream was destroyed.
   virtual env::StreamEvents* on_ready(TlsStream& stream) = 0;
-  /// Must destroy the stream. `description` is empty if the client only checked that the port is open.
+  /// Called when the handshake has failed; the owner must destroy the stream. `description` is empty if the client only
+  /// probed the port and sent nothing.
   virtual void on_failed(TlsStream& stream, std::string_view description) = 0;
 
  protected:
@@ -95,7 +97,7 @@ class TlsStream final : public env::Stream, public env::StreamEvents, private Ha
   [[nodiscard]] std::string take_received();
   /// Restarts the kResponseTimeout timer.
   void await_response();
-  /// False if the stream was destroyed.
+  /// Enters `state` and notifies the stream's user. Returns false if the user destroyed the stream in that callback.
   [[nodiscard]] bool become_open(State state);
   void receive(ByteView bytes);
   void send_to_inner(std::string bytes);
@@ -111,11 +113,11 @@ class TlsStream final : public env::Stream, public env::StreamEvents, private Ha
   std::shared_ptr<Handshake> handshake_;
   std::string received_;  ///< bytes received during the handshake
   posix::Watchdog::Registration keepalive_;
-  /// Guards an open session against send_now(), until its records are queued on the inner stream. Never held during an
-  /// event.
+  /// Serializes the use of an open session with send_now(), which runs on the watchdog thread. Held until the encrypted
+  /// records are queued on the inner stream, but never while an event handler runs.
   std::mutex session_mutex_;
   std::unique_ptr<Session> session_;
-  std::vector<Buffer> waiting_;  ///< sent before the stream was open
+  std::vector<Buffer> waiting_;  ///< chunks passed to send() before the stream was open
   env::Timer timer_{context_.loop, Callback<>::to<&TlsStream::on_timer>(this)};
   bool* destroyed_ = nullptr;  ///< the destructor sets this flag, so that callers of event handlers can detect it
   std::unique_ptr<env::Stream> inner_;

@@ -30,7 +30,7 @@ class TlsTransport final : public env::Transport {
   TlsTransport(const TlsTransport&) = delete;
   TlsTransport& operator=(const TlsTransport&) = delete;
 
-  /// Affects only later calls.
+  /// Sets how addresses without env::kTlsPrefix are treated. Affects only later calls of connect() and listen().
   void treat_plain_addresses(const PlainAddresses& how) { plain_addresses_ = how; }
 
   [[nodiscard]] std::unique_ptr<env::Stream> connect(std::string_view address, env::StreamEvents& events) override;

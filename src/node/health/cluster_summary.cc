@@ -12,7 +12,8 @@
 namespace quorate::health {
 namespace {
 
-/// Higher for a member that knows more about the service. A deposed leader has a lower term than its successor.
+/// A sort key that is higher for a member with a more up-to-date view of the service. A deposed leader has a lower term
+/// than its successor.
 auto knowledge(const NodeReport& node, const ServiceReport& service) {
   const bool has_leader = !service.leader.is_none();
   const auto links = std::ranges::count_if(node.peers, &PeerReport::is_linked);
@@ -23,7 +24,8 @@ const RefusalCause* refusal_on(const PeerReport& peer) {
   return peer.is_linked ? nullptr : find_refusal_cause(peer.link_error);
 }
 
-/// Applies only to a member without data. If it has data, the others may be the ones that were reinitialized.
+/// True if `node` has no data and a majority refuses its links. If a refused node does have data, the others may be the
+/// ones that were reinitialized.
 bool is_new_and_refused_by_majority(const NodeReport& node) {
   const auto refusals = std::ranges::count_if(node.peers, [](const auto& peer) { return refusal_on(peer) != nullptr; });
   return node.services.front().commit.is_none() && std::cmp_greater(2 * refusals, node.peers.size() + 1);
@@ -77,8 +79,8 @@ ClusterSummary::ClusterSummary(std::vector<NodeReport> reports) : reports_(std::
   members_.erase(std::unique(members_.begin(), members_.end()), members_.end());
 }
 
-/// Both sides of a link have the same error. If the error names no node, the side that knows more is assumed to be
-/// right.
+/// Both sides of a link have the same error. If the error names no node, the side with the more up-to-date view is
+/// assumed to be right.
 void ClusterSummary::find_refusals() {
   for (const NodeReport& node : reports_) {
     if (refusals_.contains(node.self)) {

@@ -1,9 +1,10 @@
 #pragma once
-// Combines the reports of one or more members of a cluster: which members are up, and which count for each service.
+// Combines the reports of one or more members of a cluster: which members are up, and which count toward each service's
+// quorum.
 //
 // Invariants:
 //   1. A member is up if it has reported or is linked to a member that has, and the others do not refuse it.
-//   2. A member that is up counts for a service, unless its own report says that it does not run it.
+//   2. A member that is up counts for a service, unless its own report says that it does not run the service.
 // A pure value. It points into its own reports, so it can be moved but not copied.
 
 #include <map>
@@ -15,13 +16,13 @@
 
 namespace quorate::health {
 
-/// "1 of 3 members reachable, 2 needed"
+/// Formats a text such as "1 of 3 members reachable, 2 needed".
 [[nodiscard]] std::string reachable_text(std::size_t reachable, std::size_t members, std::size_t needed);
 
-/// One service in the whole cluster.
+/// The cluster-wide state of one service.
 struct ServiceSummary {
-  const ServiceReport* report = nullptr;  ///< from the member that knows most about the service
-  std::vector<NodeId> working{};          ///< the voters that count
+  const ServiceReport* report = nullptr;  ///< the report of the member with the most up-to-date view
+  std::vector<NodeId> working{};          ///< the voters that are up and run the service
   std::vector<NodeId> down{};             ///< the voters that are not up
   std::vector<NodeId> idle{};  ///< members that are up, but do not run the service or run it with another setup
   bool has_quorum = false;
@@ -40,21 +41,21 @@ class ClusterSummary {
   explicit ClusterSummary(std::vector<NodeReport> reports);
   ClusterSummary(ClusterSummary&&) = default;
 
-  /// The first report knows most about the cluster's members.
+  /// The members' reports, sorted so that the first has the most up-to-date view of the membership.
   [[nodiscard]] const std::vector<NodeReport>& reports() const { return reports_; }
   [[nodiscard]] const std::vector<ServiceSummary>& services() const { return services_; }
   /// The members of any service, ordered by name.
   [[nodiscard]] const std::vector<NodeId>& members() const { return members_; }
 
-  /// Null if the member has not reported.
+  /// The member's own report; null if it has not reported.
   [[nodiscard]] const NodeReport* report_of(NodeId member) const;
   /// The member's entry in the best-informed report that lists it, or null.
   [[nodiscard]] const PeerReport* peer_of(NodeId member) const;
-  /// Null if the other members do not refuse it.
+  /// The reason why the other members refuse links from `member`; null if they do not.
   [[nodiscard]] const RefusalCause* refusal_of(NodeId member) const;
   [[nodiscard]] bool is_up(NodeId member) const;
   [[nodiscard]] std::string name_of(NodeId member) const;
-  /// "n1 and n2"
+  /// Lists the members' names, such as "n1 and n2".
   [[nodiscard]] std::string names_of(const std::vector<NodeId>& members) const;
 
   /// The services and members that were checked: "one and two on n1, n2 and n3".

@@ -9,7 +9,7 @@
 namespace quorate::health {
 namespace {
 
-/// False if a finding is missing only because the node no longer knows enough.
+/// True if the report has enough information to conclude that the problem in `finding` is over.
 bool can_decide(const NodeReport& report, const Finding& finding) {
   if (finding.member.is_none() || finding.member == report.self) {
     return true;
@@ -19,7 +19,8 @@ bool can_decide(const NodeReport& report, const Finding& finding) {
   return peer != nullptr && peer->is_linked && (service == report.services.end() || service->leader == report.self);
 }
 
-/// How long the problem has lasted when it is first reported. Trends reports some kinds only after a delay.
+/// How long the problem has lasted when it is first reported. The Trends class reports some problems only after a
+/// delay.
 Duration age_at_first_sight(const Finding& finding) {
   if (finding.kind == "member_behind") {
     return Trends::kBehind;

@@ -22,7 +22,7 @@ namespace quorate::health {
 struct ConditionEvent {
   Finding finding;  ///< the newest finding of this condition
   bool is_over = false;
-  Instant since;  ///< when it began
+  Instant since;  ///< when the condition began
 };
 
 class Conditions {
@@ -40,7 +40,7 @@ class Conditions {
  private:
   struct State {
     Finding finding;
-    std::optional<Instant> since;     ///< since when the condition holds
+    std::optional<Instant> since;     ///< when the condition began; none if it does not hold now
     std::optional<Instant> reported;  ///< when its start was last reported
     bool is_reported = false;         ///< the condition's start was reported, but not yet its end
   };
@@ -49,7 +49,7 @@ class Conditions {
   [[nodiscard]] Duration grace_period_of(const Finding& finding, const NodeReport& report) const;
 
   const Duration election_timeout_;
-  std::map<std::string, State> states_;  ///< by Finding::resolved_message
+  std::map<std::string, State> states_;  ///< keyed by Finding::resolved_message
 };
 
 }  // namespace quorate::health

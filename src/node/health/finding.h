@@ -18,7 +18,7 @@ enum class Urgency : std::uint8_t {
 
 struct Finding {
   Urgency urgency = Urgency::soon;
-  std::string kind{};      ///< for programs: "disk_slow"
+  std::string kind{};      ///< machine-readable name, such as "disk_slow"
   std::string headline{};  ///< one line, with the names of the members
   std::string impact{};
   std::string advice{};
@@ -32,7 +32,7 @@ struct Finding {
   friend bool operator==(const Finding&, const Finding&) = default;
 };
 
-/// The most urgent first. Findings of equal urgency keep their order.
+/// Sorts the most urgent findings first. Findings of equal urgency keep their order.
 inline void sort_by_urgency(std::vector<Finding>& findings) {
   std::ranges::stable_sort(findings, {}, &Finding::urgency);
 }

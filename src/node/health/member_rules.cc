@@ -27,7 +27,7 @@ std::string cause_of(const PeerReport* peer) {
              : ": " + peer->link_error;
 }
 
-/// The service that is most affected by the loss of the member. Null if it votes for none.
+/// The service that is most affected by the loss of the member. Null if the member is a voter in no service.
 const ServiceSummary* weakest_service(const ClusterSummary& summary, NodeId member) {
   const auto strength = [](const ServiceSummary& service) {
     return std::pair(service.has_quorum, service.survives_failure);
@@ -77,7 +77,8 @@ Finding explain_absence(const ClusterSummary& summary, NodeId member) {
   return finding;
 }
 
-/// Pairs of members that are both up, and have no link. Only one of the two may have noticed it.
+/// Finds pairs of members that are both up but not connected. It is enough that one of the two reports the missing
+/// link.
 std::set<std::pair<NodeId, NodeId>> find_cut_links(const ClusterSummary& summary) {
   std::set<std::pair<NodeId, NodeId>> pairs;
   for (const NodeReport& node : summary.reports()) {
@@ -126,7 +127,8 @@ void evaluate_links(const ClusterSummary& summary, std::vector<Finding>& finding
   }
 }
 
-/// If one clock is wrong, its member sees an offset to all others. So the member with the fewest offsets is right.
+/// If one clock is wrong, its member sees an offset to all others. So the member that reports the fewest offsets is
+/// taken as the reference.
 void evaluate_clocks(const ClusterSummary& summary, std::vector<Finding>& findings) {
   const auto offsets = [](const NodeReport& node) {
     const auto count =

@@ -10,15 +10,16 @@ namespace quorate::health {
 
 struct RefusalCause {
   std::string_view begins;  ///< the prefix of the link's error
-  bool names_member;        ///< the first node in that text is at fault; else the two sides only differ
+  /// True if the first node that the error names is at fault. If false, the error only says that the two sides differ.
+  bool names_member;
   std::string_view kind;
   std::string_view headline;  ///< completes "member n3 ..."
   std::string_view advice;
 };
 
-/// Null if the link failed for another reason.
+/// Looks up the cause of a refusal by its error text. Null if the link failed for another reason.
 [[nodiscard]] const RefusalCause* find_refusal_cause(std::string_view link_error);
-/// The first node that the text names; none if there is none.
+/// The id of the first node that `link_error` names; none if it names no node.
 [[nodiscard]] NodeId first_node_in(std::string_view link_error);
 
 }  // namespace quorate::health

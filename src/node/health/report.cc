@@ -11,7 +11,8 @@ namespace {
 using codec::FieldReader;
 using codec::FieldWriter;
 
-// Each each_field() calls `visit(number, field)` for all fields of a message. Encoding and decoding both use it.
+// Every overload of each_field() calls `visit(number, field)` for all fields of a message. Encoding and decoding both
+// use it.
 
 void each_field(PeerReport& peer, const auto& visit) {
   visit(1, peer.node);

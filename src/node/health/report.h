@@ -26,10 +26,12 @@ struct PeerReport {
   bool has_started = true;
   bool is_linked = true;
   std::string link_error{};                ///< why it is not linked: "refused", "wrong cluster: ..."
-  std::optional<Duration> clock_offset{};  ///< the peer's wall clock minus ours; Trends keeps only large ones that last
-  std::optional<Duration> timeout{};       ///< the silence after which the peer is suspected; older versions send none
-  std::uint64_t restarts = 0;              ///< within Trends::kRestartMemory; set by Trends
-  Incarnation incarnation{};               ///< of its last process that had a link
+  /// The peer's wall clock minus ours. Trends clears the offset unless it is large and persistent.
+  std::optional<Duration> clock_offset{};
+  /// The peer is suspected after being silent for this long. Older versions do not report it.
+  std::optional<Duration> timeout{};
+  std::uint64_t restarts = 0;              ///< restarts within Trends::kRestartMemory; set by Trends
+  Incarnation incarnation{};               ///< the peer's incarnation when it was last connected
 
   friend bool operator==(const PeerReport&, const PeerReport&) = default;
 };
@@ -43,12 +45,12 @@ struct Progress {
   friend bool operator==(const Progress&, const Progress&) = default;
 };
 
-/// A limit at which a service refuses clients now.
+/// A limit that a service has reached, so that it currently refuses clients.
 struct ReachedLimit {
-  std::string what{};  ///< "connections from one address"
+  std::string what{};  ///< what is limited, such as "connections from one address"
   std::uint64_t limit = 0;
   std::string who{};      ///< the clients that are refused; empty: all
-  std::string setting{};  ///< the flag that raises it; empty: it is fixed
+  std::string setting{};  ///< the flag that raises the limit; empty if the limit is fixed
 
   friend bool operator==(const ReachedLimit&, const ReachedLimit&) = default;
 };
@@ -57,20 +59,20 @@ struct ServiceReport {
   // The service fills in these fields.
   std::string name{};
   std::string start_hint{};  ///< completes "start it with ...", for a member that does not run the service
-  std::string setup{};       ///< settings in which all members must agree, as text
-  std::string policy{};      ///< settings in which they should agree; a difference does not harm the data
+  std::string setup{};       ///< settings that must be the same on all members, as text
+  std::string policy{};      ///< settings that should match on all members; a difference does not harm the data
   bool needs_leader = true;
   quorum::PhaseSizes quorum_sizes{};
   std::vector<ReachedLimit> limits{};
-  std::vector<Finding> alarms{};  ///< problems that only this service has; all its members may report the same
+  std::vector<Finding> alarms{};  ///< service-specific problems; several members may report the same one
   std::uint64_t revision = 0;     ///< the revision of the service's data on this node; 0: the service has no revisions
   /// Advice for a permanently lost majority. The word ENDPOINT stands for the survivor with the newest data.
   std::string recovery_advice = "see docs/operating/disaster-recovery.md#quorum-loss-in-one-service";
   std::string
       not_ready{};  ///< why this node fails the service's check in /readyz, even with a leader; empty: it passes
 
-  // The node fills in these fields. If the service has several groups, they describe one without a leader, or else the
-  // first.
+  // The node fills in these fields. If the service has several groups, the fields describe a group without a leader, or
+  // else the first group.
   GroupId first_group{};
   bool is_hosted = true;  ///< false: the node has the service's data but does not run it; the next fields are not set
   bool is_in_repair = false;
@@ -97,7 +99,7 @@ struct NodeReport {
   std::string name{};
   ClusterId cluster{};
   std::uint64_t process = 0;  ///< identifies the process: it differs for each start, also between copies of one member
-  std::string not_ready{};    ///< why it does not serve clients; empty: it does
+  std::string not_ready{};    ///< why the node does not serve clients; empty if it is ready
   DiskReport disk{};
   std::vector<PeerReport> peers{};
   std::vector<ServiceReport> services{};  ///< the first one owns the cluster's membership
@@ -118,7 +120,7 @@ struct NodeReport {
 };
 
 [[nodiscard]] std::string encode_report(const NodeReport& report);
-/// None if it is malformed. Fields of later versions are ignored.
+/// Returns nullopt if the message is malformed. Fields of later versions are ignored.
 [[nodiscard]] std::optional<NodeReport> decode_report(ByteView message);
 
 }  // namespace quorate::health

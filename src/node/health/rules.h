@@ -15,16 +15,16 @@
 
 namespace quorate::health {
 
-/// The most urgent first.
+/// Runs all rules and returns their findings, the most urgent first.
 [[nodiscard]] std::vector<Finding> evaluate(const ClusterSummary& summary);
 
-/// For a disk that is nearly full. `where`: "member n1", or a path.
+/// The finding for a nearly full disk. `where` names the disk's location, such as "member n1" or a path.
 [[nodiscard]] Finding full_disk_finding(const std::string& where, const DiskReport& disk);
 
 /// Whether a node can serve the clients of one service.
 struct ServiceCheck {
   std::string service;
-  std::string failure;  ///< empty: it can
+  std::string failure;  ///< why the node cannot serve them; empty if the check passes
 
   friend bool operator==(const ServiceCheck&, const ServiceCheck&) = default;
 };

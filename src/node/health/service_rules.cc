@@ -85,7 +85,7 @@ Finding explain_missing_leader(const ClusterSummary& summary, const ServiceSumma
                                  : "can they reach each other, and do their disks work?")};
 }
 
-/// For a service whose data the queried members have, although none of them runs it.
+/// Returns the finding for a service that none of the queried members runs, although they have its data.
 Finding explain_unused_data(const ClusterSummary& summary, const ServiceReport& service) {
   std::vector<NodeId> holders;
   for (const NodeReport& node : summary.reports()) {
@@ -118,8 +118,8 @@ void evaluate_idle_members(const ClusterSummary& summary, const ServiceSummary& 
                       .advice = "start " + names + " with " + service.report->start_hint});
 }
 
-/// Each value of `settings` with the members that have it, without the items that are common to all. Empty if the
-/// members agree.
+/// Lists each distinct value of `settings` and the members that have it, omitting the items that are common to all.
+/// Empty if the members agree.
 std::string describe_differences(const ClusterSummary& summary, const ServiceSummary& service,
                                  std::string ServiceReport::* settings) {
   std::map<std::string, std::vector<NodeId>> members;
@@ -151,7 +151,7 @@ void evaluate_policies(const ClusterSummary& summary, const ServiceSummary& serv
   }
 }
 
-/// Returns true if the members differ.
+/// Adds a finding and returns true if the members run the service with different setups.
 bool evaluate_setups(const ClusterSummary& summary, const ServiceSummary& service, std::vector<Finding>& findings) {
   const std::string all = describe_differences(summary, service, &ServiceReport::setup);
   if (all.empty()) {
@@ -229,7 +229,8 @@ void evaluate_replica(const NodeReport& node, const ServiceReport& service, std:
          .member = node.self});
   }
   for (const Finding& alarm : service.alarms) {
-    // Members may count differently for a moment, so the same problem may have different headlines.
+    // A headline may contain counts that briefly differ between members, so the same problem may have different
+    // headlines.
     const auto is_same = [&alarm](const Finding& one) {
       return one.headline == alarm.headline ||
              (!alarm.resolved_message.empty() && one.resolved_message == alarm.resolved_message);

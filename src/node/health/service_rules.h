@@ -11,7 +11,7 @@ namespace quorate::health {
 
 void evaluate_service(const ClusterSummary& summary, const ServiceSummary& service, std::vector<Finding>& findings);
 
-/// For a service that some member runs, and that is not available.
+/// Returns the finding for a service that is unavailable although at least one member runs it.
 [[nodiscard]] Finding explain_outage(const ClusterSummary& summary, const ServiceSummary& service);
 /// Describes the effect of one more member failing.
 [[nodiscard]] std::string describe_fault_tolerance(const ServiceSummary& service);

@@ -5,7 +5,7 @@
 namespace quorate::health {
 namespace {
 
-/// The number of bytes that must be free.
+/// The free space below which a disk counts as nearly full.
 std::uint64_t disk_limit(std::uint64_t total_bytes) { return std::min<std::uint64_t>(2ULL << 30, total_bytes / 10); }
 
 }  // namespace

@@ -27,9 +27,9 @@ class Trends {
 
   explicit Trends(Duration election_timeout) : election_timeout_(election_timeout) {}
 
-  /// `took`: the longest sync of the log since the last call.
+  /// Records `took`, the duration of the longest log sync since the last call.
   void note_sync(Instant now, Duration took);
-  /// Must be called about once a second, or more often.
+  /// Fills in the fields of `report` that depend on earlier reports. Call it at least about once a second.
   void complete(Instant now, NodeReport& report);
 
  private:

@@ -30,7 +30,7 @@ enum class EventKind : std::uint8_t { start, leader, election, members, snapshot
 struct Event {
   std::int64_t unix_ms = 0;  ///< when it last happened
   EventKind kind = EventKind::start;
-  std::string text;  ///< about this node, without its name: "follows n1 in term 7"
+  std::string text;  ///< what this node did, without its name, such as "follows n1 in term 7"
   std::uint64_t times = 1;
   NodeId leader{};  ///< the leader from this event on, in `term`; none: the event is not about a leader
   Term term{};
@@ -41,11 +41,11 @@ struct RoundTrip {
   Duration time{};
 };
 
-/// Read once a second.
+/// Raw measurements, which the node takes once a second.
 struct Reading {
   std::uint64_t syncs = 0;  ///< log syncs since the node started
   Duration sync_time{};     ///< total time of those syncs
-  Duration longest_sync{};  ///< since the last reading
+  Duration longest_sync{};  ///< the longest sync since the last reading
   LogIndex commit;
   std::vector<RoundTrip> round_trips;  ///< measured by the last heartbeats
 };
@@ -53,10 +53,10 @@ struct Reading {
 /// The measurements of one kSampleInterval.
 struct Sample {
   std::int64_t unix_ms = 0;  ///< the end of the sample
-  Duration mean_sync{};      ///< 0: there was none
+  Duration mean_sync{};      ///< 0 if there was no sync
   Duration longest_sync{};
-  std::uint64_t committed = 0;         ///< log entries
-  std::vector<RoundTrip> round_trips;  ///< the longest for each peer
+  std::uint64_t committed = 0;         ///< number of log entries committed in the interval
+  std::vector<RoundTrip> round_trips;  ///< the longest round trip to each peer
 };
 
 /// The current leader, as this node knows it.
@@ -95,7 +95,7 @@ class NodeHistory {
   std::string_view cause_;                  ///< why this node started to campaign
   NodeId last_leader_;                      ///< the last known leader; kept while there is none
   std::optional<Instant> leader_unlinked_;  ///< when the link to that leader ended
-  Sample current_;                          ///< the sample that is not complete
+  Sample current_;                          ///< the sample that is being collected
   Instant began_;                           ///< when current_ began
   Reading first_;                           ///< the reading with which current_ began
   bool has_first_ = false;

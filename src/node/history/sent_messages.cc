@@ -11,7 +11,7 @@ namespace {
 
 using consensus::Core;
 
-/// Passes everything on unchanged.
+/// Wraps a core and records the messages that it sends, without changing its behavior.
 class RecordingCore final : public Core {
  public:
   RecordingCore(std::unique_ptr<Core> core, SentMessages& messages) : core_(std::move(core)), messages_(messages) {}

@@ -24,7 +24,7 @@
 namespace quorate::history {
 
 struct SentMessage {
-  std::uint64_t number = 0;  ///< counts all sent messages, also those that were not kept
+  std::uint64_t number = 0;  ///< counts all sent messages, including those that were not kept
   std::int64_t unix_ms = 0;
   NodeId to;
   std::string text;  ///< the message as the protocol describes it

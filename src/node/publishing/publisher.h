@@ -36,7 +36,7 @@ class Publisher {
   const std::function<void()> published_;
   PeerProbes probes_;
   env::Timer retry_timer_{context_.loop, Callback<>::to<&Publisher::publish>(this)};
-  /// This timer and the next one arm each other.
+  /// `probe_timer_` and `explain_timer_` alternate: each one's callback arms the other.
   env::Timer probe_timer_{context_.loop, Callback<>::to<&Publisher::probe_absent_peers>(this)};
   env::Timer explain_timer_{context_.loop, Callback<>::to<&Publisher::explain>(this)};
 };

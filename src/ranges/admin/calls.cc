@@ -185,7 +185,7 @@ void AdminCalls::on_planned(std::uint64_t number, const Result<RecoveryPlan>& pl
   waiting_.pass(number, encode_call(shown));
 }
 
-/// The request for a first page names no range: this node finds it.
+/// The request for a dump's first page names no range, so this node looks up the range by key.
 void AdminCalls::serve_dump(const Buffer& request, Done done) {
   std::optional<Request> wanted = decode_request(request);
   const Dump* dump = wanted ? std::get_if<Dump>(&wanted->operation) : nullptr;
@@ -235,7 +235,7 @@ void AdminCalls::serve_load(const Buffer& request, Done done) {
   }
 }
 
-/// Writes to all ranges of the pairs at once.
+/// Groups the pairs by range, and writes to all these ranges in parallel.
 void AdminCalls::load(std::vector<Pair> pairs, mvcc::Timestamp start_ts, Done done) {
   std::vector<Request> puts;
   Descriptor range;
@@ -278,7 +278,7 @@ void AdminCalls::on_loaded(std::uint64_t number, const Reply& reply) {
     call.response = refusal_of(reply);
     take_errors(call, reply.transactional());
   } else if (transactions_ != nullptr && reply.transactional().commit_ts == 0) {
-    call.response = fail(ErrorCode::busy, "a range has only locked the keys");  // the next attempt rolls that back
+    call.response = fail(ErrorCode::busy, "a range has only locked the keys");  // the retry rolls back these locks
   }
   if (--call.outstanding == 0) {
     resolve_and_finish(number);

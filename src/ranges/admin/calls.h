@@ -43,12 +43,13 @@ class AdminCalls {
 
   struct State {
     std::vector<Ticket> tickets{};
-    std::size_t outstanding = 0;  ///< only for a load
+    std::size_t outstanding = 0;  ///< for a load call: the number of writes that are still pending
     Result<std::string> response{};
     Descriptor range{};               ///< the range of a page, with user keys as bounds
     std::vector<mvcc::Lock> locks{};  ///< the locks that blocked the call
   };
-  /// Never swept: a call ends with its calls to the key space, which have the same deadline.
+  /// This table needs no timeout sweep: an admin call ends when its key space requests do, and they have the same
+  /// deadline.
   using Table = service::PendingCalls<State, Result<std::string>, Done>;
   using Waiting = Table::Call;
 
@@ -97,7 +98,7 @@ class AdminCalls {
   StatisticsCache& statistics_;
   const NodeId self_;
   Table waiting_;
-  std::uint64_t upload_ = 0;  ///< LoadPiece::upload of `uploaded_`
+  std::uint64_t upload_ = 0;  ///< id (LoadPiece::upload) of the upload being assembled in `uploaded_`
   std::string uploaded_;
 };
 

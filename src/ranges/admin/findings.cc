@@ -15,7 +15,7 @@ using health::Urgency;
 
 constexpr std::uint64_t kMinOverdueMs = 5000;  ///< advancing the safe point may take this long
 
-/// "range 7 has", or "12 ranges (7, 9, 11, ...) have".
+/// The start of a headline: "range 7 has", or "12 ranges (7, 9, 11, ...) have".
 std::string ranges_have(const std::vector<RangeId>& ranges) {
   constexpr std::size_t kNamed = 3;
   const std::string ids = join(std::span(ranges).first(std::min(ranges.size(), kNamed)), ", ",
@@ -157,7 +157,8 @@ std::vector<Finding> diagnose_ranges(const RangeStatistics& statistics, const Pl
   for (const NodeTotals& totals : statistics.nodes) {
     diagnose_node(totals, has_room, findings);
   }
-  // Findings with the same texts are deduplicated. That is correct only for a dead node.
+  // Name the key space, because findings with identical texts are deduplicated. Only a dead node is the same finding in
+  // both key spaces.
   for (Finding& finding : findings) {
     if (kind == KeySpaceKind::transactional && finding.kind != "node_dead") {
       finding.headline += " in the transactional key space";

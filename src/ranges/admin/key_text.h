@@ -13,10 +13,10 @@ namespace quorate::ranges {
 
 /// Printable ASCII is unchanged. A backslash, a space and all other bytes become \xNN.
 [[nodiscard]] std::string key_text(ByteView key);
-/// The inverse of key_text(). Nothing if a backslash does not begin \xNN.
+/// The inverse of key_text(). Returns nullopt if a backslash does not begin \xNN.
 [[nodiscard]] std::optional<std::string> parse_key_text(std::string_view text);
 
-/// As in "45 s", "12 min" or "30 h", rounded down.
+/// Formats a duration as "45 s", "12 min" or "30 h", rounded down.
 [[nodiscard]] std::string age_text(std::uint64_t time_ms);
 
 enum class Alphabet : std::uint8_t { bytes, digits };

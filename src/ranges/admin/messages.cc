@@ -15,7 +15,7 @@ void sort_unique(std::vector<NodeId>& nodes) {
   nodes.erase(std::unique(nodes.begin(), nodes.end()), nodes.end());
 }
 
-/// Nodes send each other steps in another layout (service/messages.cc).
+/// The encoding of a Step in admin calls. Messages between nodes use a different one (service/messages.cc).
 constexpr auto kOperatorStepFields = [](auto& field, auto& step) {
   field.in_order(step.kind, step.range, step.voters, step.leader, step.source, step.reason);
 };
@@ -137,7 +137,7 @@ std::optional<AdminCommand> decode_admin_command(ByteView bytes) {
       return step ? std::optional<AdminCommand>(StepCommand{std::move(*step)}) : std::nullopt;
     }
     case 3: {
-      DrainCommand drain{.is_draining = false};  // the value of a missing field
+      DrainCommand drain{.is_draining = false};  // a missing field means false
       const bool is_valid = codec::ListDecoder::decode(field.bytes(), nullptr, drain, kDrainCommandFields);
       return is_valid ? std::optional<AdminCommand>(drain) : std::nullopt;
     }

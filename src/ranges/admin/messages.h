@@ -2,7 +2,8 @@
 // The calls of `quorate range`, with their requests and responses.
 //
 // Each key space has its own calls. All keys in them, including range bounds, are user keys.
-// Values. Layout: docs/internals/formats/operator_calls.md. Each decoder returns nothing if the bytes are malformed.
+// Plain value types. Layout: docs/internals/formats/operator_calls.md. Each decoder returns nullopt if the bytes are
+// malformed.
 
 #include <cstddef>
 #include <cstdint>
@@ -20,13 +21,13 @@ namespace quorate::ranges {
 
 // Any user may make these calls.
 inline constexpr std::string_view kNodesCall = "nodes";  ///< response: NodeList
-inline constexpr std::string_view kListCall = "list";    ///< ListQuery; response: RangeList
-inline constexpr std::string_view kMapCall = "map";      ///< MapQuery; response: JSON
+inline constexpr std::string_view kListCall = "list";    ///< request: ListQuery; response: RangeList
+inline constexpr std::string_view kMapCall = "map";      ///< request: MapQuery; response: JSON
 // These need root. After ErrorCode::busy they may be retried.
-inline constexpr std::string_view kAdminCommandCall = "order";  ///< AdminCommand
-inline constexpr std::string_view kPlanCall = "plan";           ///< a RecoverCommand; response: RecoveryPlan
-inline constexpr std::string_view kDumpCall = "dump";           ///< raw: a Request with a Dump; response: Reply
-inline constexpr std::string_view kLoadCall = "load";           ///< LoadPiece
+inline constexpr std::string_view kAdminCommandCall = "order";  ///< request: AdminCommand
+inline constexpr std::string_view kPlanCall = "plan";           ///< request: RecoverCommand; response: RecoveryPlan
+inline constexpr std::string_view kDumpCall = "dump";           ///< raw only; request: Dump; response: Reply
+inline constexpr std::string_view kLoadCall = "load";           ///< request: LoadPiece
 
 /// The name under which a member serves one of the calls above.
 [[nodiscard]] inline std::string call_name(KeySpaceKind kind, std::string_view call) {
@@ -43,8 +44,8 @@ struct NodeList {
 };
 
 struct ListQuery {
-  std::string from{};  ///< a key of the first range
-  RangeId range{};     ///< if set, the first range
+  std::string from{};  ///< start the list at the range that contains this key
+  RangeId range{};     ///< if set, start the list at this range instead
   std::uint64_t limit = 1;
 };
 
@@ -64,20 +65,21 @@ struct RangeList {
   std::string next{};  ///< the `from` of the next page; empty: this is the last one
 };
 
-/// `count` ranges, starting at index `first`, in at most `columns` columns. A count of 0 means all.
+/// Requests a map of `count` ranges, starting at index `first`, in at most `columns` columns. A count of 0 means all.
 struct MapQuery {
   std::uint64_t first = 0;
   std::uint64_t count = 0;
   std::uint64_t columns = 0;
 };
 
-/// A chunk of the result of encode_pairs(). One value may be larger than a request to the client port.
+/// A chunk of the result of encode_pairs(). Uploads are chunked because a single value may exceed the request size
+/// limit of the client port.
 struct LoadPiece {
-  std::uint64_t upload = 0;  ///< the client's random number
+  std::uint64_t upload = 0;  ///< a random id, the same for all chunks of one upload
   std::uint64_t offset = 0;
   ByteView bytes{};
-  bool is_last = true;           ///< the member now writes the pairs
-  mvcc::Timestamp start_ts = 0;  ///< transactional: a new one for each attempt
+  bool is_last = true;           ///< after the last chunk, the member writes the pairs
+  mvcc::Timestamp start_ts = 0;  ///< transactional key space only; each attempt needs a new timestamp
 };
 
 [[nodiscard]] std::string encode_call(const NodeList& list);
@@ -98,7 +100,7 @@ struct LoadPiece {
 
 /// Backup files use the same encoding.
 [[nodiscard]] std::string encode_pairs(std::span<const Pair> pairs);
-/// The results share the block of `bytes`.
+/// The decoded pairs share the memory block of `bytes`.
 [[nodiscard]] std::optional<std::vector<Pair>> decode_pairs(const Buffer& bytes);
 
 }  // namespace quorate::ranges

@@ -15,7 +15,7 @@ namespace quorate::ranges {
 [[nodiscard]] std::string draw_map(const MapQuery& query, const NodeList& nodes, std::span<const RangeView> ranges,
                                    std::span<const Step> steps);
 
-/// Completes "Range 7 ...", as in "moves to n1, n2, n4".
+/// Describes `step` as the rest of a sentence that starts with "Range 7", such as "moves to n1, n2, n4".
 [[nodiscard]] std::string step_text(const Step& step, std::span<const NodeTotals> nodes);
 /// The node's name, or its id if it is not among `nodes`.
 [[nodiscard]] std::string node_name(NodeId node, std::span<const NodeTotals> nodes);

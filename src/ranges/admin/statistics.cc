@@ -110,7 +110,8 @@ RangeStatistics compute_statistics(std::span<const NodeView> nodes, std::span<co
     note(statistics.no_leader, condition == Condition::no_leader);
     note(statistics.under_replicated,
          condition == Condition::under_replicated ||
-             (condition == Condition::no_majority && !range.pending.empty()));  // without a grace period
+             // Report such a range as under-replicated too, because that list has no grace period.
+             (condition == Condition::no_majority && !range.pending.empty()));
     note(statistics.not_isolated,
          condition == Condition::ok && (count_places(some, &NodeView::zone) < std::min(zones, some.size()) ||
                                         count_places(some, &NodeView::host) < std::min(hosts, some.size())));

@@ -46,8 +46,8 @@ struct NodeTotals {
   std::string address{};
   std::uint64_t replicas = 0;  ///< including learners
   std::uint64_t leaders = 0;
-  std::uint64_t size_bytes = 0;  ///< of its replicas
-  std::uint64_t load = 0;        ///< of the ranges that it leads
+  std::uint64_t size_bytes = 0;  ///< total size of the node's replicas
+  std::uint64_t load = 0;        ///< total load of the ranges that the node leads
 
   [[nodiscard]] bool is_usable() const { return node.health != NodeView::Health::dead && !node.is_draining; }
 };
@@ -55,13 +55,13 @@ struct NodeTotals {
 struct RangeStatistics {
   std::vector<NodeTotals> nodes{};
   std::uint64_t ranges = 0;
-  std::uint64_t size_bytes = 0;  ///< each range counts once
+  std::uint64_t size_bytes = 0;  ///< total size of all ranges, not counting replication
   std::vector<RangeId> no_majority{};
   std::vector<RangeId> no_leader{};
   std::vector<RangeId> lost_child{};  ///< the keys after the range have no entry in the range table
   std::vector<RangeId> under_replicated{};
   std::vector<RangeId> not_isolated{};  ///< two voters share a zone or a host, although that could be avoided
-  std::vector<RangeId> too_large{};     ///< above four times the maximum
+  std::vector<RangeId> too_large{};     ///< larger than four times the maximum range size
 };
 
 [[nodiscard]] RangeStatistics compute_statistics(std::span<const NodeView> nodes, std::span<const RangeView> ranges,

@@ -85,10 +85,10 @@ void AdminCalls::on_page(std::uint64_t number, const Reply& reply) {
   waiting_.pass(number, std::string(encode_reply(page).view()));
 }
 
-/// It commits in one phase, so an interrupted restore leaves no locks. A delayed duplicate conflicts with all later
-/// writes.
+/// Turns a put into a one-phase commit, so that an interrupted restore leaves no locks. A delayed duplicate cannot
+/// overwrite later writes, because it conflicts with them.
 mvcc::Prewrite AdminCalls::as_transaction(const Put& put, mvcc::Timestamp start_ts) {
-  // The limit of a request counts the primary key once for each key.
+  // Use the shortest key as the primary, because the request size limit counts the primary once for each key.
   const Pair& shortest = *std::ranges::min_element(put.pairs, {}, [](const Pair& pair) { return pair.key.size(); });
   mvcc::Prewrite prewrite{.primary = shortest.key,
                           .start_ts = start_ts,

@@ -1,7 +1,8 @@
 #pragma once
 // The calls that only a transactional key space has, with their requests and responses. See messages.h.
 //
-// Values. Layout: docs/internals/formats/operator_calls.md. Each decoder returns nothing if the bytes are malformed.
+// Plain value types. Layout: docs/internals/formats/operator_calls.md. Each decoder returns nullopt if the bytes are
+// malformed.
 
 #include <cstdint>
 #include <optional>
@@ -16,10 +17,10 @@ namespace quorate::ranges {
 /// Any user may make this call. Response: TransactionsReport.
 inline constexpr std::string_view kReportCall = "report";
 // These need root. After ErrorCode::busy they may be retried.
-inline constexpr std::string_view kTimestampCall = "timestamp";  ///< a timestamp; response: a new one above it
-/// ServiceSafePointCommand; response: see Transactions::set_service_safe_point().
+inline constexpr std::string_view kTimestampCall = "timestamp";  ///< request: a timestamp; response: a greater one
+/// Request: ServiceSafePointCommand; response: see Transactions::set_service_safe_point().
 inline constexpr std::string_view kServiceSafePointCall = "hold";
-inline constexpr std::string_view kPageCall = "page";  ///< PageQuery; response: Reply
+inline constexpr std::string_view kPageCall = "page";  ///< request: PageQuery; response: Reply
 
 struct ServiceSafePointCommand {
   std::string name{};
@@ -49,7 +50,7 @@ struct TransactionsReport {
   std::vector<OldLock> old_locks{};                     ///< one lock each for a few of these ranges, oldest first
   std::uint64_t lead_ms = 0;  ///< see Transactions::timestamp_lead(); only for the findings, so it is not sent
 
-  /// The milliseconds from `ts` until now; 0 if it is later.
+  /// The milliseconds from `ts` until now; 0 if `ts` is in the future.
   [[nodiscard]] std::uint64_t age_ms_of(mvcc::Timestamp ts) const {
     return ts < now ? mvcc::physical_ms_of(now) - mvcc::physical_ms_of(ts) : 0;
   }

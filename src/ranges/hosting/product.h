@@ -8,7 +8,7 @@
 
 namespace quorate::ranges {
 
-/// The raw product registers the flags of both, so a program needs both, in this order.
+/// The raw product registers the flags of both key spaces, so a program must add both products, in this order.
 struct RangesProducts {
   std::unique_ptr<server::Product> raw;
   std::unique_ptr<server::Product> transactional;

@@ -50,7 +50,8 @@ Status RangesService::listen() {
   return port_->listen();
 }
 
-/// Only the node list exposes no keys, so every other call is refused, including any that is added later.
+/// If admin calls are disabled (`operators_refusal`), only the node list is served, because it exposes no keys. Every
+/// other call is refused, including any that is added later.
 void RangesService::add_operator_calls(service::OperatorCalls& calls) {
   service::OperatorCalls own;
   admin_->add_to(own);
@@ -68,8 +69,8 @@ health::ServiceReport RangesService::health() const {
   health::ServiceReport report = key_space_.health();
   report.start_hint = listen_flag(kind());
   report.policy = policy_of(settings_);
-  // A partitioned node would consider all ranges lost. In that case the finding about the range table explains the
-  // problem.
+  // Diagnose ranges only while the range table has a leader: a partitioned node would consider all ranges lost. In that
+  // case the finding about the range table explains the problem.
   const GroupId range_table = range_table_group(kind());
   if (context_.node.is_ready() && !context_.node.host().status(range_table).leader.is_none()) {
     report.alarms = diagnose_ranges(statistics_.persistent(), settings_.key_space.placement, kind());

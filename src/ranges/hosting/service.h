@@ -51,8 +51,8 @@ class RangesService final : public server::HostedService {
   KeySpace key_space_;
   std::unique_ptr<Transactions> transactions_;  ///< null in the raw key space
   mutable StatisticsCache statistics_;
-  std::unique_ptr<AdminCalls> admin_;  ///< until close()
-  std::unique_ptr<TikvPort> port_;     ///< from listen() until close()
+  std::unique_ptr<AdminCalls> admin_;  ///< null after close()
+  std::unique_ptr<TikvPort> port_;     ///< null before listen() and after close()
 };
 
 }  // namespace quorate::ranges

@@ -117,7 +117,8 @@ Status complete_key_space(RangesSettings& settings, server::ServerOptions& serve
 
   options.address = advertised.address();
   options.cores = protocols::find("raft")->cores;
-  // Scales with --range-max-bytes, but never above the default: the range's keys wait while a merge copies them.
+  // Scales with --range-max-bytes, but never above the default: requests to a range block while a merge copies its
+  // keys.
   const PlacementOptions usual;
   options.placement.merge_max_bytes = std::min(
       usual.merge_max_bytes, options.placement.range_max_bytes / (usual.range_max_bytes / usual.merge_max_bytes));

@@ -30,7 +30,7 @@ struct RangesSettings {
   TransactionOptions transactions{};  ///< only for the transactional key space
 };
 
-/// The flags for TLS and for ranges apply to both. They are read into `raw`.
+/// The flags for TLS and for ranges apply to both key spaces. They are parsed into `raw`, and copied from there.
 struct KeySpacesSettings {
   RangesSettings raw;
   RangesSettings transactional;

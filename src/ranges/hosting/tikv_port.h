@@ -25,7 +25,7 @@ class TikvPort final : private tikv::Ranges {
   TikvPort(const server::ServiceContext& context, const RangesSettings& settings, KeySpace& key_space,
            Transactions* transactions);
 
-  /// Reads the certificates. Logs a warning if anyone on the network may use the port.
+  /// Loads the certificates, and starts listening. Logs a warning if anyone on the network may use the port.
   [[nodiscard]] Status listen();
   /// Accepts no more connections, and asks the clients to disconnect.
   void begin_graceful_stop();
@@ -73,7 +73,7 @@ class TikvPort final : private tikv::Ranges {
   tikv::Api api_;
   std::unique_ptr<tls::TlsTransport> tls_;  ///< outlives the connections; null: the port has no TLS
   server::ClientListener clients_;
-  std::unique_ptr<posix::TcpTransport> transport_;  ///< null: accepts no more connections
+  std::unique_ptr<posix::TcpTransport> transport_;  ///< null once the port has stopped accepting connections
 };
 
 }  // namespace quorate::ranges

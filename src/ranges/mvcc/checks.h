@@ -29,7 +29,7 @@ WriteConflict conflict_of(const auto& request, const Buffer& key, WriteConflict:
   return {reason, key, request.primary, request.start_ts, other.start_ts, other.commit_ts};
 }
 
-/// The error if the transaction may no longer take locks, regardless of other transactions.
+/// Returns an error if the transaction may no longer take locks, regardless of other transactions.
 std::optional<KeyError> check_alive(const auto& request, const Buffer& key, const Workspace::Key& state,
                                     const GcState& gc_state) {
   if (state.outcome == Timestamp(0)) {

@@ -6,7 +6,8 @@
 
 namespace quorate::ranges::mvcc {
 
-/// A head is checked again, because it may have been rewritten since the scan. Other garbage stays garbage.
+/// Checks each head record again, because it may have been rewritten since the scan. Other records cannot become live
+/// again, so they are erased without a check.
 Reply gc(const RemoveGarbage& request, Workspace& workspace, GcState& gc_state) {
   for (Workspace::Key& key : workspace.keys()) {
     const Timestamp from = garbage_from(key.head);

@@ -19,17 +19,17 @@ namespace quorate::ranges::mvcc {
 inline constexpr std::size_t kMaxUserKeyBytes = 7U << 10;
 
 [[nodiscard]] std::string encode_key(ByteView key);
-/// Nothing unless `encoded` is exactly one encoded key.
+/// Returns nullopt unless `encoded` is exactly one encoded key.
 [[nodiscard]] std::optional<std::string> decode_key(ByteView encoded);
 /// The size of the encoded key at the start of `bytes`; 0 if there is none.
 [[nodiscard]] std::size_t encoded_key_size(ByteView bytes);
 
-/// For the bounds of ranges and intervals: an empty one stays empty.
+/// Like encode_key(), for a bound of a range or an interval: an empty bound (unbounded) stays empty.
 [[nodiscard]] inline std::string encode_bound(ByteView key) { return key.empty() ? std::string() : encode_key(key); }
 /// `bound` must be the bound of a transactional range.
 [[nodiscard]] inline std::string decode_bound(ByteView bound) { return decode_key(bound).value_or(std::string()); }
-/// Rejects the empty key, which clients would take for an open end, and keys longer than kMaxUserKeyBytes, which could
-/// not be the bound of a scan.
+/// True if `encoded` may be a split key. Rejects the empty key, which clients would take for an open end, and keys
+/// longer than kMaxUserKeyBytes, which could not be the bound of a scan.
 [[nodiscard]] inline bool can_begin_range(ByteView encoded) {
   const std::size_t size = decode_bound(encoded).size();
   return size != 0 && size <= kMaxUserKeyBytes;

@@ -13,7 +13,7 @@ namespace {
 constexpr Timestamp kEndOfTime = 1ULL << 63;
 /// Limit per operation, because an operation is applied without yielding.
 constexpr std::size_t kMaxItems = 65'536;
-/// Each lock has a copy of the primary key.
+/// Limits the number of keys times the size of the primary key, because each lock stores a copy of the primary key.
 constexpr std::size_t kMaxPrimaryBytes = 32U << 20;
 
 /// Calls `use` with each key of keys_of().
@@ -48,7 +48,7 @@ Status check_timestamp(std::string_view field, Timestamp ts, Timestamp min) {
                                       std::to_string(min) + " to " + std::to_string(kEndOfTime - 1));
 }
 
-/// 0 is valid, and means that the transaction does not commit now.
+/// A `commit_ts` of 0 is valid, and means that the transaction does not commit now.
 Status check_commit_ts(Timestamp start_ts, Timestamp commit_ts) {
   return commit_ts == 0 ? Status() : check_timestamp("the commit timestamp", commit_ts, start_ts + 1);
 }
@@ -64,7 +64,7 @@ Status check_common(const One& one) {
   });
   QUORATE_TRY(at_most("the request", keys, "keys", kMaxItems));
   QUORATE_TRY(at_most("a key", longest, "bytes", kMaxUserKeyBytes));
-  if constexpr (requires { one.to; }) {  // a client continues a scan with the last key and a zero byte
+  if constexpr (requires { one.to; }) {  // one extra byte: a scan continues from the last key plus a zero byte
     QUORATE_TRY(
         at_most("a bound of the interval", std::max(one.from.size(), one.to.size()), "bytes", kMaxUserKeyBytes + 1));
   }

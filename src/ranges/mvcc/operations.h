@@ -4,8 +4,8 @@
 // Invariants:
 //   1. All keys are the user's plain keys. In an interval `to` is exclusive, and empty means the end of the range.
 //   2. A write is atomic: if it has an error, it changes nothing. Every write is idempotent.
-//   3. A range trusts the timestamps that it is given. It refuses only 0, kLatest, and a commit not after its start.
-// Values. The replies are in reply.h. Layout: docs/internals/formats/ranges.md.
+//   3. A range trusts the timestamps that it is given. It refuses only 0, kLatest, and commit_ts <= start_ts.
+// Plain value types. The replies are in reply.h. Layout: docs/internals/formats/ranges.md.
 
 #include <cstddef>
 #include <cstdint>
@@ -28,13 +28,13 @@ struct Snapshot {
   std::vector<Timestamp> committed{};  ///< transactions that committed at or before `ts`: their locks count as versions
 };
 
-/// Reply::rows: the keys that exist or are locked, ascending, each once.
+/// Returns the keys that exist or are locked in Reply::rows, in ascending order and without duplicates.
 struct Get {
   std::vector<Buffer> keys{};
   Snapshot snapshot{};
 };
-/// Reply::rows: the keys that exist or are locked. The interval is clamped to the range, and `from` must be in the
-/// range. Fewer than `limit` rows means that the interval is exhausted, unless Reply::next is set.
+/// Returns the keys that exist or are locked in Reply::rows. The interval is clamped to the range, and `from` must be
+/// in the range. Fewer than `limit` rows means that the interval is exhausted, unless Reply::next is set.
 struct Scan {
   Buffer from{};
   Buffer to{};
@@ -43,15 +43,17 @@ struct Scan {
   /// Scans in reverse. Then `to` must be in the range or equal its end, and `from` is clamped.
   bool is_backward = false;
   bool keys_only = false;
-  /// For backups; forward only. The reply may end after about 1 MiB, possibly with no rows. Reply::next continues it.
+  /// For backups; forward only. The reply may end after about 1 MiB, possibly with no rows. Continue the scan from
+  /// Reply::next.
   bool is_paged = false;
 };
-/// Reply::locks, ascending, of all kinds. Bounds as in a Scan. Reads nothing if GcState shows that there are no locks.
+/// Returns the interval's locks of all kinds in Reply::locks, in key order. The bounds work as in a Scan. Reads nothing
+/// if GcState shows that there are no locks.
 struct ScanLocks {
   Buffer from{};
   Buffer to{};
-  Timestamp max_ts = 0;                   ///< only locks that began at or before it
-  std::uint32_t limit = 0;                ///< 0: no limit. A shorter reply means that there are no more
+  Timestamp max_ts = 0;                   ///< only locks with start_ts <= max_ts
+  std::uint32_t limit = 0;                ///< 0: no limit; fewer locks in the reply means that the scan is complete
   std::vector<Timestamp> transactions{};  ///< if not empty, only locks with these start timestamps
 };
 
@@ -88,14 +90,14 @@ struct Prewrite {
   std::uint64_t ttl_ms = 0;  ///< counts from the time in `start_ts`
   std::uint64_t txn_size = 0;
   Timestamp for_update_ts = 0;  ///< 0: the transaction is optimistic
-  Timestamp min_commit_ts = 0;  ///< 0: readers cannot push the commit
+  Timestamp min_commit_ts = 0;  ///< 0: readers cannot push the commit timestamp forward
   /// If not 0, requests a one-phase commit. The range raises the timestamp above `for_update_ts`, and to the
   /// `min_commit_ts` of the request and of the transaction's locks. It falls back to only locking the keys if the
   /// result exceeds `max_commit_ts`, or if an earlier attempt of the request has locked them.
   Timestamp commit_ts = 0;
   Timestamp max_commit_ts = 0;  ///< 0: no limit
 };
-/// Errors: CommitTsExpired, LockNotFound, BelowSafePoint. Reply::commit_ts.
+/// Commits the prewritten keys, and sets Reply::commit_ts. Errors: CommitTsExpired, LockNotFound, BelowSafePoint.
 struct Commit {
   std::vector<Buffer> keys{};
   Timestamp start_ts = 0;
@@ -106,7 +108,8 @@ struct Rollback {
   std::vector<Buffer> keys{};
   Timestamp start_ts = 0;
 };
-/// A Rollback of one key, unless its lock is alive (Locked) or it is committed (no error, but Reply::commit_ts).
+/// Rolls back one key. Fails with Locked if the lock has not expired. If the key is already committed, sets
+/// Reply::commit_ts and returns no error.
 struct Cleanup {
   Buffer key{};
   Timestamp start_ts = 0;
@@ -118,13 +121,13 @@ struct Cleanup {
 struct CheckTxnStatus {
   Buffer primary{};
   Timestamp start_ts = 0;
-  Timestamp caller_start_ts = 0;  ///< the transaction must commit after it, if it can be pushed
+  Timestamp caller_start_ts = 0;  ///< the lock's min_commit_ts, if set, is pushed above this timestamp
   Timestamp current_ts = 0;       ///< a lock that is expired at this time is rolled back; kLatest: every lock
   bool rolls_back_if_missing = false;
   bool is_for_pessimistic_lock = false;  ///< the caller hit a pessimistic lock; write no rollback record
   bool verifies_primary = false;
 };
-/// Raises the TTL and the `min_commit_ts` of a lock. Reply::ttl_ms. Error: TxnNotFound.
+/// Raises the TTL and the `min_commit_ts` of a lock, and returns the new TTL in Reply::ttl_ms. Error: TxnNotFound.
 struct TxnHeartbeat {
   Buffer primary{};
   Timestamp start_ts = 0;
@@ -134,7 +137,7 @@ struct TxnHeartbeat {
 /// How a transaction has ended.
 struct Outcome {
   Timestamp start_ts = 0;
-  Timestamp commit_ts = 0;  ///< 0: it is rolled back
+  Timestamp commit_ts = 0;  ///< 0 if the transaction was rolled back
 };
 /// Commits or rolls back the locks that these transactions hold on `keys`. Ignores other keys, and never fails.
 /// The keys must be explicit: for a whole range, the caller alternates a limited ScanLocks and a ResolveLock. The same
@@ -178,21 +181,21 @@ struct EraseRange {
 
 /// Raises GcState::txn_safe_point and GcState::safe_point; a lower value changes nothing. The transaction safe point is
 /// raised to at least the GC safe point. The caller guarantees that no range has, or will get, a lock that began below
-/// `safe_point`. Reply::gc_state.
+/// `safe_point`. Returns the new state in Reply::gc_state.
 struct RaiseSafePoints {
   Timestamp txn_safe_point = 0;
   Timestamp safe_point = 0;
 };
 /// A read: one step of a GC pass over the range. Reply::removal is the write for that step. All requests of a pass have
-/// the same Request::version. ReplyCode::mismatch unless `safe_point` equals the range's, so send RaiseSafePoints
-/// first.
+/// the same Request::version. Fails with ReplyCode::mismatch unless `safe_point` equals the range's, so send
+/// RaiseSafePoints first.
 struct FindGarbage {
   Timestamp safe_point = 0;
   Buffer from{};              ///< empty in the first step, then RemoveGarbage::next
   Timestamp oldest_kept = 0;  ///< 0 in the first step, then RemoveGarbage::oldest_kept
 };
-/// Send it exactly as FindGarbage returned it. It may be skipped if it has no records and is not the last step.
-/// Reply::gc_state.
+/// Erases the garbage that one step of a GC pass has found, and sets Reply::gc_state. Send the request exactly as
+/// FindGarbage returned it. It may be skipped if it has no records and is not the last step.
 struct RemoveGarbage {
   Timestamp safe_point = 0;
   std::vector<Buffer> records{};  ///< record keys, not user keys
@@ -206,7 +209,7 @@ using Operation =
     std::variant<Get, Scan, ScanLocks, FindGarbage, Prewrite, Commit, Rollback, Cleanup, CheckTxnStatus, TxnHeartbeat,
                  ResolveLock, PessimisticLock, PessimisticRollback, EraseRange, RaiseSafePoints, RemoveGarbage>;
 
-/// False if the operation goes through the log.
+/// True for a read; false for a write, which goes through the log.
 [[nodiscard]] bool is_read(const Operation& operation);
 /// The user keys that the operation reads or writes, in request order. Empty for an operation on an interval. They
 /// point into `operation`.

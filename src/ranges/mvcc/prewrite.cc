@@ -88,7 +88,8 @@ Timestamp one_phase_commit_ts(const Prewrite& prewrite, Workspace& workspace) {
   Timestamp commit_ts = std::max({prewrite.commit_ts, prewrite.min_commit_ts, prewrite.for_update_ts + 1});
   for (const Workspace::Key& state : workspace.keys()) {
     if (is_prewritten(state, prewrite.start_ts)) {
-      return 0;  // the client may have seen the earlier attempt's reply, and commit with its own timestamp
+      // The client may have seen the reply to the earlier attempt, and may be committing with its own timestamp.
+      return 0;
     }
     if (const std::optional<Lock>& lock = state.head.lock; state.head.is_locked_by(prewrite.start_ts)) {
       commit_ts = std::max({commit_ts, lock->min_commit_ts, lock->for_update_ts + 1});
@@ -97,7 +98,7 @@ Timestamp one_phase_commit_ts(const Prewrite& prewrite, Workspace& workspace) {
   return prewrite.max_commit_ts == 0 || commit_ts <= prewrite.max_commit_ts ? commit_ts : 0;
 }
 
-/// The lock that replaces the pessimistic one, if there is one.
+/// Builds the prewrite lock for `mutation`. It replaces the transaction's pessimistic lock on the key, if any.
 Lock lock_for(const Prewrite& prewrite, const Mutation& mutation, const Head& head) {
   const Lock former = head.is_locked_by(prewrite.start_ts) ? *head.lock : Lock();
   return {.kind = mutation.kind == Mutation::Kind::erase  ? Lock::Kind::erase

@@ -103,7 +103,7 @@ std::string encode_head(const Head& head) {
   out.reserve(14 * codec::kMaxVarintBytes + head.present.value.bytes.size() + head.primary.size() +
               head.pending.bytes.size());
   append_version(out, head.present);
-  // Most keys have one version, and then these are zero.
+  // Most keys have only one version, in which case all four numbers are zero and take one byte each.
   append_numbers(out, {head.last.start_ts ^ head.present.start_ts, head.last.commit_ts ^ head.present.commit_ts,
                        head.replaced_ts, head.decided_ts});
   if (const std::optional<Lock>& lock = head.lock) {

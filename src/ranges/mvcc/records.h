@@ -23,19 +23,19 @@
 
 namespace quorate::ranges::mvcc {
 
-/// The byte after the encoded user key. A head has none.
+/// The kind of a record: the key byte that follows the encoded user key. The key of a head record has no such byte.
 enum class RecordKind : std::uint8_t { head = 0, lock = 1, version = 2, outcome = 3, value = 4 };
 
 /// A longer value is stored in a separate record.
 inline constexpr std::size_t kMaxInlineBytes = 1200;
 
 struct RecordKey {
-  ByteView encoded{};  ///< the user's key
+  ByteView encoded{};  ///< the encoded user key
   RecordKind kind = RecordKind::head;
   Timestamp ts = 0;
 };
 [[nodiscard]] std::string encode_record_key(const RecordKey& key);
-/// Nothing if the bytes are malformed.
+/// Returns nullopt if the bytes are malformed.
 [[nodiscard]] std::optional<RecordKey> decode_record_key(ByteView bytes);
 
 struct Value {
@@ -52,10 +52,10 @@ struct Version {
 };
 
 struct Head {
-  std::optional<Lock> lock{};  ///< without its key and primary
+  std::optional<Lock> lock{};  ///< Lock::key and Lock::primary are not set; see lock_on()
   ByteView primary{};
   Value pending{};            ///< the value that the lock will write
-  Version present{};          ///< none if the key is erased
+  Version present{};          ///< the current version; empty if the key is erased
   Outcome last{};             ///< the last commit, including erasures and lock-only commits
   Timestamp replaced_ts = 0;  ///< when the newest old version was replaced
   Timestamp decided_ts = 0;   ///< upper bound on the start timestamps of outcome records
@@ -64,7 +64,7 @@ struct Head {
   [[nodiscard]] bool is_locked_by(Timestamp start_ts) const { return lock && lock->start_ts == start_ts; }
   /// True if the head need not be stored.
   [[nodiscard]] bool is_empty() const { return !lock && last.commit_ts == 0 && decided_ts == 0; }
-  /// The lock for a reply. `key` is the plain user key.
+  /// Returns a copy of the lock with its key and primary filled in, for a reply. `key` is the plain user key.
   [[nodiscard]] Lock lock_on(ByteView key) const;
 };
 

@@ -3,7 +3,7 @@
 //
 // An operation that fails has ReplyCode::mismatch and at least one error. A read that encounters locks has
 // ReplyCode::done: those rows are marked, and each has a Locked error, in the same order.
-// Values. Layout: docs/internals/formats/ranges.md.
+// Plain value types. Layout: docs/internals/formats/ranges.md.
 
 #include <cstddef>
 #include <cstdint>
@@ -79,7 +79,7 @@ struct PessimisticLockNotFound {
   Buffer key{};
   Timestamp start_ts = 0;
 };
-/// Reply to Rollback (TiKV: `abort`).
+/// Reply to Rollback: the transaction has already committed the key (TiKV: `abort`).
 struct AlreadyCommitted {
   Buffer key{};
   Timestamp start_ts = 0;
@@ -121,9 +121,9 @@ using KeyError =
 struct Row {
   Buffer key{};
   Buffer value{};
-  Timestamp commit_ts = 0;  ///< 0 if it was read from the lock of a committed transaction
+  Timestamp commit_ts = 0;  ///< 0 if the value was read from the lock of a committed transaction
   bool is_locked = false;   ///< if true, only `key` is set
-  bool exists = true;       ///< false only after PessimisticLock
+  bool exists = true;       ///< can be false only in a reply to PessimisticLock
 };
 
 /// The effect of a CheckTxnStatus. The numbers are those of kvrpcpb.Action.
@@ -133,7 +133,7 @@ enum class Action : std::uint8_t {
   missing_rolled_back = 2,
   min_commit_ts_pushed = 3,  ///< the caller may ignore the transaction's locks
   expired_unlocked = 4,      ///< a pessimistic lock was removed; the transaction has no outcome yet
-  missing_ignored = 5,       ///< the transaction has no outcome yet
+  missing_ignored = 5,       ///< no lock was found and nothing was written; the transaction has no outcome yet
 };
 
 struct Reply {

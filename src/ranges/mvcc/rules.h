@@ -20,12 +20,12 @@ struct Decision {
   std::vector<Change> changes{};  ///< none if the reply has an error
 };
 
-/// Decides a valid write, whose records `workspace` has loaded, and updates `gc_state`. The caller handles EraseRange
-/// itself.
+/// Computes the reply and the record changes of a validated write, and updates `gc_state`. `workspace` must have loaded
+/// the write's records. The caller handles EraseRange itself.
 [[nodiscard]] Decision decide(const Operation& operation, Workspace& workspace, GcState& gc_state);
 
 // ---- the rule of each write, for decide(). Each is in the file of its name, unless a comment names another file.
-// Changes in the workspace count only if the reply has no error.
+// A rule's changes to the workspace take effect only if the reply has no error.
 
 [[nodiscard]] Reply prewrite(const Prewrite& request, Workspace& workspace, const GcState& gc_state);
 [[nodiscard]] Reply commit(const Commit& request, Workspace& workspace, const GcState& gc_state);

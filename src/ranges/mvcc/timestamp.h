@@ -1,13 +1,13 @@
 #pragma once
 // The timestamps of transactions, in TiKV's format: Unix time in milliseconds, then an 18-bit counter.
 //
-// Values.
+// Plain value types.
 
 #include <cstdint>
 
 namespace quorate::ranges::mvcc {
 
-/// 0: none.
+/// 0 means no timestamp.
 using Timestamp = std::uint64_t;
 
 /// A read at this timestamp gets the newest committed versions. It is never a start or a commit timestamp.
@@ -16,7 +16,7 @@ inline constexpr int kLogicalBits = 18;
 
 [[nodiscard]] constexpr std::uint64_t physical_ms_of(Timestamp ts) { return ts >> kLogicalBits; }
 [[nodiscard]] constexpr std::uint64_t logical_of(Timestamp ts) { return ts & ((1ULL << kLogicalBits) - 1); }
-/// The first timestamp of that millisecond.
+/// The first timestamp in the millisecond `unix_ms`.
 [[nodiscard]] constexpr Timestamp timestamp_at(std::uint64_t unix_ms) { return unix_ms << kLogicalBits; }
 
 /// The earlier of two timestamps, where 0 means none.

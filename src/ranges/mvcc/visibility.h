@@ -15,7 +15,8 @@ struct Visibility {
     nothing,
     version,
     lock,
-    /// The first old version that was replaced after the read's timestamp, if it was committed at or before it.
+    /// The caller must look up the first old version that was replaced after the read timestamp. That version is
+    /// visible if it was committed at or before the read timestamp.
     old_version,
   };
   Kind kind = Kind::nothing;

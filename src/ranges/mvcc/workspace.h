@@ -55,14 +55,15 @@ class Workspace {
   [[nodiscard]] bool is_too_large() const { return loaded_bytes_ > kMaxLoadedBytes; }
 
   // ---- changing
-  /// Sorted, without duplicates.
+  /// The keys of the operation, sorted and without duplicates.
   [[nodiscard]] std::vector<Key>& keys() { return keys_; }
   [[nodiscard]] Key& at(const Buffer& plain);
-  /// May replace only a pessimistic lock of the same transaction. The views must outlive the workspace.
+  /// Locks the key. The only lock that it may replace is a pessimistic lock of the same transaction. The bytes of
+  /// `primary` and `value` must outlive the workspace.
   void lock(Key& key, const Lock& lock, ByteView primary, const Buffer& value);
   /// Removes the lock without writing a rollback record.
   void unlock(Key& key);
-  /// Turns the lock, which is not pessimistic, into a commit.
+  /// Commits the key's lock, which must not be a pessimistic lock.
   void commit(Key& key, Timestamp commit_ts);
   /// Writes a rollback record, and removes the transaction's lock if there is one.
   void roll_back(Key& key, Timestamp start_ts);

@@ -23,7 +23,8 @@ struct Exchange {
   Range* taken = nullptr;  ///< may be null
 };
 
-/// `gap`: the difference of the nodes' amounts. `min_shift`: an exchange must shift at least this much; above 0.
+/// Chooses the exchange that best narrows `gap`, the difference between the two nodes' amounts. An exchange must shift
+/// at least `min_shift`, which must be positive.
 [[nodiscard]] Exchange choose_exchange(std::span<const Offer> to_give, std::span<const Offer> to_take, bool must_take,
                                        std::int64_t gap, std::int64_t min_shift);
 

@@ -10,11 +10,11 @@
 namespace quorate::ranges::placement {
 namespace {
 
-constexpr int kOverlapOfZone = 1 << 14;  // more than all pairs of 128 voters
+constexpr int kOverlapOfZone = 1 << 14;  // outweighs shared hosts among all pairs of 128 voters
 /// Sizes, leaders and load are rebalanced only if at most one in this many ranges has an unknown leader.
 constexpr std::size_t kRangesPerUnknownLeader = 50;
 
-/// `times` is 1 or -1.
+/// Adds a replica of `range` to the node's totals (`times` is 1), or removes one (-1).
 void count_replica(Node& node, const Range& range, int times) {
   node.replicas += times;
   node.size_bytes += times * range.size_bytes();
@@ -79,7 +79,7 @@ void Layout::add_ranges(std::span<const RangeView> ranges) {
   for (const RangeView& view : ranges) {
     all_voters += view.descriptor->voters.size();
   }
-  voters_.reserve(all_voters);  // the ranges point into it
+  voters_.reserve(all_voters);  // must not reallocate: Range::voters points into this vector
   ranges_.reserve(ranges.size());
   std::size_t unknown_leaders = 0;
   for (const RangeView& view : ranges) {
@@ -142,7 +142,7 @@ void Layout::count(const Step& step, Range& range, Range* source) {
         }
       }
       if (!std::ranges::binary_search(step.voters, range.view->leader)) {
-        count_leader(range.leader, range, -1);  // its successor is not known yet
+        count_leader(range.leader, range, -1);  // the next leader is not known yet
       }
       break;
     case Step::Kind::lead:

@@ -19,21 +19,21 @@ namespace quorate::ranges::placement {
 
 struct Node {
   const NodeView* view = nullptr;
-  std::size_t index = 0;  ///< in Layout::nodes()
+  std::size_t index = 0;  ///< position in Layout::nodes()
   std::size_t zone = 0;   ///< the index of the first node in the same zone
   std::size_t host = 0;   ///< the index of the first node on the same host
   std::int64_t replicas = 0;
   std::int64_t size_bytes = 0;
   std::int64_t leaders = 0;
-  std::int64_t load = 0;              ///< of the ranges that it leads
-  std::size_t incoming_replicas = 0;  ///< replicas that it is to receive
+  std::int64_t load = 0;              ///< total load of the ranges that this node leads
+  std::size_t incoming_replicas = 0;  ///< replicas that are being moved to this node
   std::uint64_t incoming_bytes = 0;
 
   [[nodiscard]] bool is_up() const { return view->health == NodeView::Health::up; }
   [[nodiscard]] bool is_dead() const { return view->health == NodeView::Health::dead; }
-  /// True if it may get replicas and leaders.
+  /// True if the node may receive replicas and leaderships.
   [[nodiscard]] bool is_usable() const { return is_up() && !view->is_draining; }
-  /// False if its replicas are to be replaced.
+  /// False if the node is dead or draining, so that its replicas must move to other nodes.
   [[nodiscard]] bool stays() const { return !is_dead() && !view->is_draining; }
   [[nodiscard]] std::string name() const;
 };
@@ -42,9 +42,9 @@ using Nodes = std::span<Node* const>;
 struct Range {
   const RangeView* view = nullptr;
   Nodes voters{};          ///< excluding nodes that have left the cluster
-  Node* leader = nullptr;  ///< null: unknown, or not up
+  Node* leader = nullptr;  ///< null if the leader is unknown or not up
   std::size_t voters_up = 0;
-  std::size_t copies_up = 0;  ///< those of `voters_up` that are not pending
+  std::size_t copies_up = 0;  ///< voters that are up and caught up (not in RangeView::pending)
   /// True if the range has a leader, a majority that is up, no step, and no joint configuration (which ends
   /// automatically).
   bool is_free = false;
@@ -52,9 +52,10 @@ struct Range {
   [[nodiscard]] const Descriptor& descriptor() const { return *view->descriptor; }
   [[nodiscard]] std::int64_t size_bytes() const { return static_cast<std::int64_t>(view->size_bytes); }
   [[nodiscard]] bool has_voter(const Node& node) const;
-  /// True if it is free, and neither a membership change nor a merge has begun.
+  /// True if the range can take a step (`is_free`), and neither a membership change nor a merge has begun.
   [[nodiscard]] bool is_idle() const { return is_free && descriptor().is_steady() && !view->is_merging; }
-  /// Spreads the choice among equal ranges over the key space. Neighbours are often hot at the same time.
+  /// A hash of the range id that breaks ties between equally good ranges. It spreads the choices over the key space,
+  /// because neighbouring ranges are often hot at the same time.
   [[nodiscard]] std::uint64_t tie_breaker() const { return descriptor().id.value() * 0x9E3779B97F4A7C15ULL; }
 };
 
@@ -80,16 +81,17 @@ class Layout {
   [[nodiscard]] const PlacementOptions& options() const { return options_; }
   [[nodiscard]] std::span<Node> nodes() { return nodes_; }
   [[nodiscard]] Nodes usable() const { return usable_; }
-  /// Ascending by key.
+  /// All ranges, sorted by key.
   [[nodiscard]] std::span<Range> ranges() { return ranges_; }
-  /// Null if it is not in the cluster.
+  /// Null if the node is not in the cluster.
   [[nodiscard]] Node* find(NodeId id);
   /// False while many leaders are unknown. The totals of sizes, leaders and load are then too small.
   [[nodiscard]] bool knows_leaders() const { return knows_leaders_; }
 
   [[nodiscard]] bool may_move() const { return moves_ < options_.moves_per_node * nodes_.size(); }
-  /// A small range's move mostly waits for commits and a flush, so many run at once. Moves of large ranges would only
-  /// queue up, and could not split meanwhile.
+  /// True if another replica may be moved to `node` now. Moving a small range mostly waits for commits and a flush, so
+  /// many such moves may run at once. Moves of large ranges are limited by bytes: they would only queue up, and the
+  /// ranges could not split meanwhile.
   [[nodiscard]] bool may_receive(const Node& node) const {
     constexpr std::uint64_t kFullRanges = 6;
     return node.incoming_replicas < options_.moves_per_node &&
@@ -98,7 +100,7 @@ class Layout {
   [[nodiscard]] bool may_transfer() const { return transfers_ < options_.max_transfers; }
   [[nodiscard]] bool may_merge() const { return merges_ < options_.max_merges; }
 
-  // Each adds a step. The ranges must be free.
+  // Each of these functions adds a step to the plan. The ranges involved must have `is_free` set.
   void move(Range& range, Nodes voters, std::string reason);
   void move(Range& range, const Node& from, Node& to, std::string reason);
   void lead(Range& range, const Node& leader, std::string reason);

@@ -59,8 +59,8 @@ class LeaderBalance {
     return !ranges.empty();
   }
 
-  /// The shortest chain of nodes from `from` to the one with the fewest leaders that it can reach, in reverse. Two
-  /// nodes may have no range in common, so each node on the chain gives one leader to the next.
+  /// Returns the shortest chain of nodes from `from` to the reachable node with the fewest leaders, in reverse order.
+  /// Two nodes may have no range in common, so each node on the chain gives one leader to the next.
   [[nodiscard]] std::vector<Node*> chain_from(Node& from) {
     std::vector<Node*> giver_of(layout_.nodes().size());
     std::vector<Node*> reached{&from};

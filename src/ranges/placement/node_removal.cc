@@ -10,19 +10,20 @@ namespace quorate::ranges {
 namespace placement {
 namespace {
 
-/// The range table does not say which voters of a joint change are old and which are new. So each of them counts.
+/// True if `range` may lose its quorum without `node`. The range table does not tell the old voters of a joint
+/// configuration from the new ones, so such a range depends on every voter.
 bool depends_on(const Range& range, const Node& node) {
   const Descriptor& descriptor = range.descriptor();
   if (!range.has_voter(node)) {
     // A learner may be a voter already, in a joint change that is not committed.
     return descriptor.has_member(node.view->id) && !node.is_dead();
   }
-  // A node that is not up counts too. It may only be restarting, and the range may wait for it.
+  // The range can depend on `node` even while it is down: the node may just be restarting.
   const std::size_t others_up = range.copies_up - (node.is_up() && !range.view->is_pending(node.view->id) ? 1 : 0);
   return descriptor.is_joint || others_up < majority_of(descriptor.voters.size());
 }
 
-/// Why the range may depend on `node`, although its descriptor does not say so.
+/// Returns a reason why the range may depend on `node` although its descriptor does not show it, or nullopt.
 std::optional<std::string> doubt_about(const Range& range, const Node& node) {
   // The range's log may have members that the range table does not know, and a child of a split may exist on only one
   // node.

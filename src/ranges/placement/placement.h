@@ -39,7 +39,7 @@ struct NodeView {
   std::string host{};  ///< empty if unknown, which counts as a unique host
   Health health = Health::up;
   bool is_draining = false;
-  bool has_uninitialized_replicas = false;  ///< it is waiting for a snapshot of some range
+  bool has_uninitialized_replicas = false;  ///< the node is waiting for a snapshot of some range
 };
 
 struct RangeView {
@@ -47,10 +47,10 @@ struct RangeView {
   NodeId leader{};  ///< a hint; if none, the following fields are unknown too
   std::uint64_t size_bytes = 0;
   std::uint32_t load = 0;   ///< requests a second
-  bool is_cold = false;     ///< it has had little load for some time, and its size is measured
-  bool is_merging = false;  ///< sealed or reserved
-  /// Voters that do not count as copies, because they lack the range's data, or entries that are older than an election
-  /// timeout.
+  bool is_cold = false;     ///< the range has had little load for some time, and its size estimate is accurate
+  bool is_merging = false;  ///< the range is sealed or reserved for a merge
+  /// Voters that are not caught up: they lack the range's data, or lag by more than an election timeout. They do not
+  /// count as copies of the range.
   std::span<const NodeId> pending{};
 
   [[nodiscard]] bool is_pending(NodeId voter) const { return std::ranges::find(pending, voter) != pending.end(); }
@@ -59,10 +59,10 @@ struct RangeView {
 /// An idempotent instruction to the leader of a range.
 struct Step {
   enum class Kind : std::uint8_t {
-    /// The range gets exactly `voters`, and no learner. New voters are learners first. If its leader is not among them,
-    /// another voter gets the leadership.
+    /// Changes the range's members to exactly `voters`, with no learners. New voters join as learners first. If the
+    /// current leader is not in `voters`, leadership is transferred to another voter.
     move = 1,
-    lead = 2,   ///< `leader` gets the leadership
+    lead = 2,   ///< transfers leadership to `leader`
     merge = 3,  ///< the range absorbs `source`, its right neighbour
   };
   Kind kind = Kind::move;
@@ -80,8 +80,9 @@ struct Step {
 [[nodiscard]] std::vector<Step> plan(std::span<const NodeView> nodes, std::span<const RangeView> ranges,
                                      std::span<const Step> in_progress, const PlacementOptions& options);
 
-/// Why `node` must not leave the cluster now: a range would lose its majority, or its last replica. The text is for
-/// operators. If `node` is none, it explains why several nodes must not leave at once.
+/// Returns the reason why `node` must not leave the cluster now (a range would lose its majority, or its last replica),
+/// or nullopt if it may leave. The text is for operators. If `node` is none, it explains why several nodes must not
+/// leave at once.
 [[nodiscard]] std::optional<std::string> needs(std::span<const NodeView> nodes, std::span<const RangeView> ranges,
                                                NodeId node);
 

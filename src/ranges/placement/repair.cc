@@ -52,7 +52,7 @@ class VoterChoice {
   VoterChoice(Layout& layout, const Range& range)
       : layout_(layout), range_(range), wanted_(layout.options().replicas) {}
 
-  /// False if the range must wait until a node may receive it.
+  /// Computes voters(). Returns false if the repair must wait because the best target node is busy with other moves.
   [[nodiscard]] bool make() {
     std::ranges::copy_if(range_.voters, std::back_inserter(voters_), &Node::stays);
     if (voters_.size() == wanted_) {
@@ -74,7 +74,8 @@ class VoterChoice {
   [[nodiscard]] Nodes voters() const { return voters_; }
 
  private:
-  /// The learners of an unfinished move compete with the voters. So that move is either finished or undone.
+  /// Adds the learners of an unfinished move as candidates next to the voters, so that the move is either finished or
+  /// undone.
   void add_learners() {
     for (const NodeId id : range_.descriptor().learners) {
       if (Node* const learner = layout_.find(id);
@@ -92,7 +93,8 @@ class VoterChoice {
     });
   }
 
-  /// Labels have priority: a range waits for a busy node rather than moving twice. A learner may have the data already.
+  /// The best node for a new replica. Zone and host isolation comes first: the range waits for a busy node rather than
+  /// move twice. An existing learner is preferred, because it may already have the data.
   [[nodiscard]] Node* best_newcomer() const {
     const auto cost = [this](const Node& node) {
       return std::tuple(locality_overlap(node, voters_), !layout_.may_receive(node),
@@ -107,7 +109,8 @@ class VoterChoice {
     return best;
   }
 
-  /// With too few nodes, draining voters stay. A dead one may come back, so it stays if it does not raise the majority.
+  /// If there are too few usable nodes, keeps the draining voters. A dead voter may come back, so it is kept too,
+  /// unless that would increase the quorum size.
   void keep_irreplaceable() {
     for (const NodeView::Health health : {NodeView::Health::up, NodeView::Health::down}) {
       for (Node* const voter : range_.voters) {

@@ -10,7 +10,8 @@
 
 namespace quorate::ranges::placement {
 
-/// The most endangered ranges come first. False if some must wait because of the limits on moves.
+/// Plans repairs, starting with the ranges most at risk. Returns false if some ranges must wait because of the limits
+/// on moves.
 [[nodiscard]] bool repair(Layout& layout);
 
 }  // namespace quorate::ranges::placement

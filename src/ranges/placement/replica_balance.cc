@@ -94,7 +94,8 @@ class ReplicaBalance {
     return range.is_free && !range.has_voter(to) && change_of_crowding(range, from, to) <= 0;
   }
 
-  /// False if zones alone keep all ranges of `from` out of `zone`. That saves a search for each node there.
+  /// False if zone isolation forbids moving any replica from `from` into `zone`. This saves a search for each node in
+  /// that zone.
   bool may_enter_zone(const Node& from, std::size_t zone) {
     const auto [known, is_new] = may_enter_zone_.try_emplace({from.index, zone}, true);
     if (is_new && zone != from.zone) {
@@ -133,7 +134,9 @@ class ReplicaBalance {
   void even_out(Sum sum, std::int64_t tolerance, bool (ReplicaBalance::*shift)(Node& from, Node& to)) {
     std::vector<Node*> nodes(layout_.usable().begin(), layout_.usable().end());
     const std::size_t all = layout_.nodes().size();
-    std::vector<bool> has_failed(all * all);  // searches are expensive, and the candidates only shrink
+    // Pairs of nodes for which `shift` has failed. They are not retried: searches are expensive, and the set of
+    // candidate ranges only shrinks.
+    std::vector<bool> has_failed(all * all);
     const auto shift_once = [&] {
       std::ranges::sort(nodes, {}, [sum](const Node* node) { return std::pair(node->*sum, node->index); });
       for (Node* const to : nodes) {
@@ -204,8 +207,8 @@ class ReplicaBalance {
   }
 
   Layout& layout_;
-  std::vector<std::vector<Range*>> movable_;                            ///< by the index of a voter
-  std::map<std::pair<std::size_t, std::size_t>, bool> may_enter_zone_;  ///< by node and zone
+  std::vector<std::vector<Range*>> movable_;                            ///< each node's movable ranges, by Node::index
+  std::map<std::pair<std::size_t, std::size_t>, bool> may_enter_zone_;  ///< cache of may_enter_zone()
   const std::int64_t size_step_;
 };
 

@@ -36,10 +36,10 @@ std::optional<VoteChange> plan_vote(std::span<const NodeView> nodes, std::span<c
                       from.name() + (from.is_dead() ? " is dead" : " is draining")};
   }
   if (!std::ranges::all_of(staying, &Node::is_up)) {
-    return std::nullopt;  // the other changes can wait
+    return std::nullopt;  // the remaining changes are not urgent, so wait until all voters are up
   }
   const std::size_t usable = layout.usable().size();
-  if (voters.size() < (usable >= 5 ? 5U : usable >= 3 ? 3U : 1U)) {  // two voters fail more often than one
+  if (voters.size() < (usable >= 5 ? 5U : usable >= 3 ? 3U : 1U)) {  // two voters are less available than one
     return VoteChange{farthest_learner(nullptr)->view->id, NodeId(),
                       "the cluster has " + std::to_string(usable) + " nodes"};
   }

@@ -7,7 +7,7 @@
 // Invariants:
 //   1. Only a node that is up and not draining gets a vote.
 //   2. The number of voters never decreases. A voter loses its vote only to a learner.
-// Pure.
+// A pure function.
 
 #include <optional>
 #include <span>
@@ -24,8 +24,8 @@ struct VoteChange {
   friend bool operator==(const VoteChange&, const VoteChange&) = default;
 };
 
-/// The next change. `nodes` and `voters` are sorted by id. A voter that is not among `nodes` has not started yet, and
-/// keeps its vote.
+/// Returns the next change of voters, if one is needed. `nodes` and `voters` are sorted by id. A voter that is not
+/// among `nodes` has not started yet, and keeps its vote.
 [[nodiscard]] std::optional<VoteChange> plan_vote(std::span<const NodeView> nodes, std::span<const NodeId> voters);
 
 }  // namespace quorate::ranges

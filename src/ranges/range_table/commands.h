@@ -55,7 +55,7 @@ using RangeTableCommand = std::variant<RegisterNode, SetDraining, BootstrapFirst
                                        ReplaceRange, FillGap, TransactionCommand>;
 
 [[nodiscard]] Buffer encode_range_table_command(const RangeTableCommand& command);
-/// Nothing if the bytes are malformed.
+/// Returns nullopt if the bytes are malformed.
 [[nodiscard]] std::optional<RangeTableCommand> decode_range_table_command(ByteView bytes);
 
 [[nodiscard]] std::string encode_node(const NodeEntry& node);

@@ -36,27 +36,29 @@ struct NodeEntry {
 
 struct RangeEntry {
   Descriptor descriptor{};
-  /// True for a range that the range table bootstrapped, until its descriptor changes: the first range, or the
-  /// replacement of a range that lost its majority. Its voters create their replicas themselves.
+  /// True if the range was not created by a split: it is the first range, or replaces a range that lost its majority.
+  /// The voters of such a range create their replicas themselves. Cleared when the descriptor changes.
   bool is_bootstrapped = false;
-  /// For a replacement: the range that it replaces. The sole voter uses its newest copies of the keys.
+  /// Set if unsafe recovery created this range: the id of the lost range. The only voter initializes the new range from
+  /// its newest local copies of the keys.
   RangeId replaced_range{};
 };
 
 struct RangeTable {
   RangeTable() = default;
-  RangeTable(RangeTable&&) = default;  // a copy would point into the original
+  RangeTable(RangeTable&&) = default;  // move-only: in a copy, `by_id` would point into the original
   RangeTable& operator=(RangeTable&&) = default;
 
-  std::map<std::string, RangeEntry, std::less<>> ranges;  ///< by their first keys
+  std::map<std::string, RangeEntry, std::less<>> ranges;  ///< keyed by start key
   std::map<RangeId, const RangeEntry*> by_id;
-  std::set<RangeId> gone;      ///< merged into a neighbour, or replaced
+  std::set<RangeId> gone;      ///< ranges that no longer exist: merged into a neighbour, or replaced
   std::set<RangeId> replaced;  ///< gone ranges that had lost their majority
   std::map<NodeId, NodeEntry> nodes;
   RangeId next_id{};              ///< none until the first id is allocated
   TransactionState transactions;  ///< empty in a raw key space
 
-  /// Null before the first range exists. For a moment after a split, the entry may end at or before `key`.
+  /// The entry that should contain `key`; null before the first range exists. For a moment after a split, the entry may
+  /// end at or before `key`.
   [[nodiscard]] const RangeEntry* find(ByteView key) const {
     const auto after = ranges.upper_bound(key);
     return after == ranges.begin() ? nullptr : &std::prev(after)->second;

@@ -20,13 +20,14 @@ namespace quorate::ranges {
 class RangeTableObserver {
  public:
   virtual ~RangeTableObserver() = default;
-  /// `result`: see commands.h; none for the other commands.
+  /// `result` is the range id that the command returns (see commands.h); none if the command has no result.
   virtual void on_command_applied(const group::RequestOrigin& origin, RangeId result) = 0;
-  /// The range has a new entry, or is gone. Called in the middle of a command, so read the table only afterwards.
+  /// The range's entry has changed, or the range no longer exists. Called in the middle of a command, so read the table
+  /// only afterwards.
   virtual void on_entry_changed(RangeId range) = 0;
   virtual void on_nodes_changed() = 0;
   virtual void on_transactions_changed() {}
-  /// A snapshot has replaced the range table.
+  /// Called after a snapshot has replaced the range table.
   virtual void on_replaced() = 0;
 };
 
@@ -63,7 +64,8 @@ class RangeTableStateMachine final : public group::StateMachine {
     Generation generation = group::kFirstGeneration;
     LogIndex applied{};
     RangeTable range_table{};
-    std::map<RangeId, LogIndex> newly_gone{};  ///< gone ranges, each with a log index that is not durable yet
+    /// Ranges whose removal from the table is not durable yet, each with the log index of the removal.
+    std::map<RangeId, LogIndex> newly_gone{};
   };
 
   [[nodiscard]] static Status load(ByteView key, ByteView value, State& state);
@@ -87,7 +89,8 @@ class RangeTableStateMachine final : public group::StateMachine {
   const RangeIds ids_;
   State live_;
   State restored_;
-  std::deque<std::pair<LogIndex, env::RecordBatch::Op>> unsaved_;  ///< each with the index of its log entry
+  /// Record writes that are not collected yet, each with the index of its log entry.
+  std::deque<std::pair<LogIndex, env::RecordBatch::Op>> unsaved_;
 };
 
 }  // namespace quorate::ranges

@@ -12,7 +12,7 @@
 namespace quorate::ranges {
 namespace {
 
-/// The position in TransactionCommand, from 1.
+/// The encoded kind of a command: its position in the TransactionCommand variant, counted from 1.
 enum TransactionCommandKind : std::uint8_t {
   kReserveWindow = 1,
   kSetServiceSafePoint,

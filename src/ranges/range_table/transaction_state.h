@@ -40,7 +40,8 @@ struct ServiceSafePoint {
   std::uint64_t expires_ms = 0;
 };
 
-/// Extends the node's window, or begins one after the current window. Ignored if `time_ms` is before Window::time_ms.
+/// Extends the timestamp window if this incarnation of the node holds it, and otherwise starts a new window for the
+/// node after the current one. Ignored if `time_ms` is before Window::time_ms.
 struct ReserveWindow {
   NodeId node{};
   Incarnation incarnation{};
@@ -50,7 +51,7 @@ struct ReserveWindow {
 /// Removes expired service safe points, then sets this one, unless it is below txn_safe_point or kMaxServiceSafePoints
 /// is reached.
 struct SetServiceSafePoint {
-  ServiceSafePoint service_safe_point{};  ///< if it has expired, it is only removed
+  ServiceSafePoint service_safe_point{};  ///< if already expired, just removes the entry with the same name
   std::uint64_t time_ms = 0;
 };
 /// Records the GC safe point that a client has requested.
@@ -58,12 +59,13 @@ struct RequestSafePoint {
   mvcc::Timestamp at = 0;
   std::uint64_t time_ms = 0;
 };
-/// Removes expired service safe points, then raises txn_safe_point, at most to the lowest remaining one.
+/// Removes expired service safe points, then raises txn_safe_point, at most to the lowest remaining service safe point.
 struct RaiseTxnSafePoint {
   mvcc::Timestamp to = 0;
   std::uint64_t time_ms = 0;
 };
-/// Raises the GC safe point. Every range has applied a transaction safe point of `to`, and has no lock below it.
+/// Raises the GC safe point. The proposer guarantees that every range has applied a transaction safe point of `to`, and
+/// has no lock below it.
 struct RaiseSafePoint {
   mvcc::Timestamp to = 0;
 };
@@ -73,11 +75,13 @@ using TransactionCommand =
 
 struct TransactionState {
   Window window{};
-  mvcc::Timestamp txn_safe_point = 0;  ///< transactions that began below it get no new locks, once their range knows it
-  mvcc::Timestamp safe_point =
-      0;                        ///< reads below it may be refused, and the versions that only they need may be removed
+  /// A transaction with a lower start_ts cannot take new locks in a range that has applied this value.
+  mvcc::Timestamp txn_safe_point = 0;
+  /// The GC safe point: reads at a lower timestamp may be rejected, and versions that only such reads need may be
+  /// removed.
+  mvcc::Timestamp safe_point = 0;
   mvcc::Timestamp wanted = 0;   ///< the highest safe point that a client has requested
-  std::uint64_t wanted_ms = 0;  ///< time of that request
+  std::uint64_t wanted_ms = 0;  ///< when `wanted` was requested
   std::vector<ServiceSafePoint> service_safe_points{};  ///< ascending by ServiceSafePoint::at
 
   void apply(const TransactionCommand& command);

@@ -31,7 +31,7 @@ class AdminCommandExecutor {
     std::string waits_for = "the command has not completed yet";
   };
   using Table = service::PendingCalls<Running, Status>;
-  /// Unset while the command is still running.
+  /// The result of a command; unset while the command is still running.
   using End = std::optional<Status>;
 
   void on_sweep(std::uint64_t, Table::Call& running, CallStatus status);

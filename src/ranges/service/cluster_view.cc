@@ -7,7 +7,7 @@ namespace quorate::ranges {
 namespace {
 
 constexpr std::size_t kRangesPerHeartbeat = 1024;
-constexpr int kNodeHeartbeatsPerElectionTimeout = 50;  // at most
+constexpr int kNodeHeartbeatsPerElectionTimeout = 50;  // upper limit on the heartbeat rate
 
 }  // namespace
 
@@ -31,7 +31,7 @@ void ClusterView::note(const LocalRange& range) {
     uninitialized_.erase(range.id);
   } else if (uninitialized_.insert(range.id).second && uninitialized_.size() == 1) {
     timer_.arm_no_later_than(
-        context_.now());  // before the replica can elect a leader that reports the range as healthy
+        context_.now());  // announce this before the replica can help elect a leader that reports the range as healthy
   }
 }
 
@@ -263,7 +263,7 @@ std::optional<RangeView> ClusterView::locate(ByteView key) const {
   const LocalRange* local = ranges_.find(key);
   if (local != nullptr && local->descriptor().contains(key) && local->id != listed.descriptor->id &&
       local->descriptor().version >= listed.descriptor->version && !range_table_.table().gone.contains(local->id)) {
-    return view_of(local->descriptor());  // a child that is not reported yet
+    return view_of(local->descriptor());  // a split child that is not in the range table yet
   }
   return listed.descriptor->contains(key) ? std::optional(listed) : std::nullopt;
 }

@@ -30,7 +30,7 @@ class ClusterView {
   void note(const LocalRange& range);
   /// Sends `range_heartbeat` to all nodes, unless it is unchanged.
   void publish(const RangeHeartbeat& range_heartbeat);
-  /// Only on the range table's leader.
+  /// Sends the steps in progress to all nodes. Call it only on the range table's leader.
   void publish(std::vector<Step> steps);
 
   // ---- receiving
@@ -46,7 +46,7 @@ class ClusterView {
   /// All ranges of the range table, by key.
   [[nodiscard]] std::vector<RangeView> ranges() const;
   [[nodiscard]] const std::vector<Step>& steps() const { return steps_; }
-  /// None if it is not known.
+  /// The range's leader; none if unknown.
   [[nodiscard]] NodeId leader_of(RangeId range) const;
   [[nodiscard]] NodeView::Health health_of(NodeId node) const;
   /// See RangeEvents.
@@ -61,11 +61,11 @@ class ClusterView {
   };
   struct Peer {
     Incarnation incarnation;
-    std::uint64_t received = 0;  ///< sequence number of its last heartbeat; 0 if a resync is needed
+    std::uint64_t received = 0;  ///< sequence number of the peer's last heartbeat; 0 if a resync is needed
     std::uint64_t sent = 0;
-    bool has_all = false;  ///< it was sent all ranges that this node leads
+    bool has_all = false;  ///< the peer has been sent the full list of ranges that this node leads
     bool has_uninitialized_replicas = false;
-    NodeView::Health health = NodeView::Health::down;  ///< as of this node's last heartbeat
+    NodeView::Health health = NodeView::Health::down;  ///< last computed health, to detect changes
   };
 
   void take(NodeId from, const RangeHeartbeat& range_heartbeat);

@@ -36,7 +36,7 @@ void ClusterVoters::tick(std::span<const NodeView> nodes) {
   using Kind = service::MemberChange::Kind;
   const bool grows = next->from.is_none();
   if (grows && !node_.identity().quorum_sizes.are_majorities()) {
-    return;  // the operator has chosen the sizes for this number of voters
+    return;  // the operator has configured quorum sizes for the current number of voters
   }
   reason_ = node_.name_of(next->to) + (grows ? " votes" : " votes in place of " + node_.name_of(next->from)) + ": " +
             next->reason;
@@ -48,7 +48,7 @@ void ClusterVoters::tick(std::span<const NodeView> nodes) {
                              service::ResponseCallback::to<&ClusterVoters::on_changed>(this));
 }
 
-/// After a refusal the next tick() tries again. The learner may still be catching up.
+/// If the change was refused, for example because the learner is still catching up, the next tick() retries it.
 void ClusterVoters::on_changed(std::uint64_t, const service::Response& response) {
   changing_ = 0;
   if (response.outcome == service::Outcome::ok) {

@@ -73,8 +73,8 @@ void Coordinator::tick(std::uint64_t) {
   }
 }
 
-/// A member that has started but is not in the range table may run an older version. It must not get replicas, and
-/// could not follow the changes of voters that ranges make.
+/// A member that has started but is not in the range table may run an older version. Bootstrap waits for such a member:
+/// it must not get replicas, and could not follow the voter changes that the key space makes.
 void Coordinator::bootstrap_first_range() {
   const service::ClusterMembers& members = context_.node.member_sync().members();
   const consensus::Membership membership = members.status().membership;

@@ -30,7 +30,7 @@ class Coordinator {
     Step step;
     Instant began;
     bool is_admin_command = false;
-    Instant possible_at = began;  ///< when the nodes that a move needs were last up
+    Instant possible_at = began;  ///< for a move: the last time at which all nodes that it needs were up
     NodeId sent_to{};
     Instant sent_at{};
   };

@@ -1,9 +1,9 @@
 #pragma once
 // Reports new descriptors to the range table, and retries until the table has them.
 //
-// A leader reports at once. Followers report after a delay. They must, because a child that exists on only one node has
-// no leader until the range table makes the other nodes add their replicas. A follower waits until its records are
-// durable, because the other nodes then rely on them.
+// A leader reports at once. Followers also report, after a delay, because a split child that exists on only one node
+// has no leader until the range table makes the other nodes add their replicas. A follower first waits until its
+// records are durable, because the other nodes will rely on them.
 // Owned by the key space, on the loop.
 
 #include <cstdint>
@@ -28,7 +28,7 @@ class DescriptorReporter {
   Context& context_;
   RangeTableService& range_table_;
   const LocalRanges& ranges_;
-  std::map<RangeId, Instant> lacking_;  ///< when each descriptor became unreported
+  std::map<RangeId, Instant> lacking_;  ///< ranges whose latest descriptor the table lacks, and since when
   bool is_reporting_ = false;
   env::Timer timer_;
 };

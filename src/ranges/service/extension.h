@@ -16,7 +16,7 @@ class Extension {
   virtual Ticket submit(Request request, Instant deadline, ReplyCallback to) = 0;
   /// See ExtensionMessage.
   virtual void on_message(NodeId from, const Buffer& message) = 0;
-  /// This node is registered in the range table, and has applied all of the table's entries from before its start.
+  /// Called once this node has registered in the range table, and has applied all table entries from before it started.
   virtual void on_registered() = 0;
   /// The range table has a new leader, or a new TransactionState. Called from inside a replica or a state machine.
   virtual void on_range_table_changed() = 0;

@@ -138,7 +138,8 @@ struct KeySpace::Parts final : RangeEvents, RangeTableEvents {
     if (is_registered && has_ranges && context.options.chooses_voters) {
       voters->tick(cluster.nodes());
     }
-    // In a rolling restart that adds ranges, the next member gets its flag only when this one is ready.
+    // Eventually report ready even without a first range: in a rolling restart that enables ranges, the next member is
+    // restarted with the new flag only after this node is ready.
     const bool waits_for_others =
         !has_ranges && (is_registered || range_table.leader().is_none()) && context.now() >= waits_for_ranges_until;
     if (ready && ((is_registered && has_ranges) || waits_for_others)) {
@@ -204,7 +205,7 @@ health::ServiceReport KeySpace::health() const {
 }
 
 std::optional<std::string> KeySpace::needs(NodeId member) const {
-  // A power loss can empty this node's range table, but not its log.
+  // Check the range table's log, not its contents: after a power loss the table may be empty although the log is not.
   const consensus::CoreStatus range_table = parts_->context.node.host().status(range_table_group(options().kind));
   const bool may_have_begun = !range_table.last.is_none() || !range_table.leader.is_none();
   if (may_have_begun && (!parts_->is_registered || range_table.leader.is_none())) {

@@ -49,10 +49,10 @@ struct DrainCommand {
 /// ranges get the newest copy of each key on any node. The command waits until the left neighbour has a leader.
 struct RecoverCommand {
   RangeId range{};
-  std::vector<NodeId> lost{};  ///< the operator promises that they never start again; none may be up
+  std::vector<NodeId> lost{};  ///< nodes that the operator promises never to restart; none may be up
 };
 struct RecoveryPlan {
-  RangeId range{};             ///< none: a child that was never reported
+  RangeId range{};             ///< none for a split child that never reached the range table
   std::vector<Copy> copies{};  ///< cover the range's keys, in order; empty if there is nothing to recover
 };
 using AdminCommand = std::variant<SplitCommand, StepCommand, DrainCommand, RecoverCommand>;
@@ -96,17 +96,19 @@ class KeySpace {
   void close();
 
   // ---- requests. They time out at `deadline`, or after the node's request timeout.
-  /// For a range that this node leads; otherwise ReplyCode::not_leader. It waits while the range has no leader. Reads
-  /// are linearizable. A write with a `term` is proposed only in that term, and is ReplyCode::not_leader in any other.
+  /// Submits a request to a range that this node leads; fails with ReplyCode::not_leader if another node leads it. The
+  /// request is held while the range has no leader. Reads are linearizable. A write with a `term` is proposed only in
+  /// that term, and fails with ReplyCode::not_leader in any other.
   /// Once proposed, such a write stays pending past its deadline, until it is applied or that term ends on this node.
   Ticket submit(Request request, Instant deadline, ReplyCallback to, Term term = {});
   /// Like submit(), but works on any node by routing to the leader. Only for idempotent requests.
   Ticket route(Request request, Instant deadline, ReplyCallback to);
-  /// Works on any node. It times out only at `deadline`. After ErrorCode::busy the command may still take effect.
+  /// Runs an admin command from any node. The command times out only at `deadline`. After ErrorCode::busy the command
+  /// may still take effect.
   Ticket run_admin_command(AdminCommand command, Instant deadline, Callback<const Status&> to);
   /// A dry run: returns the plan that the command would execute now.
   Ticket plan_recovery(RecoverCommand command, Instant deadline, Callback<const Result<RecoveryPlan>&> to);
-  /// The client has disconnected; the callback will not be called.
+  /// Call it when the client of `ticket` has disconnected. The request's callback will not be called.
   void abandon(Ticket ticket);
 
   // ---- this node's view. Pointers are valid until control returns to the loop.

@@ -141,7 +141,7 @@ void LeaderTaskScheduler::update_load(LedRange& led) {
   const Descriptor& range = led.range->descriptor();
   const std::uint32_t hot = context_.options.split_load;
   if (std::exchange(led.version, range.version) != range.version) {
-    led.used_at = now;  // the parts of a split do not merge at once
+    led.used_at = now;  // keeps the parts of a split from being merged again right away
   }
   if (!led.load.is_idle() && now >= led.load.period_began() + context_.election_timeout) {
     led.load.end_period(now, hot);

@@ -33,11 +33,11 @@ class LeaderTaskScheduler {
   };
   LeaderTaskScheduler(Context& context, Dependencies dependencies);
 
-  /// The range has a new leader or state, or is being removed.
+  /// Call it when the range has a new leader or state, or is being removed.
   void on_changed(LocalRange& range);
-  /// A command may have changed the range's size.
+  /// Call it after each applied command, which may have changed the range's size.
   void on_command_applied(const LocalRange& range);
-  /// Counts a client's request.
+  /// Counts a client's request towards the load of its range.
   void on_request(const Request& request);
   void execute_step(const Step& step);
   /// Transfers all leaderships away, in batches.
@@ -49,7 +49,7 @@ class LeaderTaskScheduler {
     LocalRange* range = nullptr;
     RangeLoad load;
     PendingVoters pending;
-    Instant used_at;  ///< when the range was last not cold
+    Instant used_at;  ///< last time at which the range had significant load or a new version
     std::uint64_t version = 0;
     Instant due = Instant::max();
   };

@@ -29,11 +29,12 @@ class RangeEvents {
   [[nodiscard]] virtual bool on_split_child(LocalRange& parent, const Descriptor& child, LogIndex index) = 0;
   [[nodiscard]] virtual bool may_split(LocalRange& parent, const Split& split, Callback<> ready) = 0;
   [[nodiscard]] virtual bool may_install_snapshot(LocalRange& range, const Descriptor& later) = 0;
-  /// The replica is being removed.
+  /// Called when the replica is being removed from this node.
   virtual void on_leaving(LocalRange& range) = 0;
   /// True if a connected node reports that it leads the range.
   [[nodiscard]] virtual bool has_leader(RangeId range) const = 0;
-  /// True if a leader of the range has reported that it has committed an entry. Then a majority has all its keys.
+  /// True if a leader of the range has reported that it has committed an entry. This implies that a majority of its
+  /// voters have all its keys.
   [[nodiscard]] virtual bool has_committed(RangeId range) const = 0;
 };
 
@@ -47,15 +48,19 @@ class LocalRange final : public group::GroupEvents, private RangeObserver {
 
   const RangeId id;
   RangeStateMachine state_machine;
-  group::Replica* replica = nullptr;  ///< null once it is being removed
+  group::Replica* replica = nullptr;  ///< null once the replica is being removed
   Term term;
   NodeId leader;  ///< none: unknown
   bool is_leader = false;
-  bool may_be_parent = false;  ///< a split has created a child, possibly in an earlier incarnation
-  /// A split up to this index may have been applied here before the log was damaged. Unset during the repair.
+  bool may_be_parent = false;  ///< a split of this replica may have created a child, possibly before a restart
+  /// The last log index when the repair of a damaged log finished; unset during the repair. Splits up to this index may
+  /// already have been applied once, before the damage.
   std::optional<LogIndex> repaired_at = LogIndex();
-  bool is_kept_for_recovery = false;  ///< it would have been removed, but its keys have no leader
-  /// The replica is kept only until its children have their copies. Then a snapshot replaces it, or it is removed.
+  /// The replica is due for removal, but is kept for unsafe recovery because the range that owns its keys has no
+  /// leader.
+  bool is_kept_for_recovery = false;
+  /// The replica has missed a split, and is kept only until the children have enough copies of their keys. After that
+  /// it is replaced by a snapshot or removed.
   bool waits_for_children = false;
   /// Applying is paused at a split that would erase keys that unsafe recovery has yet to copy.
   bool waits_for_replacement = false;

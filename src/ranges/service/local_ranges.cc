@@ -13,8 +13,9 @@ namespace {
 constexpr std::size_t kReconciliationsPerSlice = 64;
 constexpr int kReconciliationsPerElectionTimeout = 10;
 
-/// The host would delay the removal until the split is saved, and keep the replica running. The range could make it a
-/// voter again meanwhile, but a removal cannot be cancelled.
+/// A replica with a split that is not durable yet must not be removed. The host would delay the removal until the split
+/// is saved, and keep the replica running. The range could make the replica a voter again meanwhile, but a removal
+/// cannot be cancelled.
 bool has_unsaved_split(const LocalRange& range) {
   return range.may_be_parent && !range.state_machine.is_descriptor_saved() &&
          !QUORATE_INJECTED_BUG(removal_decided_early);
@@ -147,7 +148,7 @@ bool LocalRanges::create_child(LocalRange& parent, const Descriptor& child, LogI
     return QUORATE_INJECTED_BUG(child_created_twice);
   }
   if (range_table_.gone.contains(child.id) && !remains_.contains(child.id)) {
-    return false;  // it may have existed here, and gone ranges leave no tombstone
+    return false;  // the child may have existed here before: a range that is gone leaves no tombstone
   }
   group::Replica& replica = context_.node.host().replica(group_of(parent.id));
   if (!QUORATE_INJECTED_BUG(split_not_secured)) {
@@ -158,8 +159,8 @@ bool LocalRanges::create_child(LocalRange& parent, const Descriptor& child, LogI
   if (new_children_.empty()) {
     context_.loop.defer(Callback<>::to<&LocalRanges::start_new_children>(this));
   }
-  // Corruption may have destroyed the log of an earlier instance of the child. The parent's repair may finish before it
-  // applies this split again.
+  // Corruption may have destroyed the log of an earlier instance of the child. So the child counts as new only if the
+  // parent cannot have applied this split before: the parent's log repair may finish before the split is replayed.
   const bool is_new =
       replica.status().loss.kind == consensus::Loss::Kind::none &&
       ((parent.repaired_at && index > *parent.repaired_at) || QUORATE_INJECTED_BUG(repaired_parent_creates_new_child));
@@ -175,7 +176,8 @@ void LocalRanges::start_new_children(std::uint64_t) {
   }
 }
 
-/// No parent could create this range again, so its records are made durable before its log starts.
+/// A bootstrapped range has no parent that could recreate it after a crash, so its records are made durable before its
+/// log starts.
 bool LocalRanges::bootstrap(const RangeEntry& entry) {
   env::RecordBatch batch;
   if (entry.replaced_range.is_none()) {
@@ -259,7 +261,7 @@ void LocalRanges::reconcile_again(std::uint64_t) {
 
 bool LocalRanges::reconcile(RangeId range) {
   if (removing_.contains(range) || bootstrapping_.contains(range)) {
-    return true;  // it is reconciled again afterwards
+    return true;  // the range is reconciled again when the removal or bootstrap finishes
   }
   const LocalRange* local = find(range);
   const auto remains = remains_.find(range);
@@ -313,7 +315,8 @@ bool LocalRanges::reconcile(RangeId range) {
   return true;
 }
 
-/// `listed` does not include this node, but the range may have added the node again since.
+/// True if this node is no longer a member of the range. The range table's descriptor `listed` does not include this
+/// node, but may be stale: the range may have added the node again.
 bool LocalRanges::has_left(const LocalRange& range, const Descriptor& listed) const {
   if (QUORATE_INJECTED_BUG(removed_by_older_members)) {
     return true;
@@ -332,8 +335,9 @@ bool LocalRanges::may_have_returned(const LocalRange& range, const Descriptor& l
          !(range.leader.is_none() && events_.has_leader(range.id)) && !QUORATE_INJECTED_BUG(returned_voter_removed);
 }
 
-/// Starting uninitialized discards the range's log, so if a log exists, all replicas are searched for an ancestor.
-/// Without a log, a wrong result only costs a snapshot.
+/// True if a split of a local replica may still create `range`. Starting a replica uninitialized discards the range's
+/// log, so if a log exists, all replicas are searched for an ancestor. Without a log, a wrong result only costs a
+/// snapshot.
 bool LocalRanges::may_come_from_local_split(const Descriptor& range) const {
   const auto is_ancestor = [&](const LocalRange& other) {
     const Descriptor& older = other.descriptor();
@@ -356,8 +360,8 @@ bool LocalRanges::may_come_from_local_split(const Descriptor& range) const {
   return range.members_index == LogIndex(1) && left != nullptr && is_ancestor(*left);
 }
 
-/// While this is true, a log without records is kept, although its range has left the node. A replayed split may create
-/// that range again, and the range may then create a child that is still on this node.
+/// True while some replica is still replaying its log. Meanwhile, a log without records is kept even if its range has
+/// left this node: a replayed split may recreate that range, which may then create a child that is still on this node.
 bool LocalRanges::is_any_replaying() {
   std::erase_if(replaying_, [this](const auto& one) {
     const auto range = replicas_.find(one.first);
@@ -378,7 +382,8 @@ bool LocalRanges::may_install_snapshot(LocalRange& range, const Descriptor& late
   return may_give_up(range, &later);
 }
 
-/// Invariant 5. `later`: the range's descriptor after the missed entries; null if the range is gone.
+/// True if the replica's data may be discarded, because no child of a missed split still needs it (invariant 5).
+/// `later` is the range's descriptor after the missed entries; null if the range is gone.
 bool LocalRanges::may_give_up(LocalRange& range, const Descriptor* later) {
   const Descriptor& own = range.descriptor();
   if (range.state().is_uninitialized() || (later != nullptr && (later->version <= own.version || later->end.empty())) ||
@@ -415,7 +420,9 @@ bool LocalRanges::may_give_up(LocalRange& range, const Descriptor* later) {
   return true;
 }
 
-/// A membership change is a committed entry too. A child without a leader may have lost its other copies since.
+/// True if `child` may still need this node's copy of its keys in the parent. The copy is not needed if the child is
+/// saved here, or has a leader and has committed an entry (such as a membership change). A child without a leader may
+/// have lost its other copies.
 bool LocalRanges::needs_parents_copy(const Descriptor& child) const {
   const LocalRange* local = find(child.id);
   const bool has_committed = child.members_index > LogIndex(1) || events_.has_committed(child.id);
@@ -446,7 +453,7 @@ bool LocalRanges::has_pending_replacement(const Descriptor& range) const {
   return false;
 }
 
-/// Invariants 6 and 7. Otherwise the split would erase the child's keys.
+/// Delays a split that would otherwise erase keys that a child or a replacement range still needs (invariants 6 and 7).
 bool LocalRanges::may_split(LocalRange& parent, const Split& split, Callback<> ready) {
   parent.waits_for_children = false;
   waiting_splits_.erase(parent.id);

@@ -54,9 +54,9 @@ class LocalRanges {
   [[nodiscard]] LocalRange* find(RangeId range) const;
   /// The replica with the greatest start key at or before `key`; null if there is none. It may end before `key`.
   [[nodiscard]] const LocalRange* find(ByteView key) const;
-  /// Ascending.
+  /// The ids of all local replicas, in ascending order.
   [[nodiscard]] std::vector<RangeId> ids() const;
-  /// True if a child's records are written, but find() does not know it yet.
+  /// True if a split has written a child's records, but the child's replica is not started, so find() misses it.
   [[nodiscard]] bool has_new_children() const { return !new_children_.empty(); }
   [[nodiscard]] LocalCopies& copies() { return copies_; }
 
@@ -79,7 +79,8 @@ class LocalRanges {
   void start_new_children(std::uint64_t);
   void reconcile_batch(std::uint64_t);
   void reconcile_again(std::uint64_t);
-  /// False: try again later.
+  /// Adds or removes the local replica of `range` to match the range table. Returns false if this must be retried
+  /// later.
   [[nodiscard]] bool reconcile(RangeId range);
   [[nodiscard]] bool has_left(const LocalRange& range, const Descriptor& listed) const;
   [[nodiscard]] bool may_have_returned(const LocalRange& range, const Descriptor& listed) const;
@@ -105,10 +106,11 @@ class LocalRanges {
   std::map<RangeId, Remains> remains_;
   /// Children whose records are written. They start at the end of this loop iteration.
   std::vector<NewReplica> new_children_;
-  std::set<RangeId> bootstrapping_;  ///< their first records are being flushed
+  std::set<RangeId> bootstrapping_;  ///< ranges whose initial records are being flushed
   std::set<RangeId> removing_;
-  std::map<RangeId, WaitingSplit> waiting_splits_;  ///< by parent
-  std::map<RangeId, LogIndex> replaying_;           ///< replicas replaying their logs up to a split; some may be done
+  std::map<RangeId, WaitingSplit> waiting_splits_;  ///< keyed by the parent range
+  /// Replicas that are replaying their logs after a start, each with the commit index to reach. Some may have finished.
+  std::map<RangeId, LogIndex> replaying_;
   std::set<RangeId> to_reconcile_;
   std::set<RangeId> to_reconcile_later_;
   bool follows_range_table_ = false;

@@ -42,7 +42,7 @@ class Merger {
   const Merge merge_;
   Ticket call_ = 0;
   Buffer exporting_from_;
-  std::vector<Ticket> writes_;  ///< the next page is fetched while earlier ones are in the log
+  std::vector<Ticket> writes_;  ///< submitted writes; pages are pipelined, so several may be pending
   env::Timer timer_;
 };
 

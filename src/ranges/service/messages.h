@@ -27,7 +27,7 @@ struct RangeHeartbeat {
   friend bool operator==(const RangeHeartbeat&, const RangeHeartbeat&) = default;
 };
 
-/// Each node sends it to all others after a change, and once per election timeout.
+/// Each node sends this heartbeat to all other nodes after a change, and once per election timeout.
 struct NodeHeartbeat {
   Incarnation incarnation{};
   std::uint64_t sequence = 0;  ///< consecutive for each receiver
@@ -37,13 +37,13 @@ struct NodeHeartbeat {
   std::vector<RangeHeartbeat> ranges{};
   std::optional<std::vector<Step>> steps{};  ///< from the range table's leader: all steps in progress
 };
-/// The sender has missed a heartbeat.
+/// Asks the receiver to resend all ranges that it leads, because the sender has missed a heartbeat.
 struct ResyncRequest {};
-/// From the range table's leader to the range's leader.
+/// Sent by the range table's leader to tell a range's leader to execute a step.
 struct ExecuteStep {
   Step step{};
 };
-/// To the range table's leader: an operator wants this step.
+/// Asks the range table's leader to run a step that an operator has requested.
 struct AdoptStep {
   Step step{};
 };
@@ -58,8 +58,8 @@ struct RoutedReply {
   std::uint64_t number = 0;
   Buffer reply{};
 };
-/// Asks a node for its copies of keys that have lost their majority. The node responds only when it knows all its
-/// copies.
+/// For unsafe recovery: asks a node for its local copies of the keys in [start, end), whose range has lost its
+/// majority. The node responds only once its list of copies is complete.
 struct CopiesRequest {
   Incarnation incarnation{};  ///< the sender's
   std::uint64_t number = 0;
@@ -71,7 +71,7 @@ struct CopiesResponse {
   std::uint64_t number = 0;
   std::vector<Copy> copies{};
 };
-/// Between the extensions of two key spaces (extension.h).
+/// An opaque message between the key space extensions on two nodes (extension.h).
 struct ExtensionMessage {
   Buffer bytes{};
 };
@@ -81,7 +81,7 @@ using Message = std::variant<NodeHeartbeat, ResyncRequest, ExecuteStep, AdoptSte
 /// False for the messages of the request engine, which use the same channel.
 [[nodiscard]] bool is_key_space_message(ByteView bytes);
 [[nodiscard]] Buffer encode_key_space_message(const Message& message);
-/// Nothing if the message is malformed or of an unknown kind.
+/// Returns nullopt if the message is malformed or of an unknown kind.
 [[nodiscard]] std::optional<Message> decode_key_space_message(const Buffer& bytes);
 
 }  // namespace quorate::ranges

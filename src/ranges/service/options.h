@@ -15,7 +15,7 @@
 
 namespace quorate::ranges {
 
-/// The range table's group. It follows the cluster's members.
+/// The id of the range table's consensus group, whose membership follows that of the cluster.
 [[nodiscard]] constexpr GroupId range_table_group(KeySpaceKind kind) {
   return GroupId(kind == KeySpaceKind::raw ? 850'000 : 850'001);
 }

@@ -22,7 +22,7 @@ class RangeScanner {
                Callback<RangeId, Instant> scanned)
       : context_(context), reader_(reader), requests_(requests), splitter_(splitter), scanned_(scanned) {}
 
-  /// This node has become the range's leader. `range` must stay valid until remove().
+  /// Call it when this node becomes the range's leader. `range` must stay valid until remove().
   void add(const LocalRange& range);
   void remove(RangeId range) { ranges_.erase(range); }
 
@@ -36,7 +36,7 @@ class RangeScanner {
     const LocalRange* range = nullptr;
     SplitBySize split;
     Instant rescan_after{};
-    bool is_scanning = false;  ///< from entering the queue until the result is applied
+    bool is_scanning = false;  ///< true from when the scan is queued until its result is applied
   };
 
   [[nodiscard]] Tracked* find(RangeId range);

@@ -35,10 +35,10 @@ class RangeTableService final : public service::ReplicatedService,
   [[nodiscard]] const RangeTable& table() const { return state_machine_.table(); }
   [[nodiscard]] const RangeTableStateMachine& state() const { return state_machine_; }
   [[nodiscard]] bool is_leader() const { return engine_context_.leadership.is_leader(); }
-  /// None if it is not known.
+  /// The leader of the range table's group; none if unknown.
   [[nodiscard]] NodeId leader() const { return engine_context_.leadership.leader(); }
   [[nodiscard]] bool is_linked(NodeId node) const { return engine_context_.replica->linked_since(node).has_value(); }
-  /// Works on any node. On success this node has applied the command; result_of() gives its result.
+  /// Proposes `command` from any node. On success this node has applied the command; result_of() gives its result.
   Ticket propose(const RangeTableCommand& command, service::ResponseCallback to);
   [[nodiscard]] static RangeId result_of(const service::Response& response);
   /// False if the message was certainly not sent. A message to this node itself is handled inside the call.

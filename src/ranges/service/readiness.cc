@@ -23,8 +23,9 @@ bool Readiness::is_new() const {
   return own != range_table_.nodes.end() && own->second.is_new;
 }
 
-/// A voter that is down counts too: its disk may be wiped, and the operator may remove it only afterwards.
-/// A dead or missing one counts only if another node can take its replica.
+/// Counts the ranges that still need repair. This includes a range with a voter that is merely down: the voter's disk
+/// may have been wiped before the operator removes it. A dead or missing voter counts only if another node can take
+/// over its replica.
 std::size_t Readiness::count_unrepaired() const {
   const std::vector<NodeView> nodes = cluster_.nodes();
   const auto usable = std::ranges::count_if(

@@ -8,7 +8,8 @@
 namespace quorate::ranges {
 namespace {
 
-/// A small request can have a reply of megabytes, and replies wait for the end of the loop iteration.
+/// Bounds the memory of buffered replies: a small request can have a reply of megabytes, and replies are not delivered
+/// until the end of the loop iteration.
 constexpr std::size_t kMaxUndeliveredBytes = 32U << 20;
 
 Reply too_many_replies() {
@@ -91,7 +92,7 @@ void RequestHandler::place_without_leading(Waiting& waiting, LocalRange* range) 
   }
 }
 
-/// Drops completed requests from the list before it reallocates.
+/// Appends `ticket` to `list`. If the list would have to reallocate, first drops its completed requests.
 void RequestHandler::hold(std::vector<Ticket>& list, Ticket ticket) {
   if (list.size() == list.capacity()) {
     std::erase_if(list, [this](Ticket other) { return waiting_.find(other) == nullptr; });
@@ -188,7 +189,8 @@ void RequestHandler::finish(Waiting& waiting, Reply reply) {
       reply.ranges.push_back(*right->descriptor);
     }
   }
-  // A write that returns values has changed nothing, or has taken pessimistic locks, which it may take again.
+  // It is safe to reply `busy` to a write that returns values: such a write has either changed nothing, or has taken
+  // pessimistic locks, which a retry may take again.
   const bool has_values = (reply.code == ReplyCode::mismatch && !reply.pairs.empty()) ||
                           (waiting.stage == Stage::proposed && !reply.transactional().rows.empty());
   if (has_values && undelivered_bytes() > kMaxUndeliveredBytes) {

@@ -44,7 +44,7 @@ class RequestHandler {
   using Table = service::PendingCalls<State, Reply>;
   using Waiting = Table::Call;
 
-  /// Null unless the request is in this stage.
+  /// Returns the pending request with this ticket, or null if there is none in `stage`.
   [[nodiscard]] Waiting* find(Ticket ticket, Stage stage);
   void place(Waiting& waiting);
   void place_without_leading(Waiting& waiting, LocalRange* range);
@@ -54,7 +54,7 @@ class RequestHandler {
   void finish(Waiting& waiting, Reply reply);
   void end_early(Waiting& waiting, std::string_view when);
   void on_sweep(std::uint64_t, Waiting& waiting, CallStatus status);
-  /// The keys and values of the replies that wait for the end of the loop iteration.
+  /// The size of the keys and values in the replies that will be delivered at the end of the loop iteration.
   [[nodiscard]] std::size_t undelivered_bytes() const {
     return waiting_.has_undelivered_responses() ? reply_bytes_ : 0;
   }

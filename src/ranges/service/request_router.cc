@@ -9,7 +9,7 @@
 namespace quorate::ranges {
 namespace {
 
-constexpr int kCallsPerElectionTimeout = 50;  // max rate for one request
+constexpr int kCallsPerElectionTimeout = 50;  // maximum retry rate of one request
 constexpr int kElectionTimeoutsPerCall = 2;
 
 }  // namespace

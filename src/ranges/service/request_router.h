@@ -27,7 +27,7 @@ class RequestRouter {
     RangeId range;
     Buffer request;
     Instant send_at{};
-    NodeId sent_to{};  ///< none: no response is expected
+    NodeId sent_to{};  ///< none unless a response is outstanding
     NodeId hint{};     ///< the leader that the last response named
     bool is_write = false;
     bool may_be_applied = false;

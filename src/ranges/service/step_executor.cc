@@ -102,7 +102,8 @@ Instant StepExecutor::advance_merge(const LocalRange& range) {
   if (!state.is_sealed()) {
     return Instant::max();
   }
-  if (range_table.replaced.contains(state.merge->target)) {  // the target is lost, and a seal is permanent
+  // The merge target is lost and a seal cannot be undone, so replace this sealed range too.
+  if (range_table.replaced.contains(state.merge->target)) {
     range_table_.propose(ReplaceRange{state.descriptor, context_.self},
                          service::ResponseCallback::to<&StepExecutor::ignore_response>(this));
   }

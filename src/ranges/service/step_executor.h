@@ -19,19 +19,19 @@ class StepExecutor {
                RequestRouter& router)
       : context_(context), range_table_(range_table), cluster_(cluster), requests_(requests), router_(router) {}
 
-  /// This node leads `range`. A move starts with the next advance_move().
+  /// Starts `step` on `range`, which this node must lead. A move starts with the next advance_move().
   void begin(const LocalRange& range, const Step& step);
-  /// This node no longer leads the range.
+  /// Drops the range's steps. Call it when this node no longer leads the range.
   void cancel(RangeId range);
 
-  /// Both return the time of the next call, or Instant::max().
+  /// Advance the range's move or merge, if any. Both return when they should be called again, or Instant::max().
   [[nodiscard]] Instant advance_move(const LocalRange& range);
   [[nodiscard]] Instant advance_merge(const LocalRange& range);
 
  private:
   struct Move {
     std::vector<NodeId> voters;
-    Instant expires_at;  ///< the range table's leader repeats a step that it still wants
+    Instant expires_at;  ///< the move is dropped then, unless the range table's leader has resent the step
   };
 
   void reserve(const LocalRange& target, RangeId source);
@@ -44,7 +44,7 @@ class StepExecutor {
   RequestHandler& requests_;
   RequestRouter& router_;
   std::map<RangeId, Move> moves_;
-  std::map<RangeId, Merger> mergers_;  ///< by target
+  std::map<RangeId, Merger> mergers_;  ///< keyed by the target range
 };
 
 }  // namespace quorate::ranges

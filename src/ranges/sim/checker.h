@@ -30,7 +30,7 @@ namespace quorate::ranges::simulated {
 /// A command that a replica has applied.
 struct AppliedCommand {
   LogIndex index;
-  WallTime time;  ///< from the command
+  WallTime time;  ///< the timestamp in the command's header
   const Request& request;
   const Reply& reply;
   const RangeState& after;
@@ -40,7 +40,7 @@ class Checker {
  public:
   using Call = std::size_t;
 
-  /// The bounds of all nodes' clocks until now. The owner keeps them up to date.
+  /// Lower and upper bounds on the nodes' wall clocks, given all offsets so far. The owner keeps them up to date.
   Clocks clocks;
 
   // ---- clients. No two writes may be equal.
@@ -54,12 +54,13 @@ class Checker {
   [[nodiscard]] std::string on_command_applied(const AppliedCommand& applied);
   /// A replica has applied a membership change.
   [[nodiscard]] std::string on_configured(LogIndex index, const RangeState& after);
-  /// A replica has this state and these keys, including expired ones.
+  /// Checks a replica's state and keys (including expired ones) at `index` against the history.
   [[nodiscard]] std::string on_seen(LogIndex index, const RangeState& state, std::optional<std::span<const Pair>> keys);
-  /// A range is bootstrapped without a split, with these keys. It is the first one, or it replaces ranges that have
-  /// lost their majority. Then later writes of these keys may be lost.
+  /// Records that a range is bootstrapped with these keys, without a split. It is the first range, or replaces ranges
+  /// that have lost their majority. In the latter case, recent writes of its keys may be lost.
   [[nodiscard]] std::string on_bootstrapped(const RangeState& state, std::span<const Pair> keys);
-  /// A replica has survived the loss of a majority. `unapplied`: the commands of its log after `applied`.
+  /// Records a replica that has survived the loss of a majority. `unapplied` has the commands in its log after
+  /// `applied`.
   void on_survivor(LogIndex applied, const RangeState& state, std::span<const Logged> unapplied);
 
   [[nodiscard]] bool knows(RangeId range) const { return ranges_.contains(range); }
@@ -77,15 +78,15 @@ class Checker {
     std::vector<Pair> former{};          ///< the previous pairs, as returned when it was applied
     bool is_refused = false;
   };
-  /// The result of an entry.
+  /// The result of applying one log entry, which all replicas must reproduce.
   struct Point {
     std::optional<std::uint64_t> state;  ///< state hash; unset for a new range until a replica reports it
     ReplyCode code = ReplyCode::done;
-    Moment keys = 0;  ///< the range has the keys of this moment
+    Moment keys = 0;  ///< after this entry, the range's keys must equal the history at this moment
     /// In a transactional range: the hashes of the reply, and of the records that the first replica has shown.
     std::uint64_t reply = 0;
     std::optional<std::uint64_t> records{};
-    std::int64_t time_ms = 0;  ///< of the command
+    std::int64_t time_ms = 0;  ///< the command's timestamp
   };
   /// The period in which one version of a range has served.
   struct Service {
@@ -94,12 +95,12 @@ class Checker {
     Moment until = kNever;  ///< exclusive
   };
   struct Range {
-    RangeState state;  ///< at the last of `points`
+    RangeState state;  ///< the state after the last entry in `points`
     std::map<LogIndex, Point> points;
     std::map<std::uint64_t, Service> versions;
     mvcc::GcState inherited{};  ///< the parent's GC state at the split
     bool is_merged = false;
-    bool is_replaced = false;  ///< its commands have no effect on the key space any more
+    bool is_replaced = false;  ///< replaced by unsafe recovery, so its commands no longer affect the key space
   };
 
   [[nodiscard]] std::string compare(const Range& range, LogIndex index, const RangeState& state,
@@ -117,7 +118,7 @@ class Checker {
   KeyHistory keys_;
   RecoveryCheck recovery_check_;
   std::vector<Invocation> calls_;
-  std::unordered_map<std::string, Call> writes_;  ///< keyed by their encoding
+  std::unordered_map<std::string, Call> writes_;  ///< the clients' writes, keyed by their encoding
   std::map<RangeId, Range> ranges_;
 };
 

@@ -77,7 +77,7 @@ Operation Clients::draw_operation(std::uint64_t key, const Descriptor& range) {
   if (choice < (mode_ == Mode::hot ? 60 : 35)) {
     return draw_read(key, range);
   }
-  // An erasure is made unique by a key that never exists.
+  // The checker needs all writes to differ, so each erasure includes a unique key that never exists.
   const std::string unique = "#" + std::to_string(++numbers_);
   if (!random_.chance(mode_ == Mode::emptying ? 9 : mode_ == Mode::filling ? 0 : 2, 10)) {
     if (choice >= 85) {
@@ -116,7 +116,7 @@ Operation Clients::draw_read(std::uint64_t key, const Descriptor& range) {
   }
 }
 
-/// `first`, and often some of the next keys. Rarely one of them is outside the range.
+/// Returns the key `first`, and often a few of the following keys. Occasionally a key is outside the range.
 std::vector<Buffer> Clients::draw_keys(std::uint64_t first, const Descriptor& range) {
   std::vector<Buffer> keys{buffer_of(first)};
   for (std::uint64_t key = first + random_.between(1, 3); key < kKeys && random_.chance(1, 2);

@@ -18,7 +18,7 @@
 namespace quorate::ranges::simulated {
 
 inline constexpr std::uint64_t kKeys = 80;
-/// "k07"; key 0 is the empty one. The number must be below kKeys.
+/// The key with this number, such as "k07". Key 0 is the empty key. The number must be below kKeys.
 [[nodiscard]] std::string key_of(std::uint64_t number);
 
 class Clients final : public Workload {
@@ -38,7 +38,7 @@ class Clients final : public Workload {
     Checker::Call call = 0;
     Request request;
     NodeId server;
-    std::optional<std::size_t> client{};  ///< unset if it belongs to the backup
+    std::optional<std::size_t> client{};  ///< the client that sent the request; unset for a backup request
     Ticket ticket = 0;
     std::vector<Pair> pages{};
   };

@@ -11,7 +11,7 @@ namespace quorate::ranges::simulated {
 
 std::vector<Pair> stored_pairs(const RangeStateMachine& state_machine) {
   const Descriptor& range = state_machine.state().descriptor;
-  // Skip partly absorbed keys.
+  // Skip the keys that an unfinished merge has already copied from its source.
   const ByteView end = state_machine.state().is_reserved() ? ByteView(range.end) : ByteView();
   std::vector<Pair> pairs;
   for (const auto cursor = state_machine.records().scan({}, end, {}); cursor->valid(); cursor->next()) {
@@ -48,7 +48,7 @@ Cluster::Cluster(const sim::RunSettings& settings, ServerOptions options, sim::R
       options_(std::move(options)),
       core_checks_(*this, settings) {}
 
-Cluster::~Cluster() { servers_.clear(); }  // they use the checks
+Cluster::~Cluster() { servers_.clear(); }  // destroy the servers first: they use the checkers
 
 // ---- servers --------------------------------------------------------------------------------------------
 

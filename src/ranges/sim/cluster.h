@@ -30,7 +30,7 @@ class Cluster final : public sim::FleetOf<Server> {
   Cluster(const sim::RunSettings& settings, ServerOptions options, sim::Random random, sim::RunResult& result);
   ~Cluster() override;
 
-  /// Adds a stopped server. It must be among `members`.
+  /// Adds a server without starting it. Its id must be among `members`.
   Server& add_server(std::span<const NodeId> members, bool is_initial_member);
 
   [[nodiscard]] const sim::RunSettings& settings() const { return settings_; }
@@ -46,7 +46,7 @@ class Cluster final : public sim::FleetOf<Server> {
   [[nodiscard]] std::vector<const RangeState*> present() const;
   /// True if each key space has a range.
   [[nodiscard]] bool has_first_ranges() const;
-  /// Detects the events in which a node gives up data.
+  /// Schedules a copy check (RG-6) after each trace event in which a node discards data.
   void trace(const TraceEvent& event) override;
   /// Fails the run unless `wrong` is empty.
   void check(const std::string& wrong);
@@ -57,16 +57,16 @@ class Cluster final : public sim::FleetOf<Server> {
   /// Describes all replicas, one per line.
   [[nodiscard]] std::string describe() const;
 
-  /// A range has just split, or done a step of a merge or a move, on this server.
+  /// Called when a range has just split, or done a step of a merge or a move, on the given server.
   std::function<void(Server&)> on_range_changed;
-  /// The first replica has applied a transactional operation.
+  /// Called when a transactional write is applied for the first time, on any replica.
   std::function<void(const mvcc::Operation&, const Reply&)> on_transactional_write;
   std::function<void(Server&)> on_process_ended;
 
  private:
   struct Watcher;
 
-  /// Schedules the check after the current event. If `range` is none, checks all ranges.
+  /// Schedules the copy check (RG-6) to run after the current event. If `range` is none, checks all ranges.
   void check_copies_soon(RangeId range);
   void check_copies(std::uint64_t);
   void on_ended(sim::Server& server) override;

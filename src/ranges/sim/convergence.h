@@ -8,9 +8,10 @@
 
 namespace quorate::ranges::simulated {
 
-/// Each range has a leader.
+/// Checks that each range has a leader.
 [[nodiscard]] std::string missing_leader(Cluster& cluster);
 
+/// Checks that the cluster has converged:
 /// - Each range has all its voters, on servers that run and are not drained. No merge or move is in progress.
 /// - Its replicas are equal, repaired and quiesced.
 /// - Each range table has exactly the ranges' own descriptors, and placement has no steps.

@@ -34,10 +34,10 @@ bool CopyCheck::has(const Server& server, RangeId range, LogIndex index) {
   }
   const auto origin = origins_.find(range);
   if (origin == origins_.end()) {
-    return index <= LogIndex(1);  // the voters bootstrap it themselves
+    return index <= LogIndex(1);  // a range without a parent is bootstrapped by its voters
   }
   if (!status && std::ranges::binary_search(server.node().groups_with_records(), group_of(range))) {
-    return true;  // it was just created, and starts at the end of the loop iteration
+    return true;  // the child was just created, and its replica starts at the end of the loop iteration
   }
   const auto [parent, split] = origin->second;
   const RangeStateMachine* state_machine = server.state_machine_of(parent);

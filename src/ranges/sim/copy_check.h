@@ -22,7 +22,7 @@ class CopyCheck {
   explicit CopyCheck(const sim::FleetOf<Server>& fleet) : fleet_(fleet) {}
 
   void on_command_applied(const AppliedCommand& applied);
-  /// Call it between two events. Empty if the rule holds.
+  /// Returns the violation, or an empty text if the rule holds. Call it only between simulator events.
   [[nodiscard]] std::string check(const Descriptor& range);
 
  private:

@@ -14,9 +14,9 @@ namespace quorate::ranges::simulated {
 [[nodiscard]] std::string text_of(RangeId range);
 [[nodiscard]] std::string text_of(NodeId node);
 [[nodiscard]] std::string text_of(std::span<const NodeId> nodes);
-/// The key with which a range begins; an encoded one is decoded.
+/// The text of a range bound. The bound of a transactional range is decoded first.
 [[nodiscard]] std::string bound_text(ByteView bound);
-/// "r7 v3 [k10,k25) voters n1,n2,n4"
+/// For example: "r7 v3 [k10,k25) voters n1,n2,n4"
 [[nodiscard]] std::string text_of(const Descriptor& range);
 [[nodiscard]] std::string text_of(const RangeState& state);
 [[nodiscard]] std::string text_of(std::span<const Pair> pairs);

@@ -71,7 +71,8 @@ std::vector<const KeyHistory::Keys::value_type*> KeyHistory::between(ByteView fr
   return found;
 }
 
-/// Removes the first of `pairs` if it is this key's. False if that pair is wrong or missing.
+/// Matches `key` against the first of `pairs`, and consumes that pair if it has this key. Returns false if the pair
+/// contradicts the history, or is missing although the key must exist.
 bool KeyHistory::take(const Keys::value_type& key, Moment at, Clocks clocks, bool keys_only,
                       std::span<const Pair>& pairs) {
   const Version& version = version_at(key.second, at);

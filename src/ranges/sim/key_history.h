@@ -17,7 +17,7 @@
 
 namespace quorate::ranges::simulated {
 
-/// The state after this many steps.
+/// A point in the history, identified by the number of steps before it.
 using Moment = std::size_t;
 
 /// Bounds for the clocks that may have decided whether a key has expired.
@@ -42,7 +42,7 @@ class KeyHistory {
   /// True if a lookup of `keys` at that moment may find exactly `pairs`.
   [[nodiscard]] bool fits(Moment at, Clocks clocks, std::span<const Buffer> keys, std::span<const Pair> pairs) const;
   [[nodiscard]] bool fits(Moment at, Clocks clocks, const Scan& scan, std::span<const Pair> pairs) const;
-  /// Also true if it is uncertain which keys have expired.
+  /// True if `digest` is the interval's checksum at that moment, or if it is uncertain which keys have expired.
   [[nodiscard]] bool fits(Moment at, Clocks clocks, const Checksum& interval, const Digest& digest) const;
   /// The keys and values of the interval, for a violation message.
   [[nodiscard]] std::string describe(Moment at, ByteView from, ByteView to) const;

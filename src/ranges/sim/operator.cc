@@ -38,7 +38,8 @@ std::string command_text(const AdminCommand& command) {
                                          : "move " + text_of(step.range) + " to " + text_of(step.voters);
 }
 
-/// The merge of the two adjacent ranges on this server with the smallest source. `voters` are the target's voters.
+/// Picks two adjacent ranges on this server to merge, preferring the smallest source range. The result's `voters` are
+/// the target's voters.
 std::optional<Step> merge_on(const Server& server) {
   std::optional<Step> merge;
   std::uint64_t min = UINT64_MAX;
@@ -218,7 +219,7 @@ void Operator::replace_server(Server& server) {
            std::ranges::all_of(health::check_services(added.node().health().report()),
                                [](const health::ServiceCheck& one) { return one.failure.empty(); });
   };
-  // A script may probe at any moment, so the first moments are probed after each event.
+  // A real script may probe readiness at any moment, so for the first election timeout, probe after every event.
   cluster_.run_until(cluster_.election_timeout(), is_ready);
   retry("see " + text_of(id) + " become ready", [&](const Server&) { return is_ready(); });
   for (const KeySpace* key_space : is_ready() ? added.key_spaces() : std::vector<KeySpace*>()) {
@@ -264,7 +265,8 @@ void Operator::remove_server(Server& leaving) {
     if (!is_removed && &server != &leaving) {
       for (const KeySpace* key_space : server.key_spaces()) {
         for (const NodeView& node : key_space->nodes()) {
-          if (node.is_draining != (node.id == leaving.id())) {  // the others must take its replicas
+          // Drain only the leaving node, so that all other nodes can take its replicas.
+          if (node.is_draining != (node.id == leaving.id())) {
             send(server, DrainCommand{node.id, !node.is_draining}, key_space->options().kind);
           }
         }
@@ -273,8 +275,8 @@ void Operator::remove_server(Server& leaving) {
     }
     return is_removed;
   });
-  // Another group may keep its vote a little longer. Then it learns of its removal, and exits. But it would wait
-  // forever for a lost successor, so the operator stops it after some time.
+  // The removed server may remain a voter in another group a little longer, until it learns of its removal and exits.
+  // If its successor is lost it would wait forever, so the operator stops the server after some time.
   const Instant switch_off_at = cluster_.now() + kElectionTimeoutsForAChange / 2 * cluster_.election_timeout();
   for (const KeySpaceOptions& options : cluster_.key_space_options()) {
     retry("see " + text_of(leaving.id()) + " leave the directory", [&](Server& server) {
@@ -322,7 +324,8 @@ void Operator::lose(Server& server) {
 }
 
 void Operator::lose_two_servers() {
-  // A survivor that was down has missed splits and merges. One that has crashed has its last writes only in its log.
+  // Set up two hard cases for recovery: a survivor that was down and has missed splits and merges, and survivors that
+  // have crashed and have their last writes only in their logs.
   Server* const away = random_.chance(2, 3) ? cluster_.any_server(random_) : nullptr;
   std::vector<NodeId> victims;
   if (away != nullptr) {

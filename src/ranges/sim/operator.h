@@ -25,10 +25,10 @@ class Operator {
   void start(Duration time);
   /// Adds a server, drains and removes one, or replaces one. Once per run, a server may be lost permanently.
   void change_servers();
-  /// A range splits while one voter is down. A second one crashes with the split in its log. They return one after the
-  /// other, and the first does not reach the range table's leader for a while.
+  /// Splits a range while follower A is down, then crashes follower B, which has the split in its log. Restarts A and
+  /// then B. For a while, A receives messages only from the range's leader.
   void let_voters_miss_split();
-  /// Two servers are lost permanently. The operator replaces the ranges that have no majority without them.
+  /// Destroys two servers permanently, then runs unsafe recovery on the ranges that have lost their majority.
   void lose_two_servers();
 
  private:
@@ -45,7 +45,7 @@ class Operator {
   void remove_server(Server& server);
   void lose(Server& server);
   [[nodiscard]] bool can_lose_one() const;
-  /// The members that this server knows as committed; empty during a change.
+  /// The committed cluster members as seen by `server`; empty during a membership change.
   [[nodiscard]] static std::vector<NodeId> members_at(const Server& server);
   void request_change(const Server& server, const service::MemberChange& change);
   void on_response(std::uint64_t, const service::Response& response);

@@ -22,7 +22,7 @@ constexpr int kTimeForLeaders = 40;
 constexpr int kTimeToConverge = 150;
 struct PhaseTimes {
   int with_faults;
-  int without_clients;  ///< the last faults hit quiesced ranges
+  int without_clients;  ///< the end of the fault phase has no clients, so that faults hit quiesced ranges
   int to_stay_converged;
 };
 
@@ -31,7 +31,8 @@ PhaseTimes times_of(const sim::RunSettings& settings) {
   return settings.services == sim::Services::ranges ? PhaseTimes{25, 4, 4} : PhaseTimes{16, 1, 1};
 }
 
-/// Some faults cannot be combined. For example, a log whose end is uncertain needs responses from all voters.
+/// The kind of a run. There are several kinds because some faults cannot be combined. For example, a log whose end is
+/// uncertain needs responses from all voters.
 enum class Kind : std::uint8_t {
   fixed_servers,     ///< disks write their sectors in any order
   changing_servers,  ///< servers are added, removed and lost
@@ -87,7 +88,7 @@ ServerOptions draw_options(const sim::RunSettings& settings) {
     key_space.chooses_voters = false;
   }
   key_space.kind = KeySpaceKind::transactional;
-  key_space.placement.range_max_bytes *= 8;  // a key has old versions too
+  key_space.placement.range_max_bytes *= 8;  // leave room for old MVCC versions
   key_space.placement.merge_max_bytes *= 6;
   options.key_spaces.push_back(key_space);
 
@@ -211,7 +212,8 @@ class RangeRun {
     cluster_.schedule(timeout(), Callback<>::to<&RangeRun::audit_later>(this));
   }
 
-  /// Waits until nothing has been `missing` for `stays` election timeouts.
+  /// Runs until `missing` has returned an empty text for `stays` election timeouts in a row. Fails the run if something
+  /// is still missing after `limit` election timeouts.
   void await(const std::string& what, int limit, int stays, const std::function<std::string()>& missing) {
     const Instant end = cluster_.now() + limit * timeout();
     for (Instant since = cluster_.now(); !cluster_.has_failed(); cluster_.run_for(timeout() / 2)) {

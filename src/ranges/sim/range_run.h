@@ -10,7 +10,7 @@ namespace quorate::ranges::simulated {
 
 /// The settings for sim::run(). The protocol must support quiescing.
 [[nodiscard]] sim::RunSettings range_settings(std::uint64_t seed, consensus::CoreFactory factory);
-/// Likewise, with a transactional key space. Some runs have a raw one too.
+/// Like range_settings(), for a run with a transactional key space. Some of these runs also have a raw key space.
 [[nodiscard]] sim::RunSettings transaction_settings(std::uint64_t seed, consensus::CoreFactory factory);
 
 }  // namespace quorate::ranges::simulated

@@ -20,15 +20,15 @@ struct Logged {
 
 class RecoveryCheck {
  public:
-  /// A survivor has the keys of `range` as they were at that moment.
+  /// Records that a surviving replica has the keys of `range` as of the moment `at`.
   void add(const Descriptor& range, Moment at) { copies_.push_back({range, at}); }
-  /// A survivor's log has this command, which no replica has applied. A recovery may apply it.
+  /// Records a command in a survivor's log that no replica has applied. Recovery may or may not apply it.
   void add(const Logged& uncertain) { uncertain_.push_back(uncertain); }
 
-  /// The violation, or an empty text.
+  /// Checks the initial `pairs` of a replacement range against RG-7. Returns the violation, or an empty text.
   [[nodiscard]] std::string check(const Descriptor& replacement, std::span<const Pair> pairs, const KeyHistory& keys,
                                   Clocks clocks) const;
-  /// Makes the values of the uncertain commands known, so that the replacement may have them.
+  /// Adds the values of the unapplied commands to `keys`, so that the checker accepts them in the replacement range.
   void put_uncertain(const Descriptor& replacement, KeyHistory& keys) const;
 
  private:

@@ -9,7 +9,7 @@ Routes::Routes(Cluster& cluster, KeySpaceKind kind, sim::Random& random)
 
 std::optional<Route> Routes::find(std::size_t client, const std::string& key) {
   if (!old_routes_.empty() && random_.chance(1, 12)) {
-    // Its range may have merged away, and its leader may be deposed.
+    // Use an old route, whose range may have been merged away and whose leader may be deposed.
     const Route& old = old_routes_[random_.between(0, old_routes_.size() - 1)];
     if (old.range.contains(key) || random_.chance(1, 4)) {
       return old;

@@ -24,17 +24,17 @@ class Routes {
   Routes(Cluster& cluster, KeySpaceKind kind, sim::Random& random);
 
   [[nodiscard]] std::size_t any_client() { return random_.between(0, caches_.size() - 1); }
-  /// From the client's cache, or else from any server. Sometimes returns a stale route, which may not even contain the
-  /// key.
+  /// Looks up the route for `key` in the client's cache, or else asks a random server. Sometimes returns a stale route,
+  /// which may not even contain the key.
   [[nodiscard]] std::optional<Route> find(std::size_t client, const std::string& key);
-  /// `server` has not served the client's request to `range`.
+  /// Updates the client's cache after `server` has rejected its request to `range`.
   void on_refused(std::size_t client, RangeId range, NodeId server, const Reply& reply);
 
  private:
   Cluster& cluster_;
   const KeySpaceKind kind_;
   sim::Random& random_;
-  std::vector<std::map<std::string, Route>> caches_;  ///< of each client, by first key
+  std::vector<std::map<std::string, Route>> caches_;  ///< one cache per client, keyed by start key
   std::vector<Route> old_routes_;                     ///< every route that a client has had
 };
 

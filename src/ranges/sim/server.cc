@@ -73,7 +73,8 @@ Status Server::open() {
 
 void Server::close() {
   process_.reset();
-  // The records keep a prefix of the batches that were not flushed. The real engine usually keeps none.
+  // Simulate a crash of the record store: a random prefix of the unflushed batches survives. In the real storage
+  // engine, usually none do.
   directory_.records->crash(random_.chance(1, 2) ? 0 : random_.between(0, directory_.records->unflushed()));
 }
 

@@ -38,11 +38,11 @@ class Server final : public sim::Server {
   [[nodiscard]] const std::vector<KeySpace*>& key_spaces() const;
   [[nodiscard]] KeySpace& key_space(KeySpaceKind kind = KeySpaceKind::raw) const;
   [[nodiscard]] Transactions& transactions() const;
-  /// Its replicas in all key spaces, ascending.
+  /// The server's replicas in all key spaces, sorted by range id.
   [[nodiscard]] std::vector<const RangeStateMachine*> state_machines() const;
-  /// Null if it has no replica of the range.
+  /// Null if the server has no replica of the range.
   [[nodiscard]] const RangeStateMachine* state_machine_of(RangeId range) const;
-  /// Nothing if it has no replica of the range.
+  /// Returns nullopt if the server has no replica of the range.
   [[nodiscard]] std::optional<consensus::CoreStatus> status_of(RangeId range) const;
 
  private:

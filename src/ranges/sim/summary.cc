@@ -14,7 +14,7 @@ constexpr std::uint64_t kRunsForAllFaults = 1000;
 struct Counted {
   std::string_view trace_point;
   std::string_view name;
-  std::uint64_t from_runs;  ///< a search of this many runs must have reached it
+  std::uint64_t from_runs;  ///< a search with at least this many runs must reach the trace point
 };
 struct SummaryLine {
   std::string title;

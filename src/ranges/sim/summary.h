@@ -1,5 +1,6 @@
 #pragma once
-// The events that a search with ranges has tested. `services` is sim::Services::ranges or transactions. Pure functions.
+// Coverage statistics of a search (a series of simulation runs) with ranges. `services` is sim::Services::ranges or
+// transactions. Pure functions.
 
 #include <string>
 #include <vector>
@@ -10,7 +11,7 @@ namespace quorate::ranges::simulated {
 
 /// How often the ranges split, merged and moved, and so on. With transactions, two more lines count their events.
 [[nodiscard]] std::string summary_of(const sim::SearchStats& search, sim::Services services);
-/// The events that never happened, although the search was long enough for it.
+/// The coverage gaps: events that never happened, although the search had enough runs to expect them.
 [[nodiscard]] std::vector<std::string> untested(const sim::SearchStats& search, sim::Services services);
 
 }  // namespace quorate::ranges::simulated

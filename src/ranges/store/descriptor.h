@@ -5,7 +5,7 @@
 //   1. A range never changes its first key: the left part of a split keeps the id, and a merge grows the left range.
 //   2. The version of the range that contains a given key increases with each split and each merge. So of two
 //      descriptors that overlap, the one with the greater version is the later one.
-// Values.
+// Plain value types.
 
 #include <cstdint>
 #include <optional>
@@ -17,13 +17,13 @@
 
 namespace quorate::ranges {
 
-/// Increasing, and never reused. TiKV's clients see it as the region id.
+/// Range ids increase and are never reused. TiKV's clients see a range id as the region id.
 using RangeId = StrongId<struct RangeIdKind>;
 
 /// The group ids of ranges are above this value.
 inline constexpr std::uint64_t kRangeGroups = 1ULL << 32;
 [[nodiscard]] constexpr GroupId group_of(RangeId range) { return GroupId(kRangeGroups + range.value()); }
-/// None if `group` is not a range's group.
+/// The range whose consensus group is `group`. None if `group` is not a range's group.
 [[nodiscard]] constexpr RangeId range_of(GroupId group) {
   return group.value() / kRangeGroups == 1 ? RangeId(group.value() - kRangeGroups) : RangeId();
 }
@@ -53,15 +53,15 @@ struct Descriptor {
   std::vector<NodeId> voters{};    ///< ascending; during a joint change, the old and the new voters
   std::vector<NodeId> learners{};  ///< ascending
   bool is_joint = false;
-  LogIndex members_index{};      ///< log index that set the members; 1 for the initial members
-  bool is_manual_split = false;  ///< only an operator merges this range into its left neighbour
+  LogIndex members_index{};      ///< index of the log entry that set the members; 1 for the initial members
+  bool is_manual_split = false;  ///< created by a manual split, so never merged into its left neighbour automatically
 
   [[nodiscard]] bool contains(ByteView key) const { return key >= start && (end.empty() || key < end); }
   [[nodiscard]] bool has_voter(NodeId node) const;
   [[nodiscard]] bool has_member(NodeId node) const;
   /// True if no membership change is in progress.
   [[nodiscard]] bool is_steady() const { return learners.empty() && !is_joint; }
-  /// `other` must describe the same range.
+  /// True if this descriptor is newer than `other`, which must describe the same range.
   [[nodiscard]] bool is_later_than(const Descriptor& other) const {
     return version > other.version || members_index > other.members_index;
   }
@@ -70,7 +70,7 @@ struct Descriptor {
 
 /// Layout: docs/internals/formats/ranges.md.
 [[nodiscard]] std::string encode_descriptor(const Descriptor& descriptor);
-/// Nothing if the bytes are malformed.
+/// Returns nullopt if the bytes are malformed.
 [[nodiscard]] std::optional<Descriptor> decode_descriptor(ByteView bytes);
 
 }  // namespace quorate::ranges

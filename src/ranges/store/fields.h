@@ -207,7 +207,7 @@ template <class... Kinds>
 void describe(Encoder& field, const std::variant<Kinds...>& one, std::uint32_t first = 1) {
   std::visit([&](const auto& kind) { field(first + static_cast<std::uint32_t>(one.index()), kind); }, one);
 }
-/// True if the current field is one of the variant's.
+/// Decodes the current field into `one` and returns true if its number belongs to an alternative of the variant.
 template <std::uint32_t kPlace = 0, class... Kinds>
 bool describe(Decoder& field, std::variant<Kinds...>& one, std::uint32_t first = 1) {
   if (field.number() == first + kPlace) {
@@ -221,9 +221,10 @@ bool describe(Decoder& field, std::variant<Kinds...>& one, std::uint32_t first =
   }
 }
 
-// ---- messages that both requests and records contain
+// ---- messages that appear in both requests and stored records
 
-/// Adds fields to the enclosing message, numbered from `first`. They take no space in a raw range.
+/// Adds the fields of `gc_state` to the enclosing message, numbered from `first`. In a raw range they are all zero, so
+/// they take no space.
 void describe_gc_state(auto& field, Is<mvcc::GcState> auto& gc_state, std::uint32_t first) {
   field(first, gc_state.txn_safe_point);
   field(first + 1, gc_state.safe_point);

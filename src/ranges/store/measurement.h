@@ -17,7 +17,7 @@ namespace quorate::ranges {
 
 struct Measurement {
   std::uint64_t version = 0;  ///< the range's version when the scan began
-  /// If more keys have expired than one command may erase, `next_expiry_s` is in the past.
+  /// The command to propose. Its `next_expiry_s` is in the past if more keys have expired than one command may erase.
   Measured measured{};
   /// Keys that divide the range evenly into parts of at most about `part_bytes`. Empty if no split is needed.
   std::vector<Buffer> split_keys{};

@@ -2,7 +2,7 @@
 // One forward cursor over several kinds of a range's records, ordered by key without the prefix.
 //
 // A transactional range stores each kind of record separately. Through this cursor, all records of a user key are
-// adjacent. No two parts have the same key. A reader thread may use it.
+// adjacent. No key appears in two of the underlying cursors. The cursor may be used on a reader thread.
 
 #include <memory>
 #include <utility>
@@ -40,7 +40,7 @@ class MergedCursor final : public env::RecordCursor {
   static ByteView order_of(const env::RecordCursor& part) { return part.key().substr(records::kPrefixBytes); }
 
   const std::vector<std::unique_ptr<env::RecordCursor>> parts_;
-  mutable env::RecordCursor* first_ = nullptr;  ///< the part with the current record; valid() finds it
+  mutable env::RecordCursor* first_ = nullptr;  ///< the cursor that is positioned on the current record; set by valid()
 };
 
 }  // namespace quorate::ranges

@@ -32,7 +32,8 @@ class PairCursor final : public env::RecordCursor {
     Buffer value;  ///< empty if the pair is erased; a pair's record is never empty
   };
 
-  /// `changes` and `stored` have the same order. `selected`: the intervals of `stored`, if the cursor may jump.
+  /// `changes` and `stored` must be sorted in the same direction. `selected` lists the intervals that `stored` covers,
+  /// and is needed only for jump_to().
   PairCursor(std::unique_ptr<env::RecordCursor> stored, std::vector<Change> changes, const PairFilter& filter,
              std::vector<env::Selection::Interval> selected = {})
       : stored_(std::move(stored)),
@@ -46,7 +47,7 @@ class PairCursor final : public env::RecordCursor {
   [[nodiscard]] ByteView value() const override { return at_.value; }
   void next() override;
   [[nodiscard]] Status status() const override;
-  /// Always false after a few hundred records, so that a long scan moves off the loop.
+  /// Returns false after a few hundred records even if they are cached, so that a long scan moves off the loop.
   [[nodiscard]] bool is_cached() override { return settle(false); }
   void jump_to(const env::Selection::Interval& interval) override;
 
@@ -55,8 +56,8 @@ class PairCursor final : public env::RecordCursor {
     bool is_settled = false;
     ByteView key{};  ///< empty at the end
     ByteView value{};
-    bool uses_stored = false;  ///< the current stored record has `key`
-    bool uses_change = false;  ///< the current change has `key`
+    bool uses_stored = false;  ///< `stored_` is positioned on `key`
+    bool uses_change = false;  ///< `changes_[change]` is a change of `key`
     std::size_t change = 0;
     std::size_t steps = 0;
     bool is_malformed = false;

@@ -22,7 +22,8 @@ constexpr std::size_t kGarbagePageBytes = 256U << 10;
 /// Separates the view ids of nodes that start at the same time. Odd, so that no bit of the node id is lost.
 constexpr std::uint64_t kDistanceOfNodes = (1ULL << 32) + 1;
 constexpr std::size_t kMaxHeldBytes = 128U << 20;
-/// A page holds at least one pair, which may be megabytes. Its size is accounted only when it reaches the loop.
+/// Limits concurrent page reads to bound memory: a page holds at least one pair, which may be megabytes, and its actual
+/// size is accounted only when the page reaches the loop.
 constexpr std::size_t kMaxClientPagesAtOnce = 32;
 constexpr std::size_t kMaxDumpViews = 64;
 constexpr Duration kDumpViewLifetime = std::chrono::seconds(30);
@@ -124,7 +125,7 @@ void add_to_digest(const env::RecordPage& page, Digest& digest) {
   });
 }
 
-/// On entry, `reply` holds the range's GC state.
+/// Turns `page` into the reply to an Export. On entry, `reply` holds the range's GC state.
 void export_page(env::RecordPage page, Reply& reply) {
   const Buffer block = Buffer::adopt(std::move(page.bytes));
   records::Exported exported{.gc_state = reply.transactional().gc_state};
@@ -187,7 +188,8 @@ void RangeReader::read(const RangeStateMachine& state_machine, Request request, 
 
 bool RangeReader::read_inline(Read& read) {
   constexpr std::size_t kBytesOfARecord = 128;      // finding a record costs as much as copying this many bytes
-  constexpr std::size_t kBytesOfAMiss = 16U << 10;  // the cursor may have skipped many records
+  // Extra cost of an unfinished read: it may have skipped many records.
+  constexpr std::size_t kBytesOfAMiss = 16U << 10;
   if (inline_timer_.is_armed()) {
     return false;
   }
@@ -225,13 +227,13 @@ bool RangeReader::begin(const RangeStateMachine& state_machine, Read& read) {
 
 void RangeReader::read_next_page(std::uint64_t number, Read& read) {
   const Operation& operation = read.request.operation;
-  // The loop computes a checksum, so its pages are small too.
+  // A checksum is computed on the loop, so a Checksum request also uses small pages.
   const bool is_small = is_short_read(read.request) || std::holds_alternative<Checksum>(operation);
   const bool is_pass = read.request.transactional<mvcc::FindGarbage>() != nullptr;
   const std::size_t page_bytes = std::min(page_bytes_, is_small  ? kClientPageBytes
                                                        : is_pass ? kGarbagePageBytes
                                                                  : kPageBytes);
-  // Most gets have one small value, and many of them may wait.
+  // Reserve less memory for a get: most return one small value, and many may be waiting at once.
   const bool is_get = std::holds_alternative<Get>(operation) || read.request.transactional<mvcc::Get>() != nullptr;
   read.held_bytes = (is_get ? page_bytes / 8 : page_bytes) + read.request.size_bytes() +
                     static_cast<std::size_t>(read.reply_bytes) + read.reply.pairs.capacity() * sizeof(Pair);

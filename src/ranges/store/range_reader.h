@@ -1,5 +1,5 @@
 #pragma once
-// Serves the reads of all ranges on a node, from the record store and the unwritten changes.
+// Serves the reads of all ranges on a node, from the record store and the changes not yet written to it.
 //
 // Invariants:
 //   1. A read checks the range's version against the same state that it reads. It captures that state when it begins,
@@ -49,9 +49,9 @@ class RangeReader {
     Reply reply{};
     std::shared_ptr<mvcc::Reply> txn_reply{};  ///< mutable alias of `reply.txn_reply`
     std::uint64_t reply_bytes = 0;             ///< keys and values
-    std::size_t held_bytes = 0;                ///< its share of `held_bytes_`
+    std::size_t held_bytes = 0;                ///< this read's share of `held_bytes_`
   };
-  /// A dump between two pages.
+  /// The state of a dump, kept until the client requests the next page.
   struct View {
     Cursor cursor;
     Descriptor range;
@@ -94,8 +94,8 @@ class RangeReader {
   std::map<std::uint64_t, View> views_;
   std::map<std::uint64_t, Measuring> measurings_;
   std::size_t held_bytes_ = 0;    ///< memory used by `reads_`
-  std::size_t inline_bytes_ = 0;  ///< cost of read_inline() since the budget was renewed
-  /// Armed while the budget is used up.
+  std::size_t inline_bytes_ = 0;  ///< bytes charged by read_inline() since its budget was last renewed
+  /// Armed while the budget of read_inline() is used up. Renews the budget when it fires.
   env::Timer inline_timer_{loop_, Callback<>::to<&RangeReader::renew_inline_budget>(this)};
 };
 

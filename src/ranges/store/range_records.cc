@@ -102,7 +102,7 @@ void RangeRecords::update_index() const {
       continue;
     }
     if (at != last_changes_.end() && at->first == op.key.view()) {
-      at = last_changes_.erase(at);  // its key points into the earlier change
+      at = last_changes_.erase(at);  // the old map key points into the earlier change, so replace the entry
     }
     last_changes_.emplace_hint(at, op.key.view(), indexed_);
   }
@@ -180,7 +180,8 @@ std::unique_ptr<env::RecordCursor> RangeRecords::scan(records::Kind kind, ByteVi
   env::Selection::Interval whole = records::interval_of(space_, kind, from, to);
   std::vector<PairCursor::Change> changed;
   const auto copy_changes = [&](auto at, auto end) {
-    // The scan ends at its limit, so later changes do not matter. Only pairs without a TTL are certain to count.
+    // Copy only enough changes to reach the scan's limit. Count only pairs without a TTL, because the others may have
+    // expired.
     for (std::uint64_t counted = 0; at != end && counted < filter.limit; ++at) {
       const Op& op = change(at->second);
       changed.push_back({op.key, op.value});

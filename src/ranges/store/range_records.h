@@ -43,7 +43,7 @@ class RangeRecords {
   /// their bytes.
   std::size_t collect(std::uint64_t mark, env::RecordBatch& batch);
 
-  /// The value of a pair's record, expired or not. See env::RecordStore::get().
+  /// Looks up the record of `key`, even if the pair has expired. See env::RecordStore::get().
   [[nodiscard]] env::Lookup get(ByteView key, Callback<> ready) const;
   /// See env::RecordStore::prefetch().
   void prefetch(std::span<const ByteView> keys) const;
@@ -64,7 +64,8 @@ class RangeRecords {
   }
   [[nodiscard]] records::Kind kind_for(ByteView key) const;
   void update_index() const;
-  /// The last change of the record, or any erasure if it is erased; null if the store is up to date for this record.
+  /// The last unwritten change of the record. If an erase_range() has erased the record, returns an arbitrary range
+  /// erasure. Null if the store is up to date for this record.
   [[nodiscard]] const Op* last_change(ByteView record_key) const;
   /// The parts of `whole` that no unwritten erase_range() covers, ascending.
   [[nodiscard]] std::vector<env::Selection::Interval> without_erased(env::Selection::Interval whole) const;
@@ -76,11 +77,11 @@ class RangeRecords {
   std::uint64_t collected_ = 0;  ///< the number of the first change in `unwritten_`
 
   mutable std::uint64_t indexed_ = 0;  ///< the index covers the changes before this number
-  /// For each record its last put or erasure, unless a later erase_range() covers it. The map key points into that
-  /// change.
+  /// Maps a record key to the number of its last put or erasure, unless a later erase_range() covers the key. The map
+  /// key points into the bytes of that change.
   mutable std::map<ByteView, std::uint64_t> last_changes_;
   mutable Fifo<std::uint64_t> erased_ranges_;
-  mutable env::IntervalSet erased_;  ///< their union; it points into these changes
+  mutable env::IntervalSet erased_;  ///< the union of `erased_ranges_`; points into the bytes of those changes
 };
 
 }  // namespace quorate::ranges

@@ -44,7 +44,7 @@ struct FindKeyOutside {
   const Buffer* operator()(const auto& /*step_of_a_merge*/) const { return nullptr; }
 };
 
-/// Like FindKeyOutside, for plain keys of a transaction.
+/// Like FindKeyOutside, for the unencoded user keys of a transactional operation.
 std::optional<ByteView> key_outside(const mvcc::Operation& operation, const Descriptor& range) {
   using Found = std::optional<ByteView>;
   const auto key = [&](ByteView one) { return range.contains(mvcc::encode_key(one)) ? Found() : one; };
@@ -110,7 +110,7 @@ std::optional<Reply> RangeState::refusal_of(const Request& request) const {
     return Reply{.code = ReplyCode::no_replica};
   }
   if (std::holds_alternative<Seal>(request.operation)) {
-    return std::nullopt;  // the sender must learn whether the seal can ever succeed
+    return std::nullopt;  // Seal does its own checks, to tell the sender whether it can ever succeed
   }
   const bool is_export = std::holds_alternative<Export>(request.operation);
   if (is_export && !is_sealed()) {

@@ -1,7 +1,7 @@
 #pragma once
 // A range's state apart from its keys, and the checks that decide whether it accepts a request.
 //
-// Values.
+// Plain value types.
 
 #include <cstdint>
 #include <optional>
@@ -28,19 +28,21 @@ struct RangeEstimates {
   mvcc::GcState gc_state{};        ///< only in a transactional range
 };
 
-/// Equal on all replicas at equal indexes.
+/// The replicated state of a range: identical on all replicas at the same applied index.
 struct RangeState : RangeEstimates {
   Descriptor descriptor{};  ///< its id is none while the replica is uninitialized
   /// The merge in progress. Its source range is sealed, and its target range is reserved.
   std::optional<Merge> merge{};
-  std::string absorbed_to{};  ///< while reserved: the `from` of the next Absorb; initially Merge::source_start
+  /// While the range is reserved for a merge: the `from` key that the next Absorb must have. Starts at
+  /// Merge::source_start.
+  std::string absorbed_to{};
 
   [[nodiscard]] bool is_uninitialized() const { return descriptor.id.is_none(); }
   [[nodiscard]] bool is_sealed() const { return merge && merge->source == descriptor.id; }
   [[nodiscard]] bool is_reserved() const { return merge && merge->target == descriptor.id; }
 
-  /// The error reply if the request is invalid, is for another version, has a key outside the range, or the range is
-  /// sealed.
+  /// Returns an error reply if the request is invalid, is for another version, has a key outside the range, or the
+  /// range is sealed.
   [[nodiscard]] std::optional<Reply> refusal_of(const Request& request) const;
   /// A reply that carries the descriptor.
   [[nodiscard]] Reply reply_with(ReplyCode code) const { return {.code = code, .ranges = {descriptor}}; }

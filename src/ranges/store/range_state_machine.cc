@@ -55,7 +55,7 @@ struct RangeStateMachine::Reading {
   group::CommandHeader header;
   Request request;
   std::vector<Buffer> values{};                ///< the record values read so far
-  std::optional<mvcc::Workspace> workspace{};  ///< instead of `values`, for a transaction. It points into `request`
+  std::optional<mvcc::Workspace> workspace{};  ///< replaces `values` for a transactional write; points into `request`
   std::size_t prefetched = 0;                  ///< approximate number of records prefetched ahead
 };
 
@@ -80,7 +80,7 @@ void RangeStateMachine::bootstrap(const Descriptor& range, const Inheritance* pa
     static_cast<RangeEstimates&>(first) = pairs->estimates;
     first.changed_bytes += first.size_bytes;
     if (first.gc_state.locks != 0) {
-      first.gc_state.newest_lock = mvcc::kLatest;  // a stale replica may have locks that the safe point has passed
+      first.gc_state.newest_lock = mvcc::kLatest;  // a stale replica may have locks below the safe point
     }
   }
   first.descriptor = range;

@@ -25,24 +25,26 @@
 
 namespace quorate::ranges {
 
-/// The kind of each command; its bytes are an encoded Request.
+/// The command kind of all commands in a range's log. The payload is an encoded Request.
 inline constexpr std::uint8_t kRequestCommand = 1;
 
-/// Called from inside the state machine, so it must not call the state machine's mutating functions.
+/// Receives the events of a RangeStateMachine. The callbacks run inside the state machine, so they must not call its
+/// mutating functions.
 class RangeObserver {
  public:
   virtual ~RangeObserver() = default;
-  /// A command was applied, successfully or not.
+  /// Called after a command is applied, whether it succeeded or not.
   virtual void on_command_applied(const group::RequestOrigin& origin, Reply reply) = 0;
-  /// The descriptor or the merge has changed, or a snapshot has replaced the state.
+  /// Called when the descriptor or the merge state has changed, or a snapshot has replaced the state.
   virtual void on_changed() = 0;
   /// Called by collect() for each child of the split at `index`. If it returns true, the batch creates the child. If
   /// false, this node already has a replica of the child, and the batch erases the child's keys.
   [[nodiscard]] virtual bool on_split_child(const Descriptor& child, LogIndex index) = 0;
-  /// Called before a split is applied. Returns false if the node cannot create the children yet; it calls `ready`
-  /// later.
+  /// Called before a split is applied. Returns false if the node cannot create the children yet; the observer then
+  /// calls `ready` when the split should be retried.
   [[nodiscard]] virtual bool may_split(const Split& /*split*/, Callback<> /*ready*/) { return true; }
-  /// Called before a snapshot of `later` replaces the state and the log. Returns false if they are still needed.
+  /// Called before a snapshot with the descriptor `later` replaces the state and the log. Returns false if the current
+  /// state and log are still needed.
   [[nodiscard]] virtual bool may_install_snapshot(const Descriptor& /*later*/) { return true; }
 };
 
@@ -56,7 +58,8 @@ class RangeWatcher {
   virtual void on_command_applied(const RangeStateMachine& state_machine, WallTime time, const Request& request,
                                   const Reply& reply) = 0;
   virtual void on_configured(const RangeStateMachine& state_machine) = 0;
-  /// The state was loaded from records, after a restart, a split or a snapshot. It may be uninitialized.
+  /// Called when the state has been loaded from records, after a restart, a split or a snapshot. The replica may be
+  /// uninitialized.
   virtual void on_recovered(const RangeStateMachine& state_machine) = 0;
 };
 
@@ -81,7 +84,7 @@ class RangeStateMachine final : public group::StateMachine {
 
   /// The initial pairs of a range that unsafe recovery creates.
   struct Inheritance {
-    Buffer space;  ///< the prefix of their records
+    Buffer space;  ///< the key prefix under which the pairs are currently stored
     RangeEstimates estimates;
   };
   /// Adds to `batch` the records that create `range` without a split. The range takes over the `pairs` in its interval.
@@ -113,7 +116,7 @@ class RangeStateMachine final : public group::StateMachine {
   /// An applied entry whose changes are not collected yet.
   struct Uncollected {
     records::Applied after{};
-    std::uint64_t mark = 0;  ///< RangeRecords::changes() after it
+    std::uint64_t mark = 0;  ///< RangeRecords::changes() after the entry was applied
     std::vector<RangeState> children{};
   };
   struct Reading;
@@ -138,10 +141,10 @@ class RangeStateMachine final : public group::StateMachine {
   Fifo<Uncollected> uncollected_;
   LogIndex applied_;
   records::Applied collected_;  ///< the state last passed to the record store
-  LogIndex saved_;              ///< durable in the record store up to this index
+  LogIndex saved_;              ///< the state is durable in the record store up to this index
   LogIndex descriptor_index_;   ///< the descriptor and the merge have not changed after this index
   std::uint64_t additional_writes_ = 0;
-  std::unique_ptr<Reading> reading_;  ///< the command that waits for records; it has changed nothing yet
+  std::unique_ptr<Reading> reading_;  ///< the command that is waiting for records from disk; not applied yet
   std::unique_ptr<Loaded> restored_;  ///< the snapshot being received
 };
 

@@ -25,7 +25,7 @@
 
 namespace quorate::ranges::records {
 
-/// The byte after the space's prefix.
+/// The kind of a record: the key byte that follows the prefix of the record space.
 enum class Kind : std::uint8_t { descriptor = 1, applied = 2, pair = 3, history = 4, lock = 5, first_optional = 0x80 };
 
 /// The kinds of records that belong to user keys.
@@ -55,9 +55,10 @@ struct Value {
   ByteView bytes{};
 
   [[nodiscard]] bool is_expired(WallTime now) const { return expiry_ms != 0 && expiry_ms <= now.unix_ms; }
-  /// Rounded up.
+  /// The expiry time in Unix seconds, rounded up.
   [[nodiscard]] std::int64_t expiry_s() const { return (expiry_ms + 999) / 1000; }
-  /// As Pair::ttl_s in a reply. Returns 1 for a value that has expired since a dump's view was taken.
+  /// The remaining TTL, for Pair::ttl_s in a reply. Returns 1 for a value that has expired since a dump's view was
+  /// taken.
   [[nodiscard]] std::uint64_t seconds_left(WallTime now) const {
     return expiry_ms == 0 ? 0
                           : static_cast<std::uint64_t>(std::max<std::int64_t>(expiry_ms - now.unix_ms, 1) + 999) / 1000;
@@ -66,7 +67,7 @@ struct Value {
 
 /// The value that a write at `now` stores.
 [[nodiscard]] Value value_of(const Pair& pair, WallTime now);
-/// Nothing if the record is malformed.
+/// Returns nullopt if the record is malformed.
 [[nodiscard]] inline std::optional<Value> decode_value(ByteView record) {
   std::uint64_t expiry_ms = 0;
   const std::size_t size = codec::read_varint(record, expiry_ms);

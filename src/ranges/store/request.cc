@@ -11,7 +11,7 @@
 namespace quorate::ranges {
 namespace {
 
-/// A page of an Export may end with the largest pair.
+/// Larger than kMaxWriteBytes, because an almost full page of an Export may end with a pair of the maximum size.
 constexpr std::size_t kMaxAbsorbBytes = kMaxWriteBytes + (2U << 20);
 
 std::size_t bytes_of_keys(const std::vector<Buffer>& keys) {
@@ -40,7 +40,7 @@ Status validate_keys(const std::vector<Buffer>& keys) {
   return check_at_most("the request", keys.size(), "keys", kMaxKeys);
 }
 
-/// A client continues a scan with the last key and a zero byte.
+/// A bound may be one byte longer than a key, because a client continues a scan from the last key plus a zero byte.
 Status validate_bounds(const Buffer& from, const Buffer& to) {
   return check_at_most("a bound of the interval", std::max(from.size(), to.size()), "bytes", kMaxKeyBytes + 1);
 }

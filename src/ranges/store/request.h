@@ -2,7 +2,7 @@
 // Requests to one range, and their replies. The same bytes go into the log and to other nodes.
 //
 // Each request names the version of the range for which it was made. It has no effect on any other version.
-// Values. Layout: docs/internals/formats/ranges.md.
+// Plain value types. Layout: docs/internals/formats/ranges.md.
 
 #include <cstddef>
 #include <cstdint>
@@ -23,7 +23,8 @@ namespace quorate::ranges {
 inline constexpr std::size_t kMaxKeyBytes = 8U << 10;
 inline constexpr std::size_t kMaxWriteBytes = 8U << 20;   ///< keys and values of one request together
 inline constexpr std::size_t kMaxReplyBytes = 64U << 20;  ///< keys and values of one reply together
-inline constexpr std::size_t kMaxKeys = 65'536;           ///< per request, which is applied without yielding
+/// The maximum number of keys per request. It is limited because a request is applied without yielding.
+inline constexpr std::size_t kMaxKeys = 65'536;
 
 struct Pair {
   Buffer key{};
@@ -35,11 +36,12 @@ struct Pair {
 
 // ---- reads. In an interval, `to` is exclusive, and empty means the end of the range. `from` must be in the range.
 
-/// Reply::pairs: the keys that exist, in the order of the request.
+/// Returns the keys that exist in Reply::pairs, in the order of the request.
 struct Get {
   std::vector<Buffer> keys{};
 };
-/// Reply::pairs. The interval is clamped to the range. Fewer than `limit` pairs means that the interval is exhausted.
+/// Returns the interval's pairs in Reply::pairs. The interval is clamped to the range. Fewer than `limit` pairs means
+/// that the interval is exhausted.
 struct Scan {
   Buffer from{};
   Buffer to{};
@@ -48,12 +50,13 @@ struct Scan {
   bool is_backward = false;
   bool keys_only = false;
 };
-/// Reply::checksum of the interval, clamped to the range.
+/// Returns the checksum of the interval in Reply::checksum. The interval is clamped to the range.
 struct Checksum {
   Buffer from{};
   Buffer to{};
 };
-/// Reply::pairs: the next page (about 1 MiB) of a point-in-time view of the range. Reply::view continues it.
+/// Returns the next page (about 1 MiB) of a point-in-time view of the range in Reply::pairs. To get the following page,
+/// send another Dump with the id in Reply::view.
 struct Dump {
   Buffer from{};           ///< the first key; only for the first page
   std::uint64_t view = 0;  ///< 0 opens a new view. Each id is valid once; reuse gives ReplyCode::mismatch
@@ -72,7 +75,8 @@ struct EraseRange {
   Buffer from{};
   Buffer to{};
 };
-/// ReplyCode::done or mismatch. Reply::pairs has the previous pair, if there was one.
+/// Writes `pair` if the current value equals `expected`, and otherwise fails with ReplyCode::mismatch. In both cases
+/// Reply::pairs has the previous pair, if there was one.
 struct CompareAndSwap {
   Pair pair{};
   std::optional<Buffer> expected{};  ///< if unset, the key must not exist
@@ -81,14 +85,15 @@ struct CompareAndSwap {
 // ---- internal writes
 
 /// Each key begins a new range; the new ids are consecutive from `first_id`. Reply::ranges has all parts.
-/// ReplyCode::busy during a merge or a membership change.
+/// Fails with ReplyCode::busy during a merge or a membership change.
 struct Split {
   std::vector<Buffer> keys{};  ///< ascending; inside the range, and not its first key. See also mvcc/keys.h
   RangeId first_id{};
   bool is_manual = false;
 };
 /// The result of a scan of the whole range. Erases the `expired` keys, unless they were written again.
-/// ReplyCode::mismatch if another measurement was applied since the scan began. ReplyCode::busy between two Absorbs.
+/// Fails with ReplyCode::mismatch if another measurement was applied since the scan began, and with ReplyCode::busy
+/// while a merge is between two Absorb pages.
 struct Measured {
   std::uint64_t size_bytes = 0;
   std::uint64_t changed_bytes = 0;  ///< RangeState::changed_bytes when the scan began
@@ -110,30 +115,34 @@ struct Merge {
   std::string source_end{};
   friend bool operator==(const Merge&, const Merge&) = default;
 };
-/// Sent to the target, which until this merge ends refuses splits and other merges (ReplyCode::busy).
+/// Reserves the target range for a merge. Until this merge ends, the target rejects splits and other merges with
+/// ReplyCode::busy.
 struct Reserve {
   Merge merge{};
 };
-/// Sent to the source. After ReplyCode::done (also returned on a retry), the source never changes again and serves only
-/// Export. ReplyCode::mismatch means that this seal can never succeed. To guarantee that, a source that has the right
-/// version, but is reserved or may exceed `max_bytes`, increments its version.
+/// Freezes the source range of a merge. After ReplyCode::done (also returned on a retry), the source never changes
+/// again and serves only Export. ReplyCode::mismatch means that this seal can never succeed. To guarantee that, a
+/// source that has the right version, but is reserved or may exceed `max_bytes`, increments its version.
 struct Seal {
   Merge merge{};
   std::uint64_t max_bytes = 0;
 };
-/// A read of a sealed source. Reply::records: its records from `from` on, about 1 MiB. Reply::next continues it.
+/// Reads a page (about 1 MiB) of a sealed source range into Reply::records, starting at `from`. Reply::next is the
+/// `from` of the next page.
 struct Export {
   Buffer from{};
 };
-/// Sent to the reserved target: one page of an Export. ReplyCode::mismatch unless `from` is RangeState::absorbed_to.
-/// With the last page the target gets the source's keys, and the greater of both versions plus one.
+/// Adds one exported page to the reserved target range. Fails with ReplyCode::mismatch unless `from` equals
+/// RangeState::absorbed_to.
+/// With the last page the target takes over the source's interval, and its version becomes the greater of both versions
+/// plus one.
 struct Absorb {
   Merge merge{};
   Buffer from{};
   Buffer records{};
   Buffer next{};  ///< empty: this is the last page
 };
-/// Sent to the reserved target after the seal was refused.
+/// Cancels the reservation of the target range. Sent after the source has refused the Seal.
 struct Release {
   Merge merge{};
 };
@@ -148,7 +157,7 @@ struct Request {
   std::uint64_t version = 0;
   Operation operation{};
 
-  /// False if the request goes through the log.
+  /// True for a read; false for a write, which goes through the log.
   [[nodiscard]] bool is_read() const;
   /// The bytes of its keys and values.
   [[nodiscard]] std::size_t size_bytes() const;
@@ -159,8 +168,8 @@ struct Request {
   }
 };
 
-/// The values are sent between nodes and must not change. Except after `done` and `unknown`, the request has changed no
-/// key and never will.
+/// The values are sent between nodes and must not change. Any code other than `done` and `unknown` guarantees that the
+/// request has changed no key and never will.
 enum class ReplyCode : std::uint8_t {
   done = 0,
   mismatch = 1,          ///< the operation's own condition does not hold
@@ -188,9 +197,11 @@ struct Reply {
   std::vector<Descriptor> ranges{};
   NodeId leader{};
   Digest checksum{};
-  std::uint64_t view = 0;  ///< Dump: 0 if this page is the last one. `ranges` has the range as of the dump's view
+  /// For a Dump: the view id with which to request the next page, or 0 after the last page. `ranges` has the descriptor
+  /// as of the dump's view.
+  std::uint64_t view = 0;
   Buffer records{};
-  Buffer next{};  ///< Export: empty if this page is the last one
+  Buffer next{};  ///< for an Export: the first key of the next page; empty after the last page
   std::string reason{};
   std::shared_ptr<const mvcc::Reply> txn_reply{};  ///< may be null; read it with transactional()
 
@@ -200,14 +211,14 @@ struct Reply {
   [[nodiscard]] std::size_t size_bytes() const;
 };
 
-/// ReplyCode::mismatch if the operation has failed, else done.
+/// Wraps an MVCC reply. The code is ReplyCode::mismatch if the operation has failed, and otherwise done.
 [[nodiscard]] Reply reply_of(mvcc::Reply reply);
 
 /// Fails if a field exceeds its limit. The text names the field and the limit.
 [[nodiscard]] Status validate(const Request& request);
 
 [[nodiscard]] Buffer encode_request(const Request& request);
-/// The results share the block of `bytes`. Nothing if the bytes are malformed.
+/// The decoded buffers share the memory block of `bytes`. Returns nullopt if the bytes are malformed.
 [[nodiscard]] std::optional<Request> decode_request(const Buffer& bytes);
 [[nodiscard]] Buffer encode_reply(const Reply& reply);
 [[nodiscard]] std::optional<Reply> decode_reply(const Buffer& bytes);

@@ -18,7 +18,8 @@ class SplitKeySampler {
 
   /// Call it for each key, in ascending order. `bytes_before`: the size of all pairs before this one.
   void add(ByteView key, std::uint64_t bytes_before);
-  /// Ascending. Empty if a range of `size_bytes` fits into one part, or has no key at which it can split.
+  /// The split keys, in ascending order. Empty if a range of `size_bytes` fits into one part, or has no key at which it
+  /// can split.
   [[nodiscard]] std::vector<Buffer> split_keys(std::uint64_t size_bytes) const;
 
  private:
@@ -30,7 +31,7 @@ class SplitKeySampler {
   KeySpaceKind kind_;
   std::uint64_t part_bytes_;
   std::uint64_t sample_distance_bytes_;
-  std::vector<Sample> samples_;  ///< never the first pair
+  std::vector<Sample> samples_;  ///< never includes the range's first pair
 };
 
 }  // namespace quorate::ranges

@@ -32,7 +32,8 @@ class RowCursor : public env::RecordCursor {
  protected:
   enum class Step : std::uint8_t { walk, lookup, pass, row, end };
 
-  /// Each returns the next step. `record` is the record's value without its expiry time.
+  /// Called with the current record of the `walk` or the `lookup` cursor; returns the next step. `record` is the
+  /// record's value without its expiry time.
   [[nodiscard]] virtual Step on_walked(const mvcc::RecordKey& key, ByteView record) = 0;
   [[nodiscard]] virtual Step on_looked_up(ByteView record) = 0;
 
@@ -133,7 +134,7 @@ class VersionCursor final : public RowCursor {
 
   mvcc::Snapshot snapshot_;
   const bool keys_only_;
-  std::optional<mvcc::Timestamp> large_value_ts_;  ///< while a large value is looked up: its commit timestamp
+  std::optional<mvcc::Timestamp> large_value_ts_;  ///< commit timestamp of the large value being looked up, if any
 };
 
 class LockCursor final : public RowCursor {

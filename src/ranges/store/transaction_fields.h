@@ -83,7 +83,7 @@ void describe(auto& field, Is<mvcc::BelowSafePoint> auto& one) { in_order(field,
 void describe(auto& field, Is<mvcc::Wait> auto& one) { in_order(field, one.start_ts, one.holder_ts, one.key); }
 void describe(auto& field, Is<mvcc::Deadlock> auto& one) { in_order(field, one.lock, one.held_key, one.cycle); }
 
-/// A field that is omitted must mean the default.
+/// Encodes `exists` inverted, because an omitted (zero) field must decode to the default, which is true.
 inline void describe(Encoder& field, const mvcc::Row& row) {
   const bool is_absent = !row.exists;
   in_order(field, row.key, row.value, row.commit_ts, row.is_locked, is_absent);

@@ -20,7 +20,8 @@ namespace quorate::ranges {
                                                                        const RangeRecords& records);
 /// True if a client is waiting for the read. Other reads fetch one large page, on the thread for long scans.
 [[nodiscard]] bool is_for_client(const mvcc::Operation& read);
-/// Adds a page of that cursor to the reply. Returns the approximate number of bytes added.
+/// Adds a page that was read from the cursor of open_transaction_read() to the reply. Returns the approximate number of
+/// bytes added.
 [[nodiscard]] Result<std::size_t> add_page(const mvcc::Operation& read, env::RecordPage page, mvcc::Reply& reply);
 
 }  // namespace quorate::ranges

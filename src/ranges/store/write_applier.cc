@@ -159,7 +159,8 @@ void WriteApplier::make(const mvcc::Change& change) {
     records_.erase(change.key);
   }
   state_.size_bytes = growth_since(change.former_bytes, state_.size_bytes + bytes);
-  state_.changed_bytes += growth_since(change.former_bytes, bytes);  // only a measurement finds the keys for a split
+  // Count growth as a change, to trigger a measurement: only a measurement finds split keys.
+  state_.changed_bytes += growth_since(change.former_bytes, bytes);
 }
 
 // ---- split --------------------------------------------------------------------------------------------------
@@ -171,7 +172,7 @@ Reply WriteApplier::apply(const Split& split) {
     return state_.reply_with(ReplyCode::busy);
   }
   range.version += split.keys.size();
-  state_.changed_bytes += state_.size_bytes;  // any one part may have all pairs
+  state_.changed_bytes += state_.size_bytes;  // widen the error bound: all pairs may end up in one part
   state_.size_bytes /= split.keys.size() + 1;
   for (std::size_t i = 0; i < split.keys.size(); ++i) {
     RangeState& child = children_.emplace_back(state_);

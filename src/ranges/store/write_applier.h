@@ -28,9 +28,9 @@ class WriteApplier {
       : state_(state), records_(records), now_(now), read_(read) {}
 
   [[nodiscard]] Reply run(const Operation& operation);
-  /// For a write of a transaction. `workspace` has loaded its records.
+  /// Applies a transactional write. `workspace` must already have loaded the records that the write needs.
   [[nodiscard]] Reply run(const mvcc::Operation& operation, mvcc::Workspace& workspace);
-  /// True if run() has changed more of the state than its estimates.
+  /// True if run() has changed the descriptor or the merge state, and not just the estimates.
   [[nodiscard]] bool has_changed_descriptor() const { return has_changed_descriptor_; }
   /// The initial states of the ranges that run() has split off.
   [[nodiscard]] std::vector<RangeState>& children() { return children_; }

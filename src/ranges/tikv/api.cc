@@ -51,7 +51,7 @@ constexpr MethodRow kTransactionalRows[] = {
 }  // namespace
 
 rpc::ServerLimits port_limits(rpc::ServerLimits general) {
-  general.max_message_bytes = 4 * kMaxWriteBytes;  // one message of a stream has many commands
+  general.max_message_bytes = 4 * kMaxWriteBytes;  // one BatchCommands message carries many commands
   general.max_partial_bytes = 2 * general.max_message_bytes;
   general.max_concurrent_streams = 1024;  // as in TiKV
   general.max_http_body_bytes = 4U << 10;
@@ -151,7 +151,8 @@ void Api::on_call_gone(rpc::Call& call) {
   }
 }
 
-/// Tools read the API version from a store's status address. The Rust client's tests count the regions.
+/// Serves the few HTTP endpoints that TiKV's clients use: tools read the API version from a store's status address, and
+/// the Rust client's tests ask for the number of regions.
 void Api::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResponder> responder) {
   const std::string_view path = std::string_view(request.target).substr(0, request.target.find('?'));
   rpc::HttpResponse response;

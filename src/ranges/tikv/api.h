@@ -24,7 +24,7 @@
 
 namespace quorate::ranges::tikv {
 
-/// `general`, with the limits that TiKV's clients need.
+/// Returns the server limits `general`, adjusted to the needs of TiKV's clients.
 [[nodiscard]] rpc::ServerLimits port_limits(rpc::ServerLimits general);
 
 // Each method is of one of these kinds.
@@ -32,7 +32,8 @@ struct BatchCall {};
 struct TimestampCall {};
 struct DestroyCall {};
 struct HealthCall {};
-/// The call is refused at its first message. Raw clients open the timestamp stream, but never request a timestamp.
+/// An unsupported method. The call is rejected only at its first message, because raw clients open the timestamp
+/// stream, but never request a timestamp.
 struct MissingCall {
   std::string_view text;
 };

@@ -45,7 +45,8 @@ std::string response_to_other(std::uint32_t kind, ByteView request) {
   if (std::uint64_t test_id = 0; kind == kEmpty && codec::read_fields<1>(request, test_id)) {
     return codec::FieldWriter().number(1, test_id).take();
   }
-  if (kind == kEmpty || kind == kHealthFeedback || kind == kBroadcastTxnStatus) {  // these only give hints
+  // Advisory commands: an empty response is enough.
+  if (kind == kEmpty || kind == kHealthFeedback || kind == kBroadcastTxnStatus) {
     return {};
   }
   return codec::FieldWriter().bytes(kind == kCoprocessor ? 2 : 1, fatal_error(unsupported_reason(kind)).bytes).take();
@@ -104,7 +105,7 @@ class BatchStreams::BatchStream final : public rpc::CallOwner, public CommandDis
     }
   }
 
-  /// False if the stream has ended.
+  /// Sends the buffered responses. Returns false if the stream has ended.
   [[nodiscard]] bool flush() {
     is_flush_requested_ = false;
     send();

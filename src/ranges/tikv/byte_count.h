@@ -40,8 +40,9 @@ class UnreadResponses {
   void finish(rpc::Call& call, std::string response);
 
  private:
-  std::map<std::string, ByteCount, std::less<>> by_client_;  ///< by address and port
-  std::size_t clean_at_ = 0;                                 ///< at this size, empty counts are dropped
+  std::map<std::string, ByteCount, std::less<>> by_client_;  ///< keyed by the client's address and port
+  /// Entries with a zero count are dropped when `by_client_` reaches this size.
+  std::size_t clean_at_ = 0;
 };
 
 }  // namespace quorate::ranges::tikv

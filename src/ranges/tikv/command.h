@@ -2,7 +2,7 @@
 // The commands that a client sends to one range: their names, their field numbers in BatchCommands, and their decoded
 // form.
 //
-// Values.
+// Plain value types.
 
 #include <cstddef>
 #include <cstdint>
@@ -50,7 +50,7 @@ enum class TxnCommand : std::uint8_t {
 struct Command {
   std::variant<RawCommand, TxnCommand> kind;
   std::string_view name;          ///< the name of its unary call
-  std::uint32_t batch_field = 0;  ///< in BatchCommands; 0: it is only a unary call
+  std::uint32_t batch_field = 0;  ///< field number in BatchCommands; 0 if the command cannot be batched
 
   [[nodiscard]] constexpr KeySpaceKind key_space() const {
     return std::holds_alternative<RawCommand>(kind) ? KeySpaceKind::raw : KeySpaceKind::transactional;
@@ -92,10 +92,10 @@ inline constexpr std::size_t kCommandCount = std::size(kCommands);
 struct DecodedCommand {
   Request request{};
   NodeId store{};             ///< the node that the client addressed; none if unspecified
-  std::size_t keys = 0;       ///< total number of entries in its lists
+  std::size_t keys = 0;       ///< total number of entries in the request's repeated fields
   Duration lock_wait{};       ///< see Transactions::submit()
-  bool can_commit = false;    ///< it may be the commit point of its transaction
-  bool does_nothing = false;  ///< it succeeds without being sent to a range
+  bool can_commit = false;    ///< the command may be the commit point of its transaction
+  bool does_nothing = false;  ///< the command is a no-op, and succeeds without being sent to a range
 };
 
 /// The error text for a client that connected to the port of the other key space.

@@ -16,14 +16,15 @@
 namespace quorate::ranges::tikv {
 namespace {
 
-// The pauses double from the first to the longest.
+// Exponential backoff for retries: the pause doubles from kFirstPause up to kLongestPause.
 constexpr Duration kFirstPause = std::chrono::milliseconds(2);
 constexpr Duration kLongestPause = std::chrono::milliseconds(128);
 constexpr int kMaxPauses = 20;
 
 constexpr std::size_t kMaxFreeSlots = 4096;
 
-// A busy node reads the clock only for one in this many commands. A prime, because clients repeat short patterns.
+// A busy node measures the latency of only one in this many commands. The number is prime, so that the sample does not
+// align with a client's repeating pattern of commands.
 constexpr std::uint32_t kCommandsOfSample = 31;
 constexpr std::size_t kFewCommands = 4;
 
@@ -121,8 +122,9 @@ void CommandDispatcher::handle_reply(Slot& slot, const Reply& reply) {
   }
 }
 
-/// A result without side effects can be dropped and recomputed later. So can the values of pessimistic locks. A
-/// successful compare-and-swap returns only a value that the client has sent.
+/// If the client is not reading its responses, a large result is dropped and the command is retried later. That is safe
+/// for commands without side effects, and for pessimistic locks. A successful compare-and-swap needs no such limit: it
+/// returns only a value that the client has sent.
 void CommandDispatcher::handle_result(Slot& slot, const Reply& reply) {
   const TxnCommand* const txn = std::get_if<TxnCommand>(&slot.command->kind);
   const bool can_repeat =
@@ -169,8 +171,9 @@ void CommandDispatcher::resume(Slot& slot) {
   }
 }
 
-/// A node that reaches most other nodes knows that the range is down, and reports that. A node that does not may itself
-/// be partitioned, so it redirects the client to the other replicas. After any other error the client would retry here.
+/// If this node reaches most of the cluster, the range really is down, and the command fails. Otherwise this node may
+/// itself be partitioned, so it responds with not_leader, which sends the client to the other replicas. After any other
+/// error the client would retry on this node.
 bool CommandDispatcher::refuse_without_majority(Slot& slot) {
   const RangeEntry* const entry = context_.ranges.range_table().find(slot.range);
   if (entry == nullptr) {
@@ -227,7 +230,7 @@ void CommandDispatcher::fail(Slot& slot, rpc::Code code, std::string_view text) 
   std::optional<std::string> response;
   if (const RawCommand* const raw = std::get_if<RawCommand>(&slot.command->kind)) {
     response = encode_failure(*raw, text);
-    // Otherwise an earlier attempt may have committed.
+    // A command that can commit gets a KeyError only if it is invalid, since an earlier attempt may have committed.
   } else if (!slot.can_commit || code == rpc::Code::invalid_argument) {
     response = encode_failure(std::get<TxnCommand>(slot.command->kind), text);
   }

@@ -50,7 +50,8 @@ class CommandDispatcher {
     virtual ~Stream() = default;
     /// May be called inside start().
     virtual void on_response(std::uint64_t id, const Command& command, std::string response) = 0;
-    /// A command cannot be given a response. The stream must end with this error in this loop iteration.
+    /// Called when a command's failure can only be reported as a gRPC error. The stream must end with this error in
+    /// this loop iteration.
     virtual void on_broken(rpc::Code code, std::string_view text) = 0;
     [[nodiscard]] std::size_t pending() const { return slots_.size(); }
 
@@ -66,7 +67,7 @@ class CommandDispatcher {
 
   /// `stream` is null for a unary call, which is then ended with the response.
   void start(const Command& command, Buffer message, rpc::Call& call, Stream* stream = nullptr, std::uint64_t id = 0);
-  /// The stream gets no more responses.
+  /// Abandons all commands of the stream, which gets no more responses.
   void abandon(Stream& stream) { abandon(stream.slots_); }
 
   [[nodiscard]] std::size_t pending() const { return pending_; }
@@ -86,7 +87,7 @@ class CommandDispatcher {
     Stream* stream = nullptr;
     std::uint64_t id = 0;
     const Command* command = nullptr;
-    Buffer message;  ///< kept for another attempt
+    Buffer message;  ///< the encoded request, kept for retries
     RangeId range;
     bool is_read = false;
     bool can_commit = false;

@@ -47,7 +47,7 @@ struct Context {
   ClusterId cluster;
   NodeId self;
   KeySpaceKind kind;
-  ByteCount requests{};  ///< counts the messages of commands
+  ByteCount requests{};  ///< counts the bytes of the request messages that are still in memory
   UnreadResponses responses{};
   bool is_stopping = false;
 };

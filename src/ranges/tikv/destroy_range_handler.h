@@ -26,7 +26,7 @@ class DestroyRangeHandler {
   DestroyRangeHandler(const DestroyRangeHandler&) = delete;
   DestroyRangeHandler& operator=(const DestroyRangeHandler&) = delete;
 
-  /// Ends the call, now or later.
+  /// Serves the call, and completes it either immediately or asynchronously.
   void serve(rpc::Call& call, ByteView message);
 
  private:
@@ -37,7 +37,7 @@ class DestroyRangeHandler {
     void on_reply(std::uint64_t, const Reply& reply);
     void on_call_gone(rpc::Call& call) override;
     void try_again();
-    // These two destroy this object.
+    // finish() and forget() destroy this object.
     void finish(std::string_view error);
     void forget();
 
@@ -46,7 +46,7 @@ class DestroyRangeHandler {
     rpc::Call* call = nullptr;
     std::string from;  ///< start of the remaining interval, as a plain key
     std::string to;
-    std::string step_to;  ///< the end of the step in progress
+    std::string step_to;  ///< end key of the EraseRange in progress
     Instant until;        ///< deadline for the current range
     env::Timer timer;
     Ticket ticket = 0;

@@ -15,7 +15,7 @@ namespace quorate::ranges::tikv {
 /// Maximum encoding overhead of a pair, beyond its key, its value and its other fields.
 inline constexpr std::size_t kPairOverhead = 15;
 
-/// Appends a kvrpcpb.KvPair as field 2. `others`: its further fields, encoded.
+/// Appends a kvrpcpb.KvPair as field 2. `others` holds the pair's other fields, already encoded.
 inline void append_pair(std::string& out, ByteView key, ByteView value, ByteView others = {}) {
   const auto append_head = [&out](std::uint32_t field, std::size_t content) {
     codec::append_varint(out, field << 3 | 2U);

@@ -18,18 +18,20 @@ namespace quorate::ranges::tikv {
 
 class Pd {
  public:
-  static constexpr std::size_t kMaxRequestBytes = 64U << 10;  ///< for a call that waits, except a split
+  static constexpr std::size_t kMaxRequestBytes = 64U << 10;  ///< size limit of a queued call, except for splits
   static constexpr std::size_t kMaxSplitBytes = 1U << 20;
   static constexpr std::size_t kMaxWaiting = 1024;
   static constexpr std::size_t kMaxSplits = 16;
-  static constexpr std::size_t kMaxSplitRanges = 10'000;  ///< each takes memory on every node, and never merges
+  /// Clients cannot split beyond this many ranges: each range takes memory on every node, and a manual split is never
+  /// merged automatically.
+  static constexpr std::size_t kMaxSplitRanges = 10'000;
 
   Pd(Context& context, PdMember self);
   ~Pd();
   Pd(const Pd&) = delete;
   Pd& operator=(const Pd&) = delete;
 
-  /// Ends the call, now or later.
+  /// Serves the call, and completes it either immediately or asynchronously.
   void serve(PdCall kind, rpc::Call& call, Buffer message);
 
  private:

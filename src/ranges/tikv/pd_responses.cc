@@ -23,7 +23,8 @@ bool is_up(const std::vector<NodeView>& nodes, NodeId id) {
   return node != nodes.end() && node->id == id && node->health == NodeView::Health::up;
 }
 
-/// Without a leader that is up, any voter that is up will do: it holds the request until the election has ended.
+/// If the range has no live leader, names any live voter instead. That voter holds the client's request until the
+/// election has ended.
 std::string encode_leader(const RangeView& view, const std::vector<NodeView>& nodes) {
   const std::vector<NodeId>& voters = view.descriptor->voters;
   if (view.descriptor->has_voter(view.leader) && is_up(nodes, view.leader)) {
@@ -108,7 +109,8 @@ std::optional<std::string> PdResponses::respond(PdCall kind, ByteView message, b
   return header_;
 }
 
-/// The response carries the lowest service safe point. If that is above the requested one, the request was refused.
+/// The response carries the lowest service safe point. If that is above the requested one, the client knows that its
+/// request was refused.
 std::string PdResponses::respond_to_update(PdCall kind, ByteView message, mvcc::Timestamp response) const {
   if (kind == PdCall::update_safe_point) {
     return header_ + FieldWriter().number(2, response).take();
@@ -124,7 +126,8 @@ std::string PdResponses::respond_to_update(PdCall kind, ByteView message, mvcc::
   return header_ + FieldWriter().bytes(2, lowest.name).number(3, ttl_s).number(4, lowest.at).take();
 }
 
-/// etcd's RangeResponse, whose header begins like PD's. client-go refuses its own reads below this number.
+/// Returns the GC safe point as an etcd RangeResponse, whose header starts with the same field as PD's. client-go
+/// rejects its own reads below this timestamp.
 std::string PdResponses::saved_safe_point() const {
   const std::string value = std::to_string(context_.ranges.transaction_state().safe_point);
   const std::string pair = FieldWriter().bytes(1, kSavedSafePointKey).bytes(5, value).take();
@@ -213,7 +216,7 @@ std::optional<std::string> PdResponses::scan_regions(ByteView message, bool is_l
     const std::string meta = encode_region(*view->descriptor);
     const std::string leader = encode_leader(*view, nodes);
     const std::string both = FieldWriter().bytes(1, meta).bytes(2, leader).take();
-    response += FieldWriter().bytes(2, meta).bytes(3, leader).bytes(4, both).take();  // old clients read 2 and 3
+    response += FieldWriter().bytes(2, meta).bytes(3, leader).bytes(4, both).take();  // old clients: fields 2, 3
     key = view->descriptor->end;
     if (key.empty() || (!end.empty() && key >= end)) {
       break;
@@ -245,7 +248,8 @@ std::string PdResponses::all_stores() const {
   return header_ + response.take();
 }
 
-/// The range table also has former members. After --force-new-cluster, their addresses lead to the original cluster.
+/// Returns only current members. The range table also lists former members, and after --force-new-cluster their
+/// addresses would lead clients to the original cluster.
 std::vector<const NodeEntry*> PdResponses::member_entries() const {
   std::vector<const NodeEntry*> entries;
   for (const NodeView& member : context_.ranges.nodes()) {
@@ -266,7 +270,7 @@ std::string PdResponses::split_result(ByteView message) const {
   return header_ + response.take();
 }
 
-/// The range that ends at each key, and then the one that begins at the last key.
+/// The response lists the range that ends at each split key, and then the range that begins at the last split key.
 std::string PdResponses::store_split_result(ByteView message) const {
   const auto& entries = context_.ranges.range_table().ranges;
   auto right = entries.end();

@@ -29,11 +29,11 @@ enum class PdCall : std::uint8_t {
   store,
   all_stores,
   split_regions,
-  store_split,  ///< Tikv.SplitRegion: not a call of PD, but it needs no range's leader either
+  store_split,  ///< Tikv.SplitRegion: not a PD call, but served like one because any node can handle it
   safe_point,
   update_safe_point,
   update_service_safe_point,
-  saved_safe_point,  ///< etcd's KV.Range. PD embeds an etcd
+  saved_safe_point,  ///< etcd's KV.Range, which clients send to the etcd server embedded in PD
 };
 
 inline constexpr std::string_view kSavedSafePointKey = "/tidb/store/gcworker/saved_safe_point";
@@ -52,7 +52,7 @@ struct Refusal {
 
 /// Refuses a request to PD that is malformed, or for another cluster.
 [[nodiscard]] std::optional<Refusal> check_pd_request(ByteView message, ClusterId cluster);
-/// The first field of each response.
+/// The encoded ResponseHeader, which is the first field of every PD response.
 [[nodiscard]] std::string pd_header(ClusterId cluster);
 
 /// The keys of a split request, as range bounds: sorted, and without the empty key. In a transactional key space, PD's
@@ -65,7 +65,8 @@ class PdResponses {
 
   PdResponses(const Context& context, PdMember self);
 
-  /// `message` is well-formed. Returns nothing if a later attempt may give a better response, unless `is_last` is set.
+  /// Builds the response to `message`, which must be well-formed. Returns nullopt if a later attempt may give a better
+  /// response, unless `is_last` is set.
   [[nodiscard]] std::optional<std::string> respond(PdCall kind, ByteView message, bool is_last) const;
   /// Builds the response to an update of the GC safe point or a service safe point from the key space's result.
   [[nodiscard]] std::string respond_to_update(PdCall kind, ByteView message, mvcc::Timestamp response) const;

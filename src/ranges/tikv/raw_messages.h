@@ -10,12 +10,13 @@
 
 namespace quorate::ranges::tikv {
 
-/// The keys and values share the block of `message`. The text of an error is for the client.
+/// The decoded keys and values share the memory block of `message`. An error's text is meant for the client.
 [[nodiscard]] Result<DecodedCommand> decode_command(RawCommand command, const Buffer& message);
 
 /// The response to a command whose reply code is `done` or `mismatch`.
 [[nodiscard]] std::string encode_result(RawCommand command, const Reply& reply);
-/// An error that the client passes to its caller without retrying. Nothing if the response has no such field.
+/// Encodes an error that the client passes to its caller without retrying. Returns nullopt if the command's response
+/// has no error field.
 [[nodiscard]] std::optional<std::string> encode_failure(RawCommand command, std::string_view text);
 
 }  // namespace quorate::ranges::tikv

@@ -17,7 +17,7 @@ namespace quorate::ranges::tikv {
 
 /// Tells the client that its request had no effect.
 struct RegionError {
-  std::string_view name;  ///< a literal, for metrics
+  std::string_view name;  ///< a string literal; used as a metrics label
   std::string bytes;
 };
 
@@ -27,16 +27,17 @@ struct RegionError {
 [[nodiscard]] RegionError not_leader(RangeId range, NodeId leader, std::string_view reason);
 [[nodiscard]] RegionError region_not_found(RangeId range);
 [[nodiscard]] RegionError key_not_in_region(const Descriptor& range, ByteView key);
-/// `current` is not empty. Otherwise the Rust client would keep its old route.
+/// `current` must not be empty, or the Rust client would keep its old route.
 [[nodiscard]] RegionError epoch_not_match(std::span<const Descriptor> current);
 [[nodiscard]] RegionError store_not_match(NodeId requested, NodeId self);
 [[nodiscard]] RegionError merging(RangeId range);
 [[nodiscard]] RegionError not_ready(RangeId range, std::string_view reason);
-/// The exception: the request may have had an effect. Only for an idempotent request that commits nothing.
+/// Unlike after other region errors, the request may have had an effect. Use it only for an idempotent request that
+/// commits nothing.
 [[nodiscard]] RegionError stale_command(std::string_view reason);
 
-/// For responses that have no field for an error. It is raft_entry_too_large: the only region error that all clients
-/// pass to their caller at once, with its text.
+/// Reports a fatal error in a response that has no error field. Uses raft_entry_too_large, the only region error that
+/// all clients pass to their caller at once, with its text.
 [[nodiscard]] RegionError fatal_error(std::string_view text);
 
 /// Encodes a response, to any command, that holds only a region error.

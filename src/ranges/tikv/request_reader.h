@@ -78,13 +78,14 @@ class RequestReader {
   [[nodiscard]] std::vector<std::uint64_t> all_numbers(ByteView part, std::uint32_t number);
 
   [[nodiscard]] Buffer shared(ByteView bytes) const { return bytes.empty() ? Buffer() : message_.slice_of(bytes); }
-  /// Only the first error is kept.
+  /// Records `text` as the request's error if `is_refused` is true. Only the first error is kept.
   void refuse_if(bool is_refused, std::string_view text) {
     if (is_refused && error_text_.empty()) {
       error_text_ = text;
     }
   }
-  /// Reads the context. The text of an error is for the client.
+  /// Decodes the request's kvrpcpb.Context, and returns the command or the first error. An error's text is meant for
+  /// the client.
   [[nodiscard]] Result<DecodedCommand> finish(Operation operation);
 
   const Buffer& message_;

@@ -66,7 +66,7 @@ void TimestampStreams::Stream::request_timestamps() {
                                                TimestampTo::to<&Stream::on_timestamps>(this, requests));
 }
 
-/// Each response has the last timestamp of its request.
+/// Divides the batch among the requests. Each response carries the highest timestamp allocated to its request.
 void TimestampStreams::Stream::on_timestamps(std::uint64_t requests, const Result<mvcc::Timestamp>& last) {
   ticket = 0;
   if (!last) {

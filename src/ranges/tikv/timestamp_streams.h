@@ -40,7 +40,7 @@ class TimestampStreams {
     void on_call_gone(rpc::Call& call) override;
     void on_timestamps(std::uint64_t requests, const Result<mvcc::Timestamp>& last);
     void request_timestamps();
-    // These two destroy this object.
+    // finish() and forget() destroy this object.
     void finish(rpc::Code code, std::string_view text);
     void forget();
 
@@ -49,7 +49,7 @@ class TimestampStreams {
     rpc::Call* call = nullptr;
     std::vector<std::uint32_t> counts;  ///< timestamp counts of the waiting requests
     std::uint32_t requested = 0;        ///< number of timestamps requested by `ticket`
-    Ticket ticket = 0;                  ///< set while requests wait
+    Ticket ticket = 0;                  ///< the outstanding call to the key space; 0 if none
     bool is_paused = false;
     bool is_closing = false;
   };

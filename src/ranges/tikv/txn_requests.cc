@@ -83,7 +83,8 @@ class TxnReader : RequestReader {
     bool needs_commit_ts = false;
     read<3, 4>(ts, needs_commit_ts);
     mvcc::Get wanted{.keys = std::move(keys), .snapshot = snapshot(ts)};
-    if (needs_commit_ts) {  // a lock does not have the commit timestamp
+    // A value that is read from a lock has no commit timestamp, so do not read through locks.
+    if (needs_commit_ts) {
       wanted.snapshot.committed.clear();
     }
     return wanted;
@@ -114,8 +115,8 @@ class TxnReader : RequestReader {
 
   // ---- the two phases
 
-  /// A response without min_commit_ts declines async commit. client-go then commits in two phases. But the Rust client
-  /// would report success, and commit nothing.
+  /// A response without min_commit_ts declines async commit. client-go then commits in two phases. The Rust client
+  /// would instead report success and commit nothing, so its async commits are rejected.
   mvcc::Prewrite prewrite() {
     ByteView primary;
     bool is_async = false;
@@ -153,7 +154,8 @@ class TxnReader : RequestReader {
     return is_known ? static_cast<mvcc::Assertion>(number) : mvcc::Assertion::none;
   }
 
-  /// The Rust client sends the actions of the whole transaction to each range. They are all the same.
+  /// Extra pessimistic_actions are ignored: the Rust client sends those of the whole transaction to each range, and
+  /// they are all equal.
   void read_pessimistic_checks(std::vector<mvcc::Mutation>& mutations) {
     using Check = mvcc::Mutation::Check;
     std::size_t count = 0;
@@ -177,7 +179,7 @@ class TxnReader : RequestReader {
     });
   }
 
-  /// The request does not say whether it has the primary key.
+  /// The request does not say whether it includes the primary key, so every Commit may be the commit point.
   mvcc::Commit commit() {
     mvcc::Commit wanted{.keys = all_keys(3)};
     read<2, 4>(wanted.start_ts, wanted.commit_ts);
@@ -243,7 +245,7 @@ class TxnReader : RequestReader {
     return wanted;
   }
 
-  /// With notify_only, TiKV only notifies its analytical replicas.
+  /// With notify_only, TiKV only notifies its analytical replicas, so such a request is a no-op here.
   mvcc::EraseRange erase_range() {
     ByteView from, to;
     read<2, 3, 4>(from, to, decoded_.does_nothing);

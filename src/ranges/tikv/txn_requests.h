@@ -14,7 +14,7 @@ struct Caller {
   bool is_client_go = true;
 };
 
-/// The keys and values share the block of `message`. The text of an error is for the client.
+/// The decoded keys and values share the memory block of `message`. An error's text is meant for the client.
 [[nodiscard]] Result<DecodedCommand> decode_command(TxnCommand command, const Buffer& message, Caller caller);
 
 }  // namespace quorate::ranges::tikv

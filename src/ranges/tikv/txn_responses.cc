@@ -80,7 +80,7 @@ struct KeyErrorWriter {
 
 std::string encode_key_error(const mvcc::KeyError& error) { return std::visit(KeyErrorWriter(), error); }
 
-/// The response that has only this error.
+/// Builds a response to `command` that contains only the encoded KeyError `error`.
 std::string with_key_error(TxnCommand command, ByteView error) {
   if (command != TxnCommand::scan && command != TxnCommand::batch_get) {
     return FieldWriter().bytes(2, error).take();
@@ -107,7 +107,7 @@ std::string encode_errors(TxnCommand command, const mvcc::Reply& reply, bool can
   return out.take();
 }
 
-/// A locked key is a pair with an error. It counts toward the limit of a scan.
+/// A locked key is encoded as a pair with an error, and counts toward the limit of a scan.
 std::string encode_rows(const mvcc::Reply& reply, bool with_commit_ts) {
   constexpr std::size_t kTimestampField = 11;
   std::string out;
@@ -160,8 +160,8 @@ std::string encode_result(TxnCommand command, const mvcc::Reply& reply, bool can
       reply.rows.empty() ? out.flag(4, true)
                          : out.number_if_set(7, reply.rows.front().commit_ts).bytes(3, reply.rows.front().value.view());
       break;
-    // An earlier request may have committed the keys. client-go aborts its process if it gets this field without having
-    // requested a one-phase commit.
+    // An earlier request may have committed the keys. client-go aborts its process if it gets one_pc_commit_ts without
+    // having requested a one-phase commit.
     case TxnCommand::prewrite: out.number_if_set(4, can_commit ? reply.commit_ts : 0); break;
     case TxnCommand::commit:
     case TxnCommand::cleanup: out.number_if_set(3, reply.commit_ts); break;

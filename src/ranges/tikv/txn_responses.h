@@ -4,7 +4,7 @@
 // Invariants:
 //   1. A request that can commit gets a KeyError only if no attempt of it has committed. After a KeyError, client-go
 //      forgets that an earlier attempt had an unknown outcome.
-//   2. The error of a Scan or a BatchGet is also in a pair. The Rust client looks only there.
+//   2. The error of a Scan or a BatchGet is repeated in a KvPair, because the Rust client looks only there.
 
 #include <string>
 #include <string_view>
@@ -16,7 +16,7 @@ namespace quorate::ranges::tikv {
 
 /// The response to a command whose reply code is `done` or `mismatch`. See DecodedCommand::can_commit.
 [[nodiscard]] std::string encode_result(TxnCommand command, const mvcc::Reply& reply, bool can_commit);
-/// An error that the client passes to its caller without retrying.
+/// Encodes an error that the client passes to its caller without retrying.
 [[nodiscard]] std::string encode_failure(TxnCommand command, std::string_view text);
 
 }  // namespace quorate::ranges::tikv

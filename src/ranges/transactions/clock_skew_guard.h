@@ -4,7 +4,7 @@
 //
 // The peer links measure the offsets of the other clocks. After this node's clock jumps, the offsets are briefly wrong.
 // The last comparison is therefore extrapolated with the monotonic clock until every link has measured again.
-// A value.
+// A plain value type.
 
 #include <algorithm>
 #include <chrono>
@@ -24,7 +24,7 @@ class ClockSkewGuard {
   ClockSkewGuard(Instant now, WallTime wall, Duration measured_within)
       : measured_within_(measured_within), own_ms_(wall.unix_ms - ms_of(now)), compare_at_(now) {}
 
-  /// Call it before each use. True if compare() is due.
+  /// Samples this node's clocks; call it before each use of the guard. Returns true if compare() should be called now.
   [[nodiscard]] bool observe(Instant now, WallTime wall) {
     const std::int64_t own_ms = wall.unix_ms - ms_of(now);
     if (own_ms > own_ms_ + kToleranceMs || own_ms < own_ms_ - kToleranceMs) {
@@ -33,7 +33,7 @@ class ClockSkewGuard {
     own_ms_ = own_ms;
     return now >= compare_at_;
   }
-  /// `offsets_ms`: the other clocks minus this node's.
+  /// Recomputes the median clock. `offsets_ms` has each other node's wall clock minus this node's.
   void compare(Instant now, std::vector<std::int64_t> offsets_ms) {
     offsets_ms.push_back(0);
     std::ranges::sort(offsets_ms);
@@ -42,7 +42,8 @@ class ClockSkewGuard {
   }
 
   [[nodiscard]] bool is_compared() const { return medians_.has_value(); }
-  /// Never after `wall`. With an even number of clocks, the lower median is used.
+  /// Returns `wall`, or the median of all clocks if `wall` is too far ahead of it. With an even number of clocks, the
+  /// lower median is used.
   [[nodiscard]] WallTime time(Instant now, WallTime wall) const {
     return medians_ && own_ms_ > medians_->lower_ms + kToleranceMs ? WallTime{ms_of(now) + medians_->lower_ms} : wall;
   }

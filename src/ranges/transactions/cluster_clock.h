@@ -4,7 +4,7 @@
 //
 // It is extrapolated from its last known value with the monotonic clock, and slews toward the wall clock by up to 1/32
 // of the elapsed time. It jumps forward to the wall clock only if no value is trusted: after a start, or when the
-// cluster was idle. Safety does not depend on it. A value.
+// cluster was idle. Safety does not depend on this clock.
 
 #include <algorithm>
 #include <chrono>
@@ -14,13 +14,13 @@
 
 namespace quorate::ranges {
 
-/// Rounded up.
+/// Converts to milliseconds, rounding up.
 [[nodiscard]] constexpr std::uint64_t whole_ms(Duration time) {
   const std::chrono::milliseconds one(1);
   return time <= Duration() ? 0 : static_cast<std::uint64_t>((time - Duration(1)) / one) + 1;
 }
 
-/// In the year 2200. A wall clock beyond it is ignored.
+/// The latest supported time, in the year 2200. A wall clock beyond it is ignored.
 inline constexpr std::uint64_t kLastTimeMs = 7'258'118'400'000;
 
 /// Clamps to kLastTimeMs, so that the result cannot overflow.
@@ -30,7 +30,7 @@ inline constexpr std::uint64_t kLastTimeMs = 7'258'118'400'000;
 
 class ClusterClock {
  public:
-  /// Since 1970; at least a millisecond.
+  /// The cluster's time since the Unix epoch; at least one millisecond.
   [[nodiscard]] Duration time(Instant now, WallTime wall) const {
     const Duration elapsed = now - set_at_;
     const auto wall_ms = static_cast<std::uint64_t>(wall.unix_ms);
@@ -52,7 +52,7 @@ class ClusterClock {
  private:
   static constexpr int kSlew = 32;
 
-  Duration time_{};  ///< 0: none is known
+  Duration time_{};  ///< the cluster's time at `set_at_`; 0 if unknown
   Instant set_at_{};
   Duration trusted_for_{};
 };

@@ -7,7 +7,7 @@
 
 namespace quorate::ranges {
 
-/// A collision only costs a commit a new timestamp.
+/// Hash collisions are harmless: at worst, a commit fetches a new timestamp unnecessarily.
 std::size_t Latches::slot_of(ByteView key) {
   Hasher hasher;
   hasher.add(key);

@@ -7,7 +7,7 @@
 //      higher.
 //   2. A read is blocked by each commit of its keys that began before the read was recorded, and whose timestamp may be
 //      at or below the read's.
-// A value.
+// A plain value type.
 
 #include <cstdint>
 #include <map>
@@ -29,13 +29,14 @@ class Latches {
   void note(const ReadSet& read);
   [[nodiscard]] mvcc::Timestamp read_ts(ByteView key) const { return read_ts_[slot_of(key)]; }
 
-  /// A commit of `keys` begins. Its timestamp is not known yet.
+  /// Takes a latch on `keys` for a commit whose timestamp is not known yet.
   [[nodiscard]] Id take(RangeId range, std::vector<Buffer> keys);
   void set_commit_ts(Id id, mvcc::Timestamp commit_ts) { latches_.at(id).commit_ts = commit_ts; }
   void release(Id id);
   [[nodiscard]] Id last() const { return last_; }
 
-  /// A latch up to `last` that the read must wait for; 0: none. Later commits know of the read.
+  /// Returns a latch with an id up to `last` that the read must wait for, or 0. Later latches do not block it, because
+  /// their commits choose a timestamp above the recorded read.
   [[nodiscard]] Id blocker_of(RangeId range, const ReadSet& read, Id last) const;
 
  private:

@@ -12,14 +12,14 @@ namespace {
 
 bool is_pessimistic(const mvcc::Lock& lock) { return lock.kind == mvcc::Lock::Kind::pessimistic; }
 
-/// Locks for which this is equal are resolved in the same way.
+/// A grouping key: locks with the same key are resolved together, with one status check.
 auto fate_of(const mvcc::Lock& lock) { return std::tuple(lock.start_ts, is_pessimistic(lock), lock.primary.view()); }
 
 bool has_expired(const mvcc::Lock& lock, mvcc::Timestamp now) {
   return mvcc::physical_ms_of(lock.start_ts) + std::min(lock.ttl_ms, kLastTimeMs) < mvcc::physical_ms_of(now);
 }
 
-/// Removes the last `count` locks. True if the next one has the same fate.
+/// Removes the last `count` locks. Returns true if the new last lock is in the same group (see fate_of()).
 bool drop_last(std::vector<mvcc::Lock>& locks, std::size_t count) {
   const bool has_more = count < locks.size() && fate_of(locks[locks.size() - count - 1]) == fate_of(locks.back());
   locks.resize(locks.size() - count);
@@ -51,8 +51,8 @@ void LockResolver::on_timestamp(std::uint64_t ticket, const Result<mvcc::Timesta
   }
 }
 
-/// A pessimistic lock has no value, so its primary is checked only to spare a live transaction. That primary may be
-/// outdated, and then have a secondary lock, which must not be rolled back.
+/// A pessimistic lock has no value, so its primary is checked only to spare a live transaction. The lock's primary
+/// field may be stale, and that key may now hold a secondary lock, which must not be rolled back.
 void LockResolver::proceed(Calls::Call& call) {
   if (call.locks.empty()) {
     calls_.finish(call, !call.has_left_some);
@@ -111,7 +111,8 @@ void LockResolver::on_status(std::uint64_t ticket, const Reply& reply) {
   const mvcc::Reply& status = reply.transactional();
   const mvcc::KeyError* error = status.errors.empty() ? nullptr : &status.errors.front();
   if (std::get_if<mvcc::BelowSafePoint>(error) != nullptr) {
-    // Another node has resolved the lock meanwhile. Or a recovery has brought it back, and its outcome is lost.
+    // Either another node has resolved the lock meanwhile, or unsafe recovery has restored an old lock whose outcome
+    // has been garbage collected.
     shared_.context.trace("transactions.lock_below_safe_point", RangeId(), call->locks.back().start_ts);
     call->commit_ts = 0;
   } else if (std::get_if<mvcc::TxnNotFound>(error) != nullptr ||

@@ -31,7 +31,7 @@ class LockResolver {
   struct Resolving {
     std::vector<mvcc::Lock> locks{};             ///< the remaining locks, processed from the back
     mvcc::Timestamp now = 0;                     ///< the time against which TTLs are checked; 0: not known yet
-    std::optional<mvcc::Timestamp> commit_ts{};  ///< outcome of the last lock's transaction; 0: rolled back
+    std::optional<mvcc::Timestamp> commit_ts{};  ///< outcome of the transaction of `locks.back()`; 0: rolled back
     std::size_t sent = 0;                        ///< number of locks, from the back, in the pending write
     bool is_paused = false;
     bool has_left_some = false;

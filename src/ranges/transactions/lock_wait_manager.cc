@@ -5,8 +5,8 @@
 namespace quorate::ranges {
 namespace {
 
-/// Only the primary's TTL is renewed, so a request waits for this fraction of its timeout even for a lock that looks
-/// expired.
+/// Even for a lock that looks expired, a request waits for TransactionOptions::lock_wait divided by this value, because
+/// heartbeats renew only the TTL of the primary lock.
 constexpr int kPartOfWaitForExpiredLock = 10;
 
 const mvcc::Lock* lock_in_the_way(const Reply& reply) {
@@ -46,7 +46,7 @@ void LockWaitManager::on_reply(std::uint64_t ticket, const Reply& reply) {
     enqueue(*call, *lock);
     return;
   }
-  const bool is_alive = reply.transactional().ttl_ms != 0;  // the reply to a CheckTxnStatus
+  const bool is_alive = reply.transactional().ttl_ms != 0;  // CheckTxnStatus found a live lock, and released nothing
   if (reply.code == ReplyCode::done && !is_alive && !queues_.empty()) {
     for (const Buffer& key : call->released) {
       on_released(call->request.range, key.view());
@@ -64,7 +64,7 @@ void LockWaitManager::on_sweep(std::uint64_t, Calls::Call& call, CallStatus stat
   }
 }
 
-/// A submitted release is kept after its client disconnects, so that it still wakes the waiters.
+/// A request that releases locks is kept after its client disconnects, so that it still wakes the waiters.
 void LockWaitManager::on_abandon(std::uint64_t, Calls::Call& call) {
   if (!call.released.empty()) {
     return;
@@ -99,7 +99,7 @@ std::vector<Ticket> LockWaitManager::queue_of(RangeId range, ByteView key) const
 void LockWaitManager::enqueue(Calls::Call& call, const mvcc::Lock& lock) {
   call.stage = Stage::waiting;
   call.lock = lock;
-  call.lock.key = Buffer::copy_of(lock.key.view());  // the lock's record may be large
+  call.lock.key = Buffer::copy_of(lock.key.view());  // copy, so as not to pin the lock's large buffer
   call.lock.primary = Buffer::copy_of(lock.primary.view());
   const Place place = place_of(call);
   queues_.insert(place);
@@ -111,7 +111,7 @@ void LockWaitManager::enqueue(Calls::Call& call, const mvcc::Lock& lock) {
   const Duration wait =
       std::min(*call.until - context_.now(), std::max(lives, shared_.options.lock_wait / kPartOfWaitForExpiredLock));
   set_due(call, context_.now() + wait);
-  // Last, because the response may arrive inside the call.
+  // Send this last: if this node leads the range table, the response may be handled inside send().
   shared_.send(shared_.range_table.leader(), BeginWait{{context_.incarnation, call.ticket},
                                                        {std::get<2>(place), lock.start_ts, call.lock.key},
                                                        whole_ms(wait)});
@@ -173,7 +173,7 @@ void LockWaitManager::on_timer(std::uint64_t) {
   }
 }
 
-/// Releases may go to another node or range from now on.
+/// Wakes all waiters of the range, because their locks may now be released on another leader or in another range.
 void LockWaitManager::on_range_changed(const LocalRange& range) {
   for (auto one = queues_.lower_bound({range.id, ByteView(), 0, 0});
        one != queues_.end() && std::get<0>(*one) == range.id; ++one) {

@@ -29,7 +29,7 @@ class LockWaitManager {
   LockWaitManager(TransactionContext& shared, const TimestampOracle& oracle, OnePhaseCommitter& one_phase)
       : shared_(shared), context_(shared.context), oracle_(oracle), one_phase_(one_phase) {}
 
-  /// See Transactions::submit(). The request has an mvcc::Operation.
+  /// See Transactions::submit(). The request must hold an mvcc::Operation.
   Ticket submit(Request request, Instant deadline, ReplyCallback to, Duration lock_wait = {});
 
   void on_begin(NodeId from, BeginWait begin);
@@ -42,20 +42,20 @@ class LockWaitManager {
  private:
   enum class Stage : std::uint8_t { fresh, submitted, waiting, delayed };
   struct Watched {
-    Request request{};               ///< its operation is kept only if it may wait
+    Request request{};               ///< the operation is stored only if the request may wait for a lock
     std::vector<Buffer> released{};  ///< see released_keys_of()
-    std::optional<Instant> until{};  ///< it may wait until then
+    std::optional<Instant> until{};  ///< deadline for lock waits; unset if the request does not wait
     Stage stage = Stage::fresh;
     mvcc::Lock lock{};  ///< `lock` and `due` are set only while queued
     Instant due{};
     [[nodiscard]] bool is_queued() const { return stage == Stage::waiting || stage == Stage::delayed; }
   };
   using Calls = service::PendingCalls<Watched, Reply>;
-  /// Range, key, start timestamp. The key points into Watched::lock.
+  /// A waiter's position in `queues_`: range, key, start timestamp and ticket. The key points into Watched::lock.
   using Place = std::tuple<RangeId, ByteView, mvcc::Timestamp, Ticket>;
 
   [[nodiscard]] static Place place_of(const Calls::Call& call);
-  /// The oldest transaction first.
+  /// The requests that wait for `key`, oldest transaction first.
   [[nodiscard]] std::vector<Ticket> queue_of(RangeId range, ByteView key) const;
   void on_reply(std::uint64_t ticket, const Reply& reply);
   void enqueue(Calls::Call& call, const mvcc::Lock& lock);

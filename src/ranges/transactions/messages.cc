@@ -9,7 +9,7 @@
 namespace quorate::ranges {
 namespace {
 
-/// The position in TransactionMessage, from 1.
+/// The encoded kind of a message: its position in the TransactionMessage variant, counted from 1.
 enum TransactionMessageKind : std::uint8_t {
   kTimestampRequest = 1,
   kTimestampResponse,

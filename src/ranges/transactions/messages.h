@@ -24,7 +24,7 @@ struct CallId {
 struct TimestampRequest {
   CallId call{};
   std::uint32_t count = 0;
-  mvcc::Timestamp floor = 0;  ///< the timestamps are above it
+  mvcc::Timestamp floor = 0;  ///< the returned timestamps must be greater than this
 };
 struct TimestampResponse {
   CallId call{};
@@ -47,7 +47,7 @@ struct DeadlockDetected {
 using TransactionMessage = std::variant<TimestampRequest, TimestampResponse, BeginWait, EndWait, DeadlockDetected>;
 
 [[nodiscard]] Buffer encode_transaction_message(const TransactionMessage& message);
-/// Nothing if the message is malformed or of an unknown kind.
+/// Returns nullopt if the message is malformed or of an unknown kind.
 [[nodiscard]] std::optional<TransactionMessage> decode_transaction_message(ByteView bytes);
 
 }  // namespace quorate::ranges

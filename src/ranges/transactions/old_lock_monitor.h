@@ -26,9 +26,9 @@ class OldLockMonitor {
  private:
   struct Watched {
     mvcc::GcState scanned{};     ///< the GC state when the last scan began
-    mvcc::Timestamp max_ts = 0;  ///< of that scan
+    mvcc::Timestamp max_ts = 0;  ///< ScanLocks::max_ts of the last scan
     std::optional<mvcc::Lock> lock{};
-    bool is_lock_requested = false;  ///< since the last tick; that lock may not be applied yet
+    bool is_lock_requested = false;  ///< a lock was requested since the last tick, and may not be applied yet
   };
 
   void tick(std::uint64_t);

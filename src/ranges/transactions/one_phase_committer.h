@@ -25,7 +25,7 @@ class OnePhaseCommitter {
   OnePhaseCommitter(TransactionContext& shared, TimestampOracle& oracle)
       : shared_(shared), context_(shared.context), oracle_(oracle) {}
 
-  /// Like KeySpace::submit(). The request has an mvcc::Operation.
+  /// Like KeySpace::submit(). The request must hold an mvcc::Operation.
   Ticket submit(Request request, Instant deadline, ReplyCallback to);
   /// See Extension.
   void on_range_changed(const LocalRange& range);
@@ -33,8 +33,8 @@ class OnePhaseCommitter {
  private:
   struct Held {
     Request request{};
-    Latches::Id last = 0;     ///< the last latch when its read was recorded
-    Latches::Id blocker = 0;  ///< the latch that it waits for
+    Latches::Id last = 0;     ///< Latches::last() when the request's read was recorded
+    Latches::Id blocker = 0;  ///< the latch that the request is waiting for
     bool is_submitted = false;
   };
   using Calls = service::PendingCalls<Held, Reply>;
@@ -42,8 +42,8 @@ class OnePhaseCommitter {
   struct LedRange {
     Term term{};
     std::uint64_t version = 0;
-    bool knows_all_reads = false;  ///< it has fetched a timestamp in this term and version
-    mvcc::Timestamp scan_ts = 0;   ///< the highest timestamp of its scans
+    bool knows_all_reads = false;  ///< a timestamp fetched in this term and version covers all earlier reads
+    mvcc::Timestamp scan_ts = 0;   ///< the highest read timestamp of any scan of the range
   };
   /// The commit that holds a latch. It may outlive its call.
   struct Committing {

@@ -17,7 +17,8 @@ struct TransactionOptions {
   Duration client_safe_point_lasts = std::chrono::hours(7);
   /// The retention moves the safe point in steps of this size. 0: half of the retention, and at most 10 minutes.
   Duration safe_point_step{};
-  /// One write to the range table reserves this much time for timestamps. A new leader skips the unused rest.
+  /// One write to the range table reserves this much time for timestamps. A new leader skips the unused part of the
+  /// window.
   Duration window = std::chrono::seconds(1);
   /// The default and maximum wait of one request for a pessimistic lock. Clients then check the lock, and retry.
   Duration lock_wait = std::chrono::seconds(1);

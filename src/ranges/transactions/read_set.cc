@@ -20,7 +20,7 @@ ReadSet read_set_of(const mvcc::Operation& operation) {
                      read.ts = QUORATE_INJECTED_BUG(one_phase_ignores_scans) ? 0 : unless_latest(one.snapshot.ts);
                      read.interval = ReadSet::Interval{one.from.view(), one.to.view()};
                    },
-                   // The locks are not enough: if one is lost, the prewrite checks only for later commits.
+                   // Counts as a read: if a pessimistic lock is lost, the prewrite checks only for later commits.
                    [&](const mvcc::PessimisticLock& one) { read = {one.for_update_ts, mvcc::keys_of(operation)}; },
                    [&](const mvcc::Prewrite& one) {
                      for (const mvcc::Mutation& mutation : one.mutations) {

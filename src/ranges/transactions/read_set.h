@@ -12,7 +12,7 @@
 
 namespace quorate::ranges {
 
-/// No commit at or before `ts` may appear on these keys afterwards.
+/// The keys that an operation reads at `ts`. After the read, no commit at or before `ts` may appear on them.
 struct ReadSet {
   struct Interval {
     ByteView from{};

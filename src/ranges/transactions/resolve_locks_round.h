@@ -31,7 +31,7 @@ class ResolveLocksRound {
   [[nodiscard]] const std::string& obstacle() const { return obstacle_; }
 
  private:
-  /// Encoded bounds. An empty `to`: all keys from `from` on.
+  /// An interval of encoded keys. An empty `to` means unbounded.
   struct Interval {
     std::string from;
     std::string to;
@@ -42,7 +42,7 @@ class ResolveLocksRound {
     std::uint64_t version = 0;
     Buffer next{};  ///< the plain key at which the next page of locks begins
     bool is_last_page = false;
-    Ticket inner = 0;  ///< the call that it waits for
+    Ticket inner = 0;  ///< the outstanding call of this visit
   };
 
   void on_timer(std::uint64_t);

@@ -14,8 +14,8 @@ namespace quorate::ranges {
 
 struct SafePointPlan {
   mvcc::Timestamp target = 0;                            ///< the target, ignoring service safe points
-  const ServiceSafePoint* service_safe_point = nullptr;  ///< the lowest one, if below `target`
-  mvcc::Timestamp txn_safe_point = 0;                    ///< the value to raise it to now; 0: no change
+  const ServiceSafePoint* service_safe_point = nullptr;  ///< the lowest one, if it holds back `target`
+  mvcc::Timestamp txn_safe_point = 0;                    ///< the new transaction safe point; 0: no change
   bool is_left_to_client = false;
 };
 

@@ -10,7 +10,8 @@ namespace {
 
 Duration time_of(mvcc::Timestamp ts) { return duration_of_ms(mvcc::physical_ms_of(ts)); }
 
-/// Only the range table's leader sees the round. Other nodes see which ranges have a leader.
+/// Guesses why the resolve-locks round is stuck. Only the range table's leader runs the round; other nodes can only
+/// look for a range without a leader.
 std::string likely_obstacle(const KeySpace& key_space) {
   for (const auto& [start, entry] : key_space.range_table().ranges) {
     if (key_space.view_of(entry).leader.is_none()) {

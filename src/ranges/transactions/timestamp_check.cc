@@ -59,7 +59,8 @@ Ticket TimestampCheck::submit(Request request, Instant deadline, ReplyCallback t
   return ticket;
 }
 
-/// A CheckTxnStatus pushes the commit of another client's transaction, so its timestamp is checked exactly.
+/// True if the operation's timestamps can be accepted without asking the oracle. A CheckTxnStatus pushes the commit
+/// timestamp of another client's transaction, so for it being inside the current window is not enough.
 bool TimestampCheck::is_surely_reached(const mvcc::Operation& operation) const {
   const mvcc::Timestamp ts = highest_timestamp_of(operation);
   return ts <= oracle_.highest() || (mvcc::physical_ms_of(ts) < shared_.state().window.end_ms &&
@@ -118,7 +119,7 @@ void TimestampCheck::admit(Calls::Call& call) {
   }
 }
 
-/// A call to another component has the same deadline, and reports its own timeout.
+/// Does not time out a request with an inner call: that call has the same deadline, and reports its own timeout.
 void TimestampCheck::on_sweep(std::uint64_t, Calls::Call& call, CallStatus status) {
   if (status != CallStatus::pending && call.inner == 0) {
     calls_.finish(call, rejection_of(status));

@@ -24,7 +24,7 @@ class TimestampCheck {
   struct Held {
     Request request{};
     Duration lock_wait{};
-    Ticket inner = 0;  ///< the call to another component that it waits for; 0: none yet
+    Ticket inner = 0;  ///< the outstanding call to another component; 0 if none was made yet
     Buffer from{};     ///< where the next page of locks begins
     bool is_last_page = false;
   };

@@ -110,7 +110,7 @@ void TimestampOracle::on_round(std::uint64_t round, const service::Response& res
   serve(/*has_waited_for_window=*/false);
 }
 
-/// The next sweep dispatches the call again.
+/// Stops serving the call on this node, so that the next sweep dispatches it again.
 void TimestampOracle::give_back(Ticket ticket) {
   if (PendingRequest* requested = calls_.find(ticket); requested != nullptr) {
     requested->is_served_here = false;
@@ -149,8 +149,8 @@ std::optional<mvcc::Timestamp> TimestampOracle::take(const PendingRequest& reque
   if (!holds_window() || !knows_other_clocks()) {
     return std::nullopt;
   }
-  // If a write takes longer than a window, each window has expired on arrival. It still serves the calls that waited
-  // for it.
+  // If a write takes longer than a window, each window has already expired when it is committed. Use it anyway for the
+  // calls that waited for it.
   const std::uint64_t now_ms = has_waited_for_window ? std::min(time_ms(), window.end_ms - 1) : time_ms();
   mvcc::Timestamp first = std::max({highest_ + 1, requested.floor + 1, shared_.state().txn_safe_point,
                                     mvcc::timestamp_at(std::max(now_ms, window.begin_ms))});
@@ -248,7 +248,7 @@ Duration TimestampOracle::lead() const {
                               : Duration();
 }
 
-/// Until the node is registered, it may replay windows of any age.
+/// The time is not trusted until the node is registered, because log replay may apply arbitrarily old windows.
 void TimestampOracle::set_time(Duration time) {
   clock_.set(time, context_.now(), is_registered_ ? kWindowsUntilIdle * shared_.options.window : Duration());
 }

@@ -45,9 +45,9 @@ class TimestampOracle {
   struct PendingRequest {
     std::uint32_t count = 0;
     mvcc::Timestamp floor = 0;
-    NodeId from{};  ///< none: a call on this node
+    NodeId from{};  ///< the requesting node; none for a local call
     CallId call{};
-    bool is_served_here = false;  ///< it waits for a round or for a window
+    bool is_served_here = false;  ///< this node is serving the call, which awaits a ReadIndex round or a window
     NodeId sent_to{};
     Instant sent_at{};
   };
@@ -74,13 +74,13 @@ class TimestampOracle {
   Calls calls_{shared_.call_options(), Calls::OnSweep::to<&TimestampOracle::on_sweep>(this)};
   std::vector<Ticket> next_round_;
   std::map<std::uint64_t, std::vector<Ticket>> rounds_;
-  std::deque<Ticket> confirmed_;  ///< calls whose round is done; some may have completed
+  std::deque<Ticket> confirmed_;  ///< calls whose ReadIndex round is done; some may have completed
   ClusterClock clock_;
   mutable ClockSkewGuard skew_guard_{context_.now(), context_.clock.wall(), 2 * context_.election_timeout};
-  Window seen_;    ///< the range table's window, when the clock last followed it
+  Window seen_;    ///< the range table's window as of the last update of `clock_` from it
   NodeId leader_;  ///< the range table's leader when the calls were last dispatched
   mvcc::Timestamp highest_ = 0;
-  Instant needed_until_;  ///< the window is extended until then
+  Instant needed_until_;  ///< the leader keeps extending the window until this time
   bool is_reserving_window_ = false;
   bool is_registered_ = false;
   env::Timer timer_{context_.loop, Callback<>::to<&TimestampOracle::on_timer>(this)};

@@ -24,20 +24,21 @@ namespace quorate::ranges {
 /// Maximum number of timestamps per call. They all have the same physical part.
 inline constexpr std::uint32_t kMaxTimestamps = 1U << 17;
 
-/// ErrorCode::invalid: the text says what is wrong with the call. ErrorCode::busy: no leader or quorum before the
-/// deadline, too many calls, or the node is stopping; a change may still take effect.
+/// Receives a timestamp or an error. ErrorCode::invalid: the text says what is wrong with the call. ErrorCode::busy: no
+/// leader or quorum before the deadline, too many calls, or the node is stopping; a change may still take effect.
 using TimestampTo = Callback<const Result<mvcc::Timestamp>&>;
 
 /// Why the safe point is not advancing.
 enum class GcBlocker : std::uint8_t {
-  none,    ///< it follows the retention, or there was no transaction since
-  client,  ///< a client sets it, or must do so because there is no retention
+  none,    ///< not blocked: the safe point follows the retention, or the cluster is idle
+  client,  ///< a client controls the safe point, or must do so because the retention is 0
   service_safe_point,
   range,  ///< a range has not applied the transaction safe point, or its old locks cannot be resolved
 };
 
 struct SafePointStatus {
-  /// The cluster's time, estimated without a message. Not a timestamp for a transaction. 0: none was issued yet.
+  /// The cluster's time, estimated without a message. Must not be used as a transaction's timestamp. 0 if the cluster
+  /// has not issued any timestamp yet.
   mvcc::Timestamp now = 0;
   GcBlocker gc_blocker = GcBlocker::none;
   Duration overdue{};    ///< how far the safe point lags beyond the retention and its step; 0 if it does not
@@ -58,24 +59,25 @@ struct TransactionCounts {
   std::uint64_t one_phase_commits = 0;
   std::uint64_t one_phase_rounds = 0;     ///< one-phase commits that needed a new timestamp
   std::uint64_t one_phase_fallbacks = 0;  ///< one-phase commits that fell back to an ordinary prewrite
-  std::uint64_t lock_waiters = 0;         ///< gauge
+  std::uint64_t lock_waiters = 0;         ///< gauge: requests that are now waiting for a lock
   std::uint64_t lock_waits = 0;
   std::uint64_t lock_wait_timeouts = 0;
   std::uint64_t deadlocks = 0;       ///< reported to clients of this node
-  std::uint64_t resolved_locks = 0;  ///< by this node itself, for the safe point or for resolve()
-  std::uint64_t safe_points = 0;     ///< committed while this node led the range table
+  std::uint64_t resolved_locks = 0;  ///< locks that this node resolved for GC or for resolve()
+  std::uint64_t safe_points = 0;     ///< safe point advances while this node led the range table
   std::uint64_t removals = 0;        ///< GC batches that this node proposed
 };
 
 class Transactions {
  public:
-  /// `key_space` is transactional and not open yet. Destroy this object just before it, in the same loop iteration.
+  /// `key_space` is transactional and not open yet. Destroy this object just before the key space, in the same loop
+  /// iteration.
   Transactions(KeySpace& key_space, TransactionOptions options);
   ~Transactions();
   Transactions(const Transactions&) = delete;
   Transactions& operator=(const Transactions&) = delete;
-  // It starts, shuts down and closes with the key space. KeySpace::has_pending_requests() and abandon() cover its calls
-  // too.
+  // This object starts, shuts down and closes with the key space. KeySpace::has_pending_requests() and abandon() cover
+  // its calls too.
 
   // ---- calls. They time out at `deadline`, or after the node's request timeout.
   /// Works on any node. The result is the last of `count` consecutive timestamps, 1 to kMaxTimestamps.

@@ -8,7 +8,7 @@ namespace quorate::ranges {
 namespace {
 
 constexpr std::size_t kMaxGraphBytes = 32U << 20;
-constexpr std::size_t kEdgeBytes = 320;  // without its key
+constexpr std::size_t kEdgeBytes = 320;  // estimated memory of an edge, excluding its key
 constexpr std::size_t kMaxSearchedEdges = 4096;
 constexpr std::size_t kMaxReportedWaits = 64;
 
@@ -37,7 +37,7 @@ void WaitForGraph::remove(const Id& id) {
   }
 }
 
-/// A breadth-first search from the holder.
+/// Returns the cycle that `wait` would close, if any. Searches breadth-first from the lock holder.
 std::vector<mvcc::Wait> WaitForGraph::cycle_with(const mvcc::Wait& wait) const {
   std::map<mvcc::Timestamp, const mvcc::Wait*> reached_by{{wait.holder_ts, nullptr}};
   std::vector<mvcc::Timestamp> queue{wait.holder_ts};

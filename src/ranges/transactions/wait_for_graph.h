@@ -5,7 +5,7 @@
 //   1. The graph has no cycle that a bounded search can find: a wait that would close one is not added.
 //   2. A wait expires at its deadline, so a lost message leaves nothing behind.
 //   3. Its memory is bounded. A missed deadlock is broken by the clients' timeouts.
-// A value.
+// A plain value type.
 
 #include <cstddef>
 #include <map>
@@ -22,8 +22,8 @@ class WaitForGraph {
  public:
   using Id = std::pair<NodeId, CallId>;
 
-  /// Replaces the wait with this id. If the new one would close a cycle, the result has that cycle. It begins with the
-  /// holder's wait, and ends with `wait`. A very long cycle is truncated to its last waits.
+  /// Adds `wait`, replacing any wait with the same id. If it would close a cycle, returns the cycle instead. The cycle
+  /// begins with the holder's wait, and ends with `wait`. A very long cycle is truncated to its last waits.
   [[nodiscard]] std::vector<mvcc::Wait> add(const Id& id, mvcc::Wait wait, Instant now, Instant until);
   void remove(const Id& id);
 

@@ -1,5 +1,6 @@
 #pragma once
-// The register's gRPC service (proto/quorate/register.proto) and its HTTP endpoints. This class only translates.
+// The register's gRPC service (proto/quorate/register.proto) and its HTTP endpoints. This class only translates calls
+// into requests to the RegisterService.
 //
 // Invariants:
 //   1. Every call is completed exactly once, unless its client disconnects.
@@ -67,7 +68,7 @@ class Api final : public rpc::Handler, public rpc::HttpHandler {
   rpc::Method propose_;
   rpc::Method learn_;
   rpc::Method describe_;
-  rpc::Method foreign_;  ///< matches all of etcd's methods
+  rpc::Method foreign_;  ///< matches every method of etcd's API, so that such calls get a helpful error
   std::uint64_t last_token_ = 0;
   std::map<std::uint64_t, Waiting> waiting_;
   std::map<std::uint64_t, std::shared_ptr<rpc::HttpResponder>> health_;

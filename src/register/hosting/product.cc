@@ -73,7 +73,8 @@ class HostedRegister final : public server::HostedService {
   }
 
  private:
-  /// Without a log the members cannot agree on a version.
+  /// Without a log, the members cannot agree on a cluster version. Instead, this is the lowest version of this node and
+  /// its connected peers.
   [[nodiscard]] Version cluster_version() const {
     return peer::lowest_version(node_.options().core.version, node_.host().links());
   }

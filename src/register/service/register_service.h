@@ -31,7 +31,7 @@ namespace quorate::write_once {
 struct RegisterResponse {
   enum class Outcome : std::uint8_t {
     decided,      ///< the key has `value` forever; it may be another proposer's value
-    not_decided,  ///< only for learn(): nothing was chosen when it was called
+    not_decided,  ///< only for learn(): no value had been chosen when learn() was called
     timed_out,    ///< outcome unknown: no quorum responded in time, or other proposers kept competing
     busy,         ///< nothing was done: too many requests are pending
     refused,      ///< nothing was done: key or value is too large, or the key is empty
@@ -75,7 +75,7 @@ class RegisterService final : public group::CellEvents, public RegisterObserver 
   /// A request's ticket is also its RequestId.
   using Table = service::PendingCalls<State, RegisterResponse>;
 
-  /// Returns null if the request is rejected.
+  /// Adds a request to the table. Returns null if it is rejected, in which case `to` gets the error.
   [[nodiscard]] Table::Call* add(State request, std::size_t value_bytes, Instant deadline, RegisterCallback to);
   void respond(Ticket ticket, const RegisterResponse& response);
   void on_sweep(std::uint64_t, Table::Call& request, service::CallStatus status);

@@ -26,17 +26,17 @@ struct CellOperation {
   enum class Outcome : std::uint8_t {
     decided,
     not_decided,
-    refused,  ///< without effect
-    unknown,  ///< may have happened, may happen later
+    refused,  ///< the operation had no effect
+    unknown,  ///< the operation may have taken effect, or may still do so
   };
   Outcome outcome = Outcome::unknown;
-  std::string value;  ///< if decided
+  std::string value;  ///< the key's value, if the outcome is `decided`
 };
 
-/// The first violation in the history of one group, or empty.
+/// Checks the history of one group. Returns a description of the first violation, or an empty string.
 [[nodiscard]] std::string check_cells(const std::vector<CellOperation>& history);
 
-/// One line for a scenario.
+/// Describes the operation in one line of text, for the simulator's event log.
 [[nodiscard]] std::string describe_operation(const CellOperation& operation);
 
 }  // namespace quorate::sim

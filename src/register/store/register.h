@@ -6,9 +6,9 @@
 //   1. A key's value never changes. A second, different value means that an acceptor broke its promise, and stops the
 //      node.
 //   2. The register contains exactly the values that its core has decided.
-// Disk and memory: a decided key stays forever. In the log, the cells of old segments are copied to the newest one. In
-// memory, this class holds one more reference to each value. Both grow with the number of keys. Owned by the service,
-// on the loop.
+// A decided key is never deleted, so disk and memory use grow with the number of keys. In the WAL, the cells of old
+// segments are copied to the newest segment. In memory, this class holds one more reference to each value. Owned by the
+// service, on the loop.
 
 #include <cstddef>
 #include <map>
@@ -30,7 +30,8 @@ class Register final : public group::CellStateMachine {
  public:
   explicit Register(RegisterObserver& observer) : observer_(observer) {}
 
-  /// The value that this node knows. If it knows none, the key may still be decided on other nodes.
+  /// Returns the key's value if this node has learned it. Otherwise returns nullopt, although the key may be decided on
+  /// other nodes.
   [[nodiscard]] std::optional<Buffer> find(ByteView key) const;
   [[nodiscard]] std::size_t size() const { return values_.size(); }
   /// Calls `visit(key, value)` in key order.

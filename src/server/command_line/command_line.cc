@@ -57,7 +57,8 @@ std::string unexpected_word(const CLI::App& command, const std::string& word) {
          (near.empty() ? "; " + known_commands(commands) : "; did you mean `" + near + "`?");
 }
 
-/// CLI11 writes "--flag: Value 0 not in range 1 to 9" and "--flag: x not in {a,b}".
+/// Rewords CLI11's errors for invalid values, such as "--flag: Value 0 not in range 1 to 9" and "--flag: x not in
+/// {a,b}".
 std::string wrong_value(const std::string& text) {
   const std::size_t colon = text.find(": ");
   const std::size_t begin = text.find("not in ");

@@ -27,10 +27,10 @@ inline constexpr const char* kFlagsWithoutCommand = "Flags without a command";
 /// Validates that a floating-point option is positive.
 [[nodiscard]] CLI::Validator above_zero();
 
-/// -w simple|table|json, as in etcdctl. --json is accepted too.
+/// Adds the flag -w simple|table|json, as in etcdctl. --json is accepted too.
 void add_format_flag(CLI::App& command, std::string& format);
 
-/// --consensus. --protocol is accepted too.
+/// Adds the flag --consensus, with the alias --protocol.
 CLI::Option* add_consensus_flag(CLI::App& command, std::string& protocol, const std::string& description);
 
 /// Turns "7000" into "127.0.0.1:7000". Returns any other text unchanged.

@@ -72,7 +72,8 @@ std::string offer_word(std::string_view typed, const std::string& word, const st
              : "";
 }
 
-/// `before`: the part of the typed argument that precedes the value, such as "--write-out=".
+/// Returns completion lines for the values of `parameter`. `before` is the part of the typed argument that precedes the
+/// value, such as "--write-out=".
 std::string offer_values(std::string_view typed, const Parameter& parameter, const std::string& before = "") {
   if (parameter.value == "FILE" || parameter.value == "DIR") {
     return ":" + parameter.value + "\n";

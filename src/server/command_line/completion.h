@@ -14,7 +14,7 @@ namespace quorate {
 /// argument, optionally followed by a tab and a description. A single line ":FILE" or ":DIR" requests path completion.
 [[nodiscard]] std::string complete_args(const Usage& usage, std::span<const std::string> args);
 
-/// `shell`: bash, zsh or fish.
+/// The completion script for `shell`, which is bash, zsh or fish.
 [[nodiscard]] std::string_view completion_script(std::string_view shell);
 
 }  // namespace quorate

@@ -7,7 +7,7 @@
 
 namespace quorate {
 
-/// No line has more than 100 characters.
+/// Formats the help of a command, wrapped to at most 100 columns.
 [[nodiscard]] std::string help_text(const Usage& usage);
 
 }  // namespace quorate

@@ -43,7 +43,7 @@ std::string manual_name(std::string command) {
   return command;
 }
 
-/// The parent command and the subcommands.
+/// The SEE ALSO list: the man pages of the parent command and of the subcommands.
 std::string related_pages(const Usage& usage) {
   const std::size_t space = usage.name.rfind(' ');
   std::vector<std::string> names{space == std::string::npos ? "etcdctl" : usage.name.substr(0, space)};

@@ -10,15 +10,15 @@
 
 namespace quorate {
 
-/// Followed by the arguments typed so far. The command prints their completions.
+/// A hidden first argument, followed by the arguments typed so far. It makes the command print their completions.
 inline constexpr std::string_view kCompleteCommand = "__complete";
-/// Followed by a directory. The command writes its man pages there.
+/// A hidden first argument, followed by a directory. It makes the command write its man pages there.
 inline constexpr std::string_view kManualCommand = "__manual";
 
 /// A flag or a positional argument.
 struct Parameter {
   std::string name;      ///< "--write-out", "FILE"
-  std::string letter{};  ///< "-w"
+  std::string letter{};  ///< the short form, such as "-w"
   std::string value{};   ///< "N", "FILE", "DIR", or choices: "simple|json". Empty: no value
   std::string description{};
   std::string default_text{};
@@ -27,7 +27,7 @@ struct Parameter {
   bool is_required = false;
   bool repeats = false;
 
-  /// "-w, --write-out simple|json"
+  /// The heading in the help, such as "-w, --write-out simple|json".
   [[nodiscard]] std::string title() const;
   /// The description, followed by the default and the environment variable.
   [[nodiscard]] std::string text() const;
@@ -43,7 +43,7 @@ struct Usage {
     std::vector<Row> rows{};
   };
 
-  std::string name;  ///< "quorate member add"
+  std::string name;  ///< the full command, such as "quorate member add"
   std::string summary{};
   std::string notes{};  ///< one paragraph per line
   std::vector<Parameter> arguments{};
@@ -51,7 +51,7 @@ struct Usage {
   std::vector<Usage> commands{};
   bool needs_command = false;
 
-  /// "add"
+  /// The last word of `name`: "add" for "quorate member add".
   [[nodiscard]] std::string last_word() const { return name.substr(name.rfind(' ') + 1); }
   /// The usage line after the command name: "NAME PEER-URL [FLAG...]".
   [[nodiscard]] std::string synopsis() const;

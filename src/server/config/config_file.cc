@@ -44,6 +44,7 @@ std::string text_of(const YAML::Node& value, const Flag* known) {
   return is_nanoseconds ? text + "ns" : text;
 }
 
+/// Flattens the map `discovery-config` into --discovery-* settings. The map has this form:
 /// {token: T, client: {endpoints: [...], request-timeout: ..., secure: {...}, auth: {...}}}
 void add_discovery(std::vector<FileSetting>& settings, std::span<const Flag> flags, const YAML::Node& value) {
   if (!value.IsMap()) {

@@ -70,7 +70,7 @@ using Flags = std::vector<Flag>;
 [[nodiscard]] Status read_value(std::string_view flag, std::string_view value, std::chrono::nanoseconds& option);
 [[nodiscard]] Status read_value(std::string_view flag, std::string_view value, std::vector<std::string>& option);
 [[nodiscard]] Status read_value(std::string_view flag, std::string_view value, std::vector<Url>& option);
-/// `max`: the largest value that the option can hold.
+/// The error for an invalid number. `max` is the largest value that the option can hold.
 [[nodiscard]] std::unexpected<Error> bad_number(std::string_view flag, std::string_view value, std::uint64_t max);
 template <std::integral Number>
 [[nodiscard]] Status read_value(std::string_view flag, std::string_view value, Number& option) {
@@ -90,7 +90,7 @@ template <class Option>
                                                              : FlagType::text};
 }
 
-/// Also accepts the former name with the prefix `experimental-`. Returns null if there is no such flag.
+/// Finds a flag by name, or by its former name with the prefix `experimental-`. Returns null if there is no such flag.
 [[nodiscard]] const Flag* find_flag(std::span<const Flag> flags, std::string_view name);
 /// The flag that `name` is probably a typo of, or null if none is close.
 [[nodiscard]] const Flag* nearest_flag(std::span<const Flag> flags, std::string_view name);

@@ -19,7 +19,7 @@ namespace quorate::server {
 [[nodiscard]] std::optional<bool> parse_bool(std::string_view text);
 /// Like Go's time.ParseDuration without a sign: "10m", "1h30m", "1.5s", "100ms"; "0" needs no unit.
 [[nodiscard]] std::optional<std::chrono::nanoseconds> parse_duration(std::string_view text);
-/// As Go prints it: "1.5s", "300ms", "1m0s".
+/// Formats a duration as Go does: "1.5s", "300ms", "1m0s".
 [[nodiscard]] std::string duration_text(std::chrono::nanoseconds duration);
 /// True if `text` has only digits.
 [[nodiscard]] bool is_whole_number(std::string_view text);

@@ -21,7 +21,7 @@ struct EnvironmentVariables {
   std::map<std::string, std::string, std::less<>> values{};  ///< keyed by the full name
 };
 
-/// `environment`: a null-terminated array of "NAME=value".
+/// Collects the variables that start with `prefix`. `environment` is a null-terminated array of "NAME=value".
 [[nodiscard]] EnvironmentVariables read_environment(std::string_view prefix, const char* const* environment);
 
 struct ParsedFlags {
@@ -30,7 +30,7 @@ struct ParsedFlags {
 
   // Notes for the operator. Each list becomes at most one warning.
   std::vector<std::string> without_effect;     ///< "--flag=value (what replaces it)"
-  std::vector<std::string> unknown_variables;  ///< names
+  std::vector<std::string> unknown_variables;  ///< names of variables that have the prefix but match no flag
   std::vector<std::string> unknown_keys;       ///< keys in the configuration file, each with an optional suggestion
   std::vector<std::string> overridden;         ///< flags and variables that are ignored because of the file
 };

@@ -7,7 +7,8 @@
 
 namespace quorate::server {
 
-/// Does not set the identity, protocol or process instance. These come from the data directory and the other members.
+/// Builds the node's options, except for the identity, protocol and process instance, which come from the data
+/// directory and the other members.
 [[nodiscard]] node::NodeOptions node_options_of(const ServerOptions& server);
 [[nodiscard]] rpc::ServerLimits client_limits_of(const ClientOptions& options);
 

@@ -46,7 +46,8 @@ struct MemberOptions {
   std::vector<std::string> join;
   bool force_new_cluster = false;               ///< start a single-member cluster from this member's data
   std::string consensus;                        ///< the protocol; empty: that of the data directory, or the default
-  std::optional<std::uint32_t> phase_1_quorum;  ///< 0: a majority; unset: the cluster's size, or else a majority
+  /// 0 means a majority. If unset: the quorum size that the cluster has stored, or a majority for a new cluster.
+  std::optional<std::uint32_t> phase_1_quorum;
   std::optional<std::uint32_t> phase_2_quorum;
   std::optional<ServerFile> server_file;  ///< set if `initial_cluster` was read from a file
   bool has_restored_data = false;         ///< the data directory contains a backup that a product will restore
@@ -112,7 +113,7 @@ struct LogOptions {
   LogRotation rotation;
 };
 
-/// Only for the code that reads the configuration and starts the server.
+/// All option groups. Only the code that reads the configuration and starts the server takes the whole struct.
 struct ServerOptions {
   MemberOptions member;
   PeerOptions peers;

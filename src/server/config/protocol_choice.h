@@ -9,8 +9,8 @@
 namespace quorate::server {
 
 /// Returns the protocol stored in the data directory. For a new directory, returns --consensus or the default.
-/// `options` must be complete. ErrorCode::foreign: --consensus differs from the stored protocol, or this binary does
-/// not support the stored protocol.
+/// `options` must have passed complete_options(). ErrorCode::foreign: --consensus differs from the stored protocol, or
+/// this binary does not support the stored protocol.
 [[nodiscard]] Result<const consensus::Protocol*> choose_protocol(const MemberOptions& options);
 
 }  // namespace quorate::server

@@ -40,7 +40,7 @@ std::string names_of_those_that_take_sizes() {
   return protocols::names(list);
 }
 
-/// Only some protocols allow a size for each phase.
+/// Fails if quorum sizes are given for a protocol that supports only majority quorums.
 Status check_protocol(const MemberOptions& options, const consensus::Protocol& protocol) {
   if (protocol.supports_quorum_sizes() || given(options).empty()) {
     return {};

@@ -13,7 +13,7 @@ namespace quorate::server {
 /// A parsed URL: "http://host:port", "https://host:port", "unix://path" or "unixs://path" (with TLS).
 struct Url {
   std::string scheme;
-  std::string host;  ///< or the path of a unix socket
+  std::string host;  ///< the host, or the path of a unix socket
   std::uint16_t port = 0;
 
   [[nodiscard]] std::string address() const;  ///< "host:port", IPv6 hosts in brackets; "unix:path"
@@ -28,10 +28,10 @@ struct Url {
 
 /// Accepts http and https URLs with host and port but no path, and unix sockets.
 [[nodiscard]] Result<Url> parse_url(std::string_view flag, std::string_view text);
-/// Duplicate URLs are removed.
+/// Parses a comma-separated list of URLs, and removes duplicates.
 [[nodiscard]] Result<std::vector<Url>> parse_urls(std::string_view flag, std::string_view comma_separated);
 
-/// Comma-separated, as in flags.
+/// Joins the URLs with commas, as in flags.
 [[nodiscard]] std::string urls_text(const std::vector<Url>& urls);
 [[nodiscard]] std::vector<std::string> url_texts(const std::vector<Url>& urls);
 

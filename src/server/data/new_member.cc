@@ -24,8 +24,8 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr std::size_t kBatchBytes = 4U << 20;
-/// The minimum of --log-segment-bytes, because zero-filling a segment takes time and clients may be waiting. Once
-/// started, the new member prepares segments of its configured size.
+/// The WAL segment size here is the smallest that --log-segment-bytes allows, because zero-filling a segment takes time
+/// and clients may be waiting. Once started, the new member prepares segments of its configured size.
 constexpr std::uint64_t kSegmentBytes = 8U << 20;
 
 /// Writes records to the engine in batches. The meta record, which makes them a valid state, is written last.

@@ -4,8 +4,8 @@
 // Invariants:
 //   1. The directory appears atomically, by a rename.
 //   2. Existing files are never overwritten.
-//   3. Members with the same MemberPlan::restored start with the same log, which follows one entry that no member
-//      stores. They reject peers that started from a different state or from an empty one.
+//   3. Members with the same MemberPlan::restored start with the same log, which begins after a single entry that no
+//      member stores. They reject peers that started from a different state or from an empty one.
 // Used by commands; blocking.
 
 #include <cstdint>
@@ -25,7 +25,8 @@
 namespace quorate::server {
 
 struct MemberPlan {
-  const MemberOptions* options = nullptr;  ///< must be complete; name, directories, initial cluster and token are used
+  /// Must have passed complete_options(). Only the name, directories, initial cluster and token are used.
+  const MemberOptions* options = nullptr;
   const consensus::Protocol* protocol = nullptr;
   ClusterIdentity identity;
   std::uint64_t restored = 0;  ///< a hash of the cluster's initial data
@@ -41,14 +42,14 @@ struct NewGroup {
   std::vector<quorum::VoterWeight> weights{};  ///< the weights of the group's voters; empty: majority quorums
 };
 
-/// ErrorCode::already_exists: the directory is not empty. `options` must outlive the plan. If set, `given` overrides
-/// the members from the flags.
+/// Prepares to create a member. Fails with ErrorCode::already_exists if the directory is not empty. `options` must
+/// outlive the plan. If set, `given` overrides the members from the flags.
 [[nodiscard]] Result<MemberPlan> plan_member(const MemberOptions& options, std::optional<ClusterIdentity> given = {});
 
 /// Checks that create_member() can write to the directories. Leaves no data behind.
 [[nodiscard]] Status try_directories(const MemberPlan& plan);
 
-/// Returns the id of the new cluster.
+/// Creates the member's data directory with `groups` in it. Returns the id of the new cluster.
 [[nodiscard]] Result<ClusterId> create_member(const MemberPlan& plan, std::span<const NewGroup> groups);
 
 }  // namespace quorate::server

@@ -22,13 +22,13 @@ struct StoppedDirectory {
   std::string path;
   std::optional<posix::StoredIdentity> identity;  ///< if unset, see `identity_status`
   Status identity_status;                         ///< not_found: there is no identity
-  bool is_empty = false;                          ///< no member has ever used it
+  bool is_empty = false;                          ///< no member has ever used the directory
   Status log;                                     ///< the error with which a node would refuse to start
   std::vector<std::string> log_damage;            ///< damage below the durable end; peers can repair it
   EntryId last_entry;                             ///< the last entry in the first group's log; none: the log is empty
   Status records;                                 ///< the record store's status; an error names the damaged file
   std::vector<std::string> old_records;           ///< damaged record stores that earlier starts quarantined
-  std::vector<std::string> foreign_files;         ///< files that do not belong to the directory's owner
+  std::vector<std::string> foreign_files;         ///< files owned by a different user than the directory
   health::DiskReport space;
 };
 

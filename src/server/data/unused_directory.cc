@@ -12,7 +12,8 @@
 namespace quorate::server {
 namespace {
 
-/// A new segment file has only zeros. A reused one keeps its old bytes until they are overwritten.
+/// True if anything was written after the segment's header. A new segment file has only zeros; a reused one keeps its
+/// old bytes until they are overwritten.
 bool holds_frame(const std::filesystem::path& segment) {
   std::array<char, 16> first{};
   std::ifstream file(segment, std::ios::binary);

@@ -84,7 +84,7 @@ class WalDirectory {
   }
 
  private:
-  /// Later versions may add lines to the file.
+  /// True if the `owner` file in `directory` names this data directory. Ignores lines that later versions may append.
   [[nodiscard]] bool owns(const fs::path& directory) const {
     return read_owner(directory).starts_with(owner_text(data_dir_id_));
   }

@@ -22,7 +22,7 @@ struct DevFaults {
   bool link = false;  ///< all peer traffic is dropped, in both directions
   bool disk = false;  ///< each WAL write is delayed by FaultFile::kDiskDelay
 
-  /// A missing file means no faults.
+  /// Reads the faults from the file at `path`. A missing file means no faults.
   [[nodiscard]] static DevFaults read(const std::string& path);
   /// The content of the file: "link", "disk", "link and disk" or "none".
   [[nodiscard]] std::string text() const {
@@ -42,7 +42,7 @@ class FaultFile {
   /// The referenced objects must outlive this one.
   FaultFile(std::string path, NodeResources& resources, env::Transport& peers, EventLog& log);
 
-  /// The node uses this in place of `peers`.
+  /// The transport that the node must use in place of `peers`, so that link faults take effect.
   [[nodiscard]] env::Transport& transport() { return transport_; }
 
  private:

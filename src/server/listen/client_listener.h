@@ -81,7 +81,7 @@ class ClientListener : public env::AcceptEvents {
   env::Timer timer_{loop_, Callback<>::to<&ClientListener::check_timeouts>(this)};
   std::uint64_t received_bytes_ = 0;
   std::uint64_t sent_bytes_ = 0;
-  Reasons ended_connections_ = {{"NO_ERROR", 0}};  // graceful stop; exported from the start, as 0
+  Reasons ended_connections_ = {{"NO_ERROR", 0}};  // graceful stops; preset so that the metric always exists
   Reasons reset_streams_ = {{"NO_ERROR", 0}};
 };
 

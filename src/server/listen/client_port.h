@@ -19,7 +19,8 @@ namespace quorate::server {
 
 class ClientPort {
  public:
-  /// `own_protocol` is tried first for each connection. If it returns null, the connection uses gRPC or HTTP.
+  /// `own_protocol` is called first for each new connection, to serve a custom protocol. If it returns null, the
+  /// connection uses gRPC or HTTP.
   ClientPort(const ServiceContext& context, rpc::Handler& handler, rpc::HttpHandler& http,
              ConnectionMaker own_protocol = {});
   ~ClientPort();

@@ -36,7 +36,8 @@ Result<tls::Settings> with_own_certificate(const TlsOptions& options, const std:
   return settings;
 }
 
-/// Settings that skip verifying a peer's address also skip verifying which member it is.
+/// Adapts `settings` for peer links. If they skip verifying a peer's address, they also skip verifying which member the
+/// peer is.
 tls::Settings for_peers(tls::Settings settings) {
   settings.identifies_members = settings.check_client_address;
   if (settings.member_exceptions.empty()) {
@@ -45,7 +46,8 @@ tls::Settings for_peers(tls::Settings settings) {
   return settings;
 }
 
-/// The warnings match etcd's. One port may serve both http and https. `field` is the log field for the URL.
+/// Warns, with etcd's messages, about URLs that ignore the TLS settings. A URL whose port also serves https gets no
+/// warning. `field` is the log field for the URL.
 void warn_of_unused_settings(const tls::Settings& settings, const std::vector<Url>& urls, std::string_view field,
                              const std::string& auth_flag, EventLog& log) {
   for (const Url& url : urls) {

@@ -26,7 +26,7 @@ using TlsTransportOrError = Result<std::unique_ptr<tls::TlsTransport>>;
 [[nodiscard]] TlsTransportOrError add_peer_tls(const PeerOptions& options, const std::string& data_dir,
                                                posix::EventLoop& loop, env::Transport& below, EventLog& log);
 
-/// For a node that has no data directory yet and needs to query its peers.
+/// Sets up peer TLS for a node that has no data directory yet and needs to query its peers.
 [[nodiscard]] TlsTransportOrError add_tls_to_join(const PeerOptions& options, posix::EventLoop& loop,
                                                   env::Transport& below);
 

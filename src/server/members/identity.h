@@ -14,7 +14,8 @@ namespace quorate::server {
 using node::ClusterIdentity;
 using node::MemberIdentity;
 
-/// `options` must be complete. The quorum sizes are set to majorities. Fails if two members share a peer URL.
+/// Derives the identity of an initial member from `options`, which must have passed complete_options(). The quorum
+/// sizes are set to majorities. Fails if two members share a peer URL.
 [[nodiscard]] Result<ClusterIdentity> identify(const MemberOptions& options);
 
 /// The identity that is stored in the data directory.
@@ -23,7 +24,7 @@ using node::MemberIdentity;
 /// The part of the identity that is stored in a new data directory.
 [[nodiscard]] posix::DataOrigin origin_of(const ClusterIdentity& identity);
 
-/// "group 0: server.1 has 3, server.2 has 1; group 1: ..."; "majorities" if there are no weights.
+/// Formats the weights as "group 0: server.1 has 3, server.2 has 1; group 1: ...", or "majorities" if there are none.
 [[nodiscard]] std::string weights_text(const ClusterIdentity& identity);
 
 /// The name in --initial-cluster of the member with one of these URLs; empty if there is none.

@@ -159,7 +159,7 @@ Result<ClusterIdentity> find_identity(const ServerOptions& server, const consens
       return join_or_bootstrap(server, protocol, identity_of(**stored, options), log);
     }
     if (!is_new) {
-      // An earlier start without that flag may have prepared a new cluster that was never used.
+      // An earlier start without --initial-cluster-state=existing may have prepared a new cluster that was never used.
       Result<ClusterIdentity> joined = request_join(options, server.peers, protocol, log);
       if (joined || joined.error().code != ErrorCode::io) {
         return joined;

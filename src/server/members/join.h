@@ -17,13 +17,14 @@ namespace quorate::server {
 [[nodiscard]] std::vector<peer::MembersQuery::Outcome> query_members(const std::vector<std::string>& addresses,
                                                                      const PeerOptions& peers);
 
-/// The identity for a new cluster that contains this member. Ids and quorum sizes follow from `options`, which must be
-/// complete.
+/// The identity for a new cluster that contains this member. Ids and quorum sizes follow from `options`, which must
+/// have passed complete_options().
 [[nodiscard]] Result<ClusterIdentity> bootstrap_cluster(const MemberOptions& options,
                                                         const consensus::Protocol& protocol);
 
-/// Blocking. Queries the other members only on a joining node's first start, for at most a minute. `server` must be
-/// complete. An error describes the mismatch, with both ids if applicable, and the remedy.
+/// Determines this node's identity; blocks. Queries the other members only on a joining node's first start, for at most
+/// a minute. `server` must have passed complete_options(). An error describes the mismatch, with both ids if
+/// applicable, and the remedy.
 [[nodiscard]] Result<ClusterIdentity> find_identity(const ServerOptions& server, const consensus::Protocol& protocol,
                                                     EventLog& log);
 

@@ -23,7 +23,8 @@ namespace {
 using ChangeKind = service::MemberChange::Kind;
 constexpr std::uint32_t kDescribeMethod = 0;  // the ids of the other methods are their ChangeKind
 
-/// Fields 1 and 2 of the requests contain ids or URLs. Returns nullopt if the request is invalid.
+/// Decodes a membership RPC request, whose fields 1 and 2 contain ids or URLs. Returns nullopt if the request is
+/// invalid.
 std::optional<service::MemberChange> read_member_change(ChangeKind kind, ByteView request) {
   service::MemberChange change{.kind = kind, .node = {}, .urls = {}, .voters = {}, .learners = {}};
   codec::FieldReader fields(request);
@@ -143,7 +144,7 @@ class MembersPort final : public ServiceFrontend, private rpc::Handler, private 
     call.finish(rpc::Code::ok);
   }
 
-  /// Empty if this member is ready.
+  /// Why this member is not ready; empty if it is ready.
   [[nodiscard]] std::string not_ready_reason() const {
     const health::NodeReport report = context_.node.health().report();
     std::string reason = report.not_ready;

@@ -18,7 +18,7 @@ struct MembersResponse {
   group::JoinStatus join_status = group::JoinStatus::unknown;
 };
 
-/// Error messages are worded to follow the member's address.
+/// Decodes one member's response. An error text is worded so that the caller can put the member's address before it.
 [[nodiscard]] Result<MembersResponse> read_members_response(const peer::MembersQuery::Outcome& outcome,
                                                             const MemberOptions& options);
 

@@ -58,7 +58,8 @@ std::string variable_or(const char* name, const std::string& otherwise) {
   return value == nullptr ? otherwise : value;
 }
 
-/// With https://, defaults to the certificate files of this node's client port.
+/// The TLS settings and login for --join, from the ETCDCTL_* variables. For https:// endpoints, the certificate files
+/// default to those of this node's client port.
 client::Security security_to_join(const ServerOptions& server) {
   const bool is_secure =
       std::ranges::any_of(server.member.join, [](const std::string& one) { return one.starts_with("https://"); });
@@ -94,7 +95,7 @@ class SelfJoin {
         security_(security_to_join(server)),
         endpoints_(own_.join) {}
 
-  /// The caller should retry after ErrorCode::io and ErrorCode::busy.
+  /// Makes one attempt to join. The caller should retry after ErrorCode::io and ErrorCode::busy.
   [[nodiscard]] Result<ClusterIdentity> attempt() {
     Result<ClusterIdentity> identity = fetch_identity();
     if (identity && identity->self.is_none()) {
@@ -138,12 +139,14 @@ class SelfJoin {
     return fail(ErrorCode::io, failures);
   }
 
-  /// Both changes are safe to retry: the cluster rejects a second member with the same peer URLs.
+  /// Sends an AddLearner or MemberUpdate request. Both are safe to retry: the cluster rejects a second member with the
+  /// same peer URLs.
   [[nodiscard]] Status change(std::string_view path, const std::string& request) {
     return call(path, request, kAdditionTimeoutMs, [](const std::string&) { return true; });
   }
 
-  /// Also queries the peer ports before changing anything, so a node that cannot reach them leaves no member behind.
+  /// Fetches the cluster's identity from the peer ports. This runs before any change, so a node that cannot reach them
+  /// leaves no member behind.
   [[nodiscard]] Result<ClusterIdentity> fetch_identity() {
     std::vector<DescribedMember> members;
     QUORATE_TRY(
@@ -151,7 +154,8 @@ class SelfJoin {
           members = read_described_members(response);
           return !members.empty();
         }));
-    const std::string_view scheme = security_.insecure_transport ? "http" : "https";  // calls carry a password
+    // Never downgrade: calls carry a password.
+    const std::string_view scheme = security_.insecure_transport ? "http" : "https";
     std::vector<std::string> addresses;
     for (const DescribedMember& member : members) {
       if (member.name.empty() || member.id == earlier_ || member.peer_urls.empty()) {
@@ -159,7 +163,7 @@ class SelfJoin {
       }
       QUORATE_TRY(check_is_other(member));
       addresses.push_back(group::address_of({member.id, member.peer_urls.front()}));
-      for (const std::string& url : member.client_urls) {  // a learner refuses some calls
+      for (const std::string& url : member.client_urls) {  // add fallback endpoints: a learner refuses some calls
         if (url.starts_with(scheme) && std::ranges::find(endpoints_, url) == endpoints_.end()) {
           endpoints_.push_back(url);
         }
@@ -181,7 +185,8 @@ class SelfJoin {
                     ", or remove that member if it has lost its data: quorate member remove " + member.name);
   }
 
-  /// Prefers a response that includes this node. Only `described` says whether that member has started.
+  /// Queries the peer ports, and prefers a response that lists this node as a member. Only `described` says whether
+  /// that member has ever started.
   [[nodiscard]] Result<ClusterIdentity> query_peers(const std::vector<std::string>& addresses,
                                                     const std::vector<DescribedMember>& described) const {
     Result<ClusterIdentity> best = fail(ErrorCode::io, "no member has started");

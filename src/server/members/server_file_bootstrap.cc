@@ -27,7 +27,7 @@ node::ServerList server_list_of(const std::vector<InitialMember>& members) {
   return servers;
 }
 
-/// `removed` and `old_ids`: see node::Bootstrap.
+/// Runs a node::Bootstrap on its own loop until it has a result. See that class for `removed` and `old_ids`.
 Result<node::BootstrapResult> query_other_servers(const ServerOptions& own, NodeId removed, std::set<NodeId> old_ids,
                                                   EventLog& log) {
   const MemberOptions& options = own.member;
@@ -91,7 +91,8 @@ Status set_aside(const std::string& directory, const std::string& suffix) {
 
 node::ServerList read_server_list(const MemberOptions& options) {
   const std::optional<std::vector<InitialMember>> lines = options.server_file->read();
-  return server_list_of(lines && !lines->empty() ? *lines : options.initial_cluster);  // flags may name the servers
+  // The file may list no servers, if flags name them instead.
+  return server_list_of(lines && !lines->empty() ? *lines : options.initial_cluster);
 }
 
 bool queries_peers_before_bootstrap(const MemberOptions& options) {

@@ -19,7 +19,8 @@ namespace quorate::server {
 /// True if a file lists other servers, and no flag says that this node joins a cluster.
 [[nodiscard]] bool queries_peers_before_bootstrap(const MemberOptions& options);
 
-/// Waits indefinitely while a cluster with data has not added this server. `before`: see node::choose_identity().
+/// Joins the cluster of the listed servers, or bootstraps a new one. Waits indefinitely while a cluster with data has
+/// not added this server. `before`: see node::choose_identity().
 [[nodiscard]] Result<ClusterIdentity> join_or_bootstrap(const ServerOptions& server,
                                                         const consensus::Protocol& protocol,
                                                         const std::optional<ClusterIdentity>& before, EventLog& log);

@@ -69,7 +69,8 @@ Status check_common_members(const MemberOptions& options, const ClusterIdentity&
                                       "members have moved, start with --initial-cluster-state=existing");
 }
 
-/// "with n4=http://d:2380, without http://c:2380"; empty if --initial-cluster names only this member.
+/// Describes how --initial-cluster differs from `stored`, such as "with n4=http://d:2380, without http://c:2380". Empty
+/// if --initial-cluster names only this member.
 std::string differences(const MemberOptions& options, const ClusterIdentity& stored) {
   if (names_only_itself(options)) {
     return {};

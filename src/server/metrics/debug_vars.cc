@@ -12,7 +12,7 @@
 namespace quorate::server {
 namespace {
 
-/// The kernel ends each argument with a zero byte.
+/// The process's arguments as a JSON list. In /proc/self/cmdline, each argument ends with a zero byte.
 std::string command_line() {
   std::ifstream file("/proc/self/cmdline", std::ios::binary);
   const std::string arguments{std::istreambuf_iterator<char>(file), {}};

@@ -28,7 +28,7 @@ struct ServiceLoad {
   std::map<std::int64_t, std::uint64_t> latencies{};  ///< request counts by latency upper bound, in microseconds
   std::int64_t latency_sum_us = 0;
 
-  /// `times` are in nanoseconds.
+  /// Adds a histogram of request latencies, which are in nanoseconds.
   void add_latencies(const Histogram& times);
 };
 

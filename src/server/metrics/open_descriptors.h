@@ -5,7 +5,7 @@
 
 namespace quorate::server {
 
-/// Cheap on Linux 6.2 and later. Older kernels require listing them, at about 1 us each.
+/// Cheap on Linux 6.2 and later. Older kernels require listing the descriptors, at about 1 us each.
 [[nodiscard]] std::uint64_t count_open_descriptors();
 
 }  // namespace quorate::server

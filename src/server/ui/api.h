@@ -11,12 +11,12 @@
 namespace quorate::ui {
 
 struct ApiRequest {
-  std::string name;                                             ///< "cluster", "keys"
-  std::vector<std::pair<std::string, std::string>> parameters;  ///< decoded
+  std::string name;                                             ///< such as "cluster" or "keys"
+  std::vector<std::pair<std::string, std::string>> parameters;  ///< URL-decoded names and values
   std::string token;       ///< the logged-in user's token; empty if no user is logged in
   bool is_change = false;  ///< true for a write
 
-  /// Empty if the parameter is missing.
+  /// The value of the parameter `name`; empty if it is missing.
   [[nodiscard]] std::string_view parameter(std::string_view name) const;
 };
 

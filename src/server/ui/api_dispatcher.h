@@ -60,7 +60,9 @@ class ApiDispatcher {
   env::Timer expiry_timer_{loop_, Callback<>::to<&ApiDispatcher::expire_responses>(this)};
   std::map<std::string, PendingRequest> pending_;
   std::uint64_t unshared_count_ = 0;
-  std::uint64_t completed_once_ = 0;  ///< part of the id of shared requests, for invariant 4
+  /// The number of completed writes and logins. It is part of the id of a shared request, so that a request made after
+  /// a write never shares a response with an earlier request.
+  std::uint64_t completed_once_ = 0;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   std::array<Worker, kThreads> workers_;
 };

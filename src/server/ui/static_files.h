@@ -12,7 +12,8 @@
 
 namespace quorate::ui {
 
-/// `name`: with or without its extension; empty: "index". 404 if there is no such file.
+/// The response for the file `name`, whose extension is optional. An empty name means "index". The status is 404 if
+/// there is no such file.
 [[nodiscard]] rpc::HttpResponse file_response(std::span<const EmbeddedText> files, std::string_view name);
 
 }  // namespace quorate::ui

@@ -29,7 +29,7 @@ struct MemberChange {
     update = 4,   ///< `node` has new `urls`
     promote = 5,  ///< a learner becomes a voter
     set = 6,      ///< exactly `voters` vote; other voters leave, learners stay
-    /// The group gets the members of another group of the cluster, `voters` and `learners`, as far as that is safe now.
+    /// Moves the membership toward that of another group (`voters` and `learners`), as far as is safe now.
     /// The response is `ok` even if nothing can change yet: repeat the request until the memberships are equal.
     follow = 7,
     /// `replaced` has lost its data and leaves. In the same step `node` at `urls` is added in its place, with or
@@ -59,8 +59,8 @@ struct MemberChange {
 };
 
 [[nodiscard]] Buffer encode_member_change(const MemberChange& change);
-/// Nothing if the bytes do not follow the layout, could not have come from encode_member_change(), or have a critical
-/// field that this binary does not know; then `unknown` names it.
+/// Returns nullopt if the bytes do not follow the layout, could not have come from encode_member_change(), or have a
+/// critical field that this binary does not know; in the last case, `unknown` identifies the field.
 [[nodiscard]] std::optional<MemberChange> decode_member_change(ByteView bytes, codec::UnknownField* unknown = nullptr);
 
 /// The body of a successful response: the changed member, or none for `set` and `follow`.

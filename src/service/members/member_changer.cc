@@ -30,7 +30,7 @@ Outcome decode_outcome(ByteView bytes) {
 
 Ticket MemberChanger::submit(MemberChange change, Instant deadline, ResponseCallback to) {
   while (change.adds_member() && change.node.is_none()) {
-    // The inputs are unique, and the ids are spread over all numbers. So the id of a former member is not used again.
+    // The new member's id is a 64-bit hash of inputs that are unique, so the id of a former member is not reused.
     Hasher hasher;
     hasher.add(change.urls);
     hasher.add(context_.self);
@@ -88,7 +88,7 @@ void MemberChanger::route(Request& request) {
 
 void MemberChanger::wait(Request& request) {
   if (context_.config.follows_members) {
-    // While the request waited, the other group could change its members again. The sender will retry.
+    // Fail instead of waiting: the followed group could change its members meanwhile. The sender will retry.
     fail(request, Outcome::no_leader);
     return;
   }
@@ -123,7 +123,7 @@ bool MemberChanger::has_left(const consensus::Membership& members) const {
   return !members.contains(context_.self) && context_.catch_up.is_done();
 }
 
-/// The changes that wait here have succeeded, but this node is no longer a member.
+/// The changes that wait for a barrier read have succeeded, but a removed node cannot complete that read.
 void MemberChanger::settle_confirming() {
   if (!has_left(*committed_)) {
     return;
@@ -197,7 +197,7 @@ void MemberChanger::plan(Request& request) {
   const std::optional<MemberChange> change = decode_member_change(request.bytes.view());
   QUORATE_ASSERT(change.has_value(), "the request was decoded when it arrived", request.number);
   if (!change->caller.empty() && context_.replica->applied() < context_.replica->committed()) {
-    wait(request);  // one of these entries may revoke the caller's permission
+    wait(request);  // an unapplied entry may revoke the caller's permission
     return;
   }
   if (context_.refuse_if_unauthorized(request)) {
@@ -224,7 +224,8 @@ void MemberChanger::plan(Request& request) {
   propose(std::move(next), request.number);
 }
 
-/// Does not try again while the last transfer may still succeed: the core accepts no commands during a transfer.
+/// Starts no new leadership transfer while the last one may still succeed, because the core accepts no commands during
+/// a transfer.
 void MemberChanger::transfer_to(NodeId successor) {
   constexpr Duration kTransferInterval = std::chrono::seconds(10);
   const Instant now = context_.clock.now();
@@ -388,8 +389,8 @@ void MemberChanger::respond_to_finished() {
   });
 }
 
-/// A group may never follow, for example if a voter does not host it. So after a while it is enough that the current
-/// members are a quorum of that group.
+/// Another group may never complete the same change, for example if a voter does not host that group. So after a
+/// timeout it is enough that the current, connected members form a quorum of that group.
 bool MemberChanger::have_groups_followed(Instant since) const {
   if (!context_.config.strict_reconfiguration || QUORATE_INJECTED_BUG(members_change_for_one_group)) {
     return true;

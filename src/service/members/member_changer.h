@@ -15,7 +15,8 @@
 //   3. At most one change of this node is in the core.
 //   4. An added voter gets its vote when it has caught up, under any leader. The membership's URLs record that it is to
 //      be promoted.
-//   5. The leader checks a client's permissions each time it plans the change, on a state with everything committed.
+//   5. The leader checks a client's permissions each time it plans the change, against a state that includes all
+//      committed entries.
 // Owned by the group's service, on the loop.
 
 #include <optional>
@@ -36,7 +37,7 @@ class MemberChanger {
       : context_(context), forwarder_(forwarder), reads_(reads) {}
 
   Ticket submit(MemberChange change, Instant deadline, ResponseCallback to);
-  /// The barrier read after a change succeeded.
+  /// Called when the barrier read that follows a change has succeeded.
   void on_confirmed(Request& request);
   void on_deadline(Request& request);
 
@@ -55,9 +56,9 @@ class MemberChanger {
   void on_refused(Request& request, const Item& item);
 
  private:
-  /// The change that is in the core.
+  /// The membership change that was given to the consensus core and is still in progress.
   struct Active {
-    Ticket ticket = 0;     ///< 0: no request waits for it
+    Ticket ticket = 0;     ///< the request that waits for the change; 0 if none
     RequestId request_id;  ///< none: no change is in the core
     consensus::Membership target;
     LogIndex appended;  ///< the log index of the change; none: not appended yet
@@ -76,14 +77,15 @@ class MemberChanger {
   /// Completes forwarded changes whose leader was deposed and cannot respond. The committed membership shows whether
   /// they happened.
   void settle_forwarded();
-  /// This node was removed, so no barrier read can succeed any more: completes the changes that wait for one.
+  /// Completes the changes that wait for a barrier read. Called after this node was removed, when no such read can
+  /// succeed any more.
   void settle_confirming();
   [[nodiscard]] bool has_left(const consensus::Membership& members) const;
-  /// Completes the changes that the other groups have followed.
+  /// Completes the requests whose changes the node's other groups have also made.
   void respond_to_finished();
   [[nodiscard]] bool have_groups_followed(Instant since) const;
   [[nodiscard]] std::vector<FollowingGroup> following() const;
-  /// The change has happened: completes the request.
+  /// Completes a request whose change has taken effect.
   void succeed(Request& request);
   void fail(Request& request, Outcome reason, std::string_view text = {});
   void refuse_no_leader(Request& request);
@@ -94,8 +96,10 @@ class MemberChanger {
   Reads& reads_;
   Active active_;
   std::vector<Ticket> waiting_;
-  std::vector<Ticket> done_;                        ///< changes that have happened here, and wait for the other groups
-  std::optional<consensus::Membership> committed_;  ///< none: nothing was committed since the start
+  /// Changes that took effect in this group and wait for the other groups to follow.
+  std::vector<Ticket> done_;
+  /// The last committed membership; none if no configuration was committed since startup.
+  std::optional<consensus::Membership> committed_;
   std::optional<Instant> transferred_;              ///< when this node last tried to transfer leadership
   std::vector<NodeId> joining_;                     ///< on the leader: learners that will become voters
 };

@@ -64,7 +64,8 @@ Outcome check_fit(std::size_t voters, const MemberView& view) {
 }
 
 /// Checks an addition: if one more voter joins `voters` and has not started, the started ones must still be a quorum.
-/// Whether they are reachable does not matter (M-13). A cluster of one has no member to lose.
+/// Their reachability does not matter (M-13 in docs/internals/scenarios.md). A single-member cluster may always add a
+/// second member.
 Outcome check_started(const MemberView& view, const std::vector<NodeId>& voters, bool newcomer_has_started) {
   const std::size_t started = count_started(voters, view) + (newcomer_has_started ? 1 : 0);
   const bool is_second_of_one = voters.size() == 1 && started >= 1;
@@ -78,7 +79,7 @@ Outcome check_linked(const std::vector<NodeId>& voters, const MemberView& view) 
 }
 
 /// Checks an addition: even if the new member is never reachable, the others must be a quorum of the larger cluster.
-/// This includes learners, because they may be promoted.
+/// The check also applies when adding a learner, because a learner may be promoted.
 Outcome check_steady_for_addition(const std::vector<NodeId>& voters, const MemberView& view) {
   const bool is_enough =
       voters.size() == 1 || count_steady(voters, view) >= view.quorum_sizes.larger_of(voters.size() + 1);
@@ -143,7 +144,8 @@ Outcome plan_addition(const MemberChange& change, const MemberView& view, Member
                         : fits;
 }
 
-/// The cluster does not grow, and the lost member did not count before. So the checks of an addition do not apply.
+/// A replacement does not grow the cluster, and the lost member was already unavailable for quorums. So the checks of
+/// an addition do not apply.
 Outcome plan_replacement(const MemberChange& change, const MemberView& view, Membership& target) {
   if (view.membership.contains(change.node)) {
     return Outcome::ok;  // a repeated request
@@ -231,9 +233,9 @@ std::vector<NodeId> others(const Membership& membership, const std::vector<NodeI
   return nodes;
 }
 
-/// With weights: a new member that has caught up takes the place and the weight of a voter that has left. Until then
-/// the old voter keeps its vote, even if it has long been unreachable: the operator has chosen which servers can
-/// decide.
+/// Plans a `follow` change for a weighted group. A new member that has caught up takes the place and the weight of a
+/// voter that has left. Until then the old voter keeps its vote, even if it has long been unreachable: the operator has
+/// chosen which servers can decide.
 Outcome plan_following_with_weights(const MemberChange& change, const MemberView& view, Membership& target) {
   const Membership& now = view.membership;
   target = now;
@@ -270,8 +272,8 @@ Outcome plan_following_with_weights(const MemberChange& change, const MemberView
 
 /// Adopts the members of another group. A new member begins as a learner. When all future voters have caught up, they
 /// get their votes, and the removed members leave in the same step. Until then a removed member keeps its vote unless
-/// it has long been unreachable, because its successor may never come. A member that only becomes a learner always
-/// keeps it.
+/// it has long been unreachable, because its successor may never come. A voter that is only demoted to learner keeps
+/// its vote until then, even if it is unreachable.
 Outcome plan_following(const MemberChange& change, const MemberView& view, Membership& target) {
   if (!view.membership.weights.empty()) {
     return plan_following_with_weights(change, view, target);
@@ -325,8 +327,8 @@ Outcome plan_target(const MemberChange& change, const MemberView& view, Membersh
   return Outcome::failed;
 }
 
-/// A removed voter may be shut down immediately. So `group` must have a quorum without it, or be able to remove its
-/// vote first. In the second case the response waits for that removal (member_changer.h).
+/// A removed voter may be shut down immediately. So `group` must have a quorum without that voter, or be able to remove
+/// the voter first. In the second case the response waits for that removal (member_changer.h).
 bool is_safe_for(const FollowingGroup& group, const Membership& target, const MemberView& view) {
   if (group.status.leader.is_none()) {
     return false;
@@ -423,7 +425,7 @@ MemberPlan plan_member_change(const MemberChange& change, const MemberView& view
     plan.is_unsafe_for_other_group = true;
   }
   if (change.kind == Kind::follow) {
-    return plan;  // the URLs are in the log of the group that it follows
+    return plan;  // member URLs are stored only in the log of the followed group
   }
   std::map<NodeId, MemberUrls> member_urls;
   for (const MemberUrls& member : view.member_urls) {
@@ -438,8 +440,8 @@ MemberPlan plan_member_change(const MemberChange& change, const MemberView& view
     member.will_vote |= change.kind == Kind::add || has(present_and_future_voters(view), change.replaced);
   }
   for (auto& [node, member] : member_urls) {
-    // The flag stays set in the change that promotes the learner. Nodes learn the URLs before that change is in force,
-    // and clients may send requests to the member meanwhile.
+    // `will_vote` stays set in the change that promotes the learner. Nodes learn the URLs before that change is in
+    // force, and clients may send requests to the member meanwhile.
     member.will_vote &= std::ranges::binary_search(plan.target.learners, node) ||
                         std::ranges::binary_search(view.membership.learners, node);
     member.will_vote &= change.kind != Kind::demote || node != change.node;

@@ -22,16 +22,16 @@ namespace quorate::service {
 
 /// The leader's view of the group when it plans a change.
 struct MemberView {
-  consensus::Membership membership;  ///< the current one; not joint
+  consensus::Membership membership;  ///< the current membership; never a joint one
   quorum::PhaseSizes quorum_sizes;
   LogIndex commit;
   std::vector<consensus::MemberUrls> member_urls;
   std::vector<consensus::MemberProgress> progress;
   std::function<bool(NodeId)> has_started;  ///< the member has published its name and client URLs
-  std::function<bool(NodeId)> is_linked;    ///< true for self
-  /// True if it has been connected for ServiceConfig::steady_link_after. Always true for this node itself.
+  std::function<bool(NodeId)> is_linked;    ///< the member is connected now; always true for this node
+  /// True if the member has been connected for ServiceConfig::steady_link_after. Always true for this node itself.
   std::function<bool(NodeId)> is_steady;
-  std::function<bool(NodeId)> is_gone;  ///< not connected for a long time
+  std::function<bool(NodeId)> is_gone;  ///< the member has been disconnected for a long time
   bool is_strict = true;                ///< ServiceConfig::strict_reconfiguration; applies to additions and removals
   std::vector<FollowingGroup> following{};  ///< the other groups of this node, if they follow this one
   std::function<std::optional<std::string>(NodeId)> needs{};  ///< NodeGroups::needs(); empty: no member is needed
@@ -39,18 +39,19 @@ struct MemberView {
 
 struct MemberPlan {
   Outcome refusal = Outcome::ok;
-  bool is_unsafe_for_other_group = false;  ///< the only reason for the refusal; that group may be ready in a moment
+  /// The change was refused only because it is unsafe for a following group. That group may be ready in a moment.
+  bool is_unsafe_for_other_group = false;
   consensus::Membership target;
   std::vector<consensus::MemberUrls> member_urls;  ///< the URLs of all members before or after the change, ascending
   std::string reason{};                            ///< only for Outcome::member_is_needed
 };
 
-/// True if `group` has the members of the group that it follows, as far as possible. A group with weights keeps its
-/// initial number of voters: a new voter can only replace one that has left.
+/// True if `group` matches `voters` and `learners`, the members of the group that it follows, as closely as it can. A
+/// group with weights keeps its initial number of voters: a new voter can only replace one that has left.
 [[nodiscard]] bool follows(const consensus::Membership& group, const std::vector<NodeId>& voters,
                            const std::vector<NodeId>& learners);
 
-/// True if `group` has committed the members that the followed group has in `members`.
+/// True if `group` has committed a membership that matches `members`, the membership of the group that it follows.
 [[nodiscard]] bool is_in_step(const consensus::CoreStatus& group, const consensus::Membership& members);
 
 /// True if the voters of `group` for which `counts` holds can elect a leader and commit.

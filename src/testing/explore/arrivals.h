@@ -19,7 +19,7 @@ class ArrivalTable {
 
   struct Arrival {
     std::uint32_t packet = 0;
-    std::uint32_t row = 0;  ///< the step's row in the table
+    std::uint32_t row = 0;  ///< the StepTable row of the step that delivers this packet
   };
   /// The messages that change the replica or cause a response. Valid until the next call.
   [[nodiscard]] std::span<const Arrival> of(std::uint32_t replica, std::uint32_t inbox);
@@ -32,7 +32,7 @@ class ArrivalTable {
 
   StepTable& steps_;
   const InboxTable& inbox_;
-  NumberMap list_by_pair_;  ///< by replica and inbox
+  NumberMap list_by_pair_;  ///< maps a (replica, inbox) pair to an index in lists_
   std::vector<List> lists_;
   std::vector<Arrival> arrivals_;
 };

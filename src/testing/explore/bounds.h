@@ -20,9 +20,10 @@ inline constexpr std::size_t kMaxNodes = 5;
 
 /// How often each event may still happen. Part of every state. Each number is at most 15.
 struct Budget {
-  std::uint8_t elections = 0;   ///< election timeouts; without a log: all timeouts of proposers
-  std::uint8_t proposals = 0;   ///< commands given to a leader; without a log: to any node
-  std::uint8_t crashes = 0;     ///< each with a restart; the disk keeps any legal part of the unsynced writes
+  std::uint8_t elections = 0;   ///< election timeouts; in a protocol without a log, any proposer timeout
+  std::uint8_t proposals = 0;   ///< commands proposed to a leader; in a protocol without a log, to any node
+  /// Crashes, each followed by a restart; the disk may keep any legal part of the unsynced writes.
+  std::uint8_t crashes = 0;
   std::uint8_t heartbeats = 0;  ///< regular heartbeats and commit notifications of a leader
   std::uint8_t reads = 0;       ///< reads given to a leader
   std::uint8_t reconfigurations = 0;
@@ -34,10 +35,10 @@ struct Budget {
 struct Bounds {
   std::string_view name;
   std::size_t nodes = 3;  ///< n1, n2, ...: all are voters at the beginning
-  /// The search begins when n1 has been elected, all nodes know it, and n1 was asked for the first target. Only the log
-  /// of n1 has that change.
+  /// The search starts from a state in which n1 is the leader, all nodes know it, and n1 has been asked to change the
+  /// membership to targets[0]. That change is only in the log of n1.
   bool begins_with_change = false;
-  /// The cores may quiesce. They know from their start that all links are up.
+  /// The cores may quiesce. They are told at startup that all links are up.
   bool may_quiesce = false;
   /// A crash removes the replica and adds it again: it has the same incarnation, its term and its vote, but no log.
   bool returns_uninitialized = false;
@@ -45,13 +46,15 @@ struct Bounds {
   std::size_t campaigners = kMaxNodes;  ///< only the first `campaigners` nodes have election timeouts
   std::size_t crashing = 0;             ///< the only node that may crash, 1 is the first; 0: any may
   std::size_t entries_per_message = 16;
-  /// Memberships that a leader may be asked for.
+  /// The memberships that a reconfiguration request may ask a leader to change to.
   std::vector<consensus::Membership> targets;
-  /// The search ends unfinished if it needs more states.
+  /// The limit on the number of states. A search that needs more stops and is reported as unfinished.
   std::uint64_t max_states = 0;
-  /// The number of states in the first, breadth-first search. A bug found there already has a shortest history.
+  /// The state limit of the initial breadth-first search. A counterexample found in that phase is already a shortest
+  /// one.
   std::uint64_t bfs_states = 200'000;
-  /// Skips schedules that other schedules cover (README.md). Disabled only to compare the results.
+  /// Enables the reductions, which skip schedules that other schedules cover (README.md). Disable them only to check
+  /// that the results are the same.
   bool reduced = true;
 };
 
@@ -66,11 +69,11 @@ struct Model {
   [[nodiscard]] std::size_t campaigners() const;
 };
 
-/// Returns none if this protocol has no bounds of that name. Protocols with and without a log have different bounds. If
-/// a protocol accepts each slot separately, `medium` has only one proposal. With the no-op and the membership change,
-/// that gives three entries.
+/// Looks up the named bounds, and returns none if this protocol has no bounds of that name. Protocols with and without
+/// a log have different bounds. If a protocol accepts each slot separately, `medium` has only one proposal. With the
+/// no-op and the membership change, that gives three entries.
 [[nodiscard]] std::optional<Bounds> bounds_named(std::string_view name, const consensus::CoreFactory& protocol);
-/// "small, medium or reads": for help and errors.
+/// Lists the names of the bounds for help and error messages, as in "small, medium or reads".
 [[nodiscard]] std::string names_of_bounds(bool keeps_log);
 
 }  // namespace quorate::explore

@@ -11,7 +11,8 @@ using namespace consensus;  // NOLINT(google-build-using-namespace)
 
 namespace {
 
-/// A replica that has lost an entry still counts for it, as long as it votes for no log without that entry.
+/// True if the replica counts toward the quorum that stores the entry `id`. A replica that has lost the entry still
+/// counts while it reports the loss, because it then votes for no candidate whose log lacks the entry.
 bool counts_for(const Replica& replica, EntryId id) {
   if (replica.durable.has(id)) {
     return true;

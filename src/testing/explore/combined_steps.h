@@ -24,7 +24,7 @@ class CombinedSteps {
   /// Advances to the next combined step. False if there is none.
   bool next();
 
-  // The current combined step.
+  // The state in which the current combined step ends.
   [[nodiscard]] const State& end() const { return end_; }
   [[nodiscard]] const std::string& violation() const { return violation_; }  ///< empty: none
   [[nodiscard]] std::vector<Action> steps() const;
@@ -38,7 +38,7 @@ class CombinedSteps {
     std::uint32_t replica = 0;
     Budget budget;
     std::size_t steps = 0;
-    std::size_t before = 0;  ///< index in invisible_
+    std::size_t before = 0;  ///< index in invisible_ of the preceding state
     Action last;
   };
 

@@ -16,7 +16,8 @@ struct Counterexample {
   std::string violation;  ///< the violation in the last step, using the same node names as `lines`
 };
 
-/// `path`: the number of the chosen combined step (combined_steps.h) in each state along the path.
+/// Builds the counterexample for `path`, which holds the number of the combined step (combined_steps.h) chosen in each
+/// state along the way.
 [[nodiscard]] Counterexample build_counterexample(Tables& tables, Symmetry& symmetry,
                                                   std::span<const std::uint16_t> path);
 

@@ -12,7 +12,7 @@ namespace quorate::explore {
 [[nodiscard]] inline std::string to_text(std::string text) { return text; }
 [[nodiscard]] inline std::string to_text(std::uint64_t number) { return std::to_string(number); }
 [[nodiscard]] std::string to_text(NodeId node);
-/// index@term
+/// Formats an entry id as "index@term".
 [[nodiscard]] std::string to_text(EntryId id);
 [[nodiscard]] std::string to_text(const std::vector<consensus::Entry>& log);
 [[nodiscard]] std::string to_text(const consensus::Membership& membership);

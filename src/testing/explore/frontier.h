@@ -29,7 +29,8 @@ class Frontier {
   /// Returns false if the frontier is empty.
   bool pop(State& state, std::uint32_t& number) {
     while (lowest_ < ranks_.size() && ranks_[lowest_].size() == 0) {
-      ranks_[lowest_++] = BlockArray<std::uint32_t>(State::words_of(nodes_) + 1);  // frees its last block
+      // Frees the exhausted rank's last block.
+      ranks_[lowest_++] = BlockArray<std::uint32_t>(State::words_of(nodes_) + 1);
     }
     if (lowest_ == ranks_.size()) {
       return false;
@@ -44,14 +45,15 @@ class Frontier {
   }
 
   [[nodiscard]] std::size_t size() const { return size_; }
-  /// No state in the frontier has a lower rank.
+  /// A lower bound on the ranks of all states in the frontier.
   [[nodiscard]] std::size_t lowest_rank() const { return lowest_; }
 
  private:
   std::size_t nodes_;
   std::size_t lowest_ = 0;
   std::size_t size_ = 0;
-  std::vector<BlockArray<std::uint32_t>> ranks_;  ///< by rank; a record has a state's number and the packed state
+  /// Indexed by rank. Each record holds a state's number, followed by the packed state.
+  std::vector<BlockArray<std::uint32_t>> ranks_;
 };
 
 }  // namespace quorate::explore

@@ -1,5 +1,6 @@
 #pragma once
-// The events on the path to a state that the invariants need: leaders, decisions and pending reads.
+// The history of a state: the events on the path to it that the invariants need, namely leaders, decisions and pending
+// reads.
 //
 // A value type. HistoryTable interns each history and assigns it a number.
 
@@ -25,7 +26,7 @@ struct History {
   struct OpenRead {
     NodeId node;
     RequestId request_id;
-    LogIndex must_include;  ///< everything that was decided when the read was requested
+    LogIndex must_include;  ///< the highest index decided on any node when the read was requested
   };
 
   std::vector<Decided> decided;                            ///< log index i is at position i - 1
@@ -41,7 +42,7 @@ class HistoryTable {
  public:
   HistoryTable() { (void)intern(History()); }
 
-  /// The empty history has number 0.
+  /// Returns the number of this history, adding it to the table if it is new. The empty history has number 0.
   [[nodiscard]] std::uint32_t intern(History history);
   [[nodiscard]] const History& at(std::uint32_t number) const { return histories_[number]; }
   [[nodiscard]] std::size_t size() const { return histories_.size(); }

@@ -21,11 +21,11 @@ class InboxTable {
  public:
   explicit InboxTable(StepTable& steps) : steps_(steps) { (void)intern({}); }
 
-  /// The number of the set with these packets, which must be sorted. The empty set is 0.
+  /// Returns the number of the set of these packets, which must be sorted. The empty set has number 0.
   [[nodiscard]] std::uint32_t intern(std::vector<std::uint32_t> packets);
-  /// The packets that the step of `row` sends to the node with that index.
+  /// Returns the set of packets that the step in StepTable row `row` sends to the node with index `node`.
   [[nodiscard]] std::uint32_t sent(std::uint32_t row, std::size_t node);
-  /// `set` together with the packets of `added` that can still have an effect on `receiver`.
+  /// Returns the union of `set` and those packets of the set `added` that can still have an effect on `receiver`.
   [[nodiscard]] std::uint32_t with(std::uint32_t set, std::uint32_t added, std::uint32_t receiver);
   /// `set` without the packets that `receiver` will always ignore from now on.
   [[nodiscard]] std::uint32_t heard_by(std::uint32_t receiver, std::uint32_t set);
@@ -44,10 +44,11 @@ class InboxTable {
   StepTable& steps_;
   std::deque<Set> sets_;
   NumberMap by_hash_;
-  NumberMap by_addition_;  ///< by both sets
-  NumberMap by_receiver_;  ///< by set and receiver
+  NumberMap by_addition_;  ///< caches the results of with(), keyed by both sets
+  NumberMap by_receiver_;  ///< caches the results of heard_by(), keyed by set and receiver
   static constexpr std::uint32_t kUnknown = NumberMap::kNone;
-  std::vector<std::array<std::uint32_t, kMaxNodes>> sent_by_row_;  ///< the first number is kUnknown until it is needed
+  /// Caches the results of sent(). A row's first element is kUnknown until the row has been computed.
+  std::vector<std::array<std::uint32_t, kMaxNodes>> sent_by_row_;
 };
 
 }  // namespace quorate::explore

@@ -11,12 +11,13 @@
 
 namespace quorate::explore {
 
-/// Nothing is ever removed.
+/// Entries are never removed from the map.
 class NumberMap {
  public:
   static constexpr std::uint32_t kNone = 0xFFFFFFFF;
 
-  /// The number of `key`, or kNone until it is set. The reference is valid until the next call.
+  /// Returns a reference to the number stored for `key`, inserting kNone if the key is new. The reference is valid
+  /// until the next call.
   [[nodiscard]] std::uint32_t& at(std::uint64_t key) {
     if ((used_ + 1) * 4 > keys_.size() * 3) {
       grow();
@@ -51,7 +52,7 @@ class NumberMap {
     }
   }
 
-  std::vector<std::uint64_t> keys_ = std::vector<std::uint64_t>(kFirstSlots);  ///< 0: free
+  std::vector<std::uint64_t> keys_ = std::vector<std::uint64_t>(kFirstSlots);  ///< 0 marks a free slot
   std::vector<std::uint32_t> numbers_ = std::vector<std::uint32_t>(kFirstSlots, kNone);
   std::size_t used_ = 0;
 };

@@ -40,7 +40,7 @@ class Permutation {
             .outgoing_voters = of(membership.outgoing_voters),
             .learners = of(membership.learners)};
   }
-  /// Applies `other` first, then this one.
+  /// Returns the composition that applies `other` first, and then this permutation.
   [[nodiscard]] Permutation after(const Permutation& other) const {
     Permutation both;
     for (std::size_t n = 0; n < kMaxNodes; ++n) {

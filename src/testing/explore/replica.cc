@@ -37,7 +37,8 @@ std::uint64_t hash_of_send(const Send& send, WriteSeq durable) {
   return hasher.value();
 }
 
-/// Messages may arrive in any order and any number of times, so those that wait for the disk are hashed as a set too.
+/// Hashes the messages that are held until a disk write completes. They are hashed as a set, because messages may
+/// arrive in any order and any number of times.
 void add_held(Hasher& hasher, const Executor& executor) {
   std::vector<std::uint64_t> sends;
   for (const Send& send : executor.held_sends()) {
@@ -59,7 +60,8 @@ std::uint64_t unsynced_state(const Replica& replica) {
   return last == replica.unconfirmed.rend() ? 0 : static_cast<std::uint64_t>(last - replica.unconfirmed.rbegin()) + 1;
 }
 
-/// Terms and incarnations weigh most, then the log. An event weighs more than the events that it can cause.
+/// Computes Replica::rank. Terms and incarnations have the highest weight, followed by the log, so that an event weighs
+/// more than the events that it can cause.
 std::uint32_t rank_of(const Replica& replica, const CoreStatus& status, std::uint64_t round) {
   const std::uint64_t role = replica.role == Role::leader ? 4U : replica.role == Role::candidate ? 1U : 0U;
   const std::uint64_t rank = 8 * (round + replica.incarnation.value()) + 4 * status.last.value() +

@@ -24,9 +24,10 @@ namespace quorate::explore {
 struct Disk {
   Buffer state;
   std::vector<consensus::Entry> log;    ///< log index i is at position i - 1; an entry without an index is a hole
-  std::map<std::string, Buffer> cells;  ///< by key
+  std::map<std::string, Buffer> cells;  ///< each cell's stored state, by key
 
-  /// The entries that the replica had when it was removed. It may have acknowledged them.
+  /// The entries that the replica's log held before the replica was removed and re-added without a log. It may have
+  /// acknowledged them.
   std::vector<EntryId> removed;
 
   void apply(const consensus::Persist& write);
@@ -49,7 +50,7 @@ struct Replica {
   std::map<std::string, std::string> decided;  ///< cells that this incarnation knows as decided
   std::uint64_t hash = 0;                      ///< the hash of all fields above
   consensus::Role role = consensus::Role::follower;
-  /// A measure of progress: most steps increase it.
+  /// A measure of the replica's progress, which orders the search. Most steps increase it.
   std::uint32_t rank = 0;
 
   [[nodiscard]] Replica copy() const;

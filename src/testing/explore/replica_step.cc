@@ -24,8 +24,8 @@ CoreConfig config_of(const Model& model, NodeId id, Incarnation incarnation) {
   for (std::size_t n = 1; n <= model.bounds.nodes; ++n) {
     config.initial_membership.voters.emplace_back(n);
   }
-  // Both settings only keep nodes from campaigning. Without them any node may campaign at any moment, so more cases are
-  // explored.
+  // Disable pre-vote and check-quorum, which only keep nodes from campaigning. Without them any node may campaign at
+  // any moment, so more cases are explored.
   config.pre_vote = false;
   config.check_quorum = false;
   // Later messages carry the commit index. A separate commit notification needs a timer, which the budget limits.
@@ -55,7 +55,8 @@ std::string check_sends(const Replica& replica, const std::vector<Effect>& emitt
   return "";
 }
 
-/// With all links up, a replica may have no timer only if it knows of no pending work in its group.
+/// Checks the quiescence invariant: while all links are up, a replica may be without a timer only if it knows of no
+/// pending work in its group.
 std::string check_quiescence(const Replica& replica) {
   const CoreStatus status = replica.core->status();
   if (replica.is_armed(status.role == Role::leader ? TimerKind::heartbeat : TimerKind::election)) {
@@ -139,7 +140,7 @@ class Step {
     }
   }
 
-  /// Takes the first effects of a new core.
+  /// Handles the initial effects of a newly created core. If the cores may quiesce, also reports all links as up.
   void begin() {
     take_effects();
     for (std::size_t n = 1; model_.bounds.may_quiesce && n <= model_.bounds.nodes; ++n) {
@@ -188,8 +189,9 @@ class Step {
     }
   }
 
+  /// Ignores effects for clients, users and snapshots, which the model does not have.
   template <class Other>
-  void on(const Other& /*effect*/) {}  // effects for clients, users and snapshots, which do not exist here
+  void on(const Other& /*effect*/) {}
 
   void on(const Persist& write) {
     replica_.written.apply(write);

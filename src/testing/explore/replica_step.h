@@ -18,17 +18,17 @@
 namespace quorate::explore {
 
 enum class InputKind : std::uint8_t {
-  election = 1,  ///< the election timer expires until the node requests votes
+  election = 1,  ///< the election timer fires, repeatedly if needed, until the node requests votes
   heartbeat,     ///< the leader's heartbeat is due
   retry,         ///< a proposer that was rejected retries
   notice,        ///< the longest delay of a leader's commit notification has passed
-  deliver,       ///< argument: the packet's number
-  confirm,       ///< the oldest unsynced write is durable
+  deliver,       ///< a message arrives; argument: the packet's number
+  confirm,       ///< the oldest unsynced write becomes durable
   hang,          ///< from now on the disk syncs nothing
-  crash,         ///< the node restarts immediately; argument: how many unsynced writes the disk kept
-  propose,       ///< argument: the number of the command
-  read,          ///< argument: the read's request id
-  reconfigure,   ///< argument: the number of the target
+  crash,         ///< the node crashes and restarts at once; argument: how many unsynced writes the disk kept
+  propose,       ///< a client proposes a command; argument: the command's number
+  read,          ///< a client requests a read; argument: the read's request id
+  reconfigure,   ///< a membership change is requested; argument: an index into Bounds::targets
 };
 
 struct StepInput {
@@ -54,7 +54,7 @@ struct DecidedCell {
 };
 struct ReadServed {
   RequestId request_id;
-  LogIndex index;  ///< without a log: the number of cells that the replica knows as decided
+  LogIndex index;  ///< the read index; without a log, the number of cells that the replica knows to be decided
 };
 /// The read will not be served.
 struct ReadDropped {
@@ -67,15 +67,16 @@ struct InvariantViolated {
 using Observation = std::variant<BecameLeader, DecidedUpTo, DecidedCell, ReadServed, ReadDropped, InvariantViolated>;
 
 struct StepResult {
-  Replica next;  ///< sealed
+  Replica next;  ///< the replica after the step, already sealed
   std::vector<Packet> sent;
   std::vector<Observation> observations;
 };
 
-/// A first incarnation with an empty disk.
+/// Creates the replica `id` in its first incarnation, with an empty disk.
 [[nodiscard]] Replica first_incarnation(const Model& model, NodeId id);
 
-/// `packet`: the delivered message, or null. If `scenario` is not null, it receives one line per event.
+/// Applies `input` to a copy of `replica`. `packet` is the message to deliver, or null. If `scenario` is not null, it
+/// receives one line of text per event.
 [[nodiscard]] StepResult take_step(const Model& model, const Replica& replica, const StepInput& input,
                                    const Packet* packet, std::vector<std::string>* scenario);
 

@@ -16,8 +16,8 @@ namespace quorate::explore {
 namespace {
 
 enum class Order : std::uint8_t {
-  by_rank,    ///< fast
-  by_events,  ///< the first violation has a shortest history
+  by_rank,    ///< lowest Replica::rank first, which is the fastest order
+  by_events,  ///< breadth first, so the first violation found has a shortest history
 };
 
 class Search {
@@ -69,7 +69,7 @@ class Search {
     return found_ && (order_ == Order::by_rank || found_->events <= lowest_rank + 1);
   }
 
-  /// Returns false if the search must end.
+  /// Periodically reports progress to the caller. Returns false if the caller wants the search to stop.
   bool report() {
     constexpr std::uint64_t kEvery = 8192;
     result_.reached.states = visited_.size();
@@ -77,7 +77,8 @@ class Search {
     return ++expanded_ % kEvery != 0 || progress_(result_.reached);
   }
 
-  /// Returns false if the search must end.
+  /// Adds all successors of `state` to the search, and records any violation. Returns false if the state limit is
+  /// reached.
   bool expand(const State& state, std::uint32_t number) {
     const std::size_t events = visited_.origin(number).events;
     combined_.start(state);
@@ -99,7 +100,7 @@ class Search {
     return true;
   }
 
-  /// Returns false if the state limit is reached.
+  /// Adds `state` to the frontier, unless a visited state covers it. Returns false if the state limit is reached.
   bool enter(const State& state, const VisitedSet::Origin& origin) {
     const std::uint32_t number = visited_.insert(state, origin);
     if (number == NumberMap::kNone) {

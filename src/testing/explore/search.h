@@ -26,14 +26,14 @@ namespace quorate::explore {
 struct Progress {
   std::uint64_t states = 0;    ///< distinct states found
   std::uint64_t frontier = 0;  ///< the states that are not expanded yet
-  std::uint64_t depth = 0;     ///< events of the longest history so far
+  std::uint64_t depth = 0;     ///< the number of events in the longest history so far
   bool shortens = false;       ///< a violation is known, and the search looks for a shortest history
 };
 
 struct Result {
   Progress reached;
   std::uint64_t transitions = 0;  ///< steps that led to another state, known or not
-  std::uint64_t steps_run = 0;    ///< steps of single replicas on the real core; all others were looked up
+  std::uint64_t steps_run = 0;    ///< replica steps that ran on the real core; all others were cache hits
   std::uint64_t replicas = 0;     ///< distinct states of a single node
   bool exhausted = false;
   std::string violation;              ///< empty: none

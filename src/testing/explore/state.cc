@@ -17,7 +17,8 @@ class Lister {
   Lister(const Model& model, const State& state, std::uint8_t node, const Replica& replica, std::vector<Action>& out)
       : model_(model), state_(state), node_(node), replica_(replica), out_(out) {}
 
-  /// `hanging`: the number of disks that hang. A disk needs to hang only if its node will crash.
+  /// Lists the node's enabled actions, except message deliveries. `hanging` is the number of disks that already hang. A
+  /// disk may hang only if its node can still crash, because only a crash makes the hang observable.
   void list(std::size_t hanging) const {
     const Budget& left = state_.budget;
     const Budget& all = model_.bounds.budget;
@@ -122,7 +123,8 @@ std::string checker(Tables& tables, std::uint32_t number, const Action& action, 
   }
   const std::size_t decided_before = tables.histories.at(state.history).decided.size();
   broken = enter_into_history(tables, row, action, replicas, state);
-  // Cache the result, unless the step made a first decision. That check also depends on the other nodes' disks.
+  // Cache the result, unless the step was the first to decide an entry. Checking such a step also depends on the other
+  // nodes' disks.
   if (broken.empty() && tables.histories.at(state.history).decided.size() == decided_before) {
     tables.history_after.at(hasher.value()) = state.history;
   }
@@ -241,7 +243,7 @@ State initial_state(Tables& tables, std::vector<Action>& how) {
   request_first(InputKind::election);
   while (let_messages_arrive(tables, state, how)) {
   }
-  state.inbox = {};  // none of these messages arrives again
+  state.inbox = {};  // drop the election's messages, so that none of them is delivered again
   request_first(InputKind::reconfigure);
   state.budget = model.bounds.budget;
   return state;

@@ -42,7 +42,8 @@ struct Tables {
   InboxTable inbox;
   ArrivalTable arrivals;
   HistoryTable histories;
-  NumberMap history_after;  ///< caches the next history by history and row, if it depends on nothing else
+  /// Caches the history that follows a (history, step row) pair, where the result depends on nothing else.
+  NumberMap history_after;
 };
 
 /// One event at one node.
@@ -65,7 +66,7 @@ void list_actions(Tables& tables, const State& state, std::uint8_t node, std::ve
 struct Outcome {
   enum class Change : std::uint8_t {
     none,
-    invisible,  ///< nothing new was sent, and log and history are unchanged, so no node or invariant can tell
+    invisible,  ///< nothing new was sent, and log and history are unchanged: no node or invariant can observe it
     visible,    ///< all other steps
   };
   Change change = Change::none;

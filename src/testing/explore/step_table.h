@@ -29,7 +29,7 @@ class StepTable {
     std::uint32_t first_sent = 0;  ///< see sent()
     std::uint32_t sent_count = 0;
     std::uint32_t observations = 0;  ///< see observations()
-    std::uint8_t receivers = 0;      ///< one bit per node, by index
+    std::uint8_t receivers = 0;      ///< bit mask of the nodes that the step sends to, by node index
     bool log_changed = false;        ///< the durable content changed, or something was written
   };
   /// The step that first produced a replica or packet. `replica` is none for a first incarnation.
@@ -40,7 +40,8 @@ class StepTable {
   };
 
   [[nodiscard]] const Model& model() const { return model_; }
-  /// The row of a step. Replica n - 1 is the first incarnation of node n.
+  /// Returns the row number of the step of `replica` on `input`, running the step if it is not cached yet. Replica
+  /// number n - 1 is the first incarnation of node n.
   [[nodiscard]] std::uint32_t step(std::uint32_t replica, const StepInput& input);
   [[nodiscard]] const Row& row(std::uint32_t number) const { return rows_[number]; }
   /// Numbers of packets, in the order in which they were sent. Valid until the next step.
@@ -72,10 +73,10 @@ class StepTable {
   std::deque<Packet> packets_;
   std::vector<Origin> packet_origins_;
   NumberMap packet_by_hash_;
-  NumberMap row_by_step_;  ///< by replica and input
+  NumberMap row_by_step_;  ///< maps a (replica, input) pair to its row
   std::deque<Row> rows_;
   std::vector<std::uint32_t> sent_;
-  std::deque<std::vector<Observation>> observations_;  ///< 0: none
+  std::deque<std::vector<Observation>> observations_;  ///< indexed by Row::observations; element 0 is empty
 };
 
 }  // namespace quorate::explore

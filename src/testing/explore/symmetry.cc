@@ -37,7 +37,7 @@ const Permutation& Symmetry::normalise(State& state) {
     RenameCache& cache = caches_[i];
     rename_replicas(cache, state, other_);
     if (other_.replicas > best_.replicas) {
-      continue;  // most states differ in their replicas already
+      continue;  // cannot be the representative; the replicas alone decide most comparisons
     }
     rename_rest(cache, state, other_);
     if (std::tie(other_.replicas, other_.history, other_.inbox) <
@@ -77,7 +77,8 @@ std::uint32_t Symmetry::replica(RenameCache& cache, std::uint32_t number) {
   const StepTable::Origin origin = tables_.steps.origin_of_replica(number);
   std::uint32_t twin = 0;
   if (origin.replica == kNone) {
-    twin = static_cast<std::uint32_t>(cache.names.of_index(number));  // first incarnations: node n at n - 1
+    // The first incarnation of node n is replica n - 1.
+    twin = static_cast<std::uint32_t>(cache.names.of_index(number));
   } else {
     const std::uint32_t before = replica(cache, origin.replica);
     twin = tables_.steps.row(tables_.steps.step(before, input(cache, origin.input))).next;
@@ -93,7 +94,8 @@ std::uint32_t Symmetry::packet(RenameCache& cache, std::uint32_t number) {
   const std::uint32_t before = replica(cache, origin.replica);
   const std::uint32_t twin = tables_.steps.step(before, input(cache, origin.input));
   const std::uint32_t original = tables_.steps.step(origin.replica, origin.input);
-  // Packets to one receiver keep their order. A core sends to the receivers in the order of their names.
+  // Find the renamed packet by its position among the packets to the same receiver, which a renaming preserves. Its
+  // position among all packets may change, because a core sends to its receivers in the order of their names.
   const NodeId to = tables_.steps.packet(number).to;
   const auto sent = tables_.steps.sent(tables_.steps.row(original));
   std::size_t before_it = 0;

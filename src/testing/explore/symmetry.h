@@ -31,7 +31,8 @@ class Symmetry {
   [[nodiscard]] Action renamed(const Action& action, const Permutation& names);
 
  private:
-  /// The results of one renaming, by number. kNone: not known yet.
+  /// Caches the results of one renaming. Each vector maps a number to that of the renamed object, or to kNone if that
+  /// has not been computed yet.
   struct RenameCache {
     Permutation names;
     std::vector<std::uint32_t> replicas;

@@ -1,8 +1,8 @@
 #pragma once
 // The states that a search has found, and how it reached them. Covered states are not stored.
 //
-// If two states differ only in that one has more messages, it covers the other. It can do everything that the other
-// can, because messages need not arrive.
+// State A covers state B if they differ only in that A has more messages. A can do everything that B can, because
+// messages need not arrive.
 //
 // Invariants:
 //   1. No stored state covers another stored one. If a shortest history is wanted, a state covers only those with at
@@ -30,8 +30,8 @@ class VisitedSet {
   };
   struct Options {
     std::size_t nodes = 0;
-    bool keeps_all = false;  ///< a state covers only itself
-    bool shortest = false;   ///< a state does not cover those with fewer events
+    bool keeps_all = false;  ///< disables covering: a state covers only itself
+    bool shortest = false;   ///< a state does not cover states that were reached with fewer events
   };
 
   VisitedSet(const InboxTable& inbox, Options options) : inbox_(inbox), options_(options), links_(options.nodes + 2) {}
@@ -53,7 +53,7 @@ class VisitedSet {
   Options options_;
   NumberMap first_link_;
   BlockArray<std::uint32_t> links_;
-  BlockArray<Origin> origins_;  ///< by number
+  BlockArray<Origin> origins_;  ///< indexed by state number
   std::vector<bool> is_evicted_;
 };
 

@@ -62,9 +62,9 @@ struct TestDisk {
   }
 };
 
-/// Makes call number `at` fail. Calls are counted from 1, and only those that can fail.
+/// Makes call number `at` fail. Only calls that can fail are counted, starting from 1.
 struct TestFailure {
-  std::uint64_t at = 0;  ///< 0: none
+  std::uint64_t at = 0;  ///< 0: no call fails
   ErrorCode code = ErrorCode::io;
   bool only_allocations = false;  ///< count only calls that may allocate space
 };
@@ -152,7 +152,7 @@ class TestFiles final : public env::FileSystem {
   std::function<void()> on_step;
   TestFailure failure;
   std::uint64_t calls = 0;         ///< the number of calls so far that could have failed
-  bool failed = false;             ///< the failure has happened
+  bool failed = false;             ///< the failure configured in `failure` has been injected
   bool lies_about_names = false;   ///< directory syncs do nothing
   bool lies_about_writes = false;  ///< file syncs do nothing
   bool disk_full = false;

@@ -62,7 +62,7 @@ class TestLoop final : public env::Loop, public env::Clock {
   }
   /// Advances time without firing timers, as if the process were paused. They fire late.
   void stand_still(Duration time) { now_ += time; }
-  /// Drops everything, as when the process is killed.
+  /// Drops all timers and deferred work, as when the process is killed.
   void crash() {
     timers_.clear();
     deferred_.clear();

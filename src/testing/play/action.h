@@ -17,10 +17,10 @@ inline constexpr std::string_view kImpossible = "This is not possible now.";
   return copies_of(split_items(text, ' '));
 }
 
-/// 0 if the text is not a number.
+/// Parses a number. Returns 0 if the text is not a number.
 [[nodiscard]] inline std::uint64_t number_of(std::string_view text) { return parse_number(text).value_or(0); }
 
-/// None if the text is not a node name.
+/// Parses a node name such as "n1". Returns none if the text is not a node name.
 [[nodiscard]] inline NodeId node_of(std::string_view text) {
   return NodeId(text.starts_with('n') ? number_of(text.substr(1)) : 0);
 }

@@ -1,6 +1,7 @@
 #pragma once
-// The adversary of Fischer, Lynch and Paterson loses no message and stops no node. It only delays messages. It holds a
-// leader's messages while that node leads. Without a log, it holds a proposal until there is one in a higher ballot.
+// The adversary from the impossibility proof of Fischer, Lynch and Paterson (FLP). It loses no message and stops no
+// node; it only delays messages. It holds back a leader's messages for as long as that node leads. In a protocol
+// without a log, it holds back a proposal until there is another proposal with a higher ballot.
 
 #include <cstdint>
 #include <set>

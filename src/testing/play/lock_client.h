@@ -20,15 +20,15 @@ inline constexpr std::string_view kConfigPath = "/config/database_url";
 
 class LockClient final : private zookeeper::ZnodeClient {
  public:
-  /// `number` counts from 1. It is also the first server that the client tries.
+  /// `number` is the client's number, starting at 1. The client first connects to the server with the same number.
   LockClient(sim::Ensemble& ensemble, std::uint32_t number);
 
-  /// "lock", "unlock" or "kill". False if that is impossible now.
+  /// Performs the action "lock", "unlock" or "kill". Returns false if the action is impossible in the current state.
   [[nodiscard]] bool act(std::string_view verb);
-  /// Call it before the server's process ends.
+  /// Must be called before the process of `server` ends. If the client uses that server, it moves to the next one.
   void on_server_ends(std::uint32_t server);
 
-  /// "A" for the first client.
+  /// The client's name: "A" for the first client, "B" for the second, and so on.
   [[nodiscard]] std::string name() const { return {static_cast<char>('A' + number_ - 1)}; }
   [[nodiscard]] std::string own_path() const { return "/services/payment/instance_" + std::to_string(number_); }
   /// The client's state as a JSON object.
@@ -36,7 +36,7 @@ class LockClient final : private zookeeper::ZnodeClient {
 
  private:
   enum class State : std::uint8_t { idle, asks, waits, holds, releases, dead };
-  /// The xid of a request says why it was sent.
+  /// The purpose of a request, which is sent as its xid. `look` marks a read of the lock znode.
   enum class Purpose : std::uint8_t { other, look };
 
   void keep_connected(std::uint64_t);
@@ -45,7 +45,7 @@ class LockClient final : private zookeeper::ZnodeClient {
   void send_look(std::uint64_t);
   void send_request(zookeeper::tree::Operation operation, std::string body, Purpose purpose = Purpose::other);
 
-  // zookeeper::ZnodeClient
+  // Implementation of zookeeper::ZnodeClient.
   void on_connected(const zookeeper::ZnodeSession& session) override;
   void on_response(const zookeeper::ZnodeResponse& response) override;
   [[nodiscard]] bool accepts_responses() const override { return true; }
@@ -60,7 +60,8 @@ class LockClient final : private zookeeper::ZnodeClient {
   std::int64_t zxid_ = 0;
   zookeeper::ZnodeConnection* connection_ = nullptr;
   bool is_connected_ = false;
-  bool is_looking_ = false;  ///< at most one read of the lock is in flight, so it is never deleted twice
+  /// A read of the lock znode is in flight; only one is allowed, so it is never deleted twice.
+  bool is_looking_ = false;
 };
 
 }  // namespace quorate::play

@@ -12,8 +12,8 @@ std::optional<Membership> without_member(Membership membership, NodeId node) {
   return was_member ? std::optional(membership) : std::nullopt;
 }
 
-/// Makes `nodes` learners, or voters if they are learners already. Returns nullopt while one of them is still catching
-/// up.
+/// Returns the next membership on the way to adding `nodes`: they become learners first, and then voters. Returns
+/// nullopt while one of them is still catching up.
 std::optional<Membership> with_members(const consensus::Core& leader, const std::vector<NodeId>& nodes) {
   const consensus::CoreStatus status = leader.status();
   const std::vector<consensus::MemberProgress> progress = leader.progress();

@@ -21,9 +21,10 @@ class MemberChanges {
  public:
   /// Adds these nodes, and promotes them to voters in a single change.
   void add(std::vector<NodeId> nodes) { joining_.push_back(std::move(nodes)); }
-  /// False if no node leads, or if `node` is not a member or is the last voter.
+  /// Schedules the removal of `node`. Returns false if there is no leader, or if `node` is not a member or is the last
+  /// voter.
   [[nodiscard]] bool remove(const scenarios::Cluster& cluster, NodeId node);
-  /// The node for which advance() can do something now, or none.
+  /// The node whose membership change advance() can take a step further now, or none.
   [[nodiscard]] NodeId next_node(const scenarios::Cluster& cluster) const;
   /// Asks the leader for the next change. Returns a node whose removal is committed, or none.
   [[nodiscard]] NodeId advance(scenarios::Cluster& cluster);
@@ -32,14 +33,14 @@ class MemberChanges {
  private:
   struct Change {
     NodeId node;
-    /// The membership to ask the leader for; none: the removal is committed.
+    /// The membership to request from the leader. nullopt means that the removal of `node` is already committed.
     std::optional<consensus::Membership> target;
   };
 
   [[nodiscard]] std::optional<Change> next(const scenarios::Cluster& cluster) const;
   void end_joining(NodeId node);
 
-  std::vector<std::vector<NodeId>> joining_;  ///< no list is empty
+  std::vector<std::vector<NodeId>> joining_;  ///< the sets of nodes that are being added; none is empty
   std::set<NodeId> leaving_;
   std::set<NodeId> removed_;
 };

@@ -64,7 +64,7 @@ void Playground::say(NodeId node, std::string text) {
   step_.node_events.push_back({.node = node, .text = std::move(text)});
 }
 
-/// Compares the network with the messages that were in flight before this step.
+/// Updates flights_ from the cluster's network: schedules the arrival of new messages, and removes those that are gone.
 void Playground::note_flights() {
   std::set<std::uint64_t> present;
   for (const scenarios::Packet& packet : own_cluster().network) {

@@ -50,9 +50,9 @@ struct Flight {
 
 class Playground : private scenarios::InvariantChecker {
  public:
-  /// `nodes`: 1 to kMaxNodes.
+  /// Starts a free-play cluster with `nodes` nodes, from 1 to kMaxNodes.
   Playground(const consensus::Protocol& protocol, std::uint64_t seed, std::uint64_t nodes);
-  /// The scenario must be one of the protocol's own.
+  /// Starts by playing `scenario`, which must have been written for this protocol.
   Playground(const consensus::Protocol& protocol, const EmbeddedText& scenario);
   Playground(const Playground&) = delete;
   Playground& operator=(const Playground&) = delete;
@@ -102,12 +102,14 @@ class Playground : private scenarios::InvariantChecker {
     Kind kind = Kind::timer;
     Duration at{};
     NodeId node;
-    NodeId other{};                                               ///< link_lost: the other end
-    std::size_t writes = 0;                                       ///< sync: the number of writes
-    consensus::TimerKind timer = consensus::TimerKind::election;  ///< timer: its kind
-    Duration min{};                                               ///< timer: its delay is between min and max
+    /// For link_lost: the peer at the other end of the link.
+    NodeId other{};
+    /// For sync: the number of writes that become durable.
+    std::size_t writes = 0;
+    consensus::TimerKind timer = consensus::TimerKind::election;  ///< for timer: the kind of timer
+    Duration min{};                                               ///< for timer: the delay is drawn between min and max
     Duration max{};
-    Duration set{};  ///< timer: when it was set
+    Duration set{};  ///< for timer: when the timer was set
   };
 
   std::string check(const scenarios::Cluster& cluster, NodeId node, const consensus::Effect& effect) override;
@@ -163,7 +165,8 @@ class Playground : private scenarios::InvariantChecker {
   std::vector<Event> events_;
   std::map<std::uint64_t, Flight> flights_;
   std::uint64_t first_id_ = 0;  ///< added to message ids, because each new cluster of a scenario counts from 1
-  std::map<std::pair<NodeId, NodeId>, Duration> last_due_;  ///< messages of one link arrive in order
+  /// Latest arrival time per link, to keep its messages in order.
+  std::map<std::pair<NodeId, NodeId>, Duration> last_due_;
   Links slow_;
   std::set<NodeId> hanging_;
   Timing timing_ = kRandomTiming;

@@ -78,7 +78,8 @@ class RangePlay::Servers final : public sim::FleetOf<RangeServer> {
   void on_ended(sim::Server& /*server*/) override {}
 };
 
-/// Puts keys sequentially. It asks any server for the key's range, and then that range's leader.
+/// A client that puts keys one at a time. It looks up the key's range on any running server, and then sends the put to
+/// that range's leader.
 class RangePlay::Client {
  public:
   explicit Client(Servers& servers) : servers_(servers) {}
@@ -144,7 +145,7 @@ class RangePlay::Client {
   }
 
   Servers& servers_;
-  std::deque<std::string> waiting_;  ///< the first key is in flight
+  std::deque<std::string> waiting_;  ///< keys still to be put; the first one is in flight
   std::string done_;                 ///< the last key that was acknowledged
   NodeId server_;                    ///< the target of the last request
   bool is_requesting_ = false;

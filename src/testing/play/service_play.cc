@@ -8,14 +8,14 @@
 namespace quorate::play {
 namespace {
 
-constexpr Duration kStillAfter = std::chrono::seconds(15);  // longer than any timeout that changes a scene
+constexpr Duration kStillAfter = std::chrono::seconds(15);  // exceeds every timeout that can change a scene
 constexpr Duration kResolution = std::chrono::microseconds(500);
 
 }  // namespace
 
 ServicePlay::ServicePlay(const consensus::CoreFactory& cores) {
   settings_.nodes.factory = cores;
-  settings_.nodes.log = sim::default_settings(1, cores).nodes.log;  // small files
+  settings_.nodes.log = sim::default_settings(1, cores).nodes.log;  // use small log files
 }
 
 bool ServicePlay::step() {
@@ -26,7 +26,7 @@ bool ServicePlay::step() {
     if (next > begin + kStillAfter || world().has_failed()) {
       return false;
     }
-    // Describing a scene costs more than an event. So events that are close together share a step.
+    // Describing a scene costs more than running an event, so events that are close together in time share one step.
     world().run_for(next - world().now() + kResolution);
   } while (scene() == before);
   at_ += world().now() - begin;

@@ -16,7 +16,7 @@ class ServicePlay {
  public:
   virtual ~ServicePlay() = default;
 
-  /// False if nothing more happens without an action.
+  /// Runs until the scene changes. Returns false if nothing more happens without a user action.
   bool step();
   void act(const std::string& action);
   /// The last step as JSON: its time, its action if it had one, and the scene after it.
@@ -29,7 +29,7 @@ class ServicePlay {
   [[nodiscard]] virtual sim::DataCenter& world() = 0;
   /// The visible state as a JSON object.
   [[nodiscard]] virtual std::string scene() = 0;
-  /// False if the action is impossible. There are at least two tokens.
+  /// Performs a user action, or returns false if it is impossible. `tokens` has at least two elements.
   [[nodiscard]] virtual bool do_action(const std::vector<std::string>& tokens) = 0;
 
   sim::RunSettings settings_;
@@ -38,7 +38,7 @@ class ServicePlay {
  private:
   std::string action_;
   bool was_possible_ = true;
-  Duration at_{};  ///< the time of the last step, since step 0
+  Duration at_{};  ///< the time of the last step, relative to step 0
 };
 
 }  // namespace quorate::play

@@ -10,7 +10,7 @@ namespace quorate::play {
 struct Timing {
   Duration min_travel;
   Duration max_travel;
-  Duration between_messages;  ///< the shortest gap on one link
+  Duration between_messages;  ///< the minimum gap between two arrivals on one link
   Duration min_sync;
   Duration max_sync;
 };

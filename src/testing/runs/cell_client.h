@@ -20,10 +20,10 @@
 
 namespace quorate::sim {
 
-/// Shared by the clients of one group.
+/// The operation history and the current keys, shared by all clients of one group.
 struct SharedCells {
   std::vector<CellOperation> history;
-  std::uint64_t first_key = 1;  ///< keys before it are decided; clients only read them occasionally
+  std::uint64_t first_key = 1;  ///< keys below this one are decided; clients only read them occasionally
 };
 
 class CellClient {

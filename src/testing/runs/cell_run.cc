@@ -76,7 +76,8 @@ class CellRun final : public RunBase {
     compare_registers();
   }
 
-  /// Reads the last keys on every node. Each node must know all of them before `bound`.
+  /// Proposes a value for each of the most recent keys, and then reads the key on every node. Each node must return a
+  /// decided value before `bound`.
   void decide_all(Instant bound) {
     CellClient& client = *clients_.front();
     for (std::uint32_t i = 1; i <= settings_.nodes.group_count; ++i) {
@@ -129,7 +130,7 @@ class CellRun final : public RunBase {
     return true;
   }
 
-  /// I-04: two nodes never know different values.
+  /// Checks I-04: no two nodes have different decided values for the same key.
   void compare_registers() {
     for (std::uint32_t i = 1; i <= settings_.nodes.group_count && result_.violation.empty(); ++i) {
       const GroupId group(i);
@@ -144,7 +145,8 @@ class CellRun final : public RunBase {
         });
       }
       for (const CellOperation& one : fields_[group].history) {
-        // If the node that responded has crashed, no other node may know that the key is decided until it is asked.
+        // The key may be missing from `known`: if the node that responded has crashed, the other nodes may not learn
+        // that the key is decided until they are asked for it.
         const auto at = known.find(one.key);
         if (one.outcome == Outcome::decided && at != known.end() && at->second != one.value) {
           fail_run("I-04: " + one.key + " of group " + std::to_string(group.value()) + " was answered as " + one.value +

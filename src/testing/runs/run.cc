@@ -192,7 +192,8 @@ class Run final : public RunBase {
     run_until(cluster_.now() + kWatchersCatchUp);
   }
 
-  /// No client renews a lease any more, so the keys of all leases must be deleted. Returns false after a violation.
+  /// Waits for all leases to expire. No client renews a lease any more, so every key attached to a lease must be
+  /// deleted. Returns false after a violation.
   bool wait_for_leases() {
     const Instant bound =
         cluster_.now() + std::chrono::seconds(settings_.workload.lease_ttl_seconds) + settings_.liveness_bound;
@@ -301,7 +302,7 @@ class Run final : public RunBase {
   std::vector<std::unique_ptr<Watcher>> watchers_;
 };
 
-/// Draws weights with which no single node is a quorum.
+/// Draws random voter weights such that no single node forms a quorum.
 std::vector<quorum::VoterWeight> draw_weights(std::uint32_t nodes, Random& random) {
   std::vector<NodeId> voters;
   for (std::uint32_t node = 1; node <= nodes; ++node) {
@@ -367,7 +368,7 @@ RunSettings default_settings(std::uint64_t seed, consensus::CoreFactory factory)
   if (factory.supports_weights && settings.nodes.node_count == 5 && random.chance(1, 2)) {
     settings.nodes.weights = draw_weights(settings.nodes.node_count, random);
   }
-  if (random.chance(1, 2)) {  // the log is kept for lagging members; in the else branch they soon need a snapshot
+  if (random.chance(1, 2)) {  // keep the log for lagging members; otherwise they soon need a snapshot
     settings.nodes.away_after = std::chrono::milliseconds(static_cast<std::int64_t>(random.between(1, 1000)));
   } else {
     settings.nodes.log_catch_up_entries = random.between(0, 100);

@@ -21,18 +21,18 @@
 
 namespace quorate::sim {
 
-/// The start of a restored cluster: the backup, and the history until then.
+/// The starting point of a restored cluster: the backup, and the history up to the loss of the original cluster.
 struct RestorePoint {
   Backup backup;
   History history;  ///< the history of the backed-up group
-  Instant at;       ///< when the lost cluster ended
+  Instant at;       ///< when the original cluster was lost
 };
 
 /// The services that a run exercises.
 enum class Services : std::uint8_t {
   etcd,
   znode,         ///< ZooKeeper's tree: znode_run.h
-  both,          ///< with an operator who changes the servers: ensemble/ensemble_run.h
+  both,          ///< both services, with an operator that changes the servers: ensemble/ensemble_run.h
   ranges,        ///< a key space in ranges: ranges/sim/range_run.h
   transactions,  ///< transactions over ranges
   library,       ///< state machines of the library: library/sim/search.h
@@ -40,7 +40,8 @@ enum class Services : std::uint8_t {
 
 struct RunSettings {
   std::uint64_t seed = 1;
-  /// A different variant has different delays and operations, but keeps the settings and faults of the seed.
+  /// Selects a variant of the run. Variants of one seed share its settings and faults, but have different delays and
+  /// operations.
   std::uint64_t variant = 0;
   NodeSettings nodes;
   WorkloadSettings workload;
@@ -52,12 +53,12 @@ struct RunSettings {
   /// Time limit after healing: every node must accept a write, and all replicas must converge.
   Duration liveness_bound = std::chrono::seconds(4);
   std::optional<FaultSchedule> faults;                ///< if set, replaces the faults that the seed draws
-  std::shared_ptr<const RestorePoint> restore_point;  ///< null: an empty cluster
+  std::shared_ptr<const RestorePoint> restore_point;  ///< null: start with an empty cluster
   const TimelinePrinter* scenario = nullptr;          ///< prints what happens; not owned
   /// Called for every fault that is injected. Put these events into `faults` to reproduce them in another run.
   std::function<void(const FaultEvent&)> on_fault;
 
-  /// Empty if the run prints nothing.
+  /// The function that prints the run's timeline; empty if the run prints nothing.
   [[nodiscard]] scenarios::SequenceDiagram::Print print() const {
     return scenario == nullptr ? nullptr : scenario->print;
   }

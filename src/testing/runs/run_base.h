@@ -53,7 +53,8 @@ class RunBase : public ReplicaObserver, public TraceSink, public FaultInjector::
   virtual void after_step() {}
 
   void log_event(const std::string& what);
-  /// If `checker` is empty, it is taken from `violation`: the text before the first colon.
+  /// Fails the run; only the first violation is recorded. If `checker` is empty, the checker's name is taken from
+  /// `violation`: the text before the first colon.
   void fail_run(std::string violation, std::string_view checker = {});
   void check(const Invariant& invariant, const std::string& wrong);
   void start_nodes();
@@ -65,7 +66,7 @@ class RunBase : public ReplicaObserver, public TraceSink, public FaultInjector::
   bool step(Instant until);
   /// Runs until `until`. Returns false on a violation.
   bool run_until(Instant until);
-  /// Runs until `done` or `until`. True if done.
+  /// Runs until `done` returns true or the time reaches `until`. Returns false on a timeout or a violation.
   bool run_until(Instant until, const std::function<bool()>& done);
   /// Call before retrying a rejected request. A rejection may be immediate, so without this pause no time would pass.
   void pause_before_retry();

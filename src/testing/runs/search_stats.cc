@@ -98,7 +98,7 @@ std::vector<std::string> SearchStats::coverage_gaps(std::span<const std::string_
     missing.push_back("no cluster was ever restored from a backup");
   }
   const auto require_trace_point = [&](std::string_view point) {
-    // Without backups there is only one group, and no member leaves it.
+    // Runs without backups have only one group, and no member leaves it, so they cannot reach ".member_left".
     const bool can_happen = restores_backups || !point.ends_with(".member_left");
     if (can_happen && !trace_points_.contains(point)) {
       missing.push_back("the trace point " + std::string(point) + " was never reached");

@@ -16,9 +16,9 @@ class SearchStats {
  public:
   void add(const RunResult& result);
 
-  /// One line: averages per run.
+  /// Returns one line with the averages per run.
   [[nodiscard]] std::string summary() const;
-  /// Several lines: how often each fault and each trace point occurred.
+  /// Returns several lines that say how often each fault and each trace point occurred.
   [[nodiscard]] std::string report() const;
   /// The coverage requirements that the search has missed; empty if there are none.
   /// - An average run needs 500 operations, 2 leader changes, 3 crashes and 1 power loss.

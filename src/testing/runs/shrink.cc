@@ -88,7 +88,7 @@ class Shrinker {
       candidate.watchers = count;
       return candidate;
     });
-    // At least one client is needed for the last writes.
+    // Keep at least one client, for the final writes of the liveness phase.
     const auto clients = lower<std::uint32_t>(best_.workload.clients, 1, 1, [this](std::uint32_t count) {
       RunSettings candidate = best_;
       candidate.workload.clients = count;
@@ -97,7 +97,8 @@ class Shrinker {
     return groups || watchers || clients;
   }
 
-  /// Nodes that are all identical are easier to understand.
+  /// Tries to turn off one kind of difference between the nodes, because a run with identical nodes is easier to
+  /// understand.
   bool unmix(bool MixSettings::* what) {
     RunSettings candidate = best_;
     return std::exchange(candidate.nodes.mix.*what, false) && take_if_failing(std::move(candidate));
@@ -127,7 +128,7 @@ class Shrinker {
     return changed;
   }
 
-  /// Whole milliseconds are easier to read.
+  /// Tries to round the time of each fault down to whole milliseconds, which are easier to read.
   void round_times() {
     for (std::size_t i = 0; i < best_.faults->size(); ++i) {
       RunSettings candidate = best_;

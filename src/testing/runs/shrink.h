@@ -16,10 +16,11 @@
 
 namespace quorate::sim {
 
-/// True if the run fails as the first one did. It may return false once its time is up, which ends the search.
+/// Returns true if the candidate run fails in the same way as the original one. It may always return false once its
+/// time budget is used up, which ends the search.
 using Fails = std::function<bool(const RunSettings&)>;
 
-/// `failing` must fail, and must have a schedule.
+/// Returns a minimized version of `failing`, which must fail and must have an explicit fault schedule.
 [[nodiscard]] RunSettings shrink(const RunSettings& failing, const Fails& fails);
 
 }  // namespace quorate::sim

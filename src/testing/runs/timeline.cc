@@ -217,7 +217,7 @@ void Timeline::print_disks() {
   }
 }
 
-/// "term 2 vote n3, log [..7@1] 8..20@1 21@2"
+/// Formats the durable content of a replica's disk, such as "term 2 vote n3, log [..7@1] 8..20@1 21@2".
 std::string Timeline::format_disk(const ReplicaId& replica) {
   const Kept& kept = kept_[replica];
   std::string text = scenario_.describe_state(kept.state.view()) + ", log";

@@ -22,7 +22,7 @@ namespace quorate::sim {
 
 /// Provided by the caller: functions that describe the protocol's data, and a function that receives the lines.
 struct TimelinePrinter {
-  /// An empty text means a routine message, which is not printed.
+  /// Describes a protocol message. Returns an empty string for a routine message, which is not printed.
   std::function<std::string(ByteView message)> describe_message;
   scenarios::StateFormatter describe_state;
   scenarios::CellFormatter describe_cell;

@@ -62,8 +62,8 @@ class ZnodeRun final : public RunBase {
     }
   }
 
-  /// In a server, the key-value store keeps the cluster version. These runs have no store, so this function gives the
-  /// version to the nodes. Each incarnation learns it at a different time.
+  /// In a real server, etcd's store tracks the cluster version. These runs have no such store, so this function sets
+  /// the version on one random node at a time. Each incarnation learns it at a different time.
   void spread_cluster_version(std::uint64_t) {
     const auto number = static_cast<std::uint32_t>(version_random_.between(1, cluster_.node_count()));
     if (Node& node = cluster_.node(number); cluster_.is_upgraded() && node.is_alive()) {
@@ -134,8 +134,8 @@ class ZnodeRun final : public RunBase {
   std::vector<std::unique_ptr<ZnodeTestClient>> clients_;
 };
 
-/// Each incarnation of a node may have different flags. Only the leader's flags decide what a write does. A session's
-/// timeout comes from the server that its client connected to.
+/// Draws random flags, so that each incarnation of a node may have different ones. Only the leader's flags determine
+/// the effect of a write. A session's timeout comes from the server that its client connected to.
 void mix_flags(zookeeper::ZnodeConfig& config, Random& random) {
   config.allows_ttl = random.chance(1, 2);
   config.enforces_quota = random.chance(1, 2);

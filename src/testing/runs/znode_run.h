@@ -30,7 +30,7 @@ struct ZnodeRunStats {
   std::uint64_t sessions_lost = 0;
 };
 
-/// Adds to `run_stats`.
+/// Performs the run, and adds its counts to `run_stats`.
 [[nodiscard]] RunResult run_znodes(RunSettings settings, ZnodeRunStats& run_stats);
 
 }  // namespace quorate::sim

@@ -31,7 +31,7 @@ void CellSchedule::run(int steps) {
   for (int i = 0; i < steps && cluster_.violations().empty(); ++i) {
     const std::uint64_t choice = random_.uniform(100);
     act(choice >= 84 && random_.uniform(fault_rarity) != 0 ? choice % 84 : choice);
-    // New cells are started while old ones are still undecided.
+    // Move on to new cells even while some old ones are still undecided.
     if (cluster_.decided().size() >= first_cell_ + cells_ - 1 && random_.uniform(8) == 0) {
       ++first_cell_;
     }
@@ -78,7 +78,7 @@ void CellSchedule::send_request() {
     cluster_.read(node, any_cell());
     return;
   }
-  std::vector<std::string> proposals;  // cells that are proposed together are one write
+  std::vector<std::string> proposals;  // cells that are proposed together share one disk write
   for (std::uint64_t i = 0; i <= random_.uniform(2); ++i) {
     proposals.push_back(any_cell() + "=v" + std::to_string(++proposals_));
   }
@@ -137,7 +137,7 @@ bool CellSchedule::is_unsure(NodeId node) const {
   return cluster_.loss_of(node).kind != Loss::Kind::none || (uncertain_.contains(node) && !is_settled);
 }
 
-/// Damages the durable data of one node at a time. All other disks stay intact, which is enough to recover (F-D6).
+/// Damages the node's durable data, but only if all other disks are intact, so that the cluster can recover (F-D6).
 void CellSchedule::damage(NodeId node) {
   if (quorum_sizes_.larger_of(count_) >= count_) {
     return;
@@ -181,7 +181,7 @@ std::string CellSchedule::heal() {
     if (round > 0 && is_healthy()) {
       return {};
     }
-    // The nodes take turns, so that no two timeouts compete.
+    // Only one node's timers fire in each round, so that no two nodes compete.
     const NodeId node(1 + static_cast<std::uint64_t>(round) % count_);
     for (const TimerKind kind : {TimerKind::heartbeat, TimerKind::retry, TimerKind::election, TimerKind::election}) {
       if (cluster_.is_armed(node, kind)) {

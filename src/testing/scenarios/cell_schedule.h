@@ -22,7 +22,7 @@ class CellSchedule {
                Quorums quorums = Quorums::majorities);
 
   void run(int steps);
-  /// Heals all faults. Returns an empty string if the cluster recovers, or else its status.
+  /// Heals all faults. Returns an empty string if the cluster recovers, and the status of its nodes otherwise.
   [[nodiscard]] std::string heal();
 
   [[nodiscard]] Cluster& cluster() { return cluster_; }
@@ -45,7 +45,7 @@ class CellSchedule {
   std::uint64_t count_;
   std::uint64_t cells_;
   quorum::PhaseSizes quorum_sizes_;
-  std::uint64_t first_cell_ = 1;  ///< cells before it are no longer used
+  std::uint64_t first_cell_ = 1;  ///< cells with lower numbers are no longer used
   std::uint64_t proposals_ = 0;
   std::set<NodeId> uncertain_;  ///< nodes whose log had an uncertain tail at their last start
 };

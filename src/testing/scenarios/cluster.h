@@ -66,7 +66,7 @@ class Cluster {
       : protocol_(protocol), records_text_(records_text) {}
 
   struct Options {
-    consensus::CoreConfig core;  ///< node and incarnation are filled in
+    consensus::CoreConfig core;  ///< add_node() fills in the node id and the incarnation
     bool manual_disk = false;    ///< writes become durable only by persist()
   };
   /// Adds a node that starts from `disk`. The initial membership in `options` is used if the disk has none.
@@ -76,10 +76,10 @@ class Cluster {
   // ---- actions
   void step(NodeId node, const consensus::Input& input);
   void fire(NodeId node, consensus::TimerKind kind);
-  /// `origin`: the other node whose client waits for the outcome, or none. In protocols without a log a payload is
-  /// "cell=value".
+  /// Proposes the payloads at `node`. `origin` is the node whose client waits for the outcome if the proposal was
+  /// forwarded, and none otherwise. In protocols without a log, a payload has the form "cell=value".
   void propose(NodeId node, const std::vector<std::string>& payloads, NodeId origin = {});
-  /// In protocols without a log `name` is the cell.
+  /// Starts a read at `node`. `name` labels the read in the output; in protocols without a log it is the cell to read.
   void read(NodeId node, const std::string& name);
   void reconfigure(NodeId node, const consensus::Membership& target);
   /// Makes the next `count` writes durable (all, if 0).
@@ -94,7 +94,7 @@ class Cluster {
   /// messages stay in the network. If `owns_membership` is false, it also forgets the initial membership, and needs a
   /// snapshot to learn it.
   void make_uninitialized(NodeId node, bool owns_membership);
-  /// Gives every live node PeerUp for every other.
+  /// Tells every live node that its links to all other live nodes are up (PeerUp).
   void link_all();
   /// Like damage(), for protocols without a log. The disk loses `cell`, or all cells and promises if `cell` is empty.
   void damage_cells(NodeId node, const std::string& cell);
@@ -105,15 +105,16 @@ class Cluster {
   /// Offers the snapshot to `to`. Returns true if `to` then requests it.
   bool offer_snapshot(NodeId from, NodeId to, EntryId id);
   void receive_snapshot(NodeId from, NodeId to, EntryId id);
-  /// Sends the snapshot at `index` and delivers it. If `arrives` is false, it is lost and the leader is notified.
+  /// Delivers the requested snapshot `snapshots[index]`. If `arrives` is false, the snapshot is lost instead. The
+  /// leader is notified in both cases.
   void send_snapshot(std::size_t index, bool arrives);
   /// Delivers and persists until nothing is left to do. Packets on cut links are lost.
   void settle();
-  /// The next small step of settle(). Returns false if nothing is left to do.
+  /// Does one step of settle(): one delivery, snapshot or disk sync. Returns false if nothing is left to do.
   bool settle_one();
 
   // ---- queries
-  /// The loss that is reported to the node's next incarnation. It remains until the repair is durable.
+  // The data loss that is reported to the node at its next start. It is cleared once the repair is durable.
   [[nodiscard]] const consensus::Loss& loss_of(NodeId node) const { return nodes_.at(node).loss; }
   [[nodiscard]] bool is_alive(NodeId node) const { return nodes_.at(node).core != nullptr; }
   [[nodiscard]] const consensus::Core& core(NodeId node) const { return *nodes_.at(node).core; }
@@ -127,10 +128,10 @@ class Cluster {
   [[nodiscard]] std::vector<NodeId> node_ids() const;
   [[nodiscard]] Incarnation incarnation_of(NodeId node) const { return nodes_.at(node).options.core.incarnation; }
   std::deque<Packet> network;
-  std::set<std::pair<NodeId, NodeId>> cut_links;  ///< from, to
+  std::set<std::pair<NodeId, NodeId>> cut_links;  ///< directed links (from, to) that lose all messages
   bool shows_timers = false;
-  InvariantChecker* checker = nullptr;  ///< checked for every effect
-  std::deque<SnapshotTask> snapshots;   ///< requested by leaders
+  InvariantChecker* checker = nullptr;  ///< if set, it checks every effect
+  std::deque<SnapshotTask> snapshots;   ///< snapshots that leaders have asked to send
   bool carries_snapshots = false;       ///< true if settle() also sends snapshots
 
   /// The events since the last call.
@@ -152,7 +153,7 @@ class Cluster {
   [[nodiscard]] const consensus::Protocol& protocol() const { return protocol_; }
   [[nodiscard]] std::string describe_message(const Packet& packet) const;
   [[nodiscard]] std::string format_status(NodeId node) const;
-  /// The content of the node's disk after a crash.
+  /// Describes the durable content of the node's disk, which is what would survive a crash.
   [[nodiscard]] std::string format_disk(NodeId node) const;
 
  private:
@@ -168,7 +169,7 @@ class Cluster {
     LogIndex applied;
     std::map<std::string, std::string> known;  ///< cells that this incarnation knows as decided
     consensus::Loss loss;
-    std::optional<WriteSeq> repaired;  ///< the loss is repaired once this write is durable
+    std::optional<WriteSeq> repaired;  ///< the data loss counts as repaired once this write is durable
   };
 
   [[nodiscard]] RequestId new_request(const std::string& name);
@@ -197,8 +198,9 @@ class Cluster {
   std::set<std::pair<NodeId, LogIndex>> requested_;  ///< nodes that emitted InstallSnapshot, with the snapshot's index
   std::map<RequestId, std::string> request_ids_;
   std::map<std::string, std::string> decided_;
-  std::set<std::pair<std::string, std::string>> proposed_;  ///< cell and value
-  std::set<RequestId> decided_at_read_;                     ///< reads that must return a value
+  std::set<std::pair<std::string, std::string>> proposed_;  ///< every (cell, value) pair that a client proposed
+  /// Reads that began after their cell was decided, and so must return a value.
+  std::set<RequestId> decided_at_read_;
   std::map<RequestId, LogIndex> committed_at_read_;         ///< for each read, the index that it must include
   std::uint64_t last_request_id_ = 0;
   std::uint64_t last_packet_id_ = 0;

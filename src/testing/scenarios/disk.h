@@ -18,9 +18,9 @@ struct Disk {
 
   void apply(const consensus::Persist& write);
   [[nodiscard]] consensus::PersistedState persisted_state() const;
-  /// "log [..2@1] 3@1 x<-1, 4@2 y<-2"
+  /// Formats the log, such as "log [..2@1] 3@1 x<-1, 4@2 y<-2".
   [[nodiscard]] std::string format_log() const;
-  /// "cells [k: decided x]"
+  /// Formats the cells, such as "cells [k: decided x]".
   [[nodiscard]] std::string format_cells(const CellFormatter& describe_cell) const;
 };
 

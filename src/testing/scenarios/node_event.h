@@ -34,7 +34,8 @@ struct NodeEvent {
 
 [[nodiscard]] std::string name_of(NodeId node);
 
-/// One line without a newline: "n1 -> n2: vote granted in term 2", "n2 writes: term 2 vote n1".
+/// Formats the event as one line without a newline, such as "n1 -> n2: vote granted in term 2" or "n2 writes: term 2
+/// vote n1".
 [[nodiscard]] std::string line_of(const NodeEvent& event);
 
 }  // namespace quorate::scenarios

@@ -75,7 +75,7 @@ std::string RandomSchedule::heal() {
       cluster_.fire(node, TimerKind::retry);
     }
     cluster_.settle();
-    // The nodes take turns, so that no two timeouts compete.
+    // Only one node's election timer fires in each round, so that no two candidates compete.
     const NodeId node(1 + static_cast<std::uint64_t>(round) / 2 % count_);
     cluster_.fire(node, TimerKind::election);
     cluster_.settle();
@@ -119,7 +119,8 @@ consensus::Membership RandomSchedule::everybody() const {
   return {.voters = cluster_.node_ids(), .outgoing_voters = {}, .learners = {}};
 }
 
-/// Requests any membership that a leader may accept: with one voter, several, learners, or without the leader.
+/// Asks a random node to change to a random membership. It may have one voter or several, may have learners, and may
+/// exclude the leader.
 void RandomSchedule::change_members() {
   const NodeId requested = any_node();
   if (random_.uniform(2) == 0 && cluster_.is_alive(requested)) {
@@ -138,7 +139,8 @@ void RandomSchedule::change_members() {
   cluster_.reconfigure(requested, target);
 }
 
-/// A membership whose majorities share exactly one node with those of `from`. M-01 is about this case.
+/// Returns `from` with one random voter added or removed. A majority of the result may share only one node with a
+/// majority of `from`, which is the case that M-01 covers.
 consensus::Membership RandomSchedule::one_voter_away(const consensus::Membership& from) {
   const NodeId node = any_node();
   consensus::Membership target{.voters = from.voters, .outgoing_voters = {}, .learners = {}};
@@ -148,8 +150,8 @@ consensus::Membership RandomSchedule::one_voter_away(const consensus::Membership
   return target;
 }
 
-/// True if `node` may lose durable entries and promises: all other disks are intact, and their nodes can commit without
-/// it. No committed entry is then lost (F-D6).
+/// True if it is safe for `node` to lose durable entries and promises: all other disks are intact, and the other nodes
+/// can commit without `node`. In that case no committed entry is lost (F-D6).
 bool RandomSchedule::may_lose_data(NodeId node) const {
   return std::ranges::none_of(cluster_.node_ids(), [&](NodeId each) {
     return each != node && (cluster_.loss_of(each).kind != consensus::Loss::Kind::none || is_needed(node, each));
@@ -165,8 +167,8 @@ void RandomSchedule::damage(NodeId node) {
   cluster_.damage(node, LogIndex(base.value() + random_.uniform(entries + 1)), random_.uniform(2) == 0);
 }
 
-/// True if some log has a membership that needs a damaged node. A leader that did not know of the damage may begin such
-/// a change.
+/// True if some node's log has a membership that cannot form a quorum without a damaged node. A leader that did not
+/// know of the damage may have begun such a change.
 bool RandomSchedule::waits_for_damaged() const {
   return std::ranges::any_of(cluster_.node_ids(), [this](NodeId damaged) {
     return cluster_.loss_of(damaged).kind != consensus::Loss::Kind::none &&
@@ -174,7 +176,7 @@ bool RandomSchedule::waits_for_damaged() const {
   });
 }
 
-/// True if nothing can be committed without `node` in a membership that `observer` has in its log.
+/// True if one of the memberships in the log of `observer` cannot form a quorum without `node`.
 bool RandomSchedule::is_needed(NodeId node, NodeId observer) const {
   const auto is_needed_among = [this, node](const std::vector<NodeId>& voters) {
     return voters.size() <= quorum_sizes_.larger_of(voters.size()) && std::ranges::find(voters, node) != voters.end();
@@ -217,7 +219,7 @@ void RandomSchedule::act(std::uint64_t choice) {
   const NodeId node = any_node();
   if (choice < 55) {
     if (!cluster_.network.empty()) {
-      // Usually in order, sometimes at random.
+      // Deliver a message: usually the oldest, sometimes a random one.
       const std::size_t size = cluster_.network.size();
       cluster_.deliver(random_.uniform(3) == 0 ? random_.uniform(size) : 0);
     }
@@ -284,7 +286,8 @@ void RandomSchedule::act_on_links_and_incarnations(std::uint64_t choice, NodeId 
   }
 }
 
-/// Replicas that may quiesce rely on their links, so for them most links come back.
+/// Tells `node` that its link to `other` is down. If the replicas may quiesce, they rely on link events, so the link
+/// usually comes back up at once.
 void RandomSchedule::lose_link(NodeId node, NodeId other) {
   cluster_.step(node, consensus::PeerDown{other, cluster_.incarnation_of(other)});
   if (may_quiesce_ && random_.uniform(4) != 0) {

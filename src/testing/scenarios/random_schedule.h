@@ -30,7 +30,7 @@ class Random {
 
 enum class Quorums : std::uint8_t {
   majorities,
-  any_that_fit,  ///< for protocols with configurable quorum sizes
+  any_that_fit,  ///< random valid quorum sizes, for protocols in which they are configurable
 };
 [[nodiscard]] quorum::PhaseSizes draw_quorum_sizes(Quorums quorums, std::uint64_t voters, Random& random);
 
@@ -41,9 +41,10 @@ class RandomSchedule {
                  Quorums quorums = Quorums::majorities, bool may_quiesce = false);
 
   void run(int steps);
-  /// Heals all faults. Returns an empty string if the cluster recovers, or else its status.
+  /// Heals all faults. Returns an empty string if the cluster recovers, and the status of its nodes otherwise.
   [[nodiscard]] std::string heal();
-  /// After heal(), for replicas that may quiesce: all must quiesce, and know that all have the whole log.
+  /// Call this after heal() if the replicas may quiesce. Every replica must quiesce, and must know that all replicas
+  /// have the whole log. Returns an empty string on success, and otherwise a description of the failure.
   [[nodiscard]] std::string run_until_quiesced();
 
   [[nodiscard]] Cluster& cluster() { return cluster_; }

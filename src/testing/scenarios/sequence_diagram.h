@@ -32,7 +32,7 @@ class SequenceDiagram {
   void draw_header();
   /// Explains the marks in the lanes.
   void draw_legend();
-  /// Prints `when` before the lanes. It must have the same width in every call.
+  /// Draws one event. `when`, a timestamp, is printed before the lanes and must have the same width in every call.
   void draw(const NodeEvent& event, std::string_view when = {});
   /// Records that a node started, ended or changed its role, without printing a line.
   void note(const NodeEvent& event);

@@ -29,7 +29,7 @@ std::pair<NodeId, NodeId> to_link(const std::string& text) {
   return {to_node(text.substr(0, arrow)), to_node(text.substr(arrow + 2))};
 }
 
-/// "n1,n2"
+/// Parses a list of nodes, such as "n1,n2".
 std::vector<NodeId> to_nodes(const std::string& text) {
   std::vector<NodeId> nodes;
   std::istringstream stream(text);
@@ -39,7 +39,7 @@ std::vector<NodeId> to_nodes(const std::string& text) {
   return nodes;
 }
 
-/// "n1,n2 [learners n3,n4]" from tokens[first] on.
+/// Parses a membership of the form "n1,n2 [learners n3,n4]", starting at tokens[first].
 consensus::Membership to_membership(const Tokens& tokens, std::size_t first) {
   consensus::Membership membership;
   membership.voters = to_nodes(tokens.at(first));
@@ -49,7 +49,7 @@ consensus::Membership to_membership(const Tokens& tokens, std::size_t first) {
   return membership;
 }
 
-/// "members=n1,n2" is a configuration entry, anything else a command.
+/// Parses an entry's payload: "members=n1,n2" gives a configuration entry, and any other text gives a command.
 consensus::Entry to_entry(EntryId id, const std::string& text) {
   constexpr std::string_view kMembers = "members=";
   if (!text.starts_with(kMembers)) {
@@ -99,7 +99,7 @@ void Transcript::make_nodes(const Tokens& tokens) {
   end();
   cluster_ = std::make_unique<Cluster>(cluster_->protocol());
   Cluster::Options options;
-  options.core.version = kNextVersion - 1;  // the scenarios are the same in a build with the next version
+  options.core.version = kNextVersion - 1;  // keeps the output the same in a build with the next version
   std::set<NodeId> absent;
   const std::uint64_t count = to_number(tokens.at(1));
   for (std::size_t i = 2; i < tokens.size(); ++i) {
@@ -396,7 +396,7 @@ Replay replay(const consensus::Protocol& protocol, const std::string& text) {
   std::istringstream lines(text);
   for (std::string line; std::getline(lines, line);) {
     if (line.starts_with("  ")) {
-      continue;  // skips the old output
+      continue;  // skip the recorded events, which are regenerated below
     }
     result.text += line + "\n";
     if (!line.starts_with("> ")) {

@@ -79,18 +79,18 @@ class Transcript {
   Cluster::Options options_;
   std::unique_ptr<Cluster> cluster_;
   std::map<std::string, std::vector<Packet>> held_;
-  std::vector<std::string> output_;  ///< output that the current command asked for
+  std::vector<std::string> output_;  ///< output of the current command, if it is one that prints, such as "status"
   std::set<std::string_view> trace_points_;
   std::vector<std::string> problems_;
 };
 
-/// True for "quietly ...".
+/// True if the command begins with "quietly", which suppresses its output.
 [[nodiscard]] bool is_quiet(std::string_view command);
 /// False for events that only a sequence diagram shows: arrivals, and the start and end of incarnations.
 [[nodiscard]] bool is_transcribed(const NodeEvent& event);
 
 struct Replay {
-  std::string text;  ///< the scenario as it should be written
+  std::string text;  ///< the scenario, with the actual events in place of the expected ones
   std::vector<std::string> problems;
   std::set<std::string_view> trace_points;
 };

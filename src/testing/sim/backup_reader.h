@@ -18,7 +18,7 @@ namespace quorate::sim {
 
 /// A complete etcd snapshot file, with its checksum.
 struct Backup {
-  std::uint32_t node = 0;  ///< the source of the backup
+  std::uint32_t node = 0;  ///< the node that the backup was read from
   GroupId group;
   std::int64_t min_revision = 0;  ///< the store had applied this revision when the backup was requested
   std::string file;

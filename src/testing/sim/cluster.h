@@ -37,14 +37,14 @@ class Cluster {
   /// Defers all events of the node until `until`.
   void pause(std::uint32_t node, Instant until);
   void unpause_all();
-  /// When the node has finished, or will finish, the work that its pauses delayed.
+  /// The time at which the node has finished, or will finish, handling the events that its pauses delayed.
   [[nodiscard]] Instant wakes_at(std::uint32_t node) const { return wakes_at_[node]; }
 
   [[nodiscard]] Node& node(std::uint32_t index) { return *nodes_[index - 1]; }
   [[nodiscard]] std::uint32_t node_count() const { return static_cast<std::uint32_t>(nodes_.size()); }
   [[nodiscard]] std::uint32_t group_count() const { return group_count_; }
   [[nodiscard]] const quorum::PhaseSizes& quorum_sizes() const { return quorum_sizes_; }
-  /// The membership at the start.
+  /// The initial membership, in which all nodes are voters.
   [[nodiscard]] const consensus::Membership& all_voters() const { return all_voters_; }
   [[nodiscard]] std::uint32_t alive_count() const;
   /// The first live node that believes that it leads `group`; 0 if there is none.

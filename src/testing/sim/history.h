@@ -20,9 +20,9 @@ enum class OperationKind : std::uint8_t {
   put,
   erase,
   compare_and_put,
-  range,  ///< linearizable
+  range,  ///< a linearizable read
   serializable_range,
-  past_range,  ///< at an explicit revision
+  past_range,  ///< a read at an explicit revision
   lease_grant,
   lease_revoke,
   lease_keep_alive,
@@ -46,7 +46,8 @@ struct Operation {
   std::string end;    ///< the range end of a range or delete
   std::string value;  ///< unique among all writes of a run
   std::string other;  ///< second key of a compare_and_put
-  /// The expected mod_revision, the requested revision, or the lease id. For a delete, 1 asks for the previous values.
+  /// Depending on the kind: the expected mod_revision, the requested revision, or the lease id. For a delete, 1
+  /// requests the previous values.
   std::int64_t argument = 0;
   std::int64_t revision = 0;  ///< the revision in the response header
   ResponseFields response;
@@ -82,10 +83,11 @@ struct WatchRecord {
     Change change;
   };
   std::vector<ReceivedEvent> reported;
-  std::vector<std::pair<std::size_t, std::int64_t>> progress;  ///< (events received before, promised revision)
+  /// Progress notifications, as (number of events received before it, revision that it promised).
+  std::vector<std::pair<std::size_t, std::int64_t>> progress;
   bool compacted = false;                                      ///< ended by a compaction, which is legal
   std::int64_t compact_revision = 0;
-  bool alive_at_end = false;  ///< if true, the watcher must have received everything
+  bool alive_at_end = false;  ///< the watch lasted until the end of the run, so it must have received every event
 };
 
 /// A revision that a member showed to a watching client.
@@ -107,7 +109,8 @@ struct History {
   Instant ended{};  ///< end of the run
 };
 
-/// The part of `history` that remains if everything after `revision` is lost. Operations after it are removed.
+/// Returns the part of `history` that remains if all revisions after `revision` are lost, as in a restore from a
+/// backup. Operations at later revisions are removed.
 [[nodiscard]] History history_until(const History& history, std::int64_t revision);
 
 /// True if `key` lies in [from, end), with the semantics of etcd's range_end.

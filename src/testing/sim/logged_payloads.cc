@@ -70,7 +70,7 @@ std::map<LogIndex, LoggedPayload> logged_payloads(Disk& disk, GroupId group) {
   for (const auto& [sequence, segment] : segments) {
     Collector collector(segment.path, group, found);
     const wal::ScanEnd end = wal::scan_segment(segment.bytes, {segment.log_id, sequence}, {}, collector);
-    // A segment without frames is only prepared as the next one.
+    // A segment without frames has only been preallocated, so the last batch is still in an earlier segment.
     const bool has_frames = end.offset > wal::kSegmentHeaderBytes;
     for (auto& [index, payload] : found) {
       payload.is_in_last_batch =

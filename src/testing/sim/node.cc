@@ -184,7 +184,7 @@ Status Node::begin_process(NodeDirectory& directory, ReplicaObserver& observer) 
     }
   }
   config.mesh.version = own_settings_.version;
-  config.apply_slice_work *= index_;  // each node splits its work into different slices
+  config.apply_slice_work *= index_;  // so that each node applies commands in slices of a different size
   config.records_quarantined = directory.records_quarantined;
   const group::Environment environment{process_->env,        process_->env,     process_->env, *directory.disk,
                                        *process_->transport, process_->records, traces_};

@@ -3,7 +3,7 @@
 // simulated environment, and the data directory that survives its incarnations.
 //
 // An impostor is an incarnation with the node's id but another directory: an empty one (F-D11) or an old copy (F-D12).
-// It is not observed, and the run counts the node as down meanwhile.
+// The invariants do not observe an impostor, and the run counts the node as down while it runs.
 //
 // Invariants:
 //   1. There is at most one incarnation at a time, impostors included. Each one has a greater number than the one
@@ -62,7 +62,7 @@ class Node {
 
   /// Starts an incarnation. The error is the one that an operator would see.
   [[nodiscard]] Status start();
-  /// kill -9: the page cache survives.
+  /// Kills the process, as with kill -9. The page cache survives.
   void crash();
   /// Power loss: only synced bytes are guaranteed to survive.
   void lose_power();
@@ -76,19 +76,20 @@ class Node {
   void quarantine_records();
   void remove_quarantined_records() { directory_.records_quarantined = false; }
 
-  /// For a stopped node: a copy of its directory, or a new empty one.
+  /// copy_directory() returns a copy of a stopped node's data directory, and new_directory() returns an empty one.
   [[nodiscard]] NodeDirectory copy_directory() { return directory_.copy(queue_, random_.split("copy")); }
   [[nodiscard]] NodeDirectory new_directory() { return {queue_, random_.split("new directory")}; }
-  /// Runs a stopped node on `directory` until end_impostor(). An unreadable directory counts as an empty one.
+  /// Starts an impostor: runs the stopped node on `directory` instead of its own, until end_impostor(). An unreadable
+  /// directory counts as an empty one.
   void begin_impostor(NodeDirectory directory);
   void end_impostor();
 
-  /// The last started incarnation, as its connections announce it.
+  /// The most recently started process instance, as it identifies itself to its peers.
   [[nodiscard]] const peer::ProcessInstance& last_instance() const { return last_instance_; }
   [[nodiscard]] bool has_impostor() const { return impostor_ != nullptr; }
 
   [[nodiscard]] bool is_alive() const { return process_ != nullptr && impostor_ == nullptr; }
-  /// True for the current incarnation or impostor. Only its events are run.
+  /// True if `incarnation` is the running process, which may be an impostor. Events of other incarnations are skipped.
   [[nodiscard]] bool is_current_incarnation(std::uint32_t incarnation) const {
     return process_ != nullptr && incarnations_ == incarnation;
   }
@@ -100,9 +101,9 @@ class Node {
   [[nodiscard]] Owner owner() const { return {index_, incarnations_}; }
   [[nodiscard]] etcd::KvService& service(GroupId group);
   [[nodiscard]] etcd::store::Store& store(GroupId group);
-  /// Replaces service() and store() in runs with NodeSettings::make_service.
+  /// The group's service in runs with NodeSettings::make_service, where service() and store() are not available.
   [[nodiscard]] service::ReplicatedService& replicated_service(GroupId group);
-  /// For protocols without a log.
+  /// The group's register service. Only for protocols without a log.
   [[nodiscard]] write_once::RegisterService& register_service(GroupId group);
   [[nodiscard]] const write_once::Register& keys(GroupId group);
   [[nodiscard]] group::Host& host();
@@ -111,7 +112,7 @@ class Node {
   [[nodiscard]] Instant now() const;
 
   ClockBehaviour clock;
-  env::MemoryStoreBehaviour engine;  ///< applies to incarnations that start from now on
+  env::MemoryStoreBehaviour engine;  ///< the record store's behaviour, for incarnations that start from now on
 
  private:
   struct Process;
@@ -132,8 +133,8 @@ class Node {
   TraceSink& traces_;
   ReplicaObserver& observer_;
   NodeDirectory directory_;
-  /// Holds the saved indexes. It is kept when the directory or the records are replaced, so that stores encounter
-  /// foreign files.
+  /// Holds the saved indexes. It is kept when the directory or the records are replaced, so that stores also encounter
+  /// index files that do not match their records.
   Disk index_disk_;
   std::unique_ptr<NodeDirectory> impostor_;  ///< null: the current incarnation, if any, uses the node's own directory
   std::uint32_t incarnations_ = 0;           ///< incremented at every start and end, including those of impostors

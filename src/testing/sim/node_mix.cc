@@ -5,8 +5,9 @@
 namespace quorate::sim {
 namespace {
 
-/// Draws any earlier version. A build with the next version tests only the upgrade from the version before it. `random`
-/// is a copy, so that the rest of a run is the same in both builds.
+/// Draws the version that the nodes are upgraded from. A build with the next version tests only the upgrade from the
+/// version before it; other builds draw any earlier version. `random` is passed by value, so that the rest of the run
+/// is the same in both builds.
 Version draw_old_version(Random random) {
   return kNewestVersion == kNextVersion
              ? kNewestVersion - 1
@@ -50,7 +51,7 @@ Version NodeMix::draw_version(std::uint32_t node) {
   return versions_[node];
 }
 
-/// Changes only settings that an operator can set for a single node. Responses stay small enough for one step.
+/// Randomizes the settings that an operator can set per node. Responses stay small enough to be built in one step.
 void NodeMix::mix_flags(NodeSettings& settings) {
   if (random_.chance(1, 3)) {
     settings.store.recent_bytes = std::size_t{1} << random_.between(8, 20);

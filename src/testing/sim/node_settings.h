@@ -20,8 +20,8 @@ namespace quorate::sim {
 
 /// Settings that may differ between the nodes of a run, and between the incarnations of a node (node_mix.h).
 struct MixSettings {
-  bool versions = false;  ///< the version that a node runs as; each node publishes it, as in a real server
-  bool flags = false;     ///< settings that must not change what a command does
+  bool versions = false;  ///< mix the versions that nodes run as; each node publishes its version, as in a real server
+  bool flags = false;     ///< mix per-node flags, which must not change the effect of any command
   friend bool operator==(const MixSettings&, const MixSettings&) = default;
 };
 
@@ -29,7 +29,7 @@ struct MixSettings {
 struct NodeSettings {
   std::uint32_t node_count = 3;
   std::uint32_t group_count = 3;
-  std::vector<quorum::VoterWeight> weights;  ///< the weights of all nodes; empty: majorities decide
+  std::vector<quorum::VoterWeight> weights;  ///< the voter weights of all nodes; empty: majority quorums
   Version version = kNewestVersion;
   MixSettings mix;
   consensus::CoreFactory factory;

@@ -15,15 +15,16 @@ namespace quorate::sim {
 [[nodiscard]] Buffer range_request(std::string_view key, std::string_view end, std::int64_t revision,
                                    bool serializable);
 [[nodiscard]] Buffer delete_request(std::string_view key, std::string_view end, bool with_previous);
-/// If mod_revision(key) == expected: put(key, value), and put(other, value) if `other` is not empty; else range(key).
+/// Encodes this transaction: if mod_revision(key) == expected, then put(key, value), and also put(other, value) unless
+/// `other` is empty; else range(key).
 [[nodiscard]] Buffer compare_and_put_request(std::string_view key, std::int64_t expected, std::string_view value,
                                              std::string_view other);
 [[nodiscard]] Buffer compact_request(std::int64_t revision);
 [[nodiscard]] Buffer lease_grant_request(std::int64_t id, std::int64_t ttl_seconds);
-/// LeaseRevokeRequest, LeaseKeepAliveRequest: both contain only the id.
+/// Encodes a LeaseRevokeRequest or a LeaseKeepAliveRequest; both contain only the lease id.
 [[nodiscard]] Buffer lease_id_request(std::int64_t id);
 
-/// mvccpb.KeyValue.
+/// A decoded mvccpb.KeyValue.
 struct KeyValue {
   std::string key;
   std::string value;
@@ -37,17 +38,17 @@ struct KeyValue {
 /// The fields of all responses that a history needs. Absent fields keep their defaults.
 struct ResponseFields {
   bool well_formed = true;
-  std::vector<KeyValue> kvs;  ///< RangeResponse
-  std::int64_t count = 0;     ///< RangeResponse
-  std::int64_t deleted = 0;   ///< DeleteRangeResponse
-  bool succeeded = false;     ///< TxnResponse
-  std::int64_t id = 0;        ///< lease responses
-  std::int64_t ttl = 0;       ///< lease responses
+  std::vector<KeyValue> kvs;  ///< from a RangeResponse; also a delete's previous values
+  std::int64_t count = 0;     ///< from a RangeResponse
+  std::int64_t deleted = 0;   ///< from a DeleteRangeResponse
+  bool succeeded = false;     ///< from a TxnResponse
+  std::int64_t id = 0;        ///< the lease id, from a lease response
+  std::int64_t ttl = 0;       ///< the time to live, from a lease response
 };
 
 [[nodiscard]] ResponseFields read_range_response(std::string_view body);
 [[nodiscard]] ResponseFields read_delete_response(std::string_view body);
-/// If a compare_and_put_request failed, the result of its range is in `kvs`.
+/// Decodes the response to a compare_and_put_request. If the comparison failed, `kvs` holds the result of the range.
 [[nodiscard]] ResponseFields read_txn_response(std::string_view body);
 [[nodiscard]] ResponseFields read_lease_response(std::string_view body);
 

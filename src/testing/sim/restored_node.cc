@@ -72,7 +72,7 @@ class FirstFrame final : wal::LogEvents {
     QUORATE_TRY(log);
     (*log)->set_events(this);
     (*log)->append(kRestoredGroup, WriteSeq(1), std::move(ops));
-    while (!parts.queue.empty()) {  // includes the files that the log prepares
+    while (!parts.queue.empty()) {  // also completes the preallocation of log segments
       parts.queue.pop().action();
     }
     (*log)->set_events(nullptr);

@@ -9,11 +9,11 @@
 
 namespace quorate::sim {
 
-/// Options with which small stores save their index on `disk`. Also draws that disk's speed and faults. Some
-/// incarnations behave like a binary that does not support the saved index.
+/// Draws options that make even small stores save their index on `disk`, and also draws that disk's speed and faults.
+/// Some incarnations behave like a binary that does not support the saved index.
 [[nodiscard]] etcd::store::SavedIndexOptions draw_saved_index_options(Disk& disk, Random& random);
 
-/// Removes one file, flips one of its bits, or replaces it with another file.
+/// Damages one saved index file: removes it, flips one of its bits, or replaces it with another file.
 void damage_saved_index(Disk& disk, Random& random, TraceSink& traces);
 
 /// Asserts that the group's records give the same state with their saved index as without it.

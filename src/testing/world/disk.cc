@@ -270,7 +270,8 @@ void Disk::on_power_loss() {
 }
 
 void Disk::lose_unsynced(Content& file) {
-  // One survival rate is drawn for all unsynced writes of the file, so that the extreme cases are likely.
+  // One survival rate is drawn for all unsynced writes of the file, so that the extreme cases (all sectors kept, or all
+  // lost) are likely.
   static constexpr std::uint64_t kKeepPerCent[] = {0, 50, 95, 100};
   std::uint64_t keep = kKeepPerCent[random_.between(0, 3)];
   for (const Write& write : file.unsynced) {

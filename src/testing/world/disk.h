@@ -38,7 +38,7 @@ struct DiskCounters {
 struct DiskBehaviour {
   Duration latency_min = std::chrono::microseconds(100);
   Duration latency_max = std::chrono::microseconds(300);
-  std::uint64_t fail_writes_per_million = 0;  ///< EIO on write_durably
+  std::uint64_t fail_writes_per_million = 0;  ///< rate at which write_durably() fails with EIO
   std::uint64_t capacity_bytes = UINT64_MAX;  ///< ENOSPC if all files together would exceed this size
   bool writes_in_order = false;               ///< a power loss keeps no sector that was written after a lost one
 };
@@ -47,7 +47,7 @@ class Disk : public env::FileSystem {
  public:
   Disk(EventQueue& queue, Random random) : queue_(queue), random_(random) {}
 
-  /// Sets the incarnation that owns all later calls.
+  /// Sets the incarnation that the completions of later calls belong to.
   void set_owner(Owner owner) { owner_ = owner; }
   void on_process_crash();
   void on_power_loss();
@@ -70,12 +70,12 @@ class Disk : public env::FileSystem {
 
   /// The ways in which the disk can damage synced data.
   enum class Corruption : std::uint8_t {
-    flipped_bit,        ///< F-D6
+    flipped_bit,        ///< F-D6: one bit of the data is flipped
     lost_write,         ///< F-D7: the old bytes reappear
     misdirected_write,  ///< F-D8: like lost_write, and the new bytes land at a wrong offset
   };
-  /// Damages synced data, whether the node is running or not. `place` selects where. Returns false if there is
-  /// nothing to damage.
+  /// Damages synced data, whether the node is running or not. `place` is a random number that selects the location.
+  /// Returns false if there is nothing to damage.
   ///
   /// A lost or misdirected write is one of the last kRememberedWrites durable writes. The last two writes in a
   /// directory are never damaged (writes to file headers do not count). A real disk may damage them. But no log can
@@ -89,8 +89,8 @@ class Disk : public env::FileSystem {
 
   DiskBehaviour behaviour;
   DiskCounters counters;
-  /// If set, the process dies after this many more blocking changes or syncs. Later calls fail and have no effect. This
-  /// simulates a crash in the middle of an event; the caller then ends the process.
+  /// If set, the process is treated as dead after this many more blocking modifications or syncs. Later calls fail and
+  /// have no effect. This simulates a crash in the middle of an event; the caller then ends the process.
   std::optional<std::uint64_t> changes_left;
   bool has_dropped_changes = false;
 

@@ -32,7 +32,7 @@ bool Disk::was_written_last(const Extent& extent) const {
   });
 }
 
-/// Flips a bit of a byte that is not zero. Zeros may never have been written.
+/// Flips a bit in a nonzero byte. Zero bytes are skipped, because they may never have been written.
 bool Disk::flip_bit(std::uint64_t place) {
   // Returns the eligible byte with the given number. If there is none, returns the number of eligible bytes.
   const auto find = [this](std::uint64_t number) {

@@ -24,13 +24,13 @@ class Fleet : public DataCenter {
 
   /// The id that the next server gets.
   [[nodiscard]] NodeId next_id() const { return NodeId(servers_.size() + 1); }
-  /// Does nothing if the server is running or `is_gone`. Returns ErrorCode::corrupt to the caller; any other error is a
-  /// violation.
+  /// Starts the server, unless it is running or `is_gone`. ErrorCode::corrupt is returned to the caller; any other
+  /// error is a violation.
   [[nodiscard]] Status try_to_start(Server& server);
   void start(Server& server);
   void end(Server& server, bool loses_power);
 
-  // `Own` is the class of the servers.
+  // Returns the server with this id, cast to `Own`, the concrete class of the servers.
   template <class Own = Server>
   [[nodiscard]] Own& server(NodeId id) const {
     return static_cast<Own&>(*servers_[id.value() - 1]);
@@ -51,10 +51,10 @@ class Fleet : public DataCenter {
 
   /// Sets the offset of the server's wall clock.
   virtual void set_clock(Server& server, std::int64_t offset_ms) { server.clock.wall_offset_ms = offset_ms; }
-  /// True if each group of the service can lose the data of one replica now.
+  /// True if every group of the service can currently tolerate one replica losing its data.
   [[nodiscard]] virtual bool has_spare_replicas() const = 0;
 
-  // ---- called from within a process, so they must not end it immediately
+  // ---- called from inside a server's process, so these functions must not destroy that process synchronously
   void on_stopped(Server& server, const Error& reason);
   void on_removed(Server& server);
 
@@ -67,7 +67,7 @@ class Fleet : public DataCenter {
   [[nodiscard]] node::ClusterIdentity next_identity(std::span<const NodeId> members, bool is_initial_member) const;
   virtual void on_ended(Server& server) = 0;
 
-  std::vector<std::unique_ptr<Server>> servers_;  ///< by id
+  std::vector<std::unique_ptr<Server>> servers_;  ///< indexed by id - 1
 
  private:
   [[nodiscard]] bool runs(Owner process) override;

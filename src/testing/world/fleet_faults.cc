@@ -263,7 +263,8 @@ bool FleetFaults::is_all_intact() {
       .empty();
 }
 
-/// Ends the victim's process, so that its next start finds the damage.
+/// Damages the victim's data, or returns false if that is unsafe or impossible now. After the damage, the victim's
+/// process is ended, here or by the caller, so that its next start finds the damage.
 bool FleetFaults::damage(Fault fault, Server& victim) {
   if (!is_all_intact() || !fleet_.has_spare_replicas()) {
     return false;

@@ -61,7 +61,7 @@ class FleetFaults {
   std::uint64_t percent_after_change_ = 0;
   Instant end_;
   std::map<NodeId, ErrorCode> refusals_;  ///< the disk error that a server's current process may have received
-  NodeId damaged_;                        ///< none: all damage is repaired
+  NodeId damaged_;                        ///< the server that was damaged last; none if no damage has been injected
 };
 
 }  // namespace quorate::sim

@@ -31,13 +31,14 @@ class LogTracker {
   [[nodiscard]] EntryId last_of(const ReplicaId& replica) const;
   /// The index before the first entry of the log.
   [[nodiscard]] LogIndex base_of(const ReplicaId& replica) const;
-  /// A hash of the value that `id` names in the group's logs; 0 if no replica has written it.
+  /// A hash of the content of the entry `id` in the group's logs; 0 if no replica has written that entry.
   [[nodiscard]] std::uint64_t value_of(GroupId group, EntryId id) const;
   /// The hash that value_of() returns for this entry once it is written.
   [[nodiscard]] static std::uint64_t value_of(const consensus::Entry& entry);
   /// True if a crash now could not remove the entry `id` from the replica.
   [[nodiscard]] bool has_durably(const ReplicaId& replica, EntryId id) const;
-  /// True if the entry was durable until the disk was damaged. The replica may have acknowledged it before.
+  /// True if the replica had the entry durably, but lost it to disk damage. It may have acknowledged the entry before
+  /// that.
   [[nodiscard]] bool has_lost(const ReplicaId& replica, EntryId id) const {
     const auto discarded = lost_discarded_.find(replica);
     return lost_.contains({replica, id.index, id.term}) ||
@@ -48,7 +49,7 @@ class LogTracker {
 
  private:
   struct Slot {
-    Term term;           ///< none: a hole
+    Term term;           ///< none if the log has no entry at this index
     WriteSeq write_seq;  ///< the write that stored the entry; none for a recovered entry
   };
   struct Log {
@@ -64,7 +65,8 @@ class LogTracker {
 
   std::map<ReplicaId, Log> logs_;
   std::set<std::tuple<ReplicaId, LogIndex, Term>> lost_;
-  /// For a replica that lost its log: the index up to which that log had been discarded. These entries were committed.
+  /// For each replica that lost its log to damage: the index up to which that log had been compacted. The entries up to
+  /// that index were committed.
   std::map<ReplicaId, LogIndex> lost_discarded_;
   std::map<std::tuple<GroupId, LogIndex, Term>, std::uint64_t> values_;
 };

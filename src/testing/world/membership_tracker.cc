@@ -35,7 +35,8 @@ void put(Versions& versions, const consensus::Entry& entry) {
   }
 }
 
-/// The log now begins after `id`. Later memberships are kept only if `keeps_later` is set.
+/// Records that the log now begins after `id`, with `membership` in force. Later memberships are kept only if
+/// `keeps_later` is set.
 void begin_behind(Versions& versions, EntryId id, const consensus::Membership& membership, bool keeps_later) {
   std::erase_if(versions, [&](const auto& version) { return version.id.index <= id.index || !keeps_later; });
   versions.insert(versions.begin(), {id, membership});

@@ -30,12 +30,13 @@ class MembershipTracker {
   void start(const ReplicaId& replica, const consensus::PersistedState& state) {
     start(replica, state, initial_members_);
   }
-  /// For a replica whose initial membership is `first` instead.
+  /// Like start() above, for a replica whose initial membership is `first` instead of `initial_members`.
   void start(const ReplicaId& replica, const consensus::PersistedState& state, const consensus::Membership& first);
   void write(const ReplicaId& replica, const consensus::Persist& persist) { apply(persist, logs_.at(replica)); }
 
   [[nodiscard]] const Versions& of(const ReplicaId& replica) const { return logs_.at(replica); }
-  /// The latest membership after that write, if the write changed it.
+  /// Returns the replica's latest membership as it would be after `persist`, or nullopt if `persist` does not change
+  /// it.
   [[nodiscard]] std::optional<Version> new_latest(const ReplicaId& replica, const consensus::Persist& persist) const;
   /// The latest membership at or below `index`, or else the membership at the start of the log.
   [[nodiscard]] const Version& in_force_at(const ReplicaId& replica, LogIndex index) const;

@@ -248,7 +248,7 @@ void Network::arrive_connect(const Flight& flight) {
       listener->second.events->on_accepted(std::move(stream), address_of(link->sides[0].owner.node));
   link = find(flight.link);
   if (link == nullptr || link->sides[1].closed) {
-    return;  // refused immediately
+    return;  // the listener closed the stream immediately
   }
   link->sides[1].events = &events;
   Flight opened;

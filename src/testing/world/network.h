@@ -78,7 +78,8 @@ class Network {
     Owner owner;
     env::StreamEvents* events = nullptr;  ///< null: not accepted yet, closed or dead
     bool closed = false;                  ///< the user has closed this side, or the incarnation has ended
-    Instant last_arrival{};               ///< when the last data arrives at this side; later data arrives after it
+    /// Arrival time of the latest data sent to this side; keeps the stream in order.
+    Instant last_arrival{};
   };
   struct Link {
     Side sides[2];

@@ -49,7 +49,7 @@ void NodeEnv::cancel(env::TimerId timer) { timers_.erase(timer); }
 void NodeEnv::fire(std::uint64_t timer) {
   const auto found = timers_.find(timer);
   if (found == timers_.end()) {
-    return;  // cancelled
+    return;  // the timer was cancelled
   }
   const Callback<> fired = found->second;
   timers_.erase(found);

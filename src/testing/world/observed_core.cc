@@ -10,7 +10,7 @@ namespace {
 using consensus::CellCore;
 using consensus::Core;
 
-/// `Kind` is Core or CellCore.
+/// Wraps a core and reports to the observer. `Kind` is the wrapped interface: Core or CellCore.
 template <class Kind>
 class ObservedCore : public Kind {
  public:

@@ -26,7 +26,7 @@ class Random : public env::Entropy {
   /// True with probability `parts` / `of`.
   bool chance(std::uint64_t parts, std::uint64_t of) { return between(1, of) <= parts; }
 
-  /// An independent stream of random numbers.
+  /// Derives an independent stream of random numbers from this one and `name`.
   [[nodiscard]] Random split(std::string_view name) {
     Hasher hasher;
     hasher.add(next());

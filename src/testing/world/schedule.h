@@ -18,34 +18,34 @@
 namespace quorate::sim {
 
 enum class Fault : std::uint8_t {
-  crash,                // F-P1
-  crash_all,            // F-P2
-  pause,                // F-P3
-  power_loss,           // F-D1, F-D2, F-D3
-  power_loss_all,       // F-P2
-  slow_disk,            // F-D10
-  partition,            // F-N3
-  isolate_leader,       // F-N3
-  one_way_partition,    // F-N4
-  partial_partition,    // F-N5
-  reset_links,          // F-N8
-  lossy_network,        // F-N1
-  reordering_network,   // F-N2
-  duplicating_network,  // F-N2
-  replaying_network,    // F-N2
-  corrupting_network,   // F-N9
-  clock_jump,           // F-T1
-  transfer_leadership,  // by an operator, R-28
-  clock_drift,          // F-T2
+  crash,                // F-P1: one process is killed
+  crash_all,            // F-P2: all processes are killed
+  pause,                // F-P3: a process is suspended for a while
+  power_loss,           // F-D1, F-D2, F-D3: one node may lose its unsynced writes
+  power_loss_all,       // F-P2: all nodes lose power
+  slow_disk,            // F-D10: disk calls have a high latency
+  partition,            // F-N3: one node is cut off from all others
+  isolate_leader,       // F-N3: the leader is cut off from all others
+  one_way_partition,    // F-N4: a node's traffic is blocked in one direction
+  partial_partition,    // F-N5: a node is cut off from only some of the others
+  reset_links,          // F-N8: the connections between two nodes are reset
+  lossy_network,        // F-N1: chunks are dropped
+  reordering_network,   // F-N2: chunks overtake each other
+  duplicating_network,  // F-N2: chunks arrive twice
+  replaying_network,    // F-N2: old chunks arrive again much later
+  corrupting_network,   // F-N9: bits are flipped in transit
+  clock_jump,           // F-T1: a node's wall clock jumps
+  transfer_leadership,  // an operator transfers leadership
+  clock_drift,          // F-T2: the nodes' clocks run at different rates
   slow_engine,          // F-D10: reads of records take time
-  change_membership,    // by an operator, M-01 to M-12
+  change_membership,    // M-01 to M-12: an operator changes a group's membership
   failing_disk,         // F-D4, F-D5: writes fail
-  full_disk,            // F-D9
-  damaged_log,          // F-D6
-  lost_write,           // F-D7
-  misdirected_write,    // F-D8
-  damaged_records,      // F-D6
-  take_backup,          // by an operator: at the end the cluster is lost, and restored from the last backup
+  full_disk,            // F-D9: the disk has no space left
+  damaged_log,          // F-D6: a bit of the synced log is flipped
+  lost_write,           // F-D7: a synced write is lost
+  misdirected_write,    // F-D8: a synced write lands at the wrong offset
+  damaged_records,      // F-D6: the record store becomes unreadable
+  take_backup,          // an operator takes a backup; at the end the cluster is restored from the last one
   lost_directory,       // F-D11: the node runs with an empty directory until an operator puts the right one back
   old_copy,             // F-D12: like lost_directory, but with an old copy of the directory
   crash_loop,           // F-P4: incarnations that end during their start or while they catch up
@@ -74,11 +74,11 @@ struct FaultEvent {
 };
 using FaultSchedule = std::vector<FaultEvent>;
 
-/// "crash@412.5/2/87": n2 crashes at 412.5 ms, for 87 ms.
+/// Formats an event. For example, "crash@412.5/2/87" means that n2 crashes at 412.5 ms and is down for 87 ms.
 [[nodiscard]] std::string to_text(const FaultEvent& event);
-/// Events separated by commas; "none" if there are none.
+/// Formats the schedule as comma-separated events, or as "none" if it is empty.
 [[nodiscard]] std::string to_text(const FaultSchedule& schedule);
-/// None if `text` is not valid.
+/// Parses the output of to_text(). Returns nullopt if `text` is not a valid schedule.
 [[nodiscard]] std::optional<FaultSchedule> parse_faults(std::string_view text);
 
 }  // namespace quorate::sim

@@ -32,33 +32,34 @@ class Server : public node::NodeEvents, public TraceSink {
 
   [[nodiscard]] NodeId id() const { return identity_.self; }
   [[nodiscard]] std::uint32_t number() const { return static_cast<std::uint32_t>(id().value()); }
-  /// "n2".
+  /// The server's name, such as "n2".
   [[nodiscard]] std::string name() const { return "n" + std::to_string(number()); }
   [[nodiscard]] bool is_running() const { return env_ != nullptr; }
   /// The current process. It changes at each start and each end.
   [[nodiscard]] Owner process() const { return {number(), incarnations_}; }
   [[nodiscard]] NodeDirectory& directory() { return directory_; }
 
-  /// This and the next three functions require a running process.
+  /// node(), is_stopping(), begin_graceful_stop() and shut_down() require a running process.
   [[nodiscard]] virtual node::Node& node() const = 0;
   [[nodiscard]] virtual bool is_stopping() const { return node().is_stopping(); }
-  /// The two steps of a graceful stop. The process ends after them.
+  /// begin_graceful_stop() and shut_down() are the two steps of a graceful stop. The caller ends the process after
+  /// them.
   virtual void begin_graceful_stop() = 0;
   virtual void shut_down() { node().shut_down(); }
   /// Sets the latencies of the storage threads, for this process and later ones.
   virtual void set_engine(const env::MemoryStoreBehaviour& behaviour) = 0;
-  /// Destroys the state of a stopped server, but not its log.
+  /// Destroys the state machine data of a stopped server, but keeps its log.
   virtual void lose_records() = 0;
 
-  // node::NodeEvents, TraceSink
+  // Implementation of node::NodeEvents and TraceSink.
   void on_notice(const node::Notice& notice) override;
   void on_failed(const Error& reason) override;
   void on_removed(std::string_view reason) override;
   void trace(const TraceEvent& event) override;
 
   ClockBehaviour clock;
-  bool is_leaving = false;  ///< the operator has asked for its removal
-  bool is_gone = false;     ///< it was removed or lost, and never starts again
+  bool is_leaving = false;  ///< the operator has requested this server's removal
+  bool is_gone = false;     ///< this server was removed or lost, and never starts again
 
  protected:
   /// Creates, opens and starts the node of a new process.
@@ -81,7 +82,7 @@ class Server : public node::NodeEvents, public TraceSink {
   std::uint32_t incarnations_ = 0;
 };
 
-/// The URL at which the members reach this one.
+/// The peer URL at which the other members reach `member`.
 [[nodiscard]] std::string peer_url_of(NodeId member);
 
 }  // namespace quorate::sim

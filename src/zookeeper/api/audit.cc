@@ -56,7 +56,8 @@ std::string text_of(ByteView acl) {
   return text;
 }
 
-/// Moves `response` past the result of this request. Only the response has the name of a sequential node.
+/// Builds the audit event for one write, and advances `response` past that write's result. The path of a created node
+/// comes from the response, because only the response has the final name of a sequential node.
 AuditEvent event_of(const WriteRequest& request, std::int32_t result_type, tree::JuteReader& response) {
   AuditEvent event{.operation = name_of(request),
                    .path = std::string(request.is_create() ? response.string() : request.path),
@@ -115,7 +116,7 @@ std::vector<AuditEvent> audit_events(std::int32_t operation, ByteView request, t
 std::string user_names(const std::vector<tree::Identity>& identities) {
   std::string names;
   for (const tree::Identity& one : identities) {
-    const bool is_digest = one.scheme == "digest";  // user:hash
+    const bool is_digest = one.scheme == "digest";  // a digest id is "user:hash"; only the user is logged
     names += (names.empty() ? "" : ",") + (is_digest ? one.id.substr(0, one.id.find(':')) : one.id);
   }
   return names;

@@ -1,6 +1,7 @@
 #pragma once
-// ZooKeeper's audit log (`audit.enable`): a line for each node that a client changes, on the server that the client is
-// connected to. The names are those of https://zookeeper.apache.org/doc/current/zookeeperAuditLogs.html
+// ZooKeeper's audit log (`audit.enable`): one line for each znode that a client changes, written by the server that the
+// client is connected to. The field and operation names follow
+// https://zookeeper.apache.org/doc/current/zookeeperAuditLogs.html
 //
 // Pure functions.
 
@@ -22,8 +23,8 @@ struct AuditEvent {
   bool has_failed = false;
 };
 
-/// The changes that a request has made. `request` and `response` are as on the wire, after their headers. Reads change
-/// nothing.
+/// Returns one audit event for each change that a request made; none for a read. `request` and `response` are the wire
+/// bodies, without their headers.
 [[nodiscard]] std::vector<AuditEvent> audit_events(std::int32_t operation, ByteView request, tree::ErrorCode error,
                                                    ByteView response);
 /// The names of a client's identities, separated by commas.

@@ -18,9 +18,9 @@ constexpr std::size_t kReplyHeaderBytes = 16;   // ReplyHeader
 constexpr std::size_t kMaxConnectBytes = 1024;  // a ConnectRequest has 45 bytes
 constexpr std::size_t kPasswordBytes = 16;
 constexpr std::size_t kCopyBelow = 2048;  // copying a smaller response is cheaper than sending it as a separate chunk
-constexpr std::size_t kMaxReservedBytes = 4096;     // reserved for pending responses
+constexpr std::size_t kMaxReservedBytes = 4096;     // most buffer space to reserve for pending responses
 constexpr std::size_t kShortTextBytes = 64U << 10;  // longer responses to four-letter words count as long texts
-// Above either of these two limits, requests wait in the client's socket.
+// Above either of these two limits, the server stops reading from the client's socket.
 constexpr std::size_t kMaxInFlightBytes = 16U << 20;
 constexpr std::size_t kMaxUnsentBytesToRead = 4U << 20;
 // When the server holds too many request bytes, it closes only connections that hold more than this.
@@ -40,13 +40,15 @@ bool is_about_session(std::int32_t operation) {
   return operation == kPing || operation == std::to_underlying(tree::Operation::close_session);
 }
 
-/// Clients do not retry `set_watches` after an error, so they would lose their watches.
+/// True if the request throttle may reject this operation. `set_watches` is exempt, because clients do not retry it
+/// after an error and would lose their watches.
 bool may_be_refused(std::int32_t operation) {
   return !is_about_session(operation) && operation != std::to_underlying(tree::Operation::set_watches) &&
          operation != std::to_underlying(tree::Operation::set_watches2);
 }
 
-/// Clients expect some errors in normal operation, for example when they try to take a lock.
+/// True if the error counts as a failed request. Errors that clients expect in normal operation, for example when they
+/// try to take a lock, do not count.
 bool is_failure(tree::ErrorCode error) {
   using enum tree::ErrorCode;
   return error != ok && error != no_node && error != node_exists && error != bad_version && error != not_empty &&
@@ -145,7 +147,7 @@ void Connection::count_held_requests() {
   const std::size_t held = input_.held_bytes() + (throttled_ ? throttled_->body.size() : 0) + in_flight_bytes_;
   front_end_.held_bytes_ += held - counted_bytes_;
   counted_bytes_ = held;
-  // A client that does not read must not slow down other clients.
+  // Do not count the requests of a client that is not reading its responses; they would throttle other clients.
   const std::size_t requests = accepts_responses() ? in_flight_.size() : 0;
   front_end_.outstanding_requests_ += requests - counted_requests_;
   counted_requests_ = requests;
@@ -172,8 +174,8 @@ bool Connection::must_wait_for_responses() const {
 bool Connection::accepts_responses() const { return long_responses_.empty() && unsent_bytes() < kMaxUnsentBytesToRead; }
 
 void Connection::update_reading() {
-  // A client such as `nc` half-closes the socket after a four-letter word. Reading that end of input would cut a long
-  // text short.
+  // Stop reading while a four-letter word's long response is pending. A client such as `nc` half-closes the socket
+  // after the word, and reading that EOF would close the connection and truncate the response.
   const bool awaits_text = state_ == State::listing || long_text_bytes_ > 0;
   const bool reads = !awaits_text && (state_ == State::closing || input_.held_bytes() == 0 || may_read());
   if (reads != std::exchange(is_reading_, reads)) {
@@ -181,7 +183,8 @@ void Connection::update_reading() {
   }
 }
 
-/// Also handles four-letter words, which arrive in place of the first frame's length.
+/// Handles a frame with an invalid length. This includes four-letter words, which arrive in place of the first frame's
+/// length.
 void Connection::refuse_frame(std::int32_t length) {
   if (state_ != State::fresh) {
     ++front_end_.traffic_.rejected_requests;
@@ -231,7 +234,8 @@ void Connection::continue_listing() {
   if (!listed_->slot.is_first()) {
     return;
   }
-  // The limit is checked again at the start, because other connections may have added long texts meanwhile.
+  // Check the limit on long responses again before the listing starts, because other connections may have produced long
+  // responses while this one was queued.
   const bool begins = listed_->listing.cursor.next == 0;
   if (std::string rejection = begins ? front_end_.rejection_for(listed_->word) : ""; !rejection.empty()) {
     write_text(std::move(rejection));
@@ -331,7 +335,8 @@ void Connection::drop_throttled() {
   }
 }
 
-/// Also checks the request's own age, because it may have arrived while an earlier request was already waiting.
+/// True if the request must fail because it has waited too long in the throttle. The request's own age is checked in
+/// addition to throttled_for_, because it may have arrived while an earlier request was already waiting.
 bool Connection::has_waited_too_long(const Request& request) const {
   const Duration limit = front_end_.config_.request_throttle.wait_time;
   return limit != Duration() && throttled_for_ > limit && front_end_.clock_.now() - request.since > limit &&
@@ -461,7 +466,7 @@ void Connection::count_sent(std::size_t bytes) {
 
 void Connection::write_response(std::int32_t xid, std::int64_t zxid, tree::ErrorCode error, const Buffer& body) {
   count_sent(kReplyHeaderBytes + body.size());
-  // Reserve space for the pending responses: they usually follow at once, with similar sizes.
+  // Reserve buffer space for the other in-flight requests: their responses usually follow at once, with similar sizes.
   if (small_.size() == 0) {
     const std::size_t bytes = sizeof(std::int32_t) + kReplyHeaderBytes + (body.size() < kCopyBelow ? body.size() : 0);
     small_.reserve(std::min(bytes * (in_flight_.size() + 1), kMaxReservedBytes));
@@ -511,7 +516,8 @@ void Connection::continue_long_response() {
     }
     drops_output_ = true;
   } else if (long_responses_.may_make_slice()) {
-    last_heard_ = state_since_ = front_end_.clock_.now();  // the client is reading, or is waiting for this server
+    // Reset the timeouts: the client is reading the response, or is waiting for this server.
+    last_heard_ = state_since_ = front_end_.clock_.now();
     if (const std::optional<std::size_t> bytes = long_responses_.make_slice()) {
       count_sent(*bytes);
     }
@@ -538,7 +544,7 @@ bool Connection::flush() {
     } else if (state_ == State::open && accepts_responses()) {
       service_->resume();
     }
-    read_frames();  // these frames waited for the responses of this loop iteration
+    read_frames();  // the responses just produced may have made room for buffered requests
     is_calling_ = false;
   }
   if (is_draining_ && state_ != State::closing && in_flight_.empty()) {
@@ -550,7 +556,7 @@ bool Connection::flush() {
   const bool was_full = !accepts_responses();
   write_output();
   if (was_full && accepts_responses()) {
-    output_.request_flush();  // responses may be waiting in the service
+    output_.request_flush();  // the service may have held back responses while the output was full
   }
   if (!long_responses_.empty()) {
     long_responses_.request_slice();
@@ -559,8 +565,8 @@ bool Connection::flush() {
   return state_ != State::closing || lets_client_read_ || output_.unsent_bytes() > 0;
 }
 
-/// Returns whether a flush is needed. A flush takes another loop iteration, and a client that has all its responses
-/// needs none.
+/// Called when the socket has sent all output. Returns true if a flush is needed. A flush costs another loop iteration,
+/// so it is skipped if the client already has all its responses.
 bool Connection::on_drained() {
   return state_ != State::open || !in_flight_.empty() || input_.held_bytes() > 0 || !long_responses_.empty();
 }
@@ -606,11 +612,11 @@ bool Connection::check_timeouts(Instant now) {
       ++front_end_.traffic_.expired_without_session;
       has_timed_out_ = true;
       return false;
-    case State::listing: return true;     // a listing does not depend on any client
-    case State::connecting: return true;  // the service has a deadline
+    case State::listing: return true;     // no timeout: a listing's progress does not depend on any client
+    case State::connecting: return true;  // the service enforces its own connect timeout
     case State::open:
       if (!is_reading_ && now - last_heard_ < std::chrono::milliseconds(timeout_ms_) + kMaxPause) {
-        service_->touch();  // the client's pings wait in the socket
+        service_->touch();  // keep the session alive: reading is paused, so the client's pings are unread
       }
       has_timed_out_ =
           now - last_heard_ >= std::chrono::milliseconds(timeout_ms_) + (is_reading_ ? Duration() : kMaxPause);

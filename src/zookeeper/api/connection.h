@@ -6,13 +6,12 @@
 //
 // Invariants:
 //   1. Nothing is submitted before the session is open. Requests that a client sends right after its ConnectRequest
-//      wait.
+//      stay buffered until then.
 //   2. Responses and events are sent in the order in which the service reports them.
 //   3. Memory is bounded: reading stops when in-flight requests, their bytes or unsent responses exceed a limit. TCP's
 //      flow control then makes the client wait.
 //   4. A client gets the last response before the connection closes. Bytes that it sends meanwhile are read and
-//      dropped:
-//      if they stayed unread, the kernel would reset the connection, and the response would be lost.
+//      dropped: if they stayed unread, the kernel would reset the connection, and the response would be lost.
 //   5. While a request waits in the request throttle, all later requests of this client wait behind it.
 // Owned by its listener, on the loop. connection_authentication.cc implements authentication.
 
@@ -54,7 +53,7 @@ class Connection final : public rpc::Connection, private ZnodeClient {
     return input_.held_bytes() + in_flight_bytes_ + (throttled_ != nullptr ? throttled_->body.size() : 0) +
            unwritten_bytes_ + long_responses_.waiting_bytes();
   }
-  /// Like shut_down(), but the server keeps running.
+  /// Closes the connection gracefully, like shut_down(), while the server keeps running. Used to shed connections.
   void leave();
 
   [[nodiscard]] ConnectionReport report() const;
@@ -63,7 +62,7 @@ class Connection final : public rpc::Connection, private ZnodeClient {
 
  private:
   enum class State : std::uint8_t { fresh, connecting, open, listing, closing };
-  /// A four-letter word whose list is being collected.
+  /// A four-letter word whose Listing is still being collected.
   struct ListedWord {
     std::string word;
     Listing listing;
@@ -93,8 +92,8 @@ class Connection final : public rpc::Connection, private ZnodeClient {
   void count_held_requests();
   /// The number of outstanding requests on all connections, with this connection's count up to date.
   [[nodiscard]] std::size_t outstanding_requests() const;
-  /// True if this client must wait for a response before its next request, because all clients together exceed the
-  /// limit.
+  /// True if the server is over its limit on outstanding requests, so this client must get a response before its next
+  /// request is read.
   [[nodiscard]] bool must_wait_for_responses() const;
   [[nodiscard]] bool may_read() const;
   void update_reading();
@@ -140,8 +139,8 @@ class Connection final : public rpc::Connection, private ZnodeClient {
   [[nodiscard]] std::size_t unsent_bytes() const {
     return unwritten_bytes_ + long_responses_.waiting_bytes() + output_.unsent_bytes();
   }
-  /// Releases the session's connection. Pending output is still sent, and then the connection closes. `reason`
-  /// is for metrics.
+  /// Detaches from the service, and closes the socket once the pending output has been sent. `reason` is a label for
+  /// metrics.
   void close_after_output(std::string_view reason, bool lets_client_read);
 
   FrontEnd& front_end_;
@@ -150,14 +149,15 @@ class Connection final : public rpc::Connection, private ZnodeClient {
   State state_ = State::fresh;
   bool is_reading_ = true;
   bool is_calling_ = false;        ///< inside receive() or flush(), where a flush follows anyway
-  bool is_draining_ = false;       ///< after shut_down()
+  bool is_draining_ = false;       ///< shut_down() was called; close when no request is in flight
   bool knows_read_only_ = true;    ///< false for 3.3 and older clients, whose ConnectResponse has one field fewer
   bool lets_client_read_ = false;  ///< a closing connection waits until the client closes, or until kLinger has passed
-  bool drops_output_ = false;      ///< too much output is unsent, or a long response was invalidated
+  /// Close without sending the rest: too much output is unsent, or a long response was invalidated.
+  bool drops_output_ = false;
   bool has_timed_out_ = false;     ///< the server is closing the connection because the client is silent
 
   FrameReader input_;
-  std::unique_ptr<Request> throttled_;  ///< not null while the connection is in the queue of the request throttle
+  std::unique_ptr<Request> throttled_;  ///< the request that is waiting in the request throttle, if any
   Instant throttled_since_;
   Duration throttled_for_{};          ///< how long the requests in input_ have waited for the request throttle
   std::size_t counted_bytes_ = 0;     ///< this connection's share of FrontEnd::held_bytes_
@@ -165,7 +165,7 @@ class Connection final : public rpc::Connection, private ZnodeClient {
   tree::JuteWriter small_;            ///< the tail of the output, after `chunks_`
   std::vector<Buffer> chunks_;
   std::size_t unwritten_bytes_ = 0;
-  LongResponses long_responses_{output_, front_end_.slices_};  ///< their output is sent before `chunks_`
+  LongResponses long_responses_{output_, front_end_.slices_};  ///< written before the output in `chunks_`
   std::unique_ptr<ListedWord> listed_;                         ///< not null in the state `listing`
   std::size_t long_text_bytes_ = 0;  ///< this connection's share of FrontEnd::long_text_bytes_
 
@@ -173,7 +173,7 @@ class Connection final : public rpc::Connection, private ZnodeClient {
   std::vector<tree::Identity> identities_;
   std::unique_ptr<DigestMd5> sasl_;           ///< set while the client authenticates with DIGEST-MD5
   std::unique_ptr<KerberosLogin> kerberos_;   ///< set while the client authenticates with Kerberos
-  std::optional<std::int32_t> kerberos_xid_;  ///< the request that Kerberos is working on
+  std::optional<std::int32_t> kerberos_xid_;  ///< xid of the SASL request whose Kerberos step is in progress
   Fifo<InFlight> in_flight_;                  ///< in response order
   std::size_t in_flight_bytes_ = 0;
   Instant last_heard_;

@@ -13,12 +13,12 @@ namespace {
 
 constexpr std::size_t kMaxIdentities = 100;  // the limit for one client
 constexpr std::size_t kMaxCredentialBytes = 4096;
-// The limit for all identities of a client, because each write carries them through the log.
+// Limit on the total size of a client's identities, because they are included in the log entry of each of its writes.
 constexpr std::size_t kMaxIdentityBytes = 16U << 10;
 
 }  // namespace
 
-/// Responds at once, ahead of the responses to earlier requests, as clients expect.
+/// Handles an auth packet. The response is sent at once, ahead of the responses to earlier requests, as clients expect.
 void Connection::authenticate(std::int32_t xid, tree::JuteReader packet) {
   (void)packet.int32();  // always 0
   const ByteView scheme = packet.string();
@@ -89,7 +89,7 @@ SaslStep Connection::continue_digest_md5(ByteView token) {
   return step;
 }
 
-/// Nothing more is read from the client until the step has completed.
+/// Passes the token to the Kerberos thread. Nothing more is read from the client until on_kerberos_step() is called.
 void Connection::continue_kerberos(std::int32_t xid, ByteView token) {
   if (kerberos_ == nullptr) {
     kerberos_ = front_end_.config_.kerberos->begin(Callback<SaslStep>::to<&Connection::on_kerberos_step>(this));
@@ -108,8 +108,8 @@ void Connection::on_kerberos_step(std::uint64_t /*unused*/, SaslStep step) {
   send_sasl_response(xid, step);
 }
 
-/// This response also overtakes the responses to earlier requests. Requests that follow the client's last token wait,
-/// because `kerberos_xid_` pauses reading.
+/// Like the response to an auth packet, a SASL response overtakes the responses to earlier requests. Requests that
+/// follow the client's last token have not been read yet, because `kerberos_xid_` pauses reading.
 void Connection::send_sasl_response(std::int32_t xid, const SaslStep& step) {
   const FrontEndConfig& config = front_end_.config_;
   if (tree::Identity identity{.scheme = "sasl", .id = step.user}; !step.user.empty() && has_room_for(identity)) {

@@ -1,10 +1,9 @@
 #pragma once
 // ZooKeeper's connection throttle: limits the rate at which clients open or resume sessions.
 //
-// Each client takes tokens from a bucket. With `freeze_time`, a share of the clients is refused before that. The share
-// rises while the bucket is empty, and falls while it is full. Under sustained overload, refusals are therefore spread
-// evenly.
-// Otherwise the first clients after each refill would get all tokens.
+// Each connect request takes tokens from a bucket. If `freeze_time` is set, a fraction of the requests is refused
+// before the bucket is consulted. That fraction rises while the bucket is empty, and falls while it is full. This
+// spreads refusals evenly under sustained overload; otherwise the first clients after each refill would get all tokens.
 // Owned by the frontend, on the loop.
 
 #include <chrono>
@@ -19,7 +18,7 @@ struct ConnectionThrottleConfig {
   std::int64_t tokens = 0;  ///< size of the bucket; 0: no limit
   std::int64_t fill_count = 1;
   std::chrono::milliseconds fill_time{1};     ///< `fill_count` tokens are added per interval
-  std::chrono::milliseconds freeze_time{-1};  ///< minimum time between changes of the refused share; -1: disabled
+  std::chrono::milliseconds freeze_time{-1};  ///< minimum interval between changes of refused_share(); -1: disabled
   double drop_increase = 0.02;
   double drop_decrease = 0.002;
   double decrease_ratio = 0;               ///< the bucket counts as full if at most this fraction of it is missing
@@ -42,7 +41,7 @@ class ConnectionThrottle {
   const ConnectionThrottleConfig config_;
   rpc::TokenBucket bucket_;
   double refused_share_ = 0;
-  double owed_refusals_ = 0;  ///< one client is refused when it reaches 1
+  double owed_refusals_ = 0;  ///< accumulates refused_share_; a client is refused each time it reaches 1
   Instant share_changed_;
 };
 

@@ -204,7 +204,7 @@ struct Word {
 };
 
 constexpr Word kWords[] = {
-    // Helm charts use this response as a readiness check before they continue with the next server.
+    // Helm charts use this response as a readiness check before they move on to the next server.
     {"ruok", [](const ServerReport& server) -> std::string { return server.tree.lacks_votes ? "" : "imok"; }, false},
     {"isro",
      [](const ServerReport& server) -> std::string {

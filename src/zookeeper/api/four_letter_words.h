@@ -12,7 +12,7 @@
 
 namespace quorate::zookeeper {
 
-/// The four bytes of a frame's length, as text.
+/// Interprets the four bytes of a frame's length field as a four-letter word.
 [[nodiscard]] std::string word_of(std::int32_t length);
 
 [[nodiscard]] bool is_known_word(std::string_view word);
@@ -23,10 +23,10 @@ namespace quorate::zookeeper {
 [[nodiscard]] std::string rejection_for_word(std::string_view word, const std::vector<std::string>& allowed,
                                              bool is_serving);
 
-/// The words `crst`, `srst` and `stmk` also have side effects: see FrontEnd.
+/// Returns the response text for `word`. FrontEnd performs the side effects of `crst`, `srst` and `stmk`.
 [[nodiscard]] std::string word_response(std::string_view word, const ServerReport& server);
 
-/// "leader", "follower", "standalone" or "read-only".
+/// The server's mode as `srvr` shows it: "leader", "follower", "observer", "standalone" or "read-only".
 [[nodiscard]] std::string_view mode_of(const ServerReport& server, const EnsembleStatus& ensemble);
 
 /// The abbreviation of an operation in the output of `cons`, such as "GETD".

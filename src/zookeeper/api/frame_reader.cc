@@ -9,7 +9,8 @@ namespace quorate::zookeeper {
 namespace {
 
 constexpr std::size_t kLengthBytes = 4;
-constexpr std::size_t kShareFrom = 4096;  // copying smaller frames is cheaper than keeping the block
+// Frames below this size are copied, which is cheaper than keeping their whole receive buffer alive.
+constexpr std::size_t kShareFrom = 4096;
 
 }  // namespace
 
@@ -54,7 +55,8 @@ std::optional<Buffer> FrameReader::next(std::size_t max_bytes) {
 }
 
 std::optional<std::int32_t> FrameReader::incomplete_length() const {
-  const bool has_length = chunks_.empty() && partial_.size() >= kLengthBytes;  // whole frames may wait in `chunks_`
+  // If `chunks_` is not empty, it may still hold complete frames.
+  const bool has_length = chunks_.empty() && partial_.size() >= kLengthBytes;
   return has_length ? std::optional(tree::JuteReader(partial_).int32()) : std::nullopt;
 }
 

@@ -26,11 +26,11 @@ class FrameReader {
 
   /// The length that next() refused. The stream cannot be read any further.
   [[nodiscard]] std::optional<std::int32_t> refused_length() const { return refused_length_; }
-  /// The length of the frame that next() could not complete yet; none if even its length is missing.
+  /// The announced length of the partially received frame. Returns nullopt if its length field has not arrived yet.
   [[nodiscard]] std::optional<std::int32_t> incomplete_length() const;
-  /// The first `size` bytes that were added and not returned yet, or all if there are fewer.
+  /// Returns up to `size` buffered bytes without consuming them.
   [[nodiscard]] std::string peek(std::size_t size) const;
-  /// Bytes that were added and not returned yet.
+  /// The number of buffered bytes that next() has not returned yet.
   [[nodiscard]] std::size_t held_bytes() const { return held_bytes_; }
 
  private:

@@ -45,7 +45,7 @@ struct FrontEndConfig {
   std::size_t max_frame_bytes = 0xfffff;              ///< ZooKeeper's jute.maxbuffer
   /// The limit on bytes in incomplete or waiting frames, for all connections together.
   std::size_t max_held_bytes = 256U << 20;
-  /// A client is disconnected if more unsent bytes than this wait for it. This also limits the total size of long
+  /// A client is disconnected if its unsent output exceeds this many bytes. This also limits the total size of long
   /// responses to four-letter words.
   std::size_t max_unsent_bytes = 64U << 20;
   std::size_t max_connections_per_address = 60;         ///< 0: no limit
@@ -57,23 +57,25 @@ struct FrontEndConfig {
   std::size_t max_outstanding_requests = 0;
   /// A client that authenticates as one of these identities bypasses all ACLs.
   std::vector<tree::Identity> super_users;
-  /// If not set, clients that try SASL continue without it.
+  /// The users for DIGEST-MD5. If this is not set, clients that try SASL continue unauthenticated.
   std::optional<SaslUsers> sasl_users;
-  std::unique_ptr<Kerberos> kerberos;      ///< instead of `sasl_users`; null: Kerberos is disabled
+  std::unique_ptr<Kerberos> kerberos;      ///< used instead of `sasl_users`; null: Kerberos is disabled
   bool keeps_failed_sasl_clients = false;  ///< clients whose SASL login fails continue without an identity
   /// Clients must authenticate with one of these schemes before their first request. Empty: not required.
   std::vector<std::string> required_schemes;
-  /// A client that asks for another ensemble is disconnected. Empty: any name is accepted. Not set: the scheme
-  /// `ensemble` is not supported.
+  /// The accepted names for the auth scheme `ensemble`. A client that asks for another name is disconnected. Empty: any
+  /// name is accepted. Not set: the scheme is not supported.
   std::optional<std::vector<std::string>> ensemble_names;
   bool knows_key_scheme = false;                                      ///< see is_multiple_of_key()
-  std::function<void(const BrokenConnection&)> on_broken_connection;  ///< malicious clients can trigger it often
+  /// Called when a connection is closed for misbehavior. Malicious clients can trigger this often.
+  std::function<void(const BrokenConnection&)> on_broken_connection;
   std::function<void(std::string_view client, std::string_view reason)> on_failed_login;
   /// Called for each change when a client's write completes. Null if the audit log is disabled.
   std::function<void(std::int64_t session, const std::vector<tree::Identity>& identities, std::int64_t zxid,
                      const AuditEvent& event)>
       on_change;
-  /// Called at the first refused connection of an address, and again only after its count has dropped below the limit.
+  /// Called when a client address first exceeds its connection limit. Not called again for that address until its
+  /// connection count has dropped below the limit.
   std::function<void(std::string_view address, std::size_t limit)> on_too_many_connections;
 };
 
@@ -112,7 +114,7 @@ class FrontEnd {
     bool is_reported = false;  ///< a connection was refused, and the address is still at the limit
   };
 
-  /// False if the address has too many connections.
+  /// Counts a new connection from `address`. Returns false if the address already has too many connections.
   [[nodiscard]] bool add_connection(const std::string& address);
   void remove_connection(const std::string& address);
   /// The rejection message for a four-letter word that may not be executed now. Empty if it may be executed.
@@ -130,8 +132,8 @@ class FrontEnd {
   std::size_t held_bytes_ = 0;
   std::size_t outstanding_requests_ = 0;
   std::size_t long_text_bytes_ = 0;  ///< size of the long four-letter word responses on open connections
-  QueueSlot::Queue slices_;          ///< see LongResponses
-  QueueSlot::Queue listings_;        ///< listings are collected one at a time, because each can be large
+  QueueSlot::Queue slices_;          ///< connections waiting to build the next slice of a long response
+  QueueSlot::Queue listings_;        ///< connections waiting to collect a Listing; one at a time, as each can be large
   ConnectionThrottle connection_throttle_;
   RequestThrottle request_throttle_;
   std::uint64_t connections_made_ = 0;

@@ -1,9 +1,9 @@
 #pragma once
-// All watches or ephemeral nodes, for a four-letter word or the admin server. They are collected in slices, and other
-// work runs between two of them. An entry that is added or removed meanwhile may or may not be listed, as in
+// A list of all watches or ephemeral nodes, for a four-letter word or the admin server. It is collected in slices, so
+// that other work can run in between. An entry that is added or removed meanwhile may or may not be listed, as in
 // ZooKeeper's `dump`.
 //
-// A value. Entries are sorted only within a slice.
+// A value type. Entries are sorted only within a slice.
 
 #include <cstddef>
 #include <cstdint>
@@ -21,16 +21,16 @@ struct Listing {
 
   /// Returns nothing if the word needs no listing.
   [[nodiscard]] static std::optional<Listing> for_word(std::string_view word);
-  /// Adds one slice. True if it was the last one.
+  /// Collects the next slice of entries. Returns true when the listing is complete.
   [[nodiscard]] bool collect(const ZnodeService& service);
 
   Form form = Form::watch_counts;
   bool is_json = false;
   ZnodeListCursor cursor{};
-  /// Has an entry for every session. In the forms that list by session, the text has a line "\tpath" for each path, or
-  /// the items of a JSON array.
+  /// Keyed by session id, with an entry for every session that was found. In the *_by_session forms, the value lists
+  /// the session's paths, as lines "\tpath" or as the items of a JSON array.
   std::map<std::int64_t, std::string> by_session{};
-  std::string by_path{};  ///< each path, then lines "\tsession"; or the fields of a JSON object
+  std::string by_path{};  ///< each path followed by "\tsession" lines, or the fields of a JSON object
   std::size_t entries = 0;
   std::size_t paths = 0;
 };

@@ -28,16 +28,17 @@ class LongResponses {
   LongResponses(rpc::Output& output, QueueSlot::Queue& queue) : output_(output), slot_(output, queue) {}
 
   [[nodiscard]] bool empty() const { return responses_.empty(); }
-  /// The size of the other output that waits between the long responses.
+  /// The total size of the ordinary output that is queued between the long responses.
   [[nodiscard]] std::size_t waiting_bytes() const { return waiting_bytes_; }
-  /// True if the next response can never be completed.
+  /// True if the first queued response was invalidated and can never be completed.
   [[nodiscard]] bool is_lost() const;
 
-  /// `before`: all output that is not written yet.
+  /// Queues a long response. `before`: the connection's unwritten output, which must be sent ahead of it.
   void add(std::vector<Buffer> before, const ZnodeResponse& response);
   /// Builds and sends a slice. Requires may_make_slice(). Returns the size of the frame if this was its last slice.
   [[nodiscard]] std::optional<std::size_t> make_slice();
-  /// Call it at the end of each flush. Another flush follows when the next slice may be built.
+  /// Requests another flush for the time when this connection may build its next slice. Call it at the end of each
+  /// flush.
   void request_slice();
   [[nodiscard]] bool may_make_slice() const { return slot_.is_first(); }
 

@@ -20,7 +20,7 @@ class QueueSlot {
   QueueSlot(const QueueSlot&) = delete;
   QueueSlot& operator=(const QueueSlot&) = delete;
 
-  /// Enters the queue, unless it is already queued. The connection is flushed when it is first in the queue.
+  /// Adds the connection to the queue, unless it is already queued. It gets a flush call when it reaches the front.
   void enqueue() {
     if (!position_) {
       position_ = queue_.insert(queue_.end(), &output_);

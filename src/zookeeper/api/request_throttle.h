@@ -24,14 +24,15 @@ class RequestThrottle {
  public:
   explicit RequestThrottle(std::size_t max_requests) : max_requests_(max_requests) {}
 
-  /// True if a request may pass: the limit allows it, and no connection is before this one in the queue.
+  /// True if the connection may submit a request: the limit allows it, and no other connection is ahead in the queue.
   [[nodiscard]] bool admits(const rpc::Output& connection, std::size_t outstanding) const {
     return has_room(outstanding) && (queue_.empty() || queue_.front() == &connection);
   }
   void enter(rpc::Output& connection) { queue_.push_back(&connection); }
-  /// The connection must be in the queue. Call wake() afterwards.
+  /// Removes the connection, which must be queued, from the queue. Call wake() afterwards.
   void leave(const rpc::Output& connection);
-  /// Call it whenever `outstanding` may have fallen.
+  /// Wakes the first queued connection if the limit allows another request. Call it whenever `outstanding` may have
+  /// decreased.
   void wake(std::size_t outstanding);
 
  private:

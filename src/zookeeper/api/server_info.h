@@ -46,7 +46,7 @@ struct NodeTimes {
 struct AdminInfo {
   struct Server {
     std::uint64_t id = 0;
-    std::string address;   ///< the address that other servers use
+    std::string address;   ///< the peer address that other servers connect to
     std::string election;  ///< the same host with the second (election) port
     std::string clients;
     bool votes = true;
@@ -54,8 +54,8 @@ struct AdminInfo {
   /// An observer that is connected to this server while it is the leader.
   struct Observer {
     std::uint64_t id = 0;
-    std::string address;                ///< the server's own address, not that of its connection
-    std::int64_t connected_ms = 0;      ///< Unix time
+    std::string address;                ///< the observer's configured address, not the source address of its connection
+    std::int64_t connected_ms = 0;      ///< when the observer connected, as Unix time
     std::uint64_t missing_entries = 0;  ///< log entries that the observer lacks
   };
   std::uint64_t own_id = 0;
@@ -71,9 +71,9 @@ class ServerInfo {
  public:
   virtual ~ServerInfo() = default;
   [[nodiscard]] virtual EnsembleStatus ensemble() const = 0;
-  /// The lines of `conf`.
+  /// The output of the four-letter word `conf`.
   [[nodiscard]] virtual std::string settings() const = 0;
-  /// The lines of `envi` after the version.
+  /// The output of the four-letter word `envi`, without the version line.
   [[nodiscard]] virtual std::string environment() const = 0;
   /// Java's system properties that apply here, one per line, without passwords.
   [[nodiscard]] virtual std::string system_properties() const = 0;

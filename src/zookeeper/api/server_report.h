@@ -14,7 +14,7 @@
 
 namespace quorate::zookeeper {
 
-/// ZooKeeper's code for opening a session, which no client sends.
+/// ZooKeeper's opcode for opening a session. It appears only in statistics; clients never send it.
 inline constexpr std::int32_t kConnectOperation = -10;
 
 /// The last response of a connection. The defaults are what ZooKeeper shows before the first response.
@@ -37,7 +37,7 @@ struct ConnectionReport {
   std::int32_t timeout_ms = 0;
   WallTime established{};
   LastResponse last{};
-  Duration remaining{};  ///< time until it is closed, if the client stays silent
+  Duration remaining{};  ///< time until the connection is closed, if the client stays silent
 };
 
 struct ServerReport {
@@ -46,13 +46,13 @@ struct ServerReport {
   std::string version;
   ZnodeStats tree;
   ServerTraffic traffic;
-  double refused_share = 0;  ///< the refused share of new connections: see ConnectionThrottle
+  double refused_share = 0;  ///< the fraction of new connections that ConnectionThrottle refuses
   std::size_t connection_count = 0;
   std::vector<ConnectionReport> connections;
   WallTime now;
   Duration uptime{};
   std::int64_t trace_mask = 0;
-  Listing listing{};  ///< only for the words that need one
+  Listing listing{};  ///< filled only for commands that list watches or ephemeral nodes
 };
 
 }  // namespace quorate::zookeeper

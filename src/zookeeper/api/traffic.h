@@ -57,12 +57,12 @@ struct ServerTraffic : Traffic {
   std::uint64_t connect_requests = 0;
   std::uint64_t continued_sessions = 0;    ///< connect requests that resume a session
   std::uint64_t rejected_connections = 0;  ///< connections refused because of a limit
-  std::uint64_t dropped_connections = 0;   ///< the client closed them without ending its session
+  std::uint64_t dropped_connections = 0;   ///< connections that the client closed without ending its session
   std::uint64_t rejected_requests = 0;     ///< requests that were too large, individually or in total
   std::uint64_t throttle_waits = 0;        ///< requests that had to wait in the request throttle
   std::uint64_t throttled_requests = 0;    ///< requests that waited too long in the throttle, and failed
   std::uint64_t dropped_requests = 0;      ///< requests whose connection ended while they waited in the throttle
-  std::uint64_t failed_requests = 0;       ///< refused, or lost in a failover; excludes "no node" and the like
+  std::uint64_t failed_requests = 0;       ///< requests refused or lost in a failover; excludes errors like "no node"
   std::uint64_t failed_authentications = 0;
   std::uint64_t failed_handshakes = 0;        ///< failed TLS handshakes
   std::uint64_t expired_without_session = 0;  ///< connections that timed out before their ConnectRequest

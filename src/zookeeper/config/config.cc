@@ -32,7 +32,7 @@ namespace fs = std::filesystem;
 
 constexpr std::string_view kJavaPrefix = "zookeeper.";
 
-/// A setting that is refused unless it has this value (in upper or lower case), and the reason.
+/// An unsupported setting. It is refused with `reason` unless its value is `harmless` (compared case-insensitively).
 struct Refused {
   std::string_view key;
   std::string_view harmless;
@@ -210,8 +210,9 @@ class ZookeeperConfig {
     return use_servers(*servers, *self);
   }
 
-  /// With a single server line, ZooKeeper runs standalone and ignores the line. Quorate uses the line if it can, so
-  /// that other servers can join. An unusable line stays in the settings, so that the warning names it.
+  /// Handles a zoo.cfg with a single server line. ZooKeeper would run standalone and ignore the line. Quorate uses the
+  /// line if possible, so that other servers can join later. An unusable line stays in the settings, so that it is
+  /// listed in the warning about ignored settings.
   Status use_single_line(ZookeeperServer server, std::optional<std::uint64_t> own_id) {
     const std::string key = "server." + std::to_string(server.id);
     if (own_id.value_or(server.id) != server.id) {
@@ -230,12 +231,12 @@ class ZookeeperConfig {
     if (!std::ranges::all_of(options_.server.peers.listen_urls, can_listen_at)) {
       settings_[key] = "";
       options_.server.peers.listen_urls = {
-          any_local_port()};  // the member keeps its name and address for a later start
+          any_local_port()};  // the member keeps its name and advertised address for a later start
     }
     return {};
   }
 
-  /// As in ZooKeeper, the server line takes precedence. A conflicting peerType causes a warning.
+  /// Checks the `peerType` setting. As in ZooKeeper, the server line takes precedence; a conflict causes a warning.
   Status take_peer_type(bool votes) {
     const auto type = settings_.find("peerType");
     if (type == settings_.end()) {
@@ -306,7 +307,7 @@ class ZookeeperConfig {
     zookeeper.tick_time = std::chrono::milliseconds(tick);
     zookeeper.min_session_timeout = std::chrono::milliseconds(shortest);
     zookeeper.max_session_timeout = std::chrono::milliseconds(longest);
-    for (const auto& [key, shown] : {std::pair("initLimit", &zookeeper.init_limit),  // these keys have no effect
+    for (const auto& [key, shown] : {std::pair("initLimit", &zookeeper.init_limit),  // no effect; only shown by `conf`
                                      std::pair("syncLimit", &zookeeper.sync_limit)}) {
       const auto found = settings_.find(key);
       *shown = found == settings_.end() ? "" : found->second;
@@ -396,8 +397,8 @@ bool has_settings(const std::string& script) {
   return false;
 }
 
-/// The value that zkServer.sh or bash gives a variable for scripts in `folder`. Returns nothing if the value is unknown
-/// here.
+/// The value that the variable `name` would have when zkServer.sh runs a script in `folder`. Returns nullopt if the
+/// value cannot be determined.
 std::optional<std::string> variable_of_scripts(const std::string& name, const std::string& folder) {
   static constexpr std::string_view kOfBash[] = {"PWD",     "OLDPWD", "UID",    "EUID",     "PPID",
                                                  "GROUPS",  "RANDOM", "OSTYPE", "MACHTYPE", "HOSTTYPE",
@@ -430,7 +431,8 @@ std::string find_zookeeper_file(const std::string& directory) {
   return {};
 }
 
-/// ZooKeeper turns the settings that it does not keep elsewhere into system properties.
+/// Returns the Java system properties to display, without secrets. Like ZooKeeper, it includes the zoo.cfg settings
+/// that are not handled elsewhere as "zookeeper.*" properties.
 std::vector<std::string> shown_properties(const Properties& file, Properties java) {
   constexpr std::string_view kKeptElsewhere[] = {"server.", "group.",        "weight.", "metricsProvider.",
                                                  "quorum.", "multiAddress.", "quorate."};
@@ -466,7 +468,7 @@ Result<std::vector<std::string>> apply_zookeeper_config(const std::string& file,
   QUORATE_TRY(text);
   Properties settings = parse_properties(*text);
   options.zookeeper.java_properties = shown_properties(settings, parse_java_flags(java_flags));
-  for (const auto& [name, value] : parse_java_flags(java_flags)) {  // the file has priority
+  for (const auto& [name, value] : parse_java_flags(java_flags)) {  // zoo.cfg overrides JVM flags
     if (name.starts_with(kJavaPrefix)) {
       settings.emplace(name.substr(kJavaPrefix.size()), value);
     } else if (name.starts_with(kContainerPrefix) || name == "jute.maxbuffer" || name == kJaasFile ||
@@ -509,8 +511,8 @@ Result<std::string> read_java_flags(const std::string& config_file) {
   }
   const auto all = [](ShellVariables& flags) { return flags["SERVER_JVMFLAGS"] + " " + flags["JVMFLAGS"]; };
   if (!is_understood) {
-    // If all scripts have already run, their result is used. Running only some of them again could lose the flags of
-    // the others.
+    // The scripts are too complex to interpret. If the environment shows that the user has already sourced them, use it
+    // unchanged: applying only the simple scripts again could overwrite the flags that the others set.
     if (!has_flags || !std::ranges::includes(parse_java_flags(all(before)), parse_java_flags(all(variables)))) {
       return fail(ErrorCode::invalid,
                   "scripts next to zoo.cfg have ZooKeeper settings but are more than assignments, and JVMFLAGS does "

@@ -75,7 +75,7 @@ std::unexpected<Error> bad_section(std::string_view section) {
                                       "user_NAME=\"PASSWORD\"; };");
 }
 
-/// Reads the options of one module, from after its flag up to its `;`.
+/// Parses the NAME=VALUE options of one login module, up to and including its `;`.
 Result<Properties> take_module(Tokens& tokens, std::string_view section) {
   Properties options;
   for (Token name = tokens.next(); !name.is(";"); name = tokens.next()) {
@@ -103,11 +103,11 @@ Result<KerberosKey> kerberos_key_of(const Properties& options, std::string_view 
   return KerberosKey{.principal = principal == "*" ? "" : principal, .file = option("keyTab")};
 }
 
-/// Reads a section from after its `{` to its end: MODULE FLAG NAME=VALUE ... ; ... };
+/// Parses the body of a section, starting after its `{`. The syntax is: MODULE FLAG NAME=VALUE ... ; ... };
 Result<JaasSection> take_section(Tokens& tokens, std::string_view section) {
   JaasSection jaas;
   for (Token module = tokens.next(); !module.is("}"); module = tokens.next()) {
-    (void)tokens.next();  // `required`
+    (void)tokens.next();  // skips the module's flag, such as `required`
     Result<Properties> options = take_module(tokens, section);
     QUORATE_TRY(options);
     if (module.text.ends_with(".Krb5LoginModule")) {

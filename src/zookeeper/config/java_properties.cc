@@ -20,7 +20,7 @@ bool ends_with_open_backslash(std::string_view line) {
   return backslashes % 2 == 1;
 }
 
-/// Takes the next line together with its continuation lines, without comments.
+/// Removes the next logical line, including its continuation lines, from `text`, and returns it without comments.
 std::string take_line(std::string_view& text) {
   std::string whole;
   bool continues = true;

@@ -27,7 +27,7 @@ void take_containers(Properties& settings, ZookeeperSettings& zookeeper) {
   zookeeper.unused_container_time = std::chrono::milliseconds(unused);
 }
 
-/// For ZooKeeper, 0 and every negative number mean that there is no limit.
+/// Applies the connection limits. As in ZooKeeper, 0 or a negative number means no limit.
 Status take_connection_limits(Properties& settings, const ZookeeperOptions& options) {
   std::int64_t from_address = options.zookeeper.connections_per_address;
   std::int64_t of_all = 0;
@@ -44,8 +44,8 @@ Status take_connection_limits(Properties& settings, const ZookeeperOptions& opti
   return {};
 }
 
-/// Accepts all of Java's integer forms. An invalid or too large value stays in `settings`, so that the warning names
-/// it.
+/// Applies `jute.maxbuffer`, in any of Java's integer formats. An invalid or too large value stays in `settings`, so
+/// that it is listed in the warning about ignored settings.
 void take_request_limit(Properties& settings, ZookeeperSettings& zookeeper) {
   const auto found = settings.find("jute.maxbuffer");
   const std::optional<std::int64_t> bytes = found == settings.end() ? std::nullopt : java_integer(found->second);
@@ -57,7 +57,8 @@ void take_request_limit(Properties& settings, ZookeeperSettings& zookeeper) {
   }
 }
 
-/// As in ZooKeeper, each voter gets only a part of the limit if there are more than two voters.
+/// Applies `globalOutstandingLimit`. As in ZooKeeper, if there are more than two voters, each gets the limit divided by
+/// the number of followers.
 void take_outstanding_limit(Properties& settings, const ZookeeperOptions& options) {
   std::int64_t limit = 0;
   take_property(settings, "globalOutstandingLimit", limit, 1);
@@ -105,12 +106,13 @@ void take_connection_throttle(Properties& settings, ConnectionThrottleConfig& th
     throttle.renew_session_weight = 2;
     take_property(settings, name("global_session_weight"), throttle.global_session_weight, 1);
     take_property(settings, name("renew_session_weight"), throttle.renew_session_weight, 1);
-    throttle.tokens *= throttle.global_session_weight;  // the file counts new sessions
+    throttle.tokens *= throttle.global_session_weight;  // zoo.cfg counts sessions, not tokens
     throttle.fill_count *= throttle.global_session_weight;
   }
 }
 
-/// Without a request limit no request waits. The wait time then stays in `settings`, so that the warning names it.
+/// Applies the request throttle's settings. `throttled_op_wait_time` has no effect without a request limit, so in that
+/// case it stays in `settings` and is listed in the warning about ignored settings.
 void take_request_throttle(Properties& settings, RequestThrottleConfig& throttle) {
   std::int64_t requests = 0;
   std::int64_t wait_ms = 0;

@@ -10,7 +10,8 @@ namespace quorate::zookeeper {
 namespace {
 
 constexpr std::string_view kDefaultTreeProtocol = "zab";
-constexpr std::uint64_t kFirstTreeGroup = 900'000;  // to 999,999, below those of extra services
+// Tree groups have the ids 900,000 to 999,999, below the ids of extra services.
+constexpr std::uint64_t kFirstTreeGroup = 900'000;
 constexpr std::uint64_t kTreeGroups = 100'000;
 
 }  // namespace

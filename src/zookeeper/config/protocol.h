@@ -17,12 +17,13 @@
 namespace quorate::zookeeper {
 
 [[nodiscard]] GroupId zookeeper_group_of(const consensus::Protocol& protocol);
-/// True for a tree's group under any protocol, including unknown ones.
+/// True if `group` is the id of a ZooKeeper tree under any consensus protocol, including one unknown to this build.
 [[nodiscard]] bool is_zookeeper_group(GroupId group);
 
-/// `wanted`: the value of --zookeeper-consensus, or empty. `stored`: the groups for which this member has data. If
-/// `wanted` is empty, the result is the protocol of the existing tree, or else ZAB. Fails with `foreign` if the tree
-/// uses another protocol, and with `invalid` if no log-based protocol has that name.
+/// Selects the tree's consensus protocol. `wanted`: the value of --zookeeper-consensus, or empty. `stored`: the groups
+/// for which this member has data. If `wanted` is empty, the result is the protocol of the existing tree, or else ZAB.
+/// Fails with `foreign` if the existing tree uses a protocol other than `wanted`, and with `invalid` if no log-based
+/// protocol has that name.
 [[nodiscard]] Result<const consensus::Protocol*> choose_zookeeper_protocol(std::string_view wanted,
                                                                            std::span<const GroupId> stored);
 

@@ -36,7 +36,7 @@ void add_super_user(const ZookeeperOptions& options, std::string scheme, std::op
 /// servers.
 Status take_tls(Properties& settings, const std::string& prefix, tls::Settings& tls) {
   QUORATE_TRY(take_store(settings, prefix + "keyStore.", tls.cert_file, tls.key_password));
-  tls.key_file = tls.cert_file;    // both kinds of stores have the key, too
+  tls.key_file = tls.cert_file;    // a key store holds both the certificate and the private key
   tls.common_name_is_host = true;  // keytool creates certificates without SANs
   tls.cipher_suites = copies_of(split_items(take(settings, prefix + "ciphersuites").value_or("")));
   const std::string versions =
@@ -121,7 +121,7 @@ Status set_authentication(Properties& settings, const ZookeeperOptions& options)
   ZookeeperSettings& zookeeper = options.zookeeper;
   constexpr std::string_view kSuperDigest = "DigestAuthenticationProvider.superDigest";
   if (const auto digest = settings.find(kSuperDigest); digest != settings.end() && digest->second.contains(':')) {
-    add_super_user(options, "digest", take(settings, kSuperDigest));  // a text without ':' cannot be a digest
+    add_super_user(options, "digest", take(settings, kSuperDigest));  // a valid value has the form "user:hash"
   }
   std::vector<std::string> super_users;  // `superUser`, `superUser.1` and so on
   for (const auto& [key, value] : settings) {

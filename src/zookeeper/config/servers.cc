@@ -11,7 +11,7 @@ namespace {
 
 constexpr const char* kAnyHost = "0.0.0.0";
 
-/// Takes the part before `separator`, and the separator.
+/// Removes everything up to and including `separator` from `text`, and returns the part before the separator.
 std::string_view take_part(std::string_view& text, char separator) {
   const std::string_view part = text.substr(0, text.find(separator));
   text.remove_prefix(std::min(part.size() + 1, text.size()));

@@ -15,7 +15,7 @@ namespace quorate::zookeeper {
 
 struct ZookeeperServer {
   std::uint64_t id = 0;
-  std::vector<server::Url> peer_urls;  ///< with the quorum ports
+  std::vector<server::Url> peer_urls;  ///< one per address, each with its quorum port
   std::uint16_t election_port = 0;
   bool votes = true;  ///< false: an observer
   std::uint64_t weight_group = 0;
@@ -24,7 +24,7 @@ struct ZookeeperServer {
   std::optional<server::Url> secure_clients;  ///< the TLS client address
 };
 
-/// `key`: "server.N".
+/// Parses one server line. `key` has the form "server.N".
 [[nodiscard]] Result<ZookeeperServer> parse_zookeeper_server(std::string_view key, std::string_view value);
 
 }  // namespace quorate::zookeeper

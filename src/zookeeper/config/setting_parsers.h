@@ -25,14 +25,14 @@ inline constexpr std::string_view kContainerPrefix = "znode.container.";
 
 [[nodiscard]] std::unexpected<Error> bad_setting(std::string_view key, std::string_view value, std::string_view reason);
 
-/// Returns nothing if the key is unset or empty.
+/// Removes the setting and returns its value. Returns nullopt if the key is unset or empty.
 [[nodiscard]] std::optional<std::string> take(Properties& settings, std::string_view key);
 
 /// Takes a setting that must be `true` or `false`, as in ZooKeeper.
 [[nodiscard]] Status take_switch(Properties& settings, std::string_view key, bool& to);
 
-/// For system properties: ZooKeeper reads every word except `true` as `false`. Any word other than these two stays in
-/// `settings`, so that the warning names it.
+/// Takes a boolean system property. As in ZooKeeper, any value other than `true` means false. A value that is neither
+/// `true` nor `false` stays in `settings`, so that it is listed in the warning about ignored settings.
 void take_property(Properties& settings, std::string_view key, bool& to);
 /// Like the function above, for an integer in Java's syntax, from `min` to `max`.
 void take_property(Properties& settings, std::string_view key, std::int64_t& to, std::int64_t min,

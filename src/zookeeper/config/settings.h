@@ -15,11 +15,12 @@
 namespace quorate::zookeeper {
 
 struct ZookeeperSettings {
-  std::optional<server::Url> listen;         ///< only its host and port; not set: no such port
+  std::optional<server::Url> listen;         ///< host and port of the plaintext client port; unset: disabled
   std::optional<server::Url> secure_listen;  ///< like `listen`, for the client port with TLS
   tls::Settings tls;  ///< for secure_listen; if it has no certificate, the settings of the server's client port apply
   std::optional<server::Url> admin_listen;  ///< where ZooKeeper's admin server listens
-  std::string consensus;                    ///< empty: the protocol of the existing tree, or else the default
+  /// The tree's consensus protocol. If empty, it is that of the existing tree, or else the default.
+  std::string consensus;
   std::vector<std::string> allowed_words = {"srvr"};
   std::uint32_t connections_per_address = 60;  ///< 0: no limit
   bool linearizable_reads = false;
@@ -31,7 +32,7 @@ struct ZookeeperSettings {
   std::chrono::milliseconds time_to_connect = std::chrono::seconds(10);  ///< `nio.sessionlessCnxnTimeout`
   std::uint32_t max_connections = 20'000;                                ///< `maxCnxns`, across all clients
   std::uint32_t max_request_bytes = 0xfffff;                             ///< `jute.maxbuffer`
-  /// This server's share of `globalOutstandingLimit`; 0: no limit. The memory for requests is limited anyway.
+  /// This server's share of `globalOutstandingLimit`; 0: no limit. The total size of requests is limited separately.
   std::size_t max_outstanding_requests = 0;
   ConnectionThrottleConfig connection_throttle;
   RequestThrottleConfig request_throttle;
@@ -43,8 +44,9 @@ struct ZookeeperSettings {
   bool removes_kerberos_host = false;         ///< `kerberos.removeHostFromPrincipal`
   bool removes_kerberos_realm = false;        ///< `kerberos.removeRealmFromPrincipal`
   std::string kerberos_rules = "DEFAULT";     ///< `security.auth_to_local`
-  std::vector<std::string> required_schemes;  ///< `enforce.auth.schemes`: clients must authenticate with one of them
-  bool has_ensemble_provider = false;         ///< an `authProvider.N` names this provider; likewise the next field
+  std::vector<std::string> required_schemes;  ///< `enforce.auth.schemes`: clients must authenticate with one of these
+  /// True if an `authProvider.N` setting enables the `ensemble` auth scheme. The next field is the same for `key`.
+  bool has_ensemble_provider = false;
   bool has_key_provider = false;
   std::vector<std::string> ensemble_names;  ///< `ensembleAuthName`
   bool allows_ttl = true;                   ///< `extendedTypesEnabled`
@@ -75,7 +77,7 @@ struct ZookeeperSettings {
   std::string log_dir;                     ///< like `data_dir`, for transaction logs; empty: use `data_dir`
   std::uint64_t own_id = 0;                ///< `myid`
   std::string dynamic_file;                ///< `dynamicConfigFile`; empty: there is none
-  std::string init_limit;                  ///< `conf` shows this field and the next two
+  std::string init_limit;                  ///< this field and the next two are only displayed, by the word `conf`
   std::string sync_limit;
   std::uint16_t election_port = 0;
   std::string kerberos_config;            ///< `java.security.krb5.conf`; empty: the system default

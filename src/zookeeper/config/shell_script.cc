@@ -30,7 +30,7 @@ class Script {
   }
 
  private:
-  /// The words up to the end of the line or the next semicolon.
+  /// Consumes one shell command, up to the next newline or semicolon, and returns its words.
   std::vector<std::string> take_command() {
     std::vector<std::string> words;
     while (is_known_ && !text_.empty()) {

@@ -56,7 +56,7 @@ bool mean_majorities(std::vector<quorum::VoterWeight> weights) {
   return true;
 }
 
-/// Fails if a single server is a quorum. `weights` and `names` belong to the nodes 1, 2, ...
+/// Fails if one server alone would form a quorum. `weights` and `names` describe the nodes with ids 1, 2, ...
 Status refuse_sole_quorum(std::vector<quorum::VoterWeight> weights, const std::vector<std::string>& names) {
   std::vector<NodeId> voters;
   for (const quorum::VoterWeight& one : weights) {
@@ -85,7 +85,8 @@ Status take_weights(Properties& settings, std::span<ZookeeperServer> servers) {
       QUORATE_TRY(read_number(key, value, std::string_view(key).substr(kGroup.size()), INT64_MAX, group));
       for_each_id(value, [&](const std::string& id) { groups[id] = group; });
     } else if (key.starts_with(kWeight)) {
-      QUORATE_TRY(read_number(key, value, value, UINT32_MAX, weights[key.substr(kWeight.size())]));  // so that sums fit
+      // The limit keeps the sum of all weights from overflowing.
+      QUORATE_TRY(read_number(key, value, value, UINT32_MAX, weights[key.substr(kWeight.size())]));
     }
   }
   std::erase_if(settings, [&](const auto& setting) {

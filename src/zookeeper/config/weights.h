@@ -1,5 +1,6 @@
 #pragma once
-// ZooKeeper's lines `group.N=1:2:3` and `weight.N=2` (consensus/quorum/weights.h). Pure.
+// Parses ZooKeeper's hierarchical quorum settings, such as `group.N=1:2:3` and `weight.N=2`. See
+// consensus/quorum/weights.h. Pure functions.
 
 #include <span>
 

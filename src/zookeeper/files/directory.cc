@@ -30,7 +30,7 @@ struct DataFile {
 struct Unusable {
   DataFile file;
   Error reason;
-  bool is_covered = false;  ///< an older snapshot and the log reach this snapshot's zxid
+  bool is_covered = false;  ///< its zxid was reached anyway, from an older snapshot and the log
 };
 
 std::string shown_zxid(std::int64_t zxid) { return "0x" + hex(static_cast<std::uint64_t>(zxid)); }
@@ -94,7 +94,8 @@ class Reader {
                       "(--zookeeper-log-dir), or copy the log into this folder. To restore only the "
                       "snapshot, copy only that file to another folder");
     }
-    // Each log file has the transactions up to the start of the next file.
+    // Start with the last log file that begins at or before the snapshot's zxid, because it may also contain later
+    // transactions.
     const auto behind =
         std::ranges::find_if(logs, [this](const DataFile& log) { return log.zxid > result_.state->zxid; });
     for (auto log = behind == logs.begin() ? behind : std::prev(behind); log != logs.end(); ++log) {
@@ -115,7 +116,7 @@ class Reader {
     }
     std::ifstream(folder_ + "/currentEpoch") >> result_.epoch;
     result_.epoch = std::max(result_.epoch, result_.state->zxid >> kEpochShift);
-    // Clients may have seen the beginning of this epoch, which is in no log.
+    // Clients may have seen the zxid with which this epoch began, although no log contains it. Do not go below it.
     result_.state->zxid = std::max(result_.state->zxid, result_.epoch << kEpochShift);
     result_.digest = files::digest_of(result_.state->tree);
     if (!new_epoch_.empty() && result_.logged_digest.value_or(result_.digest) != result_.digest) {
@@ -128,8 +129,8 @@ class Reader {
   }
 
  private:
-  /// True if a server wrote these files, in which case a log must exist somewhere. A backup is a single snapshot with a
-  /// zxid above 0.
+  /// True if the folder is a server's data directory, which must have a log somewhere. False for a backup, which is a
+  /// single snapshot with a zxid above 0.
   [[nodiscard]] bool is_of_server() const {
     std::error_code error;
     const std::vector<DataFile> snapshots = files_of(folder_, "snapshot.");
@@ -137,7 +138,8 @@ class Reader {
            snapshots.front().zxid == 0;
   }
 
-  /// ZooKeeper's snapshots are fuzzy, so nodes may have later zxids than the file's name.
+  /// Raises the state's zxid to the highest zxid of any node. ZooKeeper's snapshots are fuzzy, so nodes may have later
+  /// zxids than the one in the file's name.
   void include_later_changes() {
     const tree::NodeTable& nodes = result_.state->tree.nodes();
     files::visit_nodes(result_.state->tree, [&](const std::string&, tree::NodeIndex node) {
@@ -158,11 +160,12 @@ class Reader {
       if (read.error().code != ErrorCode::corrupt) {
         return name_file(snapshots.back().path, read.error());
       }
-      unusable_.push_back({snapshots.back(), read.error()});  // ZooKeeper also falls back to an older one
+      // Fall back to an older snapshot, as ZooKeeper does.
+      unusable_.push_back({snapshots.back(), read.error()});
     }
     result_.state = std::make_unique<files::ServerState>();
     if (!logs.empty() && (logs.front().zxid & kCounterMask) == 1 && logs.front().zxid >> kEpochShift <= 1) {
-      return {};  // the log has everything
+      return {};  // no snapshot is needed: the log starts at the very first transaction
     }
     return unusable_.empty()
                ? fail(ErrorCode::invalid, "'" + folder_ + "' has no ZooKeeper snapshot: specify the server's dataDir")
@@ -222,7 +225,8 @@ class Reader {
   const std::string folder_;
   const std::string log_folder_;
   std::vector<Unusable> unusable_;
-  /// File and offset where the last epoch began; zxids cannot reveal missing transactions before that point.
+  /// The file and offset at which the last epoch began. The zxid counter restarts with each epoch, so transactions
+  /// missing just before that point leave no visible gap.
   std::string new_epoch_;
 };
 

@@ -17,25 +17,25 @@ namespace quorate::zookeeper {
 
 struct ZookeeperDirectory {
   std::string path;                           ///< as the user specified it
-  std::unique_ptr<files::ServerState> state;  ///< after the last transaction
-  std::string snapshot;                       ///< the snapshot's file; empty: the log has everything
-  bool has_log = true;                        ///< false: a backup
-  std::uint64_t transactions = 0;             ///< how many follow the snapshot
+  std::unique_ptr<files::ServerState> state;  ///< the state after the last transaction
+  std::string snapshot;                       ///< path of the snapshot that was used; empty: only the log was replayed
+  bool has_log = true;                        ///< false for a backup, which has only a snapshot
+  std::uint64_t transactions = 0;             ///< the number of transactions replayed after the snapshot
   std::int64_t epoch = 0;                     ///< the server's last epoch
   std::int64_t digest = 0;                    ///< see files::digest_of()
   std::optional<std::int64_t> logged_digest;  ///< ZooKeeper's digest after the last transaction
 };
 
-/// `log_dir`: ZooKeeper's dataLogDir; if it is empty, the log is in the directory itself. Fails with `invalid` if a
-/// process still uses the directory, or if it is not a ZooKeeper data directory. A `corrupt` error names the file and
-/// the offset.
+/// Reads the ZooKeeper data directory at `path`. `log_dir`: ZooKeeper's dataLogDir; if it is empty, the log is in
+/// `path` too. Fails with `invalid` if a process still uses the directory, or if it is not a ZooKeeper data directory.
+/// A `corrupt` error names the file and the offset.
 [[nodiscard]] Result<ZookeeperDirectory> read_zookeeper_directory(const std::string& path, const std::string& log_dir);
 
 /// The directory whose server ZooKeeper would elect as leader. Only that one is guaranteed to have every acknowledged
 /// write.
 [[nodiscard]] const ZookeeperDirectory& most_up_to_date(const std::vector<ZookeeperDirectory>& directories);
-/// Fails with `corrupt` if another directory has the same zxid as `chosen` but a different tree. One of them then lacks
-/// a log file.
+/// Fails with `corrupt` if another directory has the same zxid as `chosen` but a different tree, which means that one
+/// of the two is missing a log file.
 [[nodiscard]] Status check_equally_new(const ZookeeperDirectory& chosen,
                                        const std::vector<ZookeeperDirectory>& directories);
 

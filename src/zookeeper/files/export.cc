@@ -49,7 +49,7 @@ struct TreeLog {
   [[nodiscard]] EntryId last() const { return group.entries.empty() ? group.discarded : group.entries.back().id; }
 };
 
-/// Returns the directory's cluster.
+/// Checks that `path` is the data directory of a stopped member, and returns its cluster id.
 Result<ClusterId> check_directory(const std::string& path) {
   const Result<std::optional<posix::StoredIdentity>> identity = posix::DataDirectory::look(path);
   QUORATE_TRY(identity);
@@ -69,7 +69,7 @@ Result<ClusterId> check_directory(const std::string& path) {
   return (*identity)->who.effective_cluster();
 }
 
-/// `named`: a data directory, or the dataDir of a zoo.cfg.
+/// Reads the tree's log from a member's WAL. `named`: a data directory, or the dataDir of a zoo.cfg.
 Result<TreeLog> read_tree_log(const std::string& named) {
   std::error_code error;
   const std::string path = fs::is_directory(named + "/quorate", error) ? named + "/quorate" : named;
@@ -108,7 +108,7 @@ class StoppedTree {
     hooks.post = [task_runner = loop_->shared_task_runner()](std::function<void()> work) {
       task_runner->post(std::move(work));
     };
-    hooks.failed = [](const Error&) {};  // nothing is written
+    hooks.failed = [](const Error&) {};  // no write can fail, because the export writes nothing
     Result<std::unique_ptr<env::RecordStore>> records =
         env::open_rocksdb_store(log_.path + "/engine", {}, std::move(hooks));
     QUORATE_TRY(records);

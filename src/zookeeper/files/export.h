@@ -23,9 +23,9 @@ struct ExportedTree {
   std::int64_t digest = 0;  ///< see files::digest_of()
 };
 
-/// `directories` belong to members of one cluster. Only the most up-to-date log is guaranteed to have every
-/// acknowledged write.
-/// `target`: ZooKeeper's new dataDir. Fails with `already_exists` if it contains data.
+/// Exports the tree from the most up-to-date of `directories`, which must belong to members of one cluster. Only the
+/// most up-to-date log is guaranteed to have every acknowledged write. `target`: ZooKeeper's new dataDir. Fails with
+/// `already_exists` if `target` contains data.
 [[nodiscard]] Result<ExportedTree> export_zookeeper(std::span<const std::string> directories,
                                                     const std::string& target);
 

@@ -28,7 +28,7 @@ void forget_config(tree::Tree& tree) {
   image.mzxid = image.mtime_ms = 0;
   image.version = 0;
   image.data = "";
-  tree.acls().use_again(image.acl);  // restore() releases the node's earlier reference to the list
+  tree.acls().use_again(image.acl);  // take an extra reference, because restore() releases the node's old one
   static_cast<void>(tree.restore(tree::kConfigPath, image));
   tree.finish_restore();
 }

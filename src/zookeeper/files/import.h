@@ -27,7 +27,7 @@ struct ImportTarget {
   std::function<Status(group::RecordSink&)> write_first_group;
 };
 
-/// Fails with `already_exists` if the data directory is not empty.
+/// Creates the member's data directory from `state`. Fails with `already_exists` if the directory is not empty.
 [[nodiscard]] Result<ImportedMember> import_zookeeper(const ImportTarget& target, files::ServerState& state);
 
 }  // namespace quorate::zookeeper

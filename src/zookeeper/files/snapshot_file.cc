@@ -14,7 +14,7 @@ namespace {
 
 std::unexpected<Error> undecompressable() { return fail(ErrorCode::corrupt, "cannot be read or decompressed"); }
 
-/// zlib also reads files that are not compressed.
+/// Reads a gzip-compressed snapshot, or an uncompressed one, which zlib passes through unchanged.
 Status read_gzip_snapshot(const std::string& path, files::ServerState& state) {
   gzFile_s* const opened = ::gzopen(path.c_str(), "rb");
   if (opened == nullptr) {
@@ -43,7 +43,8 @@ std::string next_bytes(std::ifstream& file, std::size_t size) {
   return bytes;
 }
 
-/// A block is its size (4 bytes, big-endian) and its compressed bytes. Returns no bytes at the end of the file.
+/// Reads and decompresses the next block, which is stored as a 4-byte big-endian size followed by the compressed bytes.
+/// Returns an empty string at the end of the file.
 Result<std::string> next_snappy_block(std::ifstream& file) {
   constexpr std::size_t kMaxBlockBytes = 16U << 20;  // ZooKeeper's blocks have 32 KiB
   const std::string head = next_bytes(file, sizeof(std::int32_t));
@@ -61,7 +62,7 @@ Result<std::string> next_snappy_block(std::ifstream& file) {
   return bytes;
 }
 
-/// The format of SnappyOutputStream in snappy-java: a header, then blocks.
+/// Reads a snapshot in the format of snappy-java's SnappyOutputStream: a header followed by blocks.
 Status read_snappy_snapshot(const std::string& path, files::ServerState& state) {
   constexpr std::size_t kHeaderBytes = 16;  // the magic bytes and two versions
   std::ifstream file(path, std::ios::binary);

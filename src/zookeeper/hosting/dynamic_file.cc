@@ -56,8 +56,9 @@ std::string with_servers(std::string_view file, const Ensemble& before, const En
     return line != lines.end() && !has_line(server) && !line->second.starts_with("0.0.0.0:") &&
            !line->second.starts_with("[::]:");
   };
-  // The data may have been copied from another ensemble, whose servers must not be written to the file. One matching
-  // line proves nothing, because that server may have moved to the copied ensemble.
+  // Add missing server lines only if the file and /zookeeper/config describe the same ensemble: the tree may have been
+  // copied from another ensemble, whose servers must not be written to the file. A single matching line is not enough,
+  // because that server may have moved from one ensemble to the other.
   const bool is_same_ensemble =
       std::ranges::any_of(now.servers, has_line) && std::ranges::none_of(now.servers, has_other_address);
   for (const EnsembleServer& server : now.servers) {
@@ -96,7 +97,8 @@ DynamicFile::DynamicFile(const ZookeeperSettings& settings, const ZnodeService& 
   compare(0);
 }
 
-/// A server that is catching up replays old server lists, which must not be written to the file.
+/// Polls /zookeeper/config, and rewrites the file if the znode has changed. Does nothing while the server is catching
+/// up, because it then replays old server lists.
 void DynamicFile::compare(std::uint64_t) {
   timer_.arm(loop_.now() + kDynamicFileInterval);
   const std::optional<ZnodeNodeReport> config = tree_.report_node(tree::kConfigPath, "", 0);

@@ -18,10 +18,10 @@
 
 namespace quorate::zookeeper {
 
-/// The content of `file` after the servers have changed from `before` to `now`. Other lines are kept, because an
-/// operator may have written them. A line keeps the parts that an Ensemble does not hold: additional addresses and the
-/// TLS port.
-/// This server's line always keeps its address: the server listens there, and cannot start without the line.
+/// Returns the text `file`, updated for a change of the servers from `before` to `now`. Unrelated lines are kept,
+/// because an operator may have written them. A server line keeps the parts that Ensemble does not represent:
+/// additional addresses and the TLS port. This server's own line always keeps its address, because the server listens
+/// there and cannot start without the line.
 [[nodiscard]] std::string with_servers(std::string_view file, const Ensemble& before, const Ensemble& now,
                                        std::uint64_t own_id);
 

@@ -9,7 +9,8 @@ namespace {
 
 constexpr std::size_t kJobBytes = 1024;  // approximate memory of a queued step, excluding its token
 
-/// Exists until the thread has finished its last step, even if the connection ends earlier.
+/// The state of one login, shared by the connection and the Kerberos thread. It lives until the thread has finished its
+/// last step, even if the connection closes earlier.
 struct OneLogin {
   OneLogin(std::shared_ptr<const kerberos::ServiceKey> key, Callback<SaslStep> callback)
       : login(std::move(key)), done(callback) {}

@@ -98,14 +98,16 @@ Status ZookeeperProduct::complete(server::ServerOptions& server, server::EventLo
   QUORATE_TRY(choose_zookeeper_protocol(settings_.consensus, {}));
   server::ClientOptions& clients = server.clients;
   clients.skips_long_sockets = !settings_.data_dir.empty();
-  if (clients.listen_urls.empty() && !settings_.data_dir.empty()) {  // see zookeeper/config/config.h
+  // Serve the etcd API on a Unix socket by default; see zookeeper/config/config.h.
+  if (clients.listen_urls.empty() && !settings_.data_dir.empty()) {
     clients.advertise_urls = clients.listen_urls = {server::Url{"unix", settings_.data_dir + "/etcd.sock"}};
   }
-  // No thread reads the environment yet.
+  // setenv() is safe here, because no other thread reads the environment yet.
   if (!settings_.kerberos_config.empty()) {
     ::setenv("KRB5_CONFIG", settings_.kerberos_config.c_str(), 1);
   }
-  // Kerberos' record of used tickets must survive a restart, and other places may be read-only.
+  // Keep the Kerberos replay cache in the data directory: it must survive a restart, and other directories may be
+  // read-only.
   ::setenv("KRB5RCACHEDIR", server.member.data_dir.c_str(), 0);
   return {};
 }

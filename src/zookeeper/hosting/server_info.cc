@@ -63,7 +63,7 @@ Ensemble ZookeeperServerInfo::servers() const {
     }
     const auto server = std::ranges::find(present.servers, address, &EnsembleServer::address);
     if (server != present.servers.end()) {
-      server->second_port = std::to_string(known->election_port);  // only zoo.cfg has it
+      server->second_port = std::to_string(known->election_port);  // the election port is known only from zoo.cfg
     }
   }
   return present;
@@ -157,7 +157,7 @@ AdminInfo ZookeeperServerInfo::admin() const {
     const std::string address = member_address(member.urls);
     const auto server = std::ranges::find(info.servers, address, &AdminInfo::Server::address);
     if (server != info.servers.end()) {
-      server->votes = status.membership.is_voter(member.node);  // it may have just been promoted
+      server->votes = status.membership.is_voter(member.node);  // the server may have just been promoted to voter
       info.own_id = member.node == context_.node.identity().self ? server->id : info.own_id;
     }
     if (member.node == status.leader) {
@@ -168,7 +168,7 @@ AdminInfo ZookeeperServerInfo::admin() const {
   add_observers(info, status);
   const auto self = std::ranges::find(info.servers, info.own_id, &AdminInfo::Server::id);
   if (self != info.servers.end() && self->clients.empty() && settings_.listen) {
-    // If the lines have no client address, ZooKeeper also shows only its own.
+    // If the server lines have no client addresses, show only this server's address, as ZooKeeper does.
     self->clients = settings_.listen->address();
   }
   return info;

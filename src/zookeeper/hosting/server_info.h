@@ -32,7 +32,7 @@ class ZookeeperServerInfo final : public ServerInfo {
 
  private:
   void add_observers(AdminInfo& info, const consensus::CoreStatus& status) const;
-  /// The current servers from /zookeeper/config, or from zoo.cfg until that node is written.
+  /// The current servers from /zookeeper/config, or from zoo.cfg until that znode has been written.
   [[nodiscard]] Ensemble servers() const;
 
   const server::ServiceContext& context_;

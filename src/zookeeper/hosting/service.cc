@@ -36,7 +36,7 @@ constexpr std::string_view kZookeeperVersion = "3.9.5-quorate, built on 2026-02-
 ZnodeConfig znode_config_of(const server::ServiceContext& context, const ZookeeperSettings& settings,
                             const service::GroupContext& place) {
   ZnodeConfig config;
-  config.max_deferred_saves = 32;  // batches are 10 to 50 ms apart
+  config.max_deferred_saves = 32;  // the store's write batches are 10 to 50 ms apart
   static_cast<service::ServiceConfig&>(config) = place.config;
   // Space for the identities that each write carries; see zookeeper/api/connection_authentication.cc.
   constexpr std::size_t kIdentities = 64U << 10;
@@ -55,7 +55,8 @@ ZnodeConfig znode_config_of(const server::ServiceContext& context, const Zookeep
   }
   config.linearizable_reads = settings.linearizable_reads;
   config.lists_single_server = !settings.allows_standalone;
-  config.announces_client_address = settings.data_dir.empty();  // otherwise zoo.cfg determines it
+  // With a zoo.cfg, its server lines provide the client addresses.
+  config.announces_client_address = settings.data_dir.empty();
   if (settings.writes_audit_log) {
     config.on_ephemeral_deleted = [&log = context.log](std::int64_t session, std::int64_t zxid, ByteView path) {
       write_audit_line(log, session, {}, zxid,
@@ -73,8 +74,8 @@ ZnodeConfig znode_config_of(const server::ServiceContext& context, const Zookeep
   return config;
 }
 
-/// The N in the member's published name, server.N. Before the member's first start, N comes from the line with its
-/// address.
+/// Returns the member's ZooKeeper server id: the N in its published name, server.N. If the member has never started, N
+/// comes from the server line with its address.
 std::optional<std::uint64_t> find_server_id(const server::ServiceContext& context, NodeId member,
                                             const std::string& address) {
   constexpr std::string_view kPrefix = "server.";
@@ -110,7 +111,7 @@ struct ZookeeperService::FrontEnd {
   zookeeper::FrontEnd protocol;
   std::unique_ptr<tls::TlsTransport> tls;  ///< outlives the connections; null if there is no TLS port
   server::ClientListener clients;
-  std::unique_ptr<posix::TcpTransport> transport;  ///< null: accepts no more connections
+  std::unique_ptr<posix::TcpTransport> transport;  ///< null once the port has stopped accepting connections
   ZookeeperMetrics metrics;
   server::UnimplementedHandler no_grpc;
   std::unique_ptr<AdminServer> admin;  ///< null, like admin_port, if the admin server is disabled
@@ -346,7 +347,8 @@ health::ServiceReport ZookeeperService::health() const {
   return report;
 }
 
-/// Only the last client of each reason has a time series, so malicious clients cannot inflate /metrics.
+/// Exports the broken-connection metrics. For each reason, only the most recent client gets a time series, so malicious
+/// clients cannot inflate /metrics.
 void ZookeeperService::add_broken_connections(server::Metrics& metrics) const {
   for (const auto& [reason, broken] : broken_) {
     const server::Metrics::Labels labels{{"reason", std::string(reason)}};

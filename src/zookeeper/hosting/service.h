@@ -44,7 +44,7 @@ class ZookeeperService final : public server::HostedService {
 
  private:
   struct FrontEnd;
-  /// The connections that ended for one reason: see BrokenConnection.
+  /// Statistics of the connections that were closed for one particular reason; see BrokenConnection.
   struct BrokenConnections {
     std::uint64_t count = 0;
     std::string last_client;  ///< without the port, so that each client has a single time series

@@ -14,8 +14,8 @@ namespace {
 using Clock = std::chrono::steady_clock;
 constexpr auto kTimeout = std::chrono::seconds(15);
 constexpr auto kPollInterval = std::chrono::milliseconds(5);
-constexpr int kCounts = 5;  // attempts, because connections open and close while they are counted
-// Time for the connections that carried the members' responses to close.
+constexpr int kCounts = 5;  // attempts to count connections, which may open and close during a count
+// How long to wait for the members to close the connections over which they responded.
 constexpr auto kConnectionsEnd = std::chrono::seconds(2);
 
 /// The operator's side of the cutover protocol in migrator.h.
@@ -77,7 +77,7 @@ class Cutover {
     return alone;
   }
 
-  /// Sends the final command, unless a member has aborted since `stop`.
+  /// Sends the final command, `take`. Fails if a member has aborted the cutover since `stop`.
   [[nodiscard]] Status take() { return link_.replace(kRoot, "stop " + number_, "take " + number_); }
   /// Aborts the cutover. Opens a new connection, because the server used so far may be down.
   [[nodiscard]] Status resume(std::vector<std::string> servers) const {
@@ -102,7 +102,7 @@ class Cutover {
   EnsembleClient& link_;
   const std::vector<std::string>& servers_;
   const std::string number_;
-  std::map<std::string, std::size_t> counts_;  ///< the members' connections to each server
+  std::map<std::string, std::size_t> counts_;  ///< the number of connections from members, by old server
 };
 
 }  // namespace
@@ -127,7 +127,7 @@ Result<std::string> take_over(std::vector<std::string> servers) {
   const Clock::time_point begin = Clock::now();
   Status stopped = cutover.order("stop", "stopped");
   if (stopped) {
-    stopped = cutover.check_clients();  // only this command may still be connected
+    stopped = cutover.check_clients();  // no client other than this command may still be connected
   }
   if (!stopped) {
     QUORATE_TRY(cutover.resume(servers));

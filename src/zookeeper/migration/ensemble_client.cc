@@ -13,7 +13,7 @@
 namespace quorate::zookeeper::migration {
 namespace {
 
-constexpr int kConnectTimeoutMs = 2000;  // clients of the relay wait meanwhile
+constexpr int kConnectTimeoutMs = 2000;  // short, because the relay's clients may be blocked during the connect
 constexpr std::int32_t kSessionTimeoutMs = 10'000;
 
 Result<client::Socket> connect(const std::string& server) {
@@ -182,7 +182,7 @@ Status EnsembleClient::replace(std::string_view path, std::string_view before, s
     return fail(ErrorCode::busy, std::string(path) + " has changed");
   }
   for (int i = 0; i < 4; ++i) {
-    static_cast<void>(in.int64());  // zxids and times
+    static_cast<void>(in.int64());  // skip the Stat's czxid, mzxid, ctime and mtime
   }
   tree::JuteWriter change;
   change.string(path);

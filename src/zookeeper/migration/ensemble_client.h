@@ -1,5 +1,5 @@
 #pragma once
-// A client of the old ensemble, which reads and writes a few nodes there. All calls block.
+// A client of the old ensemble, used to read and write the znodes that coordinate the migration. All calls block.
 //
 // Not thread-safe.
 
@@ -17,13 +17,14 @@ namespace quorate::zookeeper::migration {
 
 class EnsembleClient {
  public:
-  /// Opens a session with the first of the servers ("HOST:PORT") that responds, and moves that one to the front.
+  /// Opens a session with the first of `servers` ("HOST:PORT") that responds, and moves that server to the front of the
+  /// list.
   [[nodiscard]] static Result<EnsembleClient> open(std::vector<std::string>& servers);
   /// Ends the session.
   ~EnsembleClient();
   EnsembleClient(EnsembleClient&&) = default;
 
-  /// Nothing if there is no such node.
+  /// Returns the znode's data, or nullopt if it does not exist.
   [[nodiscard]] Result<std::optional<std::string>> get(std::string_view path);
   [[nodiscard]] Result<std::vector<std::string>> children(std::string_view path);
   /// Creates the node, or replaces its data.

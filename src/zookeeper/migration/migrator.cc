@@ -11,8 +11,9 @@ namespace quorate::zookeeper::migration {
 namespace {
 
 constexpr Duration kBetweenLeaders = std::chrono::milliseconds(300);
-constexpr Duration kResponseTimeout = std::chrono::seconds(2);  // for requests already sent to an old server
-constexpr Duration kCommandTimeout = std::chrono::seconds(10);  // for the command that follows "stop"
+// How long to wait for responses to requests already relayed to an old server.
+constexpr Duration kResponseTimeout = std::chrono::seconds(2);
+constexpr Duration kCommandTimeout = std::chrono::seconds(10);  // how long to wait for the command that follows "stop"
 constexpr Duration kLeaderTimeout = std::chrono::seconds(20);   // the leader pings twice per tick
 constexpr Duration kCheckInterval = std::chrono::milliseconds(5);
 
@@ -21,7 +22,7 @@ std::string data_of(const tree::Tree& tree, std::string_view path) {
   return node == tree::kNoNode ? "" : std::string(tree.nodes().data(node).value_or(ByteView()));
 }
 
-/// An id that no server of an ensemble has, because their ids are at most 255.
+/// Derives this member's observer id from its name. It cannot collide with a ZooKeeper server id, which is at most 255.
 std::int64_t observer_id(std::string_view name) {
   return 1000 + static_cast<std::int64_t>(std::hash<std::string_view>()(name) % 1'000'000'000);
 }
@@ -103,7 +104,8 @@ void Migrator::connect(std::uint64_t) {
   learner_.connect(leader);
 }
 
-/// Only the leader listens on its quorum port, so most connection attempts fail at once.
+/// Schedules the next connection attempt. Failures are normal: only the leader listens on its quorum port, so attempts
+/// on the other servers fail at once.
 void Migrator::on_ended(const std::string& reason) {
   if (is_stopped_ && command_.starts_with("stop ")) {
     options_.say("lost the old ensemble: " + reason);
@@ -143,7 +145,7 @@ void Migrator::on_synced() {
 void Migrator::on_transaction(const tree::Transaction& transaction) {
   poll_command();
   if (is_stopped_ && command_.starts_with("take ")) {
-    learner_.leave();  // later transactions may differ between the members
+    learner_.leave();  // stop following here, so that all members end with the same tree
     forget_cutover(learner_.state(), transaction.session);
     end({});
   }
@@ -189,7 +191,8 @@ void Migrator::give_up(std::uint64_t) {
   const std::string go = "go " + command_.substr(command_.find(' ') + 1);
   Result<EnsembleClient> link = EnsembleClient::open(servers_);
   const Status said = link ? link->replace(kRoot, command_, go) : std::unexpected(link.error());
-  if (!said && said.error().code != ErrorCode::busy) {  // `busy` means that another command is on its way
+  // `busy` means that another command has already replaced "stop".
+  if (!said && said.error().code != ErrorCode::busy) {
     static_cast<void>(loop_.arm(loop_.now() + kBetweenLeaders, Callback<>::to<&Migrator::give_up>(this)));
   }
 }
@@ -202,7 +205,7 @@ void Migrator::watch_leader(std::uint64_t) {
   static_cast<void>(loop_.arm(loop_.now() + kLeaderTimeout, Callback<>::to<&Migrator::watch_leader>(this)));
 }
 
-/// The response has the form "WORD N MEMBERS SERVER=CONNECTIONS ..."
+/// Writes this member's response to the current command, in the form "WORD N MEMBERS SERVER=CONNECTIONS ...".
 Status Migrator::respond(std::string_view word) {
   const std::size_t space = command_.find(' ');
   std::string text = std::string(word) + " " + (space == std::string::npos ? "0" : command_.substr(space + 1)) + " " +

@@ -41,14 +41,14 @@ struct MigratorOptions {
 
 struct CutoverResult {
   std::unique_ptr<files::ServerState> state;
-  Instant stopped;  ///< clients have waited since this time
+  Instant stopped;  ///< when the relay began to hold back client requests
 };
 
 class Migrator final : private files::LearnerEvents {
  public:
   Migrator(posix::EventLoop& loop, env::Transport& transport, MigratorOptions options);
 
-  /// Returns after the cutover, or with an error if this member can no longer take part in it.
+  /// Runs the migration. Returns after the cutover, or with an error if this member can no longer take part in it.
   [[nodiscard]] Result<CutoverResult> run();
 
  private:
@@ -61,7 +61,7 @@ class Migrator final : private files::LearnerEvents {
   /// Acts on the command in kRoot if it has changed.
   void poll_command();
   void wait_for_responses(std::uint64_t);
-  /// Called if no command has followed "stop" in time.
+  /// Aborts the cutover. Called if no command has followed "stop" in time.
   void give_up(std::uint64_t);
   void watch_leader(std::uint64_t);
   [[nodiscard]] Status respond(std::string_view word);
@@ -73,7 +73,7 @@ class Migrator final : private files::LearnerEvents {
   Relay relay_;
   files::Learner learner_;
   std::vector<std::string> servers_;  ///< the server that responded last is at the front
-  std::vector<std::string> leaders_;  ///< addresses to try; the last is next
+  std::vector<std::string> leaders_;  ///< quorum addresses still to try, from back to front
   std::uint64_t heard_ = 0;           ///< Learner::received() at the last check
   std::string reason_;                ///< the last error, kept so that it is reported only once
   std::string command_;               ///< the operator's latest command

@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::size_t kMaxUnsentBytes = 8U << 20;
 constexpr std::int32_t kEventXid = -1;  // marks a watch event, which is not a response
-// From this value on, the first four bytes are a four-letter word, not a length.
+// A frame length of this value or more is really the ASCII text of a four-letter word.
 constexpr std::int32_t kLetters = 0x41000000;
 
 struct Frames {
@@ -86,7 +86,7 @@ class Relay::Client {
       client.requests_ += bytes.view();
       client.pass_requests();
       if (client.requests_.size() > kMaxUnsentBytes) {
-        client.client_->set_reading(false);  // until pass_requests()
+        client.client_->set_reading(false);  // pass_requests() resumes reading
       }
     }
     void on_drained() override {

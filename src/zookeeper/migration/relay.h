@@ -36,7 +36,7 @@ class Relay final : public env::AcceptEvents {
   void leave_servers();
   void resume();
 
-  /// Open connections, by server.
+  /// The number of open connections to each old server.
   [[nodiscard]] std::map<std::string, std::size_t> connections() const;
 
  private:

@@ -41,18 +41,18 @@ struct ZnodeConnect {
 /// The fields of a ConnectResponse.
 struct ZnodeSession {
   std::int64_t id = 0;
-  std::int32_t timeout_ms = 0;  ///< as negotiated
+  std::int32_t timeout_ms = 0;  ///< the negotiated session timeout
   std::string password;         ///< 16 bytes
   bool is_read_only = false;    ///< there is no leader: writes are refused
 };
 
 struct ZnodeResponse {
-  std::int32_t xid = 0;   ///< as submitted
+  std::int32_t xid = 0;   ///< the xid that was passed to submit()
   std::int64_t zxid = 0;  ///< the zxid of the write, or of the state that was read
   tree::ErrorCode error = tree::ErrorCode::ok;
   Buffer body;  ///< empty if there is an error
-  /// Replaces `body` if the body is long. It carries its own error code. It shows the state at `zxid`, no matter when
-  /// it is read.
+  /// If set, it is used instead of `body` for a long response, and carries its own error code. It reflects the state at
+  /// `zxid`, no matter when it is read.
   std::shared_ptr<tree::LongResponse> long_body{};
 };
 
@@ -64,12 +64,13 @@ struct ZnodeEvent {
 
 /// The reason to close a connection. Everything that was reported earlier must be sent first.
 enum class DisconnectReason : std::uint8_t {
-  /// The session does not exist, or the password is wrong. If on_connected() was not called: send the ConnectResponse
-  /// with zeros, and let the client read it. Otherwise just close.
+  /// The session does not exist, or the password is wrong. If on_connected() has not been called, the frontend must
+  /// send an all-zero ConnectResponse and let the client read it. Otherwise it just closes the connection.
   session_expired,
   session_closed,  ///< the client closed the session; the response has been reported
   session_moved,   ///< the client has reconnected, here or to another server
-  /// The client has seen later changes than this server. Close without a response: the client tries another one.
+  /// The client has seen a later zxid than this server has applied. Close without a response, so that the client tries
+  /// another server.
   behind,
   /// The server has no leader, is too slow or is shutting down. Pending requests may have been applied. Close without a
   /// response.
@@ -88,7 +89,7 @@ class ZnodeClient {
   /// true again. Events and the responses to writes are reported anyway.
   [[nodiscard]] virtual bool accepts_responses() const = 0;
   virtual void on_event(const ZnodeEvent& event) = 0;
-  /// The last call. The service has released the connection: do not use it again, not even for close().
+  /// The final callback. The service has released the ZnodeConnection: do not use it again, not even for close().
   virtual void on_closed(DisconnectReason reason) = 0;
 };
 
@@ -100,17 +101,15 @@ class ZnodeConnection {
   /// later requests and events.
   virtual void set_identities(std::vector<tree::Identity> identities) = 0;
 
-  /// Call it only after on_connected(). Accepts every operation except `auth` and `sasl`, including `ping` and unknown
-  /// ones.
-  /// `body` is what follows the RequestHeader.
+  /// Submits a request. Call it only after on_connected(). Accepts every operation except `auth` and `sasl`, including
+  /// `ping` and unknown operations. `body` is the data after the RequestHeader.
   virtual void submit(std::int32_t xid, std::int32_t operation, Buffer body) = 0;
 
   /// An alternative to submit() that rejects the request. The client gets this error after the responses to earlier
   /// requests.
   virtual void refuse(std::int32_t xid, tree::ErrorCode error) = 0;
 
-  /// Reports that the client is alive, for a message that is not submitted, such as an auth packet. submit() does this
-  /// itself.
+  /// Reports that the client is alive. Needed only for messages that do not go through submit(), such as auth packets.
   virtual void touch() = 0;
 
   /// See ZnodeClient::accepts_responses().

@@ -19,11 +19,13 @@ using tree::Operation;
 
 namespace {
 
-/// A write waits if more reads than this precede it: see ClientConnection::must_wait().
+/// A write is held back if more than this many reads are queued before it; see ClientConnection::must_wait().
 constexpr std::size_t kManyReads = 32;
-// Above this many held-back bytes, reads wait until the leader has confirmed the session.
+// If the responses and events that are held back exceed this size, reads pause until the leader has confirmed the
+// session.
 constexpr std::size_t kManyHeldBytes = 4U << 20;
-// The hard limit on held-back bytes, which is needed because events cannot wait.
+// Above this many held-back bytes, the connection is closed. A hard limit is needed because, unlike reads, events
+// cannot be paused.
 constexpr std::size_t kMaxHeldBytes = 64U << 20;
 
 }  // namespace
@@ -84,7 +86,7 @@ ClientConnection::Kind ClientConnection::kind_of(std::int32_t operation) const {
   }
   if (operation == std::to_underlying(Operation::reconfigure)) {
     return node_.tree.config().members != nullptr ? Kind::reconfiguration
-                                                  : Kind::write;  // refused, but it consumes a zxid
+                                                  : Kind::write;  // the store rejects it, which consumes a zxid
   }
   const bool is_linearizable = node_.tree.config().linearizable_reads && tree::is_read(operation);
   return is_linearizable || operation == std::to_underlying(Operation::sync) ? Kind::sync : Kind::local;
@@ -98,7 +100,8 @@ void ClientConnection::submit(std::int32_t xid, std::int32_t operation, Buffer b
   touch();
   if (operation == std::to_underlying(Operation::ping) &&
       std::ranges::any_of(operations_, &ClientRequest::changes_members)) {
-    respond(xid, node_.tree.store().zxid(), ErrorCode::ok);  // otherwise the client would drop the connection
+    // Reply to the ping at once, or the client would time out during the reconfig and drop the connection.
+    respond(xid, node_.tree.store().zxid(), ErrorCode::ok);
     return;
   }
   operations_.push_back({.xid = xid, .operation = operation, .kind = kind_of(operation), .body = std::move(body)});
@@ -174,7 +177,8 @@ void ClientConnection::send_waiting() {
   }
 }
 
-/// A read may wait only if none of the client's writes is in the log. Otherwise it could see a later write.
+/// A read may be delayed only if none of this client's writes is in flight. Otherwise it could observe a write that the
+/// client sent after it.
 bool ClientConnection::must_wait() {
   return in_log_ == 0 &&
          (held_bytes_ > kManyHeldBytes || !client_->accepts_responses() || !node_.reads.has_time(number_));
@@ -182,7 +186,7 @@ bool ClientConnection::must_wait() {
 
 void ClientConnection::run() {
   if (std::exchange(is_running_, true)) {
-    return;  // a client's callback has submitted a request
+    return;  // reentrant call: a client callback has submitted a request
   }
   while (client_ != nullptr && !operations_.empty()) {
     const ClientRequest& first = operations_.front();
@@ -234,7 +238,7 @@ void ClientConnection::on_write_done(std::optional<AppliedWrite> applied) {
   count_in_log(-1);
   const bool ends_session = done.operation == std::to_underlying(Operation::close_session);
   if (ends_session) {
-    confirmed_ = node_.tree.now();  // nothing is held back any more
+    confirmed_ = node_.tree.now();  // the session has ended, so there is no reason to hold responses back
     release_held();
   }
   respond(done.xid, reply.zxid, done.error == ErrorCode::ok ? reply.error : done.error, std::move(reply.body));
@@ -334,7 +338,9 @@ void ClientConnection::hold(Held held) {
     return;
   }
   if (heard_ > requested_) {
-    renew();  // not for a silent client: otherwise events would keep its session alive
+    // Renew only if the client has sent a message since the last renewal. Otherwise events would keep a silent client's
+    // session alive.
+    renew();
   }
 }
 

@@ -1,23 +1,22 @@
 #pragma once
 // One client's connection. It keeps the client's requests, responses and events in order.
 //
-// Writes go into the log at the end of the loop iteration, as a batch if there are several. Everything else is executed
-// here as soon as all requests before it are done. The store applies a client's writes in order (tree/store.h),
-// so when it reports one, all requests before that write are done too.
+// Writes are proposed at the end of the loop iteration, as a batch if there are several. All other requests are
+// executed locally as soon as the requests before them are done. The store applies a client's writes in order
+// (tree/store.h), so when it reports a write as applied, all requests before that write are done too.
 //
 //   get a | set a=1 | get a | set a=2       The second get runs while "a=1" is being applied.
 //
 // Writes wait for an earlier sync. Otherwise a read between the two would see the later write. Writes also wait behind
-// a long run of reads, and behind a read that is blocked by a slow client. If a write reaches the leader out of order,
-// it changes nothing. It is sent again, with all later writes, when the earlier requests are done. Pings are the only
-// requests that do not wait for a `reconfig`, which may take longer than the client's timeout.
+// a long run of reads, and behind a read that is blocked by a slow client. A write that reaches the leader out of order
+// has no effect. It is resent, with all later writes, when the earlier requests are done. Pings are the only requests
+// that do not wait for a `reconfig`, which may take longer than the client's timeout.
 //
 // Invariants:
 //   1. The invariants of client.h.
 //   2. Responses and events are held back, in order, if the leader has not confirmed the session for half of its
-//      timeout.
-//      ZooKeeper clients assume that their session is valid for 2/3 of the timeout after the last message. They
-//      therefore stop using it before the leader expires it, even if this node is partitioned.
+//      timeout. ZooKeeper clients assume that their session is valid for 2/3 of the timeout after the last message.
+//      They therefore stop using it before the leader expires it, even if this node is partitioned.
 // Owned by the service, on the loop. client_reads.cc executes the reads.
 
 #include <cstdint>
@@ -48,7 +47,7 @@ struct ClientRequest {
   std::int32_t operation = 0;
   Kind kind = Kind::local;
   bool is_done = false;        ///< set when a sync or a reconfiguration has completed
-  std::uint64_t sequence = 0;  ///< only for a write
+  std::uint64_t sequence = 0;  ///< a write's sequence number on this connection; unused for other kinds
   Ticket ticket = 0;           ///< 0: not submitted, or completed; the writes of a batch share one ticket
   Buffer body;
   tree::ErrorCode error = tree::ErrorCode::ok;    ///< set for a refused request, or a completed reconfiguration
@@ -74,16 +73,16 @@ class ClientConnection final : public ZnodeConnection {
   [[nodiscard]] std::size_t pending() const override { return operations_.size(); }
   void close() override;
 
-  // ---- events of the service
+  // ---- callbacks from the service
   struct AppliedWrite {
     Ticket ticket = 0;  ///< identifies the write's command
     tree::Reply reply;
   };
-  /// Called when a write or the connect command has completed. If there is no result, the connection is closed.
+  /// Called when a write or the connect command has completed. If `applied` is empty, the connection is closed.
   void on_write_done(std::optional<AppliedWrite> applied);
   /// Tells the client that its session is open.
   void complete_connect();
-  /// The result of the oldest reconfiguration.
+  /// Called when this connection's oldest pending reconfig request completes.
   void on_reconfigured(const Reconfiguration::Result& result);
   void on_event(tree::EventType type, std::int64_t zxid, ByteView path, tree::AclId acl);
   void renew_if_due();
@@ -157,15 +156,15 @@ class ClientConnection final : public ZnodeConnection {
   std::deque<ClientRequest> operations_;
   std::vector<ClientRequest*> collected_;  ///< writes in operations_ that wait for send_collected()
   std::uint64_t last_sequence_ = 0;
-  std::size_t syncs_ = 0;    ///< requests in operations_ that hold others back
+  std::size_t syncs_ = 0;    ///< number of pending requests for which holds_back() is true
   std::size_t unsent_ = 0;   ///< number of writes that are not sent yet
   std::size_t in_log_ = 0;   ///< number of writes in flight, including the collected ones
-  bool is_waiting_ = false;  ///< the first request is a read that must_wait()
+  bool is_waiting_ = false;  ///< the first pending request is a read, delayed by must_wait()
   bool is_running_ = false;
 
   Instant heard_;      ///< when the client's last message arrived
-  Instant requested_;  ///< when the last renewal began
-  Instant confirmed_;  ///< when the last successful renewal began
+  Instant requested_;  ///< when the last session renewal was requested
+  Instant confirmed_;  ///< when the last successful session renewal was requested
   Ticket renewal_ = 0;
   bool is_renewal_due_ = false;  ///< renew_if_due() will be called
   std::deque<Held> held_;

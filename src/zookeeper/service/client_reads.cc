@@ -18,16 +18,17 @@ using tree::Operation;
 
 namespace {
 
-/// The limit for one connection. A million watches on paths of 100 bytes need 200 MB.
+/// Limit on the memory for one connection's watches. A million watches on paths of 100 bytes need 200 MB.
 constexpr std::size_t kMaxWatchedBytes = 256U << 20;
-/// The limit for all connections. Above it, a connection with many watches is closed when it sets another.
+/// Limit on the memory for the watches of all connections. Above it, a connection with many watches is closed when it
+/// sets another.
 constexpr std::size_t kMaxWatchedBytesOfAll = 1U << 30;
 constexpr std::size_t kFewWatchedBytes = 1U << 20;
 
 }  // namespace
 
 void ClientConnection::execute(const ClientRequest& request) {
-  // Work grows with the request's size, because a set_watches looks up many paths.
+  // Charge the read budget in proportion to the request's size, because a set_watches request looks up many paths.
   constexpr std::size_t kBytesAUnit = 256;
   node_.reads.count(1 + request.body.size() / kBytesAUnit);
   const std::int64_t zxid = node_.tree.store().zxid();
@@ -60,7 +61,9 @@ void ClientConnection::read(const ClientRequest& request) {
       execute_read(node_.tree.store().tree(), operation, request.body.view(),
                    tree::Caller(*identities_, node_.tree.config().skips_acl), session_, read_errors_);
   if (operation == Operation::get_data && tree::keeper_node(tree::JuteReader(request.body.view()).string())) {
-    read_errors_ = tree::ReadErrors::as_keeper;  // ClickHouse reads this node first, and no other client does
+    // Switch to ClickHouse Keeper's format for read errors: ClickHouse reads this znode first, and no other client
+    // reads it.
+    read_errors_ = tree::ReadErrors::as_keeper;
   }
   constexpr std::size_t kNodesAUnit = 16;
   constexpr std::size_t kBytesAUnit = 4096;

@@ -12,12 +12,12 @@ using tree::Operation;
 
 namespace {
 
-/// Larger batches would save hardly any more time.
+/// Size limit for a write batch. Larger batches would bring almost no further speedup.
 constexpr std::size_t kMaxBatchBytes = 64U << 10;
 constexpr std::size_t kFieldBytes = 40;  // maximum encoding overhead per request, or for the identities
 
-/// False for short requests that can change many bytes of records. Batching them could overload the storage engine,
-/// which receives all records of an entry at once.
+/// True if the operation may be batched. False for short requests that can modify many records: batching them could
+/// overload the storage engine, which receives all records of a log entry at once.
 bool may_share_entry(std::int32_t operation) {
   return operation != std::to_underlying(Operation::set_acl) &&
          operation != std::to_underlying(Operation::erase_recursive);
@@ -68,7 +68,8 @@ std::size_t ClientWrites::batch_size(std::span<ClientRequest* const> writes) con
   for (; size < writes.size() && may_share_entry(first.operation); ++size) {
     const ClientRequest& next = *writes[size];
     bytes += kFieldBytes + next.body.size();
-    const bool follows = next.sequence == first.sequence + size;  // resent writes may have gaps
+    // Resent writes may have gaps in their sequence numbers.
+    const bool follows = next.sequence == first.sequence + size;
     if (!follows || !may_share_entry(next.operation) || next.identities != first.identities || bytes > max_bytes) {
       break;
     }
@@ -88,7 +89,7 @@ Ticket ClientWrites::send_batch(const Sender& sender, std::span<ClientRequest* c
                                             .body = first.body.view()}));
   }
   codec::Writer encoded;
-  // Writes are usually of similar size.
+  // Estimate the batch size from the first write, because writes are usually of similar size.
   encoded.reserve(std::min(kMaxBatchBytes, writes.size() * (first.body.size() + kFieldBytes)));
   for (const ClientRequest* const write : writes) {
     tree::append_write(encoded, write->operation, write->body.view());
@@ -139,8 +140,8 @@ bool ClientWrites::take_reply(const group::RequestOrigin& origin, tree::Reply& r
   return true;
 }
 
-/// The request engine responds at the end of the loop iteration. A success needs no action, because take_reply() has
-/// handled it.
+/// Called by the request engine at the end of the loop iteration. Only failures are handled here, because take_reply()
+/// has already handled successes.
 void ClientWrites::on_response(std::uint64_t connection, const service::Response& response) {
   if (response.outcome != service::Outcome::ok) {
     complete(connection, std::nullopt);

@@ -42,8 +42,8 @@ class ClientWrites {
   [[nodiscard]] bool allows_batches() const;
   /// Adds `more`, which may be negative, to the number of writes in flight.
   void count(std::int64_t more) { in_log_ += more; }
-  /// True if the load exceeds half of any of the engine's limits. At the full limit the engine refuses a write, which
-  /// ends the client's connection.
+  /// True if the load exceeds half of any of the request engine's limits. Backpressure starts this early because, at
+  /// the full limit, the engine refuses a write, which closes the client's connection.
   [[nodiscard]] bool is_busy() const;
 
  private:
@@ -61,8 +61,8 @@ class ClientWrites {
 
   ReplicatedTree& tree_;
   const ConnectionTable& table_;
-  std::deque<Sent> sent_;    ///< sorted by ticket; includes every command that the engine still has
-  std::int64_t in_log_ = 0;  ///< a batch is one engine request, but each of its writes counts here
+  std::deque<Sent> sent_;    ///< sorted by ticket; includes every command still pending in the request engine
+  std::int64_t in_log_ = 0;  ///< writes in flight; each write of a batch counts separately
 };
 
 }  // namespace quorate::zookeeper

@@ -19,8 +19,8 @@ constexpr Duration kFirstInterval = std::chrono::milliseconds(20);  // the inter
 constexpr Duration kLongestWait = std::chrono::seconds(3);
 constexpr Duration kConfigWriteTimeout = std::chrono::seconds(2);
 
-/// True if `own` is 0.0.0.0 with the port of `known`. Then `known` is more specific: a client may have set it with
-/// `reconfig`.
+/// True if `own` is the wildcard address 0.0.0.0 with the same port as `known`. In that case `known` should be kept,
+/// because it is more specific: a client may have set it with `reconfig`.
 bool has_same_port(std::string_view known, std::string_view own) {
   constexpr std::string_view kEverywhere = "0.0.0.0";
   return own.starts_with(kEverywhere) && known.ends_with(own.substr(kEverywhere.size()));
@@ -87,7 +87,8 @@ std::optional<Ensemble> ConfigNode::correct(const Ensemble& present) const {
     if (status.membership.contains(member.node)) {
       const std::string address = member_address(member.urls);
       if (std::ranges::count(wanted, address, &EnsembleMember::address) != 0) {
-        return std::nullopt;  // a lost member is about to be removed, and its replacement has already joined
+        // Two members share an address: a lost member is about to be removed, and its replacement has already joined.
+        return std::nullopt;
       }
       wanted.push_back({address, status.membership.is_voter(member.node),
                         config_.find_server_id ? config_.find_server_id(member.node, address) : std::nullopt});
@@ -101,7 +102,7 @@ std::optional<Ensemble> ConfigNode::correct(const Ensemble& present) const {
   Ensemble next{present.servers, store_.zxid()};
   if (context_.leadership.is_leader()) {
     if (wanted.size() != members.size()) {
-      return std::nullopt;  // an address is not known yet
+      return std::nullopt;  // some member's peer address is not known yet
     }
     next.servers = keep_known(present, wanted);
     for (EnsembleServer& server : next.servers) {
@@ -109,7 +110,8 @@ std::optional<Ensemble> ConfigNode::correct(const Ensemble& present) const {
       if (server.clients.empty() && known != config_.client_addresses.end()) {
         server.clients = known->second;
       }
-      // An existing line is kept, because `reconfig` may have changed it after the file was read.
+      // Use zoo.cfg's election port only for a new line, because `reconfig` may have changed an existing line after the
+      // file was read.
       const auto port = config_.election_ports.find(server.address);
       if (port != config_.election_ports.end() &&
           std::ranges::count(present.servers, server.address, &EnsembleServer::address) == 0) {

@@ -1,15 +1,15 @@
 #pragma once
-// Keeps /zookeeper/config up to date, through the log: see ensemble.h.
+// Keeps the znode /zookeeper/config up to date by proposing writes. ensemble.h describes its format.
 //
 // The leader writes the member list. Only a member itself knows its client address. It adds that address to its own
-// line if ZnodeConfig::announces_client_address is set, or if other lines have such an address.
-// Every write is conditional on the version that was read, so concurrent updates are not lost.
+// line if ZnodeConfig::announces_client_address is set, or if other lines have such an address. Every write is
+// conditional on the version that was read, so concurrent updates are not lost.
 //
-// Clients such as Curator read the node right after they connect, so the first clients of a server wait until it is
-// complete.
+// Clients such as Curator read the znode right after they connect, so a server delays its first clients until the znode
+// is complete.
 //
-// This class does nothing without ZnodeConfig::client_address. As in a standalone ZooKeeper, the node is empty in a
-// cluster of one, unless ZnodeConfig::lists_single_server is set.
+// This class does nothing without ZnodeConfig::client_address. As in a standalone ZooKeeper, the znode is empty in a
+// single-member cluster, unless ZnodeConfig::lists_single_server is set.
 // Owned by the group's service, on the loop.
 
 #include <cstdint>
@@ -25,7 +25,7 @@ namespace quorate::zookeeper {
 
 class ConfigNode {
  public:
-  /// `on_complete` is called when clients no longer need to wait.
+  /// `on_complete` is called when clients no longer need to wait for /zookeeper/config to be complete.
   ConfigNode(service::EngineContext& context, service::RequestEngine& engine, const tree::Store& store,
              const ZnodeConfig& config, Callback<> on_complete)
       : context_(context), engine_(engine), store_(store), config_(config), on_complete_(on_complete) {}
@@ -35,14 +35,14 @@ class ConfigNode {
   void shut_down() { timer_.cancel(); }
   /// Call it when the leader or the members have changed.
   void check();
-  /// Call it when a client's session is open, which implies that this server has caught up. If it returns true,
-  /// `on_complete` is called later.
+  /// True if a new client must wait until /zookeeper/config is complete; `on_complete` is then called later. Call it
+  /// once the client's session is open, which implies that this server has caught up.
   [[nodiscard]] bool must_client_wait();
 
  private:
   void compare_after(Duration time) { timer_.arm(context_.clock.now() + time); }
   [[nodiscard]] Ensemble written() const;
-  /// True if the node lists all members. If it lists client addresses, it must include one for every running member.
+  /// True if /zookeeper/config lists all members and, if it has any client address, one for every running member.
   [[nodiscard]] bool is_complete() const;
   [[nodiscard]] bool needs_addresses(const Ensemble& ensemble) const;
   void compare(std::uint64_t);
@@ -58,7 +58,7 @@ class ConfigNode {
   const Callback<> on_complete_;
   /// Not armed while a write is in progress.
   env::Timer timer_{context_.loop, Callback<>::to<&ConfigNode::compare>(this)};
-  bool admits_clients_ = config_.client_address.empty();  ///< never becomes false again
+  bool admits_clients_ = config_.client_address.empty();  ///< false while new clients must wait; never reverts to false
   std::optional<Instant> waited_since_;                   ///< when the first client began to wait
 };
 

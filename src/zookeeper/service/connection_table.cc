@@ -4,7 +4,7 @@
 
 namespace quorate::zookeeper {
 
-/// All reads of ZooKeeper's API are local, so each client counts as a reader from the start.
+/// ZooKeeper serves all reads locally, so every connection counts as a local reader as soon as it is added.
 ZnodeConnection& ConnectionTable::add(std::uint64_t number, std::unique_ptr<ClientConnection> connection) {
   ClientConnection& added = *(connections_[number] = std::move(connection));
   context_.set_local_readers(connections_.size());
@@ -40,7 +40,7 @@ void ConnectionTable::end_all(DisconnectReason reason) {
   for (const auto& [number, connection] : connections_) {
     numbers.push_back(number);
   }
-  std::ranges::sort(numbers);  // clients must not see the order of a hash table
+  std::ranges::sort(numbers);  // a deterministic order, independent of the hash table
   for (const std::uint64_t number : numbers) {
     call<&ClientConnection::end>(number, reason);
   }

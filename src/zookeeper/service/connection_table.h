@@ -48,7 +48,8 @@ class ConnectionTable {
   /// The number of pending requests.
   [[nodiscard]] std::size_t pending() const;
 
-  /// A callback to a method of a connection. It may outlive the connection.
+  /// Returns a callback to `Method` of the connection `number`. The callback does nothing if that connection has
+  /// closed.
   template <auto Method, class... Args>
   [[nodiscard]] Callback<Args...> callback(std::uint64_t number) {
     return Callback<Args...>::template to<&ConnectionTable::call<Method, Args...>>(this, number);

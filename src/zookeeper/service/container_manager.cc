@@ -34,7 +34,7 @@ std::vector<std::string> ContainerManager::find_ended() const {
       }
     }
   };
-  // A container that never had a child may still get one.
+  // A container that never had a child may still get one, so it is deleted only after `unused_container_time`.
   add_if(Tree::kContainer, [&](NodeIndex node, const NodeExtra& extra) {
     const std::int64_t unused_ms = config_.unused_container_time.count();
     return extra.created_children > 0 || (unused_ms > 0 && tree.nodes().history(node).mtime_ms < now - unused_ms);

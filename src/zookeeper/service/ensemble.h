@@ -21,11 +21,11 @@
 namespace quorate::zookeeper {
 
 struct EnsembleServer {
-  std::uint64_t id = 0;  ///< small, as in ZooKeeper
-  std::string address;   ///< host:port at which other members reach this one
+  std::uint64_t id = 0;  ///< the N of server.N; a small number, as in ZooKeeper
+  std::string address;   ///< the peer address, host:port
   bool is_voter = true;
   std::string clients{};      ///< the client address, host:port; empty if not known yet
-  std::string second_port{};  ///< empty: the port after the first one
+  std::string second_port{};  ///< the election port; empty: the peer port plus one
   std::uint64_t group = 0;    ///< the group in which the server's weight counts
   std::uint32_t weight = 0;   ///< 0 for an observer, or with majority quorums
   friend bool operator==(const EnsembleServer&, const EnsembleServer&) = default;
@@ -44,19 +44,20 @@ struct Ensemble {
 struct EnsembleMember {
   std::string address;  ///< the peer address, host:port
   bool is_voter = true;
-  std::optional<std::uint64_t> id{};  ///< set if an operator has chosen one
+  std::optional<std::uint64_t> id{};  ///< ZooKeeper's server id, if an operator has chosen one
   std::uint64_t group = 0;            ///< for `group` and `weight`, see EnsembleServer
   std::uint32_t weight = 0;
 };
 
-/// "host:port" with the second port.
+/// The server's host with its election port, as "host:port".
 [[nodiscard]] std::string election_address(const EnsembleServer& server);
 
 /// "http://host:port,..." -> "host:port", the address in a server's line.
 [[nodiscard]] std::string member_address(std::string_view urls);
 
-/// The servers for `members`. A server that is in `known` keeps the rest of its line. A member without its own id keeps
-/// its id from `known`, or gets the lowest free id if it is new or that id is taken.
+/// Builds the server list for `members`. A server that is already in `known` keeps the other fields of its line. A
+/// member without an explicit id keeps its id from `known`, or gets the lowest free id if it is new or that id is
+/// taken.
 [[nodiscard]] std::vector<EnsembleServer> keep_known(const Ensemble& known, std::span<const EnsembleMember> members);
 
 }  // namespace quorate::zookeeper

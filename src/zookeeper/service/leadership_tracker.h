@@ -15,12 +15,13 @@ namespace quorate::zookeeper {
 
 /// Totals since the server started. The histograms are in nanoseconds.
 struct LeadershipStats {
-  std::uint64_t losses = 1;                   ///< periods without a known leader, including startup
-  Histogram elections{kFineLatencyBounds};    ///< time without a known leader; 0 for a direct change
+  std::uint64_t losses = 1;                   ///< number of periods without a known leader, including startup
+  /// Time without a known leader; 0 if one leader directly succeeded another.
+  Histogram elections{kFineLatencyBounds};
   Histogram outages{kFineLatencyBounds};      ///< like `elections`, excluding the one at startup
   Histogram own_outages{kFineLatencyBounds};  ///< the outages that ended because this server became leader
   std::uint64_t commits = 0;  ///< log entries that this server proposed as leader, and that are committed
-  Duration leads_for{};       ///< 0 if this server is not the leader
+  Duration leads_for{};       ///< how long this server has been the leader; 0 if it is not
 };
 
 class LeadershipTracker {
@@ -41,7 +42,7 @@ class LeadershipTracker {
   bool had_leader_ = false;
   bool leads_ = false;
   Instant leads_since_;
-  LogIndex led_from_;  ///< the last entry of earlier leaders
+  LogIndex led_from_;  ///< the last log index when this server became leader
 };
 
 }  // namespace quorate::zookeeper

@@ -16,8 +16,9 @@
 
 namespace quorate::zookeeper {
 
-/// Reads a SetWatches (`has_persistent`: SetWatches2). For each watch it calls `missed(event, path)` if the event has
-/// happened, else `watch(path, kind)`. Returns false if the request is malformed.
+/// Processes a SetWatches request, or SetWatches2 if `has_persistent`. For each watch, calls `missed(event, path)` if
+/// its event happened while the client was disconnected, and `watch(path, kind)` otherwise. Returns false if the
+/// request is malformed.
 template <class Missed, class Watch>
 [[nodiscard]] bool restore_watches(const tree::Tree& tree, ByteView request, bool has_persistent, const Missed& missed,
                                    const Watch& watch) {

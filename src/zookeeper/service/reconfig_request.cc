@@ -23,7 +23,7 @@ void for_each_part(std::string_view text, std::string_view separators, const Vis
   }
 }
 
-/// Takes a port from the end of "host:port:port".
+/// Removes the last port from `text`, such as "host:port:port", and returns it.
 std::optional<std::uint16_t> take_port(std::string_view& text) {
   const std::size_t colon = text.rfind(':');
   if (colon == std::string_view::npos) {
@@ -148,7 +148,8 @@ std::expected<std::vector<service::MemberChange>, tree::ErrorCode> changes_to(st
     const service::MemberChange addition = {.kind = server.is_voter ? Kind::add : Kind::add_learner, .urls = urls};
     const PresentMember* member = find_member(members, server.address);
     auto before = std::ranges::find(present.servers, server.address, &EnsembleServer::address);
-    if (member != nullptr && is_leaving(request, server.id)) {  // a new member replaces it
+    // The server is both leaving and joining, so replace it with a new member.
+    if (member != nullptr && is_leaving(request, server.id)) {
       changes.insert(changes.begin(), {.kind = Kind::remove, .node = member->node});
       changes.push_back(addition);
       continue;

@@ -18,10 +18,11 @@
 namespace quorate::zookeeper {
 
 struct ReconfigRequest {
-  std::string joining{};      ///< "server.5=host:2888:3888:participant;2181,..."
-  std::string leaving{};      ///< "3,4"
-  std::string all{};          ///< replaces `joining` and `leaving`: the whole list, separated by commas or newlines
-  std::int64_t version = -1;  ///< the version of the list that the client wants to change; -1: any
+  std::string joining{};      ///< servers to add, such as "server.5=host:2888:3888:participant;2181,..."
+  std::string leaving{};      ///< ids of the servers to remove, such as "3,4"
+  /// The complete new list, separated by commas or newlines; an alternative to `joining` and `leaving`.
+  std::string all{};
+  std::int64_t version = -1;  ///< the expected configuration version; -1: any
 
   /// Returns nothing if the input is malformed.
   [[nodiscard]] static std::optional<ReconfigRequest> decode(ByteView body);

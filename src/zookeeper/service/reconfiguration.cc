@@ -19,7 +19,7 @@ constexpr Duration kTimeToGetSteady = std::chrono::seconds(8);
 /// A running server reconnects within this time.
 constexpr Duration kTimeToConnect = std::chrono::seconds(3);
 
-/// The error for a failed change. Nothing if the change may have happened.
+/// Maps a failed membership change to a ZooKeeper error. Returns nullopt if the change may have been applied.
 std::optional<ErrorCode> error_of(service::Outcome outcome) {
   switch (outcome) {
     case service::Outcome::bad_member_change:
@@ -102,8 +102,8 @@ bool Reconfiguration::replaces_lost_server() const {
   return !changes_.empty() && removes(changes_.front()) && !std::ranges::all_of(changes_, removes);
 }
 
-/// False if servers have just started or joined, and ConfigNode has not written them yet. A change based on the old
-/// list would remove the new servers.
+/// True if /zookeeper/config lists every member. False if servers have just started or joined, and ConfigNode has not
+/// added them yet; a change based on that stale list would remove them.
 bool Reconfiguration::knows_all_members() const {
   const tree::NodeTable& nodes = store_.tree().nodes();
   const Ensemble written = Ensemble::parse(nodes.data(nodes.find(tree::kConfigPath)).value_or(ByteView()));
@@ -126,7 +126,7 @@ std::vector<PresentMember> Reconfiguration::present_members() const {
   return members;
 }
 
-/// Checks in ZooKeeper's order, because a client gets the first error.
+/// Runs the checks in the same order as ZooKeeper, so that the client gets the same error if several apply.
 ErrorCode Reconfiguration::check(const PendingRequest& requested) {
   const tree::Tree& tree = store_.tree();
   const tree::NodeIndex node = tree.nodes().find(tree::kConfigPath);
@@ -224,7 +224,7 @@ void Reconfiguration::write_text() {
 
 void Reconfiguration::on_written(std::uint64_t, const service::Response& response) {
   if (waiting_.empty()) {
-    return;  // shut down
+    return;  // the service was shut down
   }
   if (response.outcome != service::Outcome::ok) {
     finish(std::nullopt);

@@ -25,7 +25,7 @@ namespace quorate::zookeeper {
 
 class Reconfiguration {
  public:
-  /// Empty if the outcome is unknown.
+  /// The response to a reconfig request. Empty if the outcome is unknown.
   using Result = std::optional<tree::ReadResult>;
   using End = std::function<void(std::uint64_t connection, const Result& result)>;
 
@@ -40,8 +40,8 @@ class Reconfiguration {
         skips_acl_(config.skips_acl),
         end_(std::move(end)) {}
 
-  /// `end` is called later, once, unless the service shuts down. `identities`: the client's identities, see
-  /// tree::Caller.
+  /// Queues a reconfig request. The `end` callback is called exactly once, later, unless the service shuts down.
+  /// `identities`: the client's identities, see tree::Caller.
   void submit(std::uint64_t connection, std::string identities, Buffer body);
   void shut_down();
 
@@ -58,7 +58,7 @@ class Reconfiguration {
   void consider();
   [[nodiscard]] bool knows_all_members() const;
   [[nodiscard]] std::vector<PresentMember> present_members() const;
-  /// Also fills `wanted_` and `changes_`.
+  /// Validates the request, and plans it by filling `wanted_` and `changes_`.
   [[nodiscard]] tree::ErrorCode check(const PendingRequest& requested);
   /// True if the planned changes replace a disconnected server.
   [[nodiscard]] bool replaces_lost_server() const;
@@ -75,14 +75,14 @@ class Reconfiguration {
   service::RequestEngine& engine_;
   const tree::Store& store_;
   service::ClusterMembers* const members_;
-  const std::size_t fewest_voters_;  ///< as in ZooKeeper
+  const std::size_t fewest_voters_;  ///< a reconfig must leave at least this many voters, as in ZooKeeper
   const bool skips_acl_;
   const End end_;
-  std::deque<PendingRequest> waiting_;  ///< the first one is in progress
+  std::deque<PendingRequest> waiting_;  ///< queued requests; the first is in progress
   Instant deadline_;
   std::vector<EnsembleServer> wanted_;
-  std::deque<service::MemberChange> changes_;  ///< not done yet
-  bool has_changed_ = false;                   ///< the first change is done
+  std::deque<service::MemberChange> changes_;  ///< membership changes still to be made
+  bool has_changed_ = false;                   ///< at least one change has been made
   std::vector<NodeId> promoted_;  ///< promoted members; they become voters in the tree's group slightly later
   Ticket changing_ = 0;
   Step retried_step_ = nullptr;

@@ -28,7 +28,8 @@ class RenewalTimer {
   }
 
  private:
-  static constexpr Duration kDelay = std::chrono::milliseconds(100);  // ZooKeeper's servers wait up to half a tick
+  // For comparison, ZooKeeper batches renewals for up to half a tick.
+  static constexpr Duration kDelay = std::chrono::milliseconds(100);
 
   void on_due(std::uint64_t) { table_.wake(waiting_, &ClientConnection::renew_if_due); }
 

@@ -126,7 +126,7 @@ void ReplicatedTree::resume_queries() {
 
 // ---- leader flags ---------------------------------------------------------------------------------------------
 
-/// In ZooKeeper's metrics each write is a proposal.
+/// Counts each write of a batch as a separate proposal, to match ZooKeeper's metrics.
 void ReplicatedTree::count_proposal(std::uint8_t kind, ByteView request) const {
   std::optional<tree::WriteBatchCommand> batch =
       kind == std::to_underlying(CommandKind::write_batch) ? tree::decode_write_batch(request) : std::nullopt;

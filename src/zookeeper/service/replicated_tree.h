@@ -38,7 +38,7 @@ class ReplicatedTree final : private service::ServiceState {
   /// The statistics, except for those of connections and watches.
   [[nodiscard]] ZnodeStats stats() const;
 
-  /// Counts a reply of the store, whichever node the request came from.
+  /// Updates the commit count for an applied write, regardless of which node proposed it.
   void count_reply(const tree::Reply& reply) {
     additional_commits_ += !reply.is_last && context_.leadership.is_leader() ? 1 : 0;
   }
@@ -56,8 +56,8 @@ class ReplicatedTree final : private service::ServiceState {
   [[nodiscard]] std::optional<Version> first_version_of(std::uint8_t kind, ByteView /*request*/) const override {
     return tree::first_version_of(kind);
   }
-  /// See ClientWrites::is_busy(). A refused write would end the connection: ZooKeeper clients do not expect a "try
-  /// again" error.
+  /// This service applies backpressure itself (ClientWrites::is_busy()). A refused write would close the connection,
+  /// because ZooKeeper clients do not expect a "try again" error.
   [[nodiscard]] bool slows_clients() const override { return true; }
   [[nodiscard]] std::uint64_t decide(std::uint8_t kind, ByteView request) const override;
   void on_group_changed() override;

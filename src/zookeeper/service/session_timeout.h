@@ -17,8 +17,9 @@ namespace quorate::zookeeper {
   return std::clamp(std::chrono::milliseconds(requested_ms), config.min_session_timeout, config.max_session_timeout);
 }
 
-/// How long the leader waits for a client. Clients ping three times per timeout, and the node notifies the leader up to
-/// 100 ms later. If the node fails before that, the client still has its whole timeout to reach another node.
+/// How long after the last renewal the leader expires a session. This exceeds the timeout by one ping interval (a third
+/// of the timeout) plus the 100 ms by which a node may delay a renewal. So even if the node fails before it has renewed
+/// the session, the client still has its whole timeout to reach another node.
 [[nodiscard]] inline std::chrono::milliseconds session_time_to_live(std::int32_t timeout_ms) {
   return std::chrono::milliseconds(timeout_ms) * 4 / 3 + std::chrono::milliseconds(100);
 }

@@ -13,7 +13,7 @@ namespace {
 template <class Visit>
 ZnodeListSlice next_slice(ZnodeListCursor& cursor, std::size_t end, const Visit& visit) {
   constexpr std::size_t kSliceBytes = 256U << 10;
-  constexpr std::size_t kIndexBytes = 8;  // one index costs as much time as copying this many bytes
+  constexpr std::size_t kIndexBytes = 8;  // the cost of visiting one index, as an equivalent number of copied bytes
   constexpr std::size_t kEntryBytes = 128;
   ZnodeListSlice slice{.is_first = cursor.next == 0};
   std::size_t counted = 0;
@@ -55,7 +55,8 @@ ZnodeListSlice list_watches(const WatchTable& watches, const ConnectionTable& ta
   }
   return next_slice(cursor, cursor.table_size, [&](std::size_t bucket, std::vector<ZnodePathReport>& entries) {
     watches.for_each_in(bucket, [&](WatchTable::Watcher watcher, const std::string& path, WatchKinds kinds) {
-      const ClientConnection* const connection = table.find(watcher);  // null: see WatchRemoval
+      // Null if the connection has closed; see WatchRemoval.
+      const ClientConnection* const connection = table.find(watcher);
       if (connection != nullptr && kinds != std::to_underlying(WatchKind::children)) {
         entries.push_back({connection->session(), path});
       }
@@ -63,7 +64,7 @@ ZnodeListSlice list_watches(const WatchTable& watches, const ConnectionTable& ta
   });
 }
 
-/// Walks by node index, because indexes stay the same while the sessions' lists change.
+/// Iterates by node index, because indexes are stable, whereas the per-session lists may change between slices.
 ZnodeListSlice list_ephemerals(const tree::NodeTable& nodes, ZnodeListCursor& cursor) {
   return next_slice(cursor, nodes.end_index(), [&nodes](std::size_t index, std::vector<ZnodePathReport>& entries) {
     const auto node = static_cast<tree::NodeIndex>(index);

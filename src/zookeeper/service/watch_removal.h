@@ -21,7 +21,7 @@ class WatchRemoval {
   WatchRemoval(WatchTable& watches, const env::Clock& clock, env::Loop& loop)
       : watches_(watches), clock_(clock), timer_(loop, Callback<>::to<&WatchRemoval::step>(this)) {}
 
-  /// Removes the first slice at once.
+  /// Starts removing the watcher's watches. The first slice is removed immediately.
   void begin(WatchTable::Watcher watcher) {
     if (!watches_.remove_some(watcher, kSliceWatches)) {
       ended_.push_back(watcher);

@@ -12,7 +12,7 @@ constexpr WatchKinds kStandard = WatchKind::data | WatchKind::children;
 constexpr WatchKinds kRecursive = std::to_underlying(WatchKind::recursive);
 
 std::size_t size_of_watch(ByteView path) {
-  constexpr std::size_t kBesidePath = 100;  // bytes that the tables need for a watch, without its path
+  constexpr std::size_t kBesidePath = 100;  // memory overhead of one watch, excluding its path
   return path.size() + kBesidePath;
 }
 

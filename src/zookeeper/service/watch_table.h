@@ -26,10 +26,10 @@ namespace quorate::zookeeper {
 enum class WatchKind : std::uint8_t {
   data = 1,        ///< standard: set by exists and getData
   children = 2,    ///< standard: set by getChildren
-  persistent = 4,  ///< data and children
-  recursive = 8,   ///< the node and everything below; no children_changed
+  persistent = 4,  ///< persistent: fires for data and child changes
+  recursive = 8,   ///< persistent, for the whole subtree; never reports children_changed
 };
-/// A set of kinds.
+/// A bit mask of WatchKind values.
 using WatchKinds = std::uint8_t;
 [[nodiscard]] constexpr WatchKinds operator|(WatchKind a, WatchKind b) {
   return static_cast<WatchKinds>(std::to_underlying(a) | std::to_underlying(b));
@@ -37,19 +37,19 @@ using WatchKinds = std::uint8_t;
 
 class WatchTable {
  public:
-  /// The number of a connection.
+  /// Identifies a connection by its number in the ConnectionTable.
   using Watcher = std::uint64_t;
   struct Event {
     Watcher watcher = 0;
     tree::EventType type{};
-    ByteView path;        ///< points into the change
-    tree::AclId acl = 0;  ///< a client that may not read this node does not get the event
+    ByteView path;        ///< points into the tree::Change that fired the event
+    tree::AclId acl = 0;  ///< the node's ACL; the event is withheld from clients without read permission
   };
 
   explicit WatchTable(HashKey hash_key) : paths_(0, KeyedHash{hash_key}) {}
 
   void add(Watcher watcher, ByteView path, WatchKind kind);
-  /// Returns the `kinds` that the watcher had at this path.
+  /// Removes the watcher's watches of the given `kinds` at `path`. Returns the kinds that were actually removed.
   WatchKinds remove(Watcher watcher, ByteView path, WatchKinds kinds);
   /// Removes the watches of one connection at up to `max` paths. True if it has none left.
   [[nodiscard]] bool remove_some(Watcher watcher, std::size_t max);
@@ -62,7 +62,8 @@ class WatchTable {
   /// Appends the events of one change, and removes the standard watches that it triggers.
   void fire(const tree::Change& change, std::vector<Event>& events);
 
-  /// A path stays in its bucket until the number of buckets changes.
+  /// The number of hash buckets, for iterating with for_each_in(). A path stays in its bucket until this number
+  /// changes.
   [[nodiscard]] std::size_t buckets() const { return paths_.bucket_count(); }
   /// Calls `visit(watcher, path, kinds)` for each watch in the bucket.
   template <class Visit>
@@ -74,7 +75,7 @@ class WatchTable {
     }
   }
   [[nodiscard]] std::size_t paths() const { return paths_.size(); }
-  [[nodiscard]] std::size_t size() const { return size_; }  ///< pairs of a connection and a path
+  [[nodiscard]] std::size_t size() const { return size_; }  ///< the number of (connection, path) pairs
 
  private:
   struct Watch {

@@ -19,20 +19,20 @@ namespace quorate::zookeeper {
 
 struct ZnodeConfig : service::ServiceConfig {
   env::Entropy* entropy = nullptr;  ///< required; generates the session passwords, which must be unguessable
-  /// Key for hashing names and paths; a server uses a random one, because clients choose the names.
+  /// The key for hashing names and paths. A server uses a random key, so that clients cannot provoke hash collisions.
   HashKey hash_key{};
   /// Clients get a session timeout between these two.
   std::chrono::milliseconds min_session_timeout = std::chrono::seconds(4);
   std::chrono::milliseconds max_session_timeout = std::chrono::seconds(40);
-  /// A client that has no session after this time is disconnected, and tries another server. An election takes less
-  /// time.
+  /// A client whose session is not open after this time is disconnected, and tries another server. This is long enough
+  /// to cover a leader election.
   Duration time_to_connect = std::chrono::seconds(2);
   /// After this time without a leader, the server accepts read-only clients. Duration::max(): never.
   Duration read_only_after = Duration::max();
-  /// Where this server's clients connect, "host:port", for /zookeeper/config. If empty, that node stays as it is.
+  /// This server's client address, "host:port", for /zookeeper/config. If empty, this server never updates that znode.
   std::string client_address{};
-  /// If false, this address is added to /zookeeper/config only if other servers' addresses are listed there. Once that
-  /// node lists any client address, clients such as Curator use only the listed servers.
+  /// If false, `client_address` is added to /zookeeper/config only if other servers' client addresses are listed there.
+  /// Once that znode lists any client address, clients such as Curator use only the listed servers.
   bool announces_client_address = true;
   /// Returns ZooKeeper's server id of the member with this address, for /zookeeper/config. If the function is null or
   /// returns nothing, the member keeps its id or gets a free one.
@@ -51,8 +51,8 @@ struct ZnodeConfig : service::ServiceConfig {
   std::chrono::milliseconds unused_container_time{};  ///< lifetime of a container that never had a child; 0: no limit
   /// Each client read waits for a ReadIndex, as `sync` does, so it sees every previously acknowledged write.
   bool linearizable_reads = false;
-  /// How many consecutive writes to the storage engine the store may skip while the same nodes change repeatedly. The
-  /// changes are in the log, and each record is then written only once.
+  /// How many consecutive writes to the storage engine the store may skip while the same nodes change repeatedly. This
+  /// is safe because the changes are in the log, and it coalesces the updates of a record into one write.
   std::uint32_t max_deferred_saves = 0;
   /// Performs the membership changes of `reconfig`; null if that is disabled.
   service::ClusterMembers* members = nullptr;

@@ -1,5 +1,5 @@
 #pragma once
-// Data about sessions, watches and the tree, for ZooKeeper's four-letter words and the web UI. Values.
+// Value types that describe sessions, watches and the tree, for ZooKeeper's four-letter words and the web UI.
 
 #include <algorithm>
 #include <chrono>
@@ -34,7 +34,8 @@ struct SavedState {
   std::int64_t unix_s = -1;  ///< when it became durable
 };
 
-/// How many clients watched each event. Events without watchers are not counted.
+/// Histograms of the number of watchers that an event triggered, by event type. Events without watchers are not
+/// counted.
 struct WatcherCounts {
   Histogram created{kCountBounds};
   Histogram deleted{kCountBounds};
@@ -55,7 +56,7 @@ struct WatcherCounts {
 struct ZnodeSessionReport {
   std::int64_t id = 0;
   std::int32_t timeout_ms = 0;
-  std::optional<std::chrono::milliseconds> remaining;  ///< time until it expires; only the leader knows it
+  std::optional<std::chrono::milliseconds> remaining;  ///< time until the session expires; set only on the leader
 };
 
 /// A watch, or an ephemeral node.
@@ -64,16 +65,17 @@ struct ZnodePathReport {
   std::string path;
 };
 
-/// The position at which a walk over a table continues. Only the service changes it.
+/// The position at which an incremental listing of watches or ephemeral nodes continues. Only the service changes it.
 struct ZnodeListCursor {
   std::size_t next = 0;
   std::size_t table_size = 0;
 };
 
-/// A few thousand entries of such a walk, unordered. A path appears in only one slice.
+/// One slice of an incremental listing: a few thousand unordered entries. A path appears in only one slice.
 struct ZnodeListSlice {
   std::vector<ZnodePathReport> entries{};
-  bool is_first = true;  ///< also true if the table has grown and the walk restarts: drop earlier slices
+  /// Also true if the table has grown and the listing has restarted. The caller must then discard earlier slices.
+  bool is_first = true;
   bool is_last = true;
 };
 

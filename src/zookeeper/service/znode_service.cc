@@ -83,7 +83,7 @@ class ZnodeServiceImpl final : public ZnodeService, private tree::StoreObserver 
 
   void on_group_changed(std::uint64_t);
   void stop_timers();
-  /// Null if this client must wait for a leader.
+  /// Opens a read-only connection. Returns null if this client cannot be served in read-only mode.
   [[nodiscard]] ZnodeConnection* connect_read_only(const ZnodeConnect& request,
                                                    const std::vector<tree::Identity>& identities, ZnodeClient& client);
   [[nodiscard]] std::string new_password() const;
@@ -185,7 +185,7 @@ ZnodeConnection* ZnodeServiceImpl::connect_read_only(const ZnodeConnect& request
                                  Callback<>::to<&ConnectionTable::release>(&table_, number)));
 }
 
-/// The password is random. ZooKeeper computes it from the session id, which is public.
+/// Generates a random session password. ZooKeeper derives it from the session id instead, which is public.
 std::string ZnodeServiceImpl::new_password() const {
   std::string password;
   while (password.size() < tree::kPasswordBytes) {
@@ -290,7 +290,8 @@ void ZnodeServiceImpl::on_reply(const group::RequestOrigin& origin, tree::Reply 
   }
 }
 
-/// Clients here may have missed events and responses. They reconnect, and their setWatches finds what they missed.
+/// Called when a snapshot has replaced the tree. This node's clients may have missed events and responses, so they are
+/// disconnected. When they reconnect, setWatches delivers the missed events.
 void ZnodeServiceImpl::on_replaced() {
   tree_.engine().on_state_replaced();
   table_.end_all(DisconnectReason::unavailable);

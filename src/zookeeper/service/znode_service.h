@@ -41,8 +41,8 @@ struct ZnodeStats {
   WatcherCounts watchers;  ///< counts the events for this node's clients
   bool is_leader = false;
   bool has_leader = false;
-  bool is_serving = false;    ///< false also while this member catches up and rejects new clients
-  bool is_read_only = false;  ///< accepts clients although it has no leader
+  bool is_serving = false;    ///< has a leader, has caught up, and accepts new clients
+  bool is_read_only = false;  ///< has no leader, but accepts read-only clients
   bool lacks_votes = false;   ///< see NodeGroups::lacks_votes()
 };
 
@@ -82,8 +82,8 @@ class ZnodeService : public service::ReplicatedService {
   [[nodiscard]] virtual ZnodeListSlice list_watches(ZnodeListCursor& cursor) const = 0;
   /// The next slice of the ephemeral nodes of all sessions.
   [[nodiscard]] virtual ZnodeListSlice list_ephemerals(ZnodeListCursor& cursor) const = 0;
-  /// The part of a node that every client may read, whatever its address, with the first `max` children after the
-  /// name `after`. Nothing while a transaction is partly applied; retry in that case.
+  /// Describes a node as an unauthenticated client from any address would see it, with the first `max` children after
+  /// the name `after`. Returns nullopt while a transaction is partly applied; retry in that case.
   [[nodiscard]] virtual std::optional<ZnodeNodeReport> report_node(ByteView path, ByteView after,
                                                                    std::size_t max) const = 0;
 };

@@ -292,7 +292,7 @@ void ZnodeTestClient::on_response(const zookeeper::ZnodeResponse& response) {
   }
 }
 
-/// After a reconnection, a prefix of the pending writes may have been applied.
+/// Checks this client's own znode after a reconnection. Any prefix of its pending writes may have been applied.
 void ZnodeTestClient::on_own_node(const zookeeper::ZnodeResponse& response) {
   if (response.error == zookeeper::tree::ErrorCode::no_node) {
     if (has_own_node_) {
@@ -348,7 +348,8 @@ void ZnodeTestClient::on_pairs(const zookeeper::ZnodeResponse& response) {
   }
 }
 
-/// As in ZooKeeper's clients, only responses advance the last zxid, because other events of this change may be lost.
+/// As in ZooKeeper's clients, an event does not advance the last seen zxid, because other events of the same change may
+/// still be lost. Only responses advance it.
 void ZnodeTestClient::on_event(const zookeeper::ZnodeEvent& event) {
   if (is_deaf_) {
     return;
@@ -374,7 +375,7 @@ void ZnodeTestClient::on_lock_owner(const zookeeper::ZnodeResponse& response) {
   const bool is_own = response.error == zookeeper::tree::ErrorCode::ok &&
                       zookeeper::tree::Stat::read(in).ephemeral_owner == session_.id;
   if (is_own && !has_lock_) {
-    take_lock();  // the response to an earlier request was lost
+    take_lock();  // an earlier create succeeded, but its response was lost
   }
   has_lock_ = is_own;
   knows_lock_ = true;

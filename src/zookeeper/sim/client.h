@@ -22,7 +22,8 @@ namespace quorate::sim {
 /// The combined observations of all clients in a run.
 struct ZnodeHistory {
   std::int64_t newest_zxid = 0;
-  std::map<std::int64_t, std::int64_t> zxid_of_number;  ///< for sequential nodes: the zxid of each number
+  /// The creation zxid of each sequential node, by its sequence number.
+  std::map<std::int64_t, std::int64_t> zxid_of_number;
 };
 
 class ZnodeTestClient final : public zookeeper::ZnodeClient {
@@ -30,7 +31,7 @@ class ZnodeTestClient final : public zookeeper::ZnodeClient {
   struct Dependencies {
     Cluster& cluster;
     ZnodeHistory& history;
-    /// `invariant`: such as "ZK-1".
+    /// Reports a violation. `invariant` is its name, such as "ZK-1".
     std::function<void(std::string_view invariant, const std::string& what)> fail;
     /// Called when the client has acquired the lock.
     std::function<void(const ZnodeTestClient& holder)> on_lock;
@@ -39,7 +40,7 @@ class ZnodeTestClient final : public zookeeper::ZnodeClient {
   ZnodeTestClient(Dependencies deps, std::uint32_t number, Random random);
 
   void start() { wait(Duration()); }
-  /// From now on the client never pauses, and it writes often, even while it has the lock.
+  /// Switches to calm mode: from now on the client never pauses, and it writes often, even while it holds the lock.
   void calm_down();
   /// Closes the connection, and never connects again.
   void stop();
@@ -48,11 +49,13 @@ class ZnodeTestClient final : public zookeeper::ZnodeClient {
 
   [[nodiscard]] bool believes_in_lock() const;
   [[nodiscard]] std::uint32_t number() const { return number_; }
-  [[nodiscard]] std::uint64_t acknowledged() const { return acknowledged_; }  ///< writes to its own node
+  /// The number of acknowledged writes to the client's own znode.
+  [[nodiscard]] std::uint64_t acknowledged() const { return acknowledged_; }
   [[nodiscard]] std::uint64_t completed() const { return completed_; }
   [[nodiscard]] std::uint64_t sessions_lost() const { return sessions_lost_; }
   [[nodiscard]] std::uint64_t events() const { return events_; }
-  [[nodiscard]] std::uint64_t read_only() const { return read_only_; }  ///< responses from read-only servers
+  /// The number of responses received from read-only servers.
+  [[nodiscard]] std::uint64_t read_only() const { return read_only_; }
   [[nodiscard]] std::uint64_t locks() const { return locks_; }
 
   // zookeeper::ZnodeClient
@@ -69,20 +72,20 @@ class ZnodeTestClient final : public zookeeper::ZnodeClient {
     set_own,
     get_own,
     sync,
-    number,  ///< a sequential node
-    pair,    ///< two ephemeral nodes at once
+    number,  ///< creates a sequential node
+    pair,    ///< creates two ephemeral nodes in one multi
     pairs,
     watched,  ///< a request from the ZnodeWatcher
     lock,
     unlock,
     lock_owner,
-    guarded,  ///< a node that no client may write to
+    guarded,  ///< tries to write to a node whose ACL forbids it
     other,
   };
 
   struct Request {
     Purpose what = Purpose::other;
-    std::int64_t newest_zxid = 0;  ///< the newest zxid that any client had seen before
+    std::int64_t newest_zxid = 0;  ///< the highest zxid that any client had seen when the request was sent
   };
 
   void wait(Duration time);
@@ -91,7 +94,7 @@ class ZnodeTestClient final : public zookeeper::ZnodeClient {
   void disconnect();
   void send_request(Purpose what, zookeeper::tree::Operation operation, std::string body);
   void do_something();
-  /// A write whose result depends on the leader flags.
+  /// Sends a write whose result depends on the leader's settings (tree::LeaderFlags).
   void write_by_flags();
   void make_flags_matter();
   void on_own_node(const zookeeper::ZnodeResponse& response);
@@ -117,7 +120,7 @@ class ZnodeTestClient final : public zookeeper::ZnodeClient {
   zookeeper::ZnodeConnection* connection_ = nullptr;
   std::uint32_t node_ = 0;
   bool is_connected_ = false;
-  bool is_deaf_ = false;       ///< the connection is breaking: what the server sends is lost
+  bool is_deaf_ = false;       ///< simulates a failing connection: messages from the server are dropped
   bool is_read_only_ = false;  ///< the server has no leader
   bool is_slow_ = false;       ///< the client has briefly stopped reading responses
   zookeeper::ZnodeSession session_;
@@ -136,7 +139,7 @@ class ZnodeTestClient final : public zookeeper::ZnodeClient {
 
   ZnodeWatcher watcher_;
   bool has_lock_ = false;
-  bool knows_lock_ = false;  ///< false after a reconnection: a response may have been lost, so the client must ask
+  bool knows_lock_ = false;  ///< false after a reconnection, until the client has re-read the lock's owner
   std::uint64_t acknowledged_ = 0;
   std::uint64_t completed_ = 0;
   std::uint64_t sessions_lost_ = 0;

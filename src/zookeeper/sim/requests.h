@@ -18,7 +18,7 @@ inline constexpr std::int32_t kPersistent = 0;
 inline constexpr std::int32_t kEphemeral = 1;
 inline constexpr std::int32_t kEphemeralSequential = 3;
 
-/// `watch`: only for reads that can set one.
+/// Builds a body that consists of a path. Pass `watch` only for reads that have a watch flag.
 [[nodiscard]] std::string path_body(std::string_view path, std::optional<bool> watch = std::nullopt);
 [[nodiscard]] std::string create_body(std::string_view path, std::int32_t mode, std::string_view data = "0",
                                       const zookeeper::tree::Identity& owner = {"world", "anyone"});

@@ -30,8 +30,8 @@ namespace quorate::sim {
 
 class ZnodeWatcher {
  public:
-  /// Returns a random read. Unless `only_reads`, it may also be a watch or a write. on_response() must get its
-  /// response.
+  /// Returns a random request: a read or, unless `only_reads`, possibly a watch operation or a write. The caller must
+  /// pass its response to on_response().
   [[nodiscard]] std::pair<zookeeper::tree::Operation, std::string> next_request(Random& random, bool only_reads);
 
   // These return a description of the violation, or an empty string.
@@ -76,7 +76,7 @@ class ZnodeWatcher {
   [[nodiscard]] bool covers(std::string_view path, Part part) const;
   [[nodiscard]] std::string on_read(const Request& request, const std::optional<zookeeper::tree::Stat>& stat);
   [[nodiscard]] std::string on_removed(const Request& request, bool was_there);
-  /// False if the event contradicts the client's known state.
+  /// Applies a watch event to the client's model of the node. Returns false if the event contradicts that model.
   [[nodiscard]] bool on_change(const std::string& path, Part part, const zookeeper::ZnodeEvent& event);
   /// Like on_change(), for an event that setWatches2 triggered.
   [[nodiscard]] static bool on_missed(Node& node, zookeeper::tree::EventType type);

@@ -15,7 +15,7 @@ constexpr std::string_view kSuper = "super";
 constexpr std::string_view kIp = "ip";
 constexpr std::string_view kDigest = "digest";
 constexpr std::string_view kSasl = "sasl";
-constexpr std::string_view kAuth = "auth";  ///< in a request: all identities of the caller
+constexpr std::string_view kAuth = "auth";  ///< in a request's ACL, stands for all identities of the caller
 constexpr std::size_t kMinEntryBytes = 12;  ///< the smallest encoded entry
 
 bool is_well_formed(const Identity& grantee) {
@@ -31,7 +31,7 @@ bool is_well_formed(const Identity& grantee) {
   return (grantee.scheme == "x509" || grantee.scheme == kSasl) && !grantee.id.empty();
 }
 
-/// "name[/host]@REALM", or any name without a realm.
+/// True if `id` is a valid SASL name: "name[/host]@REALM", or any name without a realm.
 bool is_principal(ByteView id) {
   const std::size_t at = id.find('@');
   return at == ByteView::npos ||
@@ -144,7 +144,8 @@ std::string encode_acl(const Acl& list) {
 
 std::optional<Acl> resolve_acl(const Acl& list, const Caller& caller) {
   Acl resolved;
-  std::set<std::tuple<std::uint32_t, ByteView, ByteView>> known;  // the list may be long
+  // A set, because a linear search for duplicates would be slow on a long list.
+  std::set<std::tuple<std::uint32_t, ByteView, ByteView>> known;
   const auto append_once = [&](std::uint32_t permissions, const Identity& grantee) {
     if (known.emplace(permissions, grantee.scheme, grantee.id).second) {
       resolved.push_back({permissions, grantee});

@@ -39,7 +39,7 @@ inline constexpr AclId kReadOnlyAcl = 1;  ///< grants read permission to everyon
 class AclTable {
  public:
   explicit AclTable(HashKey hash_key = {});
-  /// Each use() needs a release().
+  /// Interns `list`, and takes a reference to it. Each use() needs a matching release().
   [[nodiscard]] AclId use(const Acl& list);
   void use_again(AclId id) { ++lists_[id].users; }
   void release(AclId id);
@@ -56,7 +56,7 @@ class AclTable {
     std::uint64_t users = 0;
   };
   std::vector<Shared> lists_;
-  std::unordered_map<std::string, AclId, KeyedHash> ids_;  ///< by encode_acl()
+  std::unordered_map<std::string, AclId, KeyedHash> ids_;  ///< keyed by the result of encode_acl()
   std::vector<AclId> unused_;  ///< lists whose use count reached 0; they may have been reused since
   std::vector<AclId> free_;
 };
@@ -66,13 +66,13 @@ class Caller {
  public:
   /// `identities`: see encode(). It must outlive this object.
   explicit Caller(ByteView identities, bool skips_checks = false) : encoded_(identities), skips_checks_(skips_checks) {}
-  /// A jute vector of Id records.
+  /// Encodes the identities as a jute vector of Id records.
   [[nodiscard]] static std::string encode(const std::vector<Identity>& identities);
 
   [[nodiscard]] const std::vector<Identity>& identities() const;
   [[nodiscard]] bool may(Permission permission, const Acl& list) const;
-  /// Checks a list in `table`. Caches the result, because one request may check thousands of nodes. This Caller
-  /// therefore must not be used after the table's next sweep().
+  /// Checks the permission against the ACL `list` of `table`. The result is cached by id, because one request may check
+  /// thousands of nodes. This Caller therefore must not be used after the table's next sweep().
   [[nodiscard]] bool may(Permission permission, AclId list, const AclTable& table) const;
   [[nodiscard]] ByteView encoded() const { return encoded_; }
   [[nodiscard]] bool skips_checks() const { return skips_checks_; }
@@ -100,13 +100,14 @@ class Caller {
 /// Returns the form of `list` that is stored: duplicates are removed, and "auth" is replaced by the caller's
 /// identities. An empty result means ErrorCode::invalid_acl.
 [[nodiscard]] std::optional<Acl> resolve_acl(const Acl& list, const Caller& caller);
-/// The size of the resolved list, including duplicates. Stops counting above `max`. `list`: see encode_acl().
+/// The size that `list` would have after resolve_acl(), without removing duplicates. Stops counting once it exceeds
+/// `max`. `list` is encoded as by encode_acl().
 [[nodiscard]] std::size_t resolved_bytes(ByteView list, const Caller& caller, std::size_t max);
 /// True if the list has a malformed Kerberos principal or certificate subject. resolve_acl() accepts such names,
 /// because existing logs contain them. `list`: see encode_acl().
 [[nodiscard]] bool has_malformed_name(ByteView list);
 
-/// The list as a caller without `admin` may see it: without password hashes.
+/// Returns the ACL without password hashes, for a caller that lacks the `admin` permission.
 [[nodiscard]] Acl hide_passwords(Acl list);
 
 }  // namespace quorate::zookeeper::tree

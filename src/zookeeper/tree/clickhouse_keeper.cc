@@ -5,9 +5,10 @@
 namespace quorate::zookeeper::tree {
 namespace {
 
-/// The highest bit of the first byte is the first feature. Supported: filtered lists, multiRead, the checks, create if
-/// not exists, recursive deletion, persistent watches, create2, deletion if exists, lists with data, recursive lists.
-/// Not advertised: watches inside multiRead, TTL nodes (they may be disabled), the request size limit.
+/// The content of /keeper/feature_flags: a bit set that starts at the highest bit of the first byte. Supported:
+/// filtered lists, multiRead, the checks, create if not exists, recursive deletion, persistent watches, create2,
+/// deletion if exists, lists with data, recursive lists. Not advertised: watches inside multiRead, TTL nodes (they may
+/// be disabled), the request size limit.
 constexpr std::string_view kFeatures = "\xFB\xF0";
 
 /// Lists the full paths of all descendants, breadth first. Skips unreadable nodes and their subtrees.

@@ -1,8 +1,8 @@
 #pragma once
-// The commands of the znode store, after the header of group/state_machine/command.h. docs/internals/formats/znode.md
-// describes the format.
+// The commands of the znode store. In the log, each follows the header of group/state_machine/command.h.
+// docs/internals/formats/znode.md describes the format.
 //
-// Views point into the decoded bytes. Values.
+// These are value types. Their views point into the bytes that they were decoded from.
 
 #include <cstdint>
 #include <optional>
@@ -15,15 +15,16 @@
 
 namespace quorate::zookeeper::tree {
 
-/// An operation added in a later version needs a new kind: an older binary applies an unknown operation as an error,
-/// but stops at an unknown kind.
+/// An operation added in a later version needs a new command kind. An older binary would treat an unknown operation as
+/// a failed request and diverge, whereas it stops at an unknown kind.
 enum class CommandKind : std::uint8_t {
   connect = 1,  ///< opens a session, or resumes it on another connection
   write = 2,    ///< a client's request
   expire = 3,   ///< expires a session; valid only in the term of the leader that proposed it
   tool = 4,     ///< an internal or tool request: it has no session and all permissions
   // since kNextVersion
-  next_version_mark = 5,  ///< empty, consumes a zxid; represents the next version's commands in upgrade tests
+  /// A placeholder for the next version's commands in upgrade tests. It is empty, and only consumes a zxid.
+  next_version_mark = 5,
   // since version 2
   write_batch = 6,  ///< several writes from one client
 };
@@ -58,13 +59,13 @@ struct WriteCommand {
   std::int64_t session = 0;
   std::uint64_t connect_index = 0;
   std::uint64_t sequence = 0;
-  ByteView identities;  ///< Caller::encode()
+  ByteView identities;  ///< encoded by Caller::encode()
   std::int32_t operation = 0;
   ByteView body;
 };
 
-/// Writes with consecutive sequence numbers. It has the same effects and replies as one WriteCommand for each of them
-/// (docs/internals/decisions/write-batches.md).
+/// Several writes with consecutive sequence numbers. The batch has the same effects and replies as one WriteCommand per
+/// write (docs/internals/decisions/write-batches.md).
 struct WriteBatchCommand {
   std::int64_t session = 0;
   std::uint64_t connect_index = 0;
@@ -81,7 +82,7 @@ void append_write(codec::Writer& writes, std::int32_t operation, ByteView body);
 
 struct ExpireCommand {
   std::int64_t session = 0;
-  std::uint64_t connect_index = 0;  ///< if the session has a later connect index, the client has reconnected
+  std::uint64_t connect_index = 0;  ///< detects a reconnection, which gives the session a later connect index
 };
 
 /// A request without a client session, from ZnodeService::propose() or read(). ACLs are not checked.
@@ -103,7 +104,8 @@ struct ToolCommand {
 [[nodiscard]] std::optional<ExpireCommand> decode_expire(ByteView bytes);
 [[nodiscard]] std::optional<ToolCommand> decode_tool(ByteView bytes);
 
-/// group::CommandHeader::decided of `write`, `write_batch` and `tool`: the leader's settings.
+/// The leader's settings, which it stores in group::CommandHeader::decided of `write`, `write_batch` and `tool`
+/// commands.
 enum class LeaderFlags : std::uint8_t { allows_ttl = 1, enforces_quota = 2, skips_acl = 4 };
 
 }  // namespace quorate::zookeeper::tree

@@ -84,7 +84,7 @@ void FrozenReaders::before_change(const NodeTable& nodes, NodeIndex node) {
   save(FrozenNodes::Part::child_contents, nodes.at(node).parent, node);
 }
 
-/// Also saves the node's predecessor in each list, because it gets a new successor.
+/// Also saves the node's predecessor in the sibling and owner lists, because the removal changes its `next` link.
 void FrozenReaders::before_removal(const NodeTable& nodes, NodeIndex node) {
   const Node& place = nodes.at(node);
   before_change(nodes, node);

@@ -50,9 +50,10 @@ class FrozenNodes {
 
   /// Freezes a part in its current state. Must not be called inside a transaction. `id`: the node or the session.
   void freeze(Part part, std::int64_t id);
-  /// Counts the owner's memory against the limit.
+  /// Counts `bytes` of memory that the owning LongResponse uses against the shared memory limit.
   void charge(std::size_t bytes);
-  /// True if too much has changed, or a snapshot has replaced the tree. The view must not be read after that.
+  /// True if the view was invalidated, because its saved values exceeded the memory limit or a snapshot replaced the
+  /// tree. The view must not be read after that.
   [[nodiscard]] bool is_lost() const { return is_lost_ || (!keys_.empty() && readers_.expired()); }
 
   [[nodiscard]] Link child(NodeIndex node) const;
@@ -75,7 +76,7 @@ class FrozenNodes {
     bool is_readable = false;
   };
 
-  /// Only the first call for a node has an effect.
+  /// Saves the node's current values before the tree changes them. Only the first call for a node has an effect.
   void save(Part part, NodeIndex node);
 
   const Tree& tree_;
@@ -95,11 +96,12 @@ class FrozenNodes {
 class FrozenReaders {
  public:
   static constexpr std::size_t kMaxBytes = 256U << 20;
-  static constexpr std::size_t kFewBytes = 1U << 20;  ///< smaller readers are invalidated only above kMaxBytesOfAll
+  /// Readers below this size are invalidated only if the total exceeds kMaxBytesOfAll.
+  static constexpr std::size_t kFewBytes = 1U << 20;
   static constexpr std::size_t kMaxBytesOfAll = kMaxBytes + kMaxBytes / 4;
 
   [[nodiscard]] bool empty() const { return by_part_.empty(); }
-  /// The stat, the data or the ACL of the node is about to change.
+  /// Call it just before the node's stat, data or ACL changes.
   void before_change(const NodeTable& nodes, NodeIndex node);
   void before_removal(const NodeTable& nodes, NodeIndex node);
 

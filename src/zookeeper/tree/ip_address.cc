@@ -31,7 +31,7 @@ bool append_v4(ByteView text, std::vector<std::uint8_t>& bytes) {
   return true;
 }
 
-/// Groups of an IPv6 address that are separated by single colons.
+/// Parses the colon-separated groups of an IPv6 address (without "::"), and appends their bytes.
 bool append_groups(ByteView text, std::vector<std::uint8_t>& bytes) {
   while (!text.empty()) {
     const std::size_t colon = text.find(':');
@@ -50,14 +50,14 @@ bool append_groups(ByteView text, std::vector<std::uint8_t>& bytes) {
   return true;
 }
 
-/// 4 or 16 bytes; empty: malformed.
+/// Parses an IPv4 or IPv6 address into 4 or 16 bytes. Returns an empty vector if it is malformed.
 std::vector<std::uint8_t> parse(ByteView text) {
   std::vector<std::uint8_t> bytes;
   if (!text.contains(':')) {
     return append_v4(text, bytes) ? bytes : std::vector<std::uint8_t>();
   }
   constexpr std::size_t kBytes = 16;
-  text = text.substr(0, text.find('%'));  // the interface of a link-local address
+  text = text.substr(0, text.find('%'));  // strips the zone id of a link-local address
   const std::size_t gap = text.find("::");
   if (!append_groups(text.substr(0, gap), bytes)) {
     return {};

@@ -27,7 +27,7 @@ class JuteReader {
   explicit JuteReader(ByteView bytes) : bytes_(bytes) {}
 
   [[nodiscard]] bool ok() const { return ok_; }
-  /// A record may lack its last fields (from an older client) or have extra fields (from a newer one).
+  /// True if all bytes have been read. An older client may omit a record's last fields, and a newer one may add fields.
   [[nodiscard]] bool at_end() const { return bytes_.empty(); }
   [[nodiscard]] std::size_t remaining() const { return bytes_.size(); }
   /// The bytes that have not been read yet.
@@ -42,7 +42,7 @@ class JuteReader {
   [[nodiscard]] bool boolean() { return byte() != 0; }
   [[nodiscard]] std::int32_t int32() { return static_cast<std::int32_t>(fixed<std::uint32_t>()); }
   [[nodiscard]] std::int64_t int64() { return static_cast<std::int64_t>(fixed<std::uint64_t>()); }
-  /// Null and empty are different values.
+  /// Reads a byte buffer. Returns nullopt for null, which differs from an empty buffer.
   [[nodiscard]] std::optional<ByteView> buffer() {
     const std::int32_t size = int32();
     if (!ok_ || size == -1) {
@@ -54,7 +54,7 @@ class JuteReader {
     }
     return take(static_cast<std::size_t>(size));
   }
-  /// Null reads as empty: no request field distinguishes them.
+  /// Reads a string. Null is read as empty, because no request field distinguishes the two.
   [[nodiscard]] ByteView string() { return buffer().value_or(ByteView()); }
   /// The count of a vector whose elements take at least `min_element_bytes` each. Null reads as 0.
   [[nodiscard]] std::size_t count(std::size_t min_element_bytes) {

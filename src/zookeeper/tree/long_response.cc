@@ -7,9 +7,10 @@
 namespace quorate::zookeeper::tree {
 namespace {
 
-// One list may contain every node of the tree. A multiRead must not request such a list many times.
+// Limits the nodes that one response may visit. A single list may cover the whole tree, but a multiRead must not be
+// able to request such a list many times.
 constexpr std::uint64_t kVisitsOfAnyResponse = 1'000'000;
-constexpr std::uint64_t kWalksOfOneList = 4;  // for permissions, names, data and stats
+constexpr std::uint64_t kWalksOfOneList = 4;  // one pass each for permissions, names, data and stats
 
 }  // namespace
 
@@ -26,7 +27,7 @@ void LongResponse::freeze() {
                   : gap.kind == Gap::Kind::paths ? Part::owned_paths
                                                  : Part::child_names,
                   gap.id);
-    if (gap.kind == Gap::Kind::check) {  // a check precedes each list that needs more than names
+    if (gap.kind == Gap::Kind::check) {  // every list that reads more than the children's names has a check gap
       nodes_.freeze(Part::child_contents, gap.id);
     }
   }

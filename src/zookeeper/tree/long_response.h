@@ -51,7 +51,7 @@ class LongResponse {
   /// Writes the next slice. True at the end of the response.
   [[nodiscard]] bool walk(JuteWriter& out);
   void begin_gap(JuteWriter& out);
-  /// Writes next_ if it belongs to the list, and advances to its successor. Returns the bytes examined.
+  /// Writes the node next_ if it belongs in the gap's list, and advances next_. Returns the number of bytes examined.
   [[nodiscard]] std::size_t visit(Gap& gap, const Caller& caller, JuteWriter& out);
   void end_gap(JuteWriter& out);
 
@@ -62,7 +62,7 @@ class LongResponse {
   // The position of the walk.
   std::size_t offset_ = 0;  ///< position in bytes_
   std::size_t gap_ = 0;
-  std::optional<NodeIndex> next_;  ///< the next node in that gap; none before the gap begins
+  std::optional<NodeIndex> next_;  ///< the next node of the current gap; unset before the gap has begun
 
   bool is_measured_ = false;
   ErrorCode error_ = ErrorCode::ok;

@@ -8,7 +8,8 @@
 namespace quorate::zookeeper::tree {
 namespace {
 
-/// Takes one code point from the front of `text`. Returns a forbidden one if the bytes are not UTF-8.
+/// Removes one code point from the front of `text`, and returns it. For invalid UTF-8, returns a code point that is
+/// forbidden in paths.
 inline std::uint32_t take_code_point(ByteView& text) {
   const auto first = static_cast<unsigned char>(text.front());
   text.remove_prefix(1);

@@ -1,7 +1,7 @@
 #pragma once
 // The constants of ZooKeeper's client protocol, and the records that more than one folder needs.
 //
-// Source: ZooKeeper 3.9's KeeperException, ZooDefs and WatcherEvent. Values.
+// Source: ZooKeeper 3.9's KeeperException, ZooDefs and WatcherEvent. Value types.
 
 #include <cstdint>
 #include <string>

@@ -1,8 +1,8 @@
 #pragma once
-// Quotas of subtrees. Their limits are ordinary nodes below /zookeeper/quota.
+// Quotas of subtrees. Their limits are stored in ordinary nodes below /zookeeper/quota.
 //
-// Invariant: a quota counts its whole subtree, so that the count is the same after a restart. Only the nearest quota is
-// enforced for a node.
+// Invariant: a quota's usage covers its whole subtree, so that recounting after a restart gives the same result. For a
+// given node, only the nearest quota is enforced.
 // Owned by the tree, which notifies it of every change.
 
 #include <cstdint>

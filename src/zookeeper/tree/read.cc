@@ -14,7 +14,8 @@
 namespace quorate::zookeeper::tree {
 namespace {
 
-/// How much more a request may copy immediately. Anything beyond that becomes a gap.
+/// How many more names and bytes a read may copy immediately. Anything beyond that is left as a Gap for a LongResponse
+/// to fill.
 struct Budget {
   std::size_t names = 8192;
   std::size_t bytes = 1U << 20;
@@ -105,7 +106,8 @@ bool has_watch(Operation operation) {
          operation == Operation::list_with_data;
 }
 
-/// ZooKeeper allows only two of these operations in a multiRead. ClickHouse Keeper allows all of them.
+/// True for the operations that ClickHouse Keeper allows in a multiRead. ZooKeeper itself allows only getData and
+/// getChildren.
 bool is_allowed_in_multi_read(Operation operation) {
   return has_watch(operation) || operation == Operation::list_recursive;
 }
@@ -208,7 +210,7 @@ ReadResult read_multi(const Tree& tree, ByteView body, const Caller& caller, std
     const ByteView rest = in.rest();
     static_cast<void>(in.string());
     if (has_watch(operation)) {
-      static_cast<void>(in.boolean());  // a watch is never set
+      static_cast<void>(in.boolean());  // skip the watch flag, because a multiRead never sets watches
     }
     if (is_keeper_list(operation)) {
       static_cast<void>(KeeperList::read(operation, in));

@@ -28,7 +28,7 @@ struct Gap {
   static constexpr std::size_t kBytes = 256;  ///< memory for one gap, including its entries in tables
   enum class Kind : std::uint8_t {
     data,   ///< the data of one node
-    names,  ///< this kind and the next two are vectors with one element for each child
+    names,  ///< a vector with one element per child, like the next two kinds
     stats,
     child_data,
     paths,  ///< a vector of the session's ephemeral paths that start with `text`
@@ -40,7 +40,7 @@ struct Gap {
   std::size_t at = 0;                  ///< offset in the body
   std::int64_t id = 0;                 ///< the node, the parent or the session
   NodeIndex first = kNoNode;           ///< the first of the gap's nodes
-  std::optional<bool> is_ephemeral{};  ///< lists only ephemeral (true) or only other (false) children; none: all
+  std::optional<bool> is_ephemeral{};  ///< child filter; true: ephemeral only, false: non-ephemeral only, unset: all
   std::string text{};
   std::size_t checked_bytes = 0;  ///< length of the checked part, starting at `at`
   std::size_t checked_gaps = 0;   ///< how many of the following gaps are in the checked part
@@ -55,8 +55,8 @@ struct ReadResult {
   ByteView path{};     ///< points into the request
   bool wants_watch = false;
   std::uint64_t visited = 0;                  ///< nodes that were visited but are not in the body
-  std::vector<Gap> gaps{};                    ///< in `body`; none in a result of execute_read()
-  std::shared_ptr<LongResponse> long_body{};  ///< replaces `body`; it may still fail with an error
+  std::vector<Gap> gaps{};                    ///< the gaps in `body`; execute_read() always returns this empty
+  std::shared_ptr<LongResponse> long_body{};  ///< if set, used instead of `body`; it may still fail with an error
 };
 
 /// How a multiRead reports a failed read. ZooKeeper clients expect an error record. ClickHouse expects the header of
@@ -66,7 +66,7 @@ enum class ReadErrors : std::uint8_t { as_zookeeper, as_keeper };
 /// True for the operations that execute_read() supports.
 [[nodiscard]] bool is_read(std::int32_t operation);
 
-/// Must not be called inside a transaction.
+/// Executes a read request, given its wire `body`. Must not be called while a transaction is partly applied.
 [[nodiscard]] ReadResult execute_read(const Tree& tree, Operation operation, ByteView body, const Caller& caller,
                                       std::int64_t session, ReadErrors errors = ReadErrors::as_zookeeper);
 

@@ -31,7 +31,7 @@ bool knows_format(codec::Reader& in, codec::UnknownField* unknown) {
 void write_signed(codec::Writer& out, std::int64_t value) { out.varint(codec::zigzag(value)); }
 std::int64_t read_signed(codec::Reader& in) { return codec::unzigzag(in.varint()); }
 
-// These wrap around, because an imported node may have arbitrary values.
+// The next two functions use wrapping arithmetic, because an imported node may have arbitrary values.
 void write_difference(codec::Writer& out, std::int64_t value, std::int64_t base) {
   write_signed(out, static_cast<std::int64_t>(static_cast<std::uint64_t>(value) - static_cast<std::uint64_t>(base)));
 }

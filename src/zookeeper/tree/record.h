@@ -1,7 +1,7 @@
 #pragma once
 // The records of the znode store. docs/internals/formats/znode.md describes their format.
 //
-// A key is the record kind followed by a path or a session id. Parents sort before their children. Values.
+// A key is the record kind followed by a path or a session id. Parents sort before their children. Value types.
 
 #include <array>
 #include <cstdint>
@@ -23,8 +23,8 @@ namespace quorate::zookeeper::tree {
 enum class RecordKind : char { state = 1, node = 2, children = 3, session = 4 };
 
 struct Session {
-  std::uint64_t connect_index = 0;  ///< log index of its last connect command
-  std::uint64_t sequence = 0;       ///< sequence number of the last write applied since then
+  std::uint64_t connect_index = 0;  ///< log index of the session's latest connect command
+  std::uint64_t sequence = 0;       ///< sequence number of the last write applied since that connect
   std::int32_t timeout_ms = 0;
   std::array<char, kPasswordBytes> password{};
   friend bool operator==(const Session&, const Session&) = default;
@@ -38,7 +38,8 @@ struct StateRecord {
 /// `space`: see group::RecordSpace::first().
 [[nodiscard]] Buffer record_key(const Buffer& space, RecordKind kind, ByteView name);
 [[nodiscard]] std::string session_key(std::int64_t id);
-[[nodiscard]] std::optional<std::int64_t> session_of(ByteView key);  ///< `key`: without the kind
+/// Decodes a session id. `key` must not include the record kind.
+[[nodiscard]] std::optional<std::int64_t> session_of(ByteView key);
 
 [[nodiscard]] std::string encode(const StateRecord& state);
 [[nodiscard]] std::string encode(const NodeImage& image, const AclTable& acl);

@@ -63,8 +63,8 @@ class Replay {
     if (const NodeIndex node = tree_.nodes().find(path); node == kNoNode) {
       static_cast<void>(tree_.create(parent, path, data, tree_.acls().use(acl), owner, stamp_));
     } else if (tree_.nodes().history(node).czxid == stamp_.zxid) {
-      // A snapshot may contain the node without its ACL. If the list changed later, later transactions set it
-      // again.
+      // The node is already in the fuzzy snapshot, but its ACL may be missing, so set it. If the ACL changed
+      // afterwards, later transactions set it again.
       const std::int32_t version = tree_.image(node).aversion;
       tree_.set_acl(node, tree_.acls().use(acl));
       tree_.set_aversion(node, version);
@@ -80,7 +80,8 @@ class Replay {
     }
     const ChildrenImage before = tree_.children(parent);
     if (const NodeIndex node = tree_.nodes().find(path); node != kNoNode) {
-      // The node has children if the snapshot has a later node of this name. Later transactions create them again.
+      // The fuzzy snapshot may contain a later node with the same path, which may have children. Delete the whole
+      // subtree; later transactions create it again.
       std::vector<NodeIndex> below{node};
       for (std::size_t i = 0; i < below.size(); ++i) {
         for (NodeIndex child = tree_.nodes().extra(below[i]).first_child; child != kNoNode;
@@ -131,7 +132,8 @@ class Replay {
     });
   }
 
-  /// Before ZooKeeper 3.6, this transaction does not list the session's ephemeral nodes.
+  /// Deletes the session's ephemeral nodes. Before ZooKeeper 3.6, the transaction does not list them, so they are also
+  /// looked up in the tree.
   void close_session(JuteReader& in) {
     for (std::size_t left = in.count(4); left > 0; --left) {
       erase(in.string());

@@ -37,8 +37,9 @@ struct LoggedDigest {
 /// Returns nothing if the input is malformed.
 [[nodiscard]] std::optional<Transaction> decode_transaction(ByteView bytes);
 
-/// The caller must track sessions: see opened_timeout_ms(). Returns false if the transaction is malformed, or has a
-/// type that ZooKeeper 3.9 does not know. The tree is then unusable. `digest` is set if the transaction has one.
+/// Applies one transaction to the tree. The caller must track sessions: see opened_timeout_ms(). Returns false if the
+/// transaction is malformed, or has a type that ZooKeeper 3.9 does not define. The tree is then unusable. `digest` is
+/// set if the transaction carries a digest.
 [[nodiscard]] bool replay(Tree& tree, const Transaction& transaction, std::optional<LoggedDigest>& digest);
 
 /// The timeout in the body of a kCreateSession.

@@ -28,7 +28,7 @@ class ReplyWriter {
   [[nodiscard]] Buffer finish() {
     const ByteView body = writer_->view();
     if (body.size() > kShortBytes) {
-      return Buffer::adopt(writer_->take());  // so a short body never keeps a large block alive
+      return Buffer::adopt(writer_->take());  // give a large buffer away, so that later short bodies do not pin it
     }
     return body.empty() ? Buffer() : Buffer::share({writer_, body.data()}, body);
   }

@@ -1,7 +1,7 @@
 #pragma once
 // A node's Stat, as clients see it.
 //
-// A value.
+// A value type.
 
 #include <cstdint>
 

@@ -99,8 +99,9 @@ std::int64_t Store::take_zxid(Term term) {
 }
 
 std::int64_t Store::new_session(const EntryId& id, NodeId origin) const {
-  // As in ZooKeeper, the highest byte identifies the server. It never equals the byte that marks containers and TTL
-  // nodes. A log index is unique, but imported sessions may already have the same id.
+  // As in ZooKeeper, the highest byte of a session id identifies the server. It never equals the byte that marks
+  // containers and TTL nodes. The low bits are the log index, which is unique, but an imported session may already have
+  // the resulting id.
   constexpr int kServerShift = 56;
   constexpr std::uint64_t kServers = 127;
   auto session = static_cast<std::int64_t>((origin.value() % kServers + 1) << kServerShift | id.index.value());
@@ -292,7 +293,8 @@ bool Store::defer_step() {
   return is_busy && unsaved_.is_repetitive() && ++deferred_saves_ <= max_deferred_saves_;
 }
 
-/// Only steps whose entries are durable in the log are collected. A step that ends now usually waits for a later call.
+/// Collects a step (see unsaved_records.h) only once all its entries are durable in the log. A step that this call ends
+/// is therefore usually collected by a later call.
 LogIndex Store::collect(LogIndex durable, env::RecordBatch& batch) {
   if (!unsaved_.has_step() && step_end_ < live_->index && !is_applying() && !defer_step()) {
     end_step();

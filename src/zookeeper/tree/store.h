@@ -54,15 +54,15 @@ class StoreObserver {
 
   /// The changes of one zxid. Their ACL ids are valid during the call.
   virtual void on_changes(std::int64_t zxid, std::span<const Change> changes) = 0;
-  /// A change has made a subtree exceed its soft quota.
+  /// Called when a change has made a subtree exceed its soft quota.
   virtual void on_quota_exceeded(const ExceededQuota& /*quota*/) {}
-  /// A session was opened, or resumed on another connection.
+  /// Called when a session is opened, or resumed on another connection.
   virtual void on_session_connected(std::int64_t id, const Session& session) = 0;
   virtual void on_session_ended(std::int64_t id) = 0;
   virtual void on_reply(const group::RequestOrigin& origin, Reply reply) = 0;
-  /// A snapshot replaced the state.
+  /// Called after a snapshot has replaced the whole state.
   virtual void on_replaced() = 0;
-  /// The state up to this zxid is durable in the storage engine. Not called inside apply().
+  /// Called when the state up to this zxid has become durable in the storage engine. Not called inside apply().
   virtual void on_saved(std::int64_t /*zxid*/) {}
 };
 
@@ -104,7 +104,7 @@ class Store final : public group::StateMachine {
     explicit State(HashKey hash_key) : tree(hash_key) {}
     Tree tree;
     std::map<std::int64_t, Session> sessions;
-    /// In `sessions`; avoids repeated lookups in a batch.
+    /// Caches the entry of `sessions` for the most recent writer, to avoid repeated lookups in a batch.
     std::pair<const std::int64_t, Session>* last_writer = nullptr;
     std::int64_t zxid = 0;
     LogIndex index;
@@ -124,7 +124,7 @@ class Store final : public group::StateMachine {
     WriteBatchCommand rest;
   };
 
-  /// Applies the next transaction of the entry. For one that closes a session, it only sets closing_.
+  /// Applies the next transaction of the entry. If that transaction closes a session, this only sets closing_.
   void begin_transaction(const Buffer& bytes, const EntryId& id, group::Work& work);
   void begin(const Buffer& bytes, const EntryId& id);
   void connect(const group::Command& command, const EntryId& id);
@@ -138,7 +138,7 @@ class Store final : public group::StateMachine {
   /// Changes the tree, and returns the reply.
   [[nodiscard]] Reply change(Operation operation, ByteView body, const Caller& caller, std::int64_t session,
                              const group::CommandHeader& header, const EntryId& id);
-  /// Returns false if nodes remain.
+  /// Deletes ephemeral nodes of the closing session until `work` is used up. Returns false if some remain.
   [[nodiscard]] bool erase_ephemerals(group::Work& work);
   void finish_closing_session();
   [[nodiscard]] std::int64_t new_session(const EntryId& id, NodeId origin) const;
@@ -169,9 +169,9 @@ class Store final : public group::StateMachine {
   std::uint64_t additional_writes_ = 0;
   ReplyWriter replies_;
   UnsavedRecords unsaved_;
-  LogIndex step_end_;                    ///< log index of the last step in unsaved_
+  LogIndex step_end_;                    ///< log index at which the last step in unsaved_ ended
   std::uint32_t deferred_saves_ = 0;     ///< how often collect() has deferred the open step
-  LogIndex deferred_at_;                 ///< the applied index at the last such attempt
+  LogIndex deferred_at_;                 ///< the applied index at the last call of defer_step()
   LogIndex collected_;                   ///< log index of the last step passed to the storage engine
   std::deque<StateRecord> unconfirmed_;  ///< the final states of collected steps that may not be durable yet
 };

@@ -9,7 +9,7 @@
 namespace quorate::zookeeper::tree {
 namespace {
 
-/// All containers share one list, and all TTL nodes share another.
+/// Maps an owner to the key of its list of owned nodes. All containers share one list, and all TTL nodes share another.
 std::int64_t list_of(std::int64_t owner) {
   return (owner & Tree::kTimeToLive) == Tree::kTimeToLive ? Tree::kTimeToLive : owner;
 }
@@ -51,7 +51,8 @@ Stat Tree::stat(NodeIndex index) const {
           .ctime_ms = history.ctime_ms,
           .mtime_ms = history.mtime_ms,
           .version = history.version,
-          // This is creations plus deletions. Only creations are stored, because they number the sequential names.
+          // cversion counts child creations plus deletions. Only creations are stored, because sequential names are
+          // numbered by them.
           .cversion = static_cast<std::int32_t>(2 * extra.created_children - extra.child_count),
           .aversion = extra.aversion,
           .ephemeral_owner = is_session(extra.owner) ? extra.owner : 0,
@@ -86,7 +87,7 @@ std::uint64_t Tree::count_below(NodeIndex node) const {
     left.pop_back();
     count += extra.child_count;
     for (NodeIndex child = extra.first_child; child != kNoNode; child = nodes_.at(child).next) {
-      if (nodes_.at(child).extra != 0) {  // the others have no children
+      if (nodes_.at(child).extra != 0) {  // a node without a NodeExtra has no children
         left.push_back(child);
       }
     }
@@ -284,7 +285,7 @@ void Tree::unlink(NodeIndex node, ByteView path) {
   if (const ByteView target = Quotas::target_of_limits(path); !target.empty()) {
     quotas_.remove(target);
     if (const NodeIndex usage = nodes_.find(Quotas::usage_path(target)); usage != kNoNode) {
-      // The usage node's text no longer changes, so it must be saved now.
+      // With the quota gone, the usage node's data is no longer recomputed, so its last value must be saved now.
       note(Change::Kind::data_set, usage, Quotas::usage_path(target));
     }
   }
@@ -367,7 +368,7 @@ void Tree::update(const std::string& target, Quotas::Quota& quota, const Quotas:
 }
 
 void Tree::show_usage(ByteView target, const Usage& usage) {
-  // Not a change for clients: the stat stays as it is, and no watch fires.
+  // This update is invisible as a change: the node's stat stays the same, and no watch fires.
   if (const NodeIndex node = nodes_.find(Quotas::usage_path(target)); node != kNoNode) {
     before_change(node);
     nodes_.change(node, nodes_.history(node), Quotas::usage_text(usage));
@@ -423,7 +424,7 @@ bool Tree::restore(ByteView path, const NodeImage& image) {
     static_cast<void>(link(parent, path, image, image.data));
     return true;
   }
-  // The node exists already, so it is one of the permanent nodes.
+  // The node already exists, so it is one of the built-in nodes.
   acls_.release(std::exchange(nodes_.at(node).acl, image.acl));
   nodes_.mutable_extra(node).aversion = image.aversion;
   nodes_.change(node, history_of(image), image.data);

@@ -36,7 +36,7 @@ struct Change {
   enum class Kind : std::uint8_t { created, erased, data_set, acl_set };
   Kind kind = Kind::created;
   std::string path;
-  NodeIndex node = kNoNode;  ///< a later change of the same multi may have deleted it
+  NodeIndex node = kNoNode;  ///< may be stale: a later operation of the same multi may have deleted the node
   AclId acl = kOpenAcl;
   bool had_children = false;  ///< only for an erased node
   // The next two fields are only for created and erased nodes.
@@ -66,9 +66,9 @@ struct ChildrenImage {
 
 class Tree {
  public:
-  // Owners that are not sessions (ZooKeeper's EphemeralType).
+  // Special owner values that are not session ids (ZooKeeper's EphemeralType).
   static constexpr std::int64_t kContainer = INT64_MIN;
-  /// The low bits of such an owner hold the time to live in milliseconds.
+  /// The owner value of a TTL node. Its low bits hold the time to live in milliseconds.
   static constexpr std::int64_t kTimeToLive = static_cast<std::int64_t>(0xFF00000000000000ULL);
   static constexpr std::int64_t kMaxTimeToLive = (std::int64_t{1} << 40) - 1;
   [[nodiscard]] static bool is_session(std::int64_t owner);
@@ -97,7 +97,7 @@ class Tree {
   [[nodiscard]] const Quotas& quotas() const { return quotas_; }
   /// Quotas that have exceeded a soft limit since the last finish().
   [[nodiscard]] std::span<const ExceededQuota> exceeded_quotas() const { return exceeded_quotas_; }
-  /// The number of nodes counted for new quotas since the last finish().
+  /// The number of nodes visited to compute the initial usage of new quotas, since the last finish().
   [[nodiscard]] std::uint64_t counted() const { return counted_; }
   /// The number of nodes visited by expensive requests since the last finish(). Charged to group::Work.
   [[nodiscard]] std::uint64_t visited() const { return visited_; }
@@ -105,7 +105,7 @@ class Tree {
   /// Readers that need an earlier state of some nodes: see frozen_nodes.h.
   [[nodiscard]] const std::shared_ptr<FrozenReaders>& frozen_readers() const;
 
-  // ---- changes. The caller has validated them. Each takes over one reference to its AclId: see AclTable::use().
+  // ---- changes. The caller must validate them. An AclId argument transfers one reference: see AclTable::use().
   NodeIndex create(NodeIndex parent, ByteView path, std::optional<ByteView> data, AclId acl, std::int64_t owner,
                    Stamp stamp);
   void erase(NodeIndex node, Stamp stamp);
@@ -123,10 +123,10 @@ class Tree {
   [[nodiscard]] std::span<const Change> changes() const { return changes_; }
   void finish();
 
-  // ---- for records
+  // ---- saving and restoring records
   [[nodiscard]] NodeImage image(NodeIndex node) const;
   [[nodiscard]] ChildrenImage children(NodeIndex node) const;
-  /// False if the parent is missing. An existing node is replaced.
+  /// Restores a node from its record, replacing any existing node. Returns false if the parent is missing.
   [[nodiscard]] bool restore(ByteView path, const NodeImage& image);
   [[nodiscard]] bool restore(ByteView path, const ChildrenImage& children);
   /// Call it after the last restore().
@@ -142,11 +142,11 @@ class Tree {
     ChildrenImage children{};
     ChildrenImage siblings{};              ///< the parent's child counters
     std::optional<Quotas::Quota> quota{};  ///< the quota that an erased node defined
-    /// The old usage node, if a created node defined a quota and so replaced its text.
+    /// The previous state of a quota's usage node, if creating the limits node overwrote its data.
     std::optional<NodeImage> usage{};
   };
 
-  /// `quota`: the quota that the node defined before it was erased.
+  /// Inserts a node into the tree. `quota`: when a deletion is undone, the quota that the node defined.
   NodeIndex link(NodeIndex parent, ByteView path, const NodeImage& image, std::optional<ByteView> data,
                  const std::optional<Quotas::Quota>& quota = {});
   void unlink(NodeIndex node, ByteView path);
@@ -176,7 +176,7 @@ class Tree {
   std::vector<Change> changes_;
   std::optional<std::vector<Undo>> undo_;
   mutable std::shared_ptr<FrozenReaders> frozen_readers_;  ///< created on first use
-  bool is_restoring_ = false;                              ///< quotas are counted at the end
+  bool is_restoring_ = false;                              ///< suspends quota accounting until finish_restore()
 };
 
 }  // namespace quorate::zookeeper::tree

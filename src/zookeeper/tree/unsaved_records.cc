@@ -33,7 +33,7 @@ void UnsavedRecords::note(const Tree& tree, std::span<const Change> changes) {
 void UnsavedRecords::note_node(NodeIndex node, std::size_t bytes) {
   Recent& recent = recent_[node];
   if (recent.step == step_) {
-    bytes_ -= recent.bytes;  // the node gets only one record
+    bytes_ -= recent.bytes;  // already dirty: the node still gets only one record in this step
   } else {
     nodes_.push_back(node);
     rare_nodes_ += recent.step == 0 ? 1 : 0;
@@ -49,7 +49,8 @@ bool UnsavedRecords::is_step_full() const {
   return nodes_.size() + erased_.size() + sessions_.size() >= kManyChanges || bytes_ >= kManyBytes;
 }
 
-/// Deferring saves nothing for records that change only once, and the loop would have to encode many of them at once.
+/// Deferring a step helps only records that change repeatedly. Otherwise it merely makes the loop encode more records
+/// at once.
 bool UnsavedRecords::is_repetitive() const {
   constexpr std::size_t kFewChanges = 64;
   return rare_nodes_ + erased_.size() <= kFewChanges;
@@ -65,7 +66,7 @@ void UnsavedRecords::end_step(const StateRecord& state, const Tree& tree, const 
   const auto erase = [&](RecordKind kind, ByteView name) {
     ops.push_back({Op::Kind::erase, record_key(prefix, kind, name), {}});
   };
-  // Erases first, because there may be new nodes at the same paths.
+  // Emit the deletions first, because new nodes may have been created at the same paths.
   for (const Erased& erased : std::exchange(erased_, {})) {
     erase(RecordKind::node, erased.path);
     if (erased.had_children) {

@@ -57,7 +57,7 @@ class UnsavedRecords {
   };
   struct Recent {
     std::uint64_t step = 0;  ///< the last step in which the node changed
-    std::size_t bytes = 0;   ///< its share of bytes_ in that step
+    std::size_t bytes = 0;   ///< the node's share of bytes_ in that step
   };
 
   /// `bytes`: the approximate size of the node's record.
@@ -68,10 +68,10 @@ class UnsavedRecords {
   std::vector<NodeIndex> parents_;  ///< nodes whose child counters changed; may contain duplicates
   std::vector<Erased> erased_;
   std::unordered_set<std::int64_t> sessions_;
-  std::size_t bytes_ = 0;       ///< approximate size of their records
-  std::size_t rare_nodes_ = 0;  ///< how many of nodes_ were not in recent_
+  std::size_t bytes_ = 0;       ///< approximate size of the dirty records
+  std::size_t rare_nodes_ = 0;  ///< number of dirty nodes that did not change in a recent step
 
-  std::unordered_map<NodeIndex, Recent> recent_;  ///< all of nodes_, and nodes of recent steps
+  std::unordered_map<NodeIndex, Recent> recent_;  ///< the dirty nodes, plus the nodes changed in recent steps
   std::uint64_t step_ = 1;                        ///< number of the open step
 
   std::deque<Step> steps_;

@@ -15,7 +15,7 @@
 namespace quorate::zookeeper::tree {
 namespace {
 
-/// The node that an operation changed or checked; kNoNode after a failure or a deletion.
+/// The result of one operation. `node` is the node that it changed or checked; kNoNode after a failure or a deletion.
 struct Done {
   ErrorCode error = ErrorCode::ok;
   NodeIndex node = kNoNode;
@@ -30,7 +30,7 @@ bool has_ttl(CreateMode mode) {
   return mode == CreateMode::persistent_with_ttl || mode == CreateMode::persistent_sequential_with_ttl;
 }
 
-/// Java's "%010d" of a signed 32-bit number.
+/// Appends the suffix of a sequential node, formatted like Java's "%010d" of a signed 32-bit number.
 void append_sequence(std::string& path, std::uint32_t created) {
   constexpr std::size_t kDigits = 10;
   const auto number = static_cast<std::int32_t>(created);
@@ -107,7 +107,8 @@ Done create(Tree& tree, const WriteRequest& request, const WriteContext& context
     return {ErrorCode::no_children_for_ephemerals};
   }
   if (tree.counted() > 0 && !Quotas::target_of_limits(path).empty()) {
-    return {ErrorCode::bad_arguments};  // a multi may create only one quota, because each counts a whole subtree
+    // A multi may create only one quota, because creating one requires a walk over its whole subtree.
+    return {ErrorCode::bad_arguments};
   }
   const auto bytes = static_cast<std::int64_t>(request.data.value_or(ByteView()).size());
   if (context.rules.enforces_quota && tree.exceeds_quota(path, {1, bytes})) {
@@ -337,7 +338,7 @@ std::int32_t result_type(const WriteRequest& request) {
   return std::to_underlying(responds_with_stat(request) ? Operation::create2 : request.operation);
 }
 
-/// The operations of a multi. Nothing if the whole request is malformed.
+/// Parses the operations of a multi. Returns nullopt if the request is malformed.
 std::optional<std::vector<WriteRequest>> read_multi(ByteView body) {
   JuteReader in(body);
   std::vector<WriteRequest> requests;
@@ -393,7 +394,8 @@ bool has_invalid_acl(Operation operation, ByteView body, const Caller& caller) {
   if (operation == Operation::set_data || operation == Operation::erase) {
     return false;  // the most frequent writes have no ACL
   }
-  constexpr std::size_t kMaxBytes = 32U << 10;  // per ACL, because each change to a node rewrites its ACL
+  // Limit per ACL, because a node's ACL is rewritten on each change to the node.
+  constexpr std::size_t kMaxBytes = 32U << 10;
   constexpr std::size_t kMaxBytesOfAll = 16U << 20;
   std::size_t bytes_of_all = 0;
   const auto is_refused = [&](const WriteRequest& request) {

@@ -27,8 +27,8 @@ struct WriteContext {
   bool wants_result = true;  ///< false: no client on this node needs the reply body
 };
 
-/// `body`: the client's request after its header. A write that fails changes nothing. `result` must be empty. It
-/// receives the encoded response without its header, and stays empty on error.
+/// Applies one write. `body`: the client's request after its header. A write that fails changes nothing. `result` must
+/// be empty; it receives the encoded response without its header, and stays empty on error.
 [[nodiscard]] ErrorCode apply_write(Tree& tree, Operation operation, ByteView body, const WriteContext& context,
                                     JuteWriter& result);
 

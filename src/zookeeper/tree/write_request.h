@@ -1,7 +1,7 @@
 #pragma once
 // The wire format of client requests that change the tree.
 //
-// Views point into the request's bytes. Values.
+// These are value types. Their views point into the request's bytes.
 
 #include <cstdint>
 #include <optional>
@@ -31,8 +31,8 @@ struct WriteRequest {
   std::optional<ByteView> data{};
   ByteView acl{};             ///< a vector of ACL records
   std::int32_t flags = 0;     ///< a CreateMode, not yet validated
-  std::int64_t ttl_ms = -1;   ///< -1: the request has none
-  std::int32_t version = -1;  ///< -1: any
+  std::int64_t ttl_ms = -1;   ///< -1: the request has no TTL
+  std::int32_t version = -1;  ///< the expected version; -1: any
   std::uint32_t limit = 0;    ///< for `erase_recursive`: the maximum number of nodes to erase
   Stat stat{};                ///< for `check_stat`: the expected stat; -1 in a field: any value
 
@@ -47,7 +47,7 @@ struct WriteRequest {
 /// True for the operations that a multi may contain.
 [[nodiscard]] bool is_allowed_in_multi(std::int32_t operation);
 
-/// Precedes each operation in a multi request or response, and also terminates both.
+/// The header that precedes each operation in a multi request or response. A final header with `is_last` ends the list.
 struct MultiHeader {
   std::int32_t type = -1;
   bool is_last = false;

@@ -156,7 +156,8 @@ void Contender::on_failure(rpc::Code code, const std::string& text) {
   }
 }
 
-/// The earlier stages need no action here, because the inner request times out with the same deadline.
+/// Deletes the contender's key when the deadline passes. Stages before `looking` need no action here, because their
+/// inner request times out at the same deadline.
 void Contender::on_deadline(std::uint64_t) {
   if (stage_ >= Stage::looking && stage_ != Stage::leaving) {
     leave(kDeadlinePassed.code, kDeadlinePassed.text);
@@ -167,7 +168,8 @@ bool Contender::on_client_gone() {
   if (stage_ >= Stage::looking && stage_ != Stage::leaving) {
     leave(rpc::Code::cancelled, {});
   }
-  return stage_ != Stage::granting;  // in the other stages, the response to the pending request decides
+  // If the key may exist, the recipe stays alive to clean up once its pending inner request completes.
+  return stage_ != Stage::granting;
 }
 
 void Contender::on_drain() {
@@ -180,7 +182,7 @@ void Contender::leave(rpc::Code code, std::string_view text) {
   stage_ = Stage::leaving;
   failure_ = code;
   failure_text_ = text;
-  has_deadline_ = false;  // the deadline may have passed
+  has_deadline_ = false;  // the key must be deleted even if the client's deadline has passed
   pb::TxnRequest txn = if_created_at(key_, revision_);
   txn.add_success()->mutable_request_delete_range()->set_key(key_);
   send_request("/etcdserverpb.KV/Txn", txn);

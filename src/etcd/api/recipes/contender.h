@@ -31,13 +31,13 @@ class Contender final : public Recipe {
 
  private:
   enum class Stage : std::uint8_t {
-    granting,    ///< granting a lease, if the client has none
+    granting,    ///< granting a lease, because the client did not supply one
     entering,    ///< creating the key, or finding the existing one
-    changing,    ///< updating the key, if it existed with another value
-    looking,     ///< looking up the predecessor, the latest older key
+    changing,    ///< updating the key, which already existed with a different value
+    looking,     ///< looking up the predecessor: the key created most recently before this one
     waiting,     ///< waiting for the predecessor's deletion
     confirming,  ///< checking that the contender's key still exists
-    leaving,     ///< deleting the key before failing
+    leaving,     ///< deleting the contender's key before the call fails
   };
 
   void enter();

@@ -23,7 +23,8 @@
 
 namespace quorate::etcd {
 
-/// The data of the client's call that the inner calls need. Copied, because they may outlive that call.
+/// The client's credentials, for use by inner calls. They are copied, because an inner call may outlive the client's
+/// call.
 struct Caller {
   explicit Caller(const rpc::Call& call);
 
@@ -70,7 +71,8 @@ class InnerCall final : public rpc::Call {
   const rpc::Method& method_;
   const Instant deadline_;
   env::Timer timer_;  ///< calls `ready`, which may destroy this object
-  /// Each message is kept in parts, so that thousands of calls can share an event.
+  /// Queued response messages. Each is kept as a list of buffers, so that thousands of calls can share the bytes of one
+  /// watch event.
   std::deque<std::vector<Buffer>> messages_;
   std::size_t waiting_bytes_ = 0;
   std::string long_message_;

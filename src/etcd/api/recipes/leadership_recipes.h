@@ -34,7 +34,7 @@ class Unlock final : public OneStep {
   const std::string key_;
 };
 
-/// The leader changes its value.
+/// Updates the value of the election's current leader, without starting a new election.
 class Proclaim final : public OneStep {
  public:
   Proclaim(RecipeService& service, rpc::Call& call, v3electionpb::ProclaimRequest request)
@@ -74,7 +74,7 @@ class Leader final : public OneStep {
   const std::string prefix_;
 };
 
-/// Sends the current leader, each change of its value, and each new leader.
+/// Implements Observe: streams the election's current leader, each change of its value, and each new leader.
 class Observer final : public Recipe {
  public:
   Observer(RecipeService& service, rpc::Call& call, const v3electionpb::LeaderRequest& request)

@@ -75,7 +75,7 @@ void Recipe::watch(const pb::WatchCreateRequest& request) {
 
 void Recipe::on_inner(std::uint64_t) {
   if (inner_ == nullptr || (call_ != nullptr && call_->unsent_bytes() > rpc::kResumeBelowBytes)) {
-    return;  // on_writable() resumes
+    return;  // on_writable() calls this function again once the client has read more
   }
   if (const std::optional<Buffer> message = inner_->next_message(); message.has_value()) {
     on_response(message->view());

@@ -36,7 +36,7 @@ class Recipe : public rpc::CallOwner {
 
   [[nodiscard]] rpc::Call* call() const { return call_; }
 
-  std::size_t list_index = 0;  ///< see CallList
+  std::size_t list_index = 0;  ///< position of this recipe in its CallList
 
  protected:
   /// Sends a request to this server. on_response() or on_failure() may then send the next request, or end the recipe.
@@ -46,7 +46,7 @@ class Recipe : public rpc::CallOwner {
   virtual void on_failure(rpc::Code code, const std::string& text) = 0;
 
   void send(const google::protobuf::Message& response);
-  /// These end the recipe and destroy it. Nothing is sent if the client has disconnected.
+  /// Both finish() and fail() end the recipe and destroy it. Nothing is sent if the client has disconnected.
   void finish(const google::protobuf::Message& response);
   void fail(rpc::Code code, std::string_view text);
 

@@ -28,7 +28,7 @@ class RecipeService {
   void resign(Request& request);
   void leader(Request& request);
   void observe(Request& request);
-  /// Ends the calls that are waiting for other clients.
+  /// Ends the calls that are blocked on other clients, such as a Lock call that is waiting for the lock's holder.
   void drain();
   void shut_down();
   [[nodiscard]] std::size_t count() const { return recipes_.size(); }

@@ -46,7 +46,8 @@ Api::Api(ApiConfig config, KvService& service, const env::Clock& clock, env::Loo
   context_.services = services_.get();
 }
 
-Api::~Api() { services_.reset(); }  // recipes cancel their inner calls through this object
+// The services are destroyed first, because recipes cancel their inner calls through this object.
+Api::~Api() { services_.reset(); }
 
 void Api::set_serving(bool serving) { services_->health.set_serving(serving); }
 
@@ -82,11 +83,11 @@ std::size_t Api::watch_stream_count() const { return services_->watches.count();
 void Api::on_call(rpc::Call& call) {
   ++methods_.stats_of(call).started;
   if (!call.method().client_streams) {
-    return;  // the call starts when its message arrives
+    return;  // a call with a single request is dispatched when that request arrives
   }
   RpcStatus refusal = accept(call);
   if (is_draining_) {
-    refusal = kStopped;  // the stream would end immediately
+    refusal = kStopped;  // reject new streams while draining; they would be ended immediately
   } else if (refusal.code == rpc::Code::ok) {
     refusal = check_member(call, {});
   }
@@ -141,7 +142,8 @@ RpcStatus Api::accept(const rpc::Call& call) {
   if (is_shut_down_) {
     return kStopped;
   }
-  // Version 0.2 had several stores, selected by this key. A client of another store must not write to this one.
+  // Quorate 0.2 supported several stores, selected by this metadata key. A client that asks for another store must not
+  // write to this one.
   if (const std::string_view store = call.metadata("quorate-group"); !store.empty() && store != "1") {
     return {rpc::Code::invalid_argument, "quorate: the metadata key quorate-group is no longer supported"};
   }

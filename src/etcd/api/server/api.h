@@ -1,6 +1,6 @@
 #pragma once
-// etcd's v3 API on top of a key-value service. It dispatches each call through the method table (method_table.cc). The
-// service makes all decisions.
+// etcd's v3 API on top of a key-value service. It only dispatches each call through the method table (method_table.cc);
+// the key-value service decides the outcome.
 //
 // Invariants:
 //   1. Every call is completed exactly once, unless its client disconnects.
@@ -49,7 +49,8 @@ class Api : public rpc::Handler {
   void on_writable(rpc::Call& call) override;
 
  private:
-  /// Checks that the API still serves and that the call's metadata is valid. Counts the client's version.
+  /// Checks that the API is not shut down and that the call's metadata is valid. Records the client's version for
+  /// metrics.
   [[nodiscard]] RpcStatus accept(const rpc::Call& call);
   /// Returns the reason why this member cannot serve the call now, or `ok`. `message` is empty for streams.
   [[nodiscard]] RpcStatus check_member(const rpc::Call& call, ByteView message) const;

@@ -12,7 +12,7 @@ using auth::Operation;
 using enum CallKind;
 using enum OnLearner;
 
-/// Passes the client's bytes to a function of the service.
+/// A handler that passes the client's encoded request unchanged to the KvService method `Function`.
 template <auto Function, Continuation Reply = reply_with_body>
 void forward(Request& request) {
   request.call_service(Reply, [](Request& pending, service::ResponseCallback callback) {
@@ -20,7 +20,7 @@ void forward(Request& request) {
   });
 }
 
-/// Passes the request to one of the Services.
+/// A handler that passes the request to the method `Function` of one member of Services.
 template <auto Service, auto Function>
 void to(Request& request) {
   ((request.api.services->*Service).*Function)(request);

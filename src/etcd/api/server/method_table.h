@@ -3,7 +3,7 @@
 //
 // Invariants:
 //   1. A method that is not in the table does not exist for clients.
-//   2. No other code tests for a particular method. Such code reads a field of the method's row instead.
+//   2. No other code special-cases a method by name. It reads a field of the method's row instead.
 
 #include <span>
 

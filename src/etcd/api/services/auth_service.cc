@@ -36,7 +36,8 @@ std::string new_token(env::Entropy& entropy) {
   return token;
 }
 
-/// `fill` copies the fields of the generated message.
+/// Parses `bytes` as a `Message`, and calls `fill` to copy its fields into the AuthRequest. Returns nullopt if the
+/// bytes are malformed.
 template <class Message, class Fill>
 std::optional<AuthRequest> read(Operation operation, ByteView bytes, Fill fill) {
   google::protobuf::Arena arena;
@@ -131,7 +132,7 @@ void AuthService::serve(Operation operation, Request& request) {
       operation != Operation::user_change_password) {
     request.call_service(reply_with_body, [&](Request& pending, service::ResponseCallback to) {
       return decoded ? pending.group.service->auth(operation, decoded->fields, pending.client, to)
-                     : pending.group.service->auth(Operation(), {}, pending.client, to);  // fails as malformed
+                     : pending.group.service->auth(Operation(), {}, pending.client, to);  // rejected as malformed
     });
   } else if (!decoded) {
     request.finish(kMalformed);

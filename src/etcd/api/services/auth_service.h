@@ -1,5 +1,5 @@
 #pragma once
-// The calls of etcd's Auth service. Calls with a password wait until it is hashed.
+// Handlers for etcd's Auth service. A call that carries a password waits while another thread hashes it.
 //
 //   Authenticate: ReadIndex --> verify the password --> assign a token through the log --> respond
 //                                  ^                       | users or roles have changed meanwhile
@@ -8,7 +8,7 @@
 //
 // Invariants:
 //   1. A password leaves this class only to be hashed. The log and the other members never see it (CVE-2021-28235).
-//   2. A wrong password and an unknown user take the same time.
+//   2. Rejecting a wrong password takes as long as rejecting an unknown user.
 // Owned by the Api, on the loop.
 
 #include <cstdint>
@@ -33,7 +33,7 @@ class AuthService final : public rpc::CallOwner {
   AuthService(const AuthService&) = delete;
   AuthService& operator=(const AuthService&) = delete;
 
-  /// Serves one call of the Auth API. Before `authenticate`, the caller must bring this member's state up to date.
+  /// Serves one call of the Auth API. For Operation::authenticate, the caller must first complete a ReadIndex.
   void serve(auth::Operation operation, Request& request);
   void on_call_gone(rpc::Call& call) override;
   void shut_down();

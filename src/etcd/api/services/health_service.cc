@@ -12,7 +12,7 @@ enum ServingStatus : int { serving = 1, not_serving = 2, service_unknown = 3 };
 
 constexpr RpcStatus kUnknownService = {rpc::Code::not_found, "unknown service"};
 
-/// HealthCheckRequest.service; false if the request cannot be decoded.
+/// Decodes the `service` field of a HealthCheckRequest. Returns false if the request is malformed.
 bool read_service(ByteView request, ByteView& service) { return codec::read_fields<1>(request, service); }
 
 }  // namespace

@@ -1,5 +1,5 @@
 #pragma once
-// grpc.health.v1 for the whole server. The only service name that it knows is "".
+// Implements grpc.health.v1 for the server as a whole. The only supported service name is the empty string.
 //
 // Owned by the Api, on the loop. Source: gRPC's health checking protocol.
 
@@ -14,13 +14,13 @@ class HealthService final : public rpc::CallOwner {
   explicit HealthService(Responder& responder) : responder_(responder) {}
 
   void check(Request& request);
-  /// Sends the status of all services. There is only one.
+  /// Sends the status of all services. The list has a single entry, for the empty service name.
   void list(Request& request);
   /// Sends the current status, then every change.
   void watch(Request& request);
   void on_call_gone(rpc::Call& call) override { std::erase(watchers_, &call); }
   void set_serving(bool serving);
-  /// Ends the watches.
+  /// Ends all open Health/Watch calls.
   void shut_down();
 
  private:

@@ -37,7 +37,7 @@ class KeepAliveStream final : public BidiStream {
   void on_response(std::uint64_t number, const service::Response& response);
 
   std::deque<Waiting> waiting_;
-  std::uint64_t first_number_ = 0;  ///< the number of waiting_.front()
+  std::uint64_t first_number_ = 0;  ///< the sequence number of the request at waiting_.front()
   bool is_half_closed_ = false;
 };
 

@@ -87,7 +87,8 @@ void LargeResponses::count(Response& response) {
   }
 }
 
-/// The call must not end here, because its connection may be in the middle of a read.
+/// Evicts the client by freeing its response. The timer ends the call later, because the connection may be in the
+/// middle of a read now.
 void LargeResponses::Response::cut_off() {
   reply.reset();
   stall_timer.arm(owner.api_.clock.now());

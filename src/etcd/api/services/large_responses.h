@@ -1,13 +1,14 @@
 #pragma once
-// Sends large responses while they are being built. As in etcd's API, the response to Range is one message, whose size
-// is known before its first byte. RangeStream sends one message per chunk; merged, they equal that response.
+// Sends large responses while they are being built. As in etcd's API, the response to Range is a single message, whose
+// size is known before its first byte is sent. RangeStream sends one message per chunk; merging these messages gives
+// the Range response.
 //
 // Invariants:
 //   1. Only two chunks of a scan are in memory, plus the bytes held back by flow control. Responses that are entirely
 //      in memory, such as those of writes, count against the node's rpc::ClientMemory.
 //   2. One chunk is built at a time, and other work runs between chunks.
-//   3. If a client reads nothing for kStallTimeout, its call fails, because its revision prevents compaction from
-//      removing records.
+//   3. If a client reads nothing for kStallTimeout, its call fails. Otherwise the revision that it reads would keep
+//      compaction from removing records indefinitely.
 // Owned by the Api, on the loop.
 
 #include <cstdint>
@@ -21,7 +22,8 @@
 
 namespace quorate::etcd {
 
-/// Returns the error if RangeStream does not support a request that Range accepts, or `ok`.
+/// Rejects a request that is valid for Range but uses options that RangeStream does not support. Otherwise returns
+/// `ok`.
 [[nodiscard]] RpcStatus check_range_stream(ByteView request);
 
 class LargeResponses final : public rpc::CallOwner {
@@ -52,8 +54,9 @@ class LargeResponses final : public rpc::CallOwner {
     LargeResponses& owner;
     std::uint64_t number = 0;
     rpc::Call* call = nullptr;
-    std::shared_ptr<group::StreamedReply> reply;  ///< null once the client is evicted; the timer then ends the call
-    Buffer header;                                ///< only for RangeStream
+    /// Null once the client is evicted for holding too much memory. `stall_timer` then ends the call.
+    std::shared_ptr<group::StreamedReply> reply;
+    Buffer header;                                ///< the response header; set only for RangeStream
     std::uint64_t made_bytes = 0;
     env::Timer stall_timer;  ///< armed while the client is not reading
     std::size_t list_index = 0;

@@ -44,8 +44,8 @@ bool read_version(std::string_view text, std::uint32_t& major, std::uint32_t& mi
   return false;
 }
 
-/// The size of etcd's database before the first key. This store counts only its records and would report 0, but clients
-/// divide by the size.
+/// The size of an empty etcd database, which is added to the reported size. This store counts only its records and
+/// would otherwise report 0, but clients divide by the size.
 constexpr std::int64_t kEmptyDatabaseBytes = 16'384;
 
 std::string alarm_text(const store::Alarm& alarm) {
@@ -86,7 +86,8 @@ void handle::move_leader(Request& request) {
   });
 }
 
-/// Members never run as an older etcd. So a downgrade request is only validated, and there is never one to cancel.
+/// Downgrading to an older etcd version is not supported. A downgrade request is validated and then rejected, and a
+/// request to cancel a downgrade always succeeds.
 void handle::downgrade(Request& request) {
   google::protobuf::Arena arena;
   auto& message = make<pb::DowngradeRequest>(arena);

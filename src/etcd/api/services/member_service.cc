@@ -54,8 +54,8 @@ void add_urls(pb::Member& member, std::string_view urls) {
   }
 }
 
-/// All members by ascending id. Name and client URLs are those that each member published at startup. A member that
-/// never started has neither.
+/// Returns all members in ascending order of id. The name and client URLs are the ones that each member published at
+/// startup, so a member that has never started has neither.
 std::vector<pb::Member> members_of(const KvService& service) {
   const consensus::Membership membership = service.status().membership;
   const std::map<NodeId, Buffer>& published = service.store().members();
@@ -135,7 +135,7 @@ void describe_sent(const history::SentReport& report, quorate::v1::SentMessages&
 
 void describe_tree(const consensus::Membership& tree, quorate::v1::NodeDescription& out) {
   if (tree.weights.empty() && tree.learners.empty()) {
-    return;  // the ZooKeeper group has the same voters as the key-value store
+    return;  // nothing to report: the ZooKeeper group has the same voters as the key-value store
   }
   for (const NodeId node : tree.all_nodes()) {
     quorate::v1::TreeMember& member = *out.add_tree();
@@ -219,7 +219,8 @@ void change_members(Request& request, Continuation then, Read read) {
   });
 }
 
-/// A client that lost its permissions after the change gets a successful response without the member list.
+/// Adds the member list to the response, unless the client has lost its permissions since the change. The call succeeds
+/// either way.
 template <class Response>
 void list_members_if_allowed(const Request& request, Response& response) {
   if (request.group.authorizer->check(Authorizer::Subject::members, request.client).outcome == service::Outcome::ok) {
@@ -227,7 +228,7 @@ void list_members_if_allowed(const Request& request, Response& response) {
   }
 }
 
-/// The body of `done` is the new member's id.
+/// Replies to MemberAdd or AddLearner. The body of the service's response `done` holds the new member's id.
 void reply_added(Request& request, const service::Response& done) {
   google::protobuf::Arena arena;
   auto& response = make<pb::MemberAddResponse>(arena);
@@ -250,7 +251,8 @@ void reply_changed(Request& request, const service::Response& done) {
   request.reply(0, done.term, encode(response));
 }
 
-/// MemberPromoteRequest has the same single field as MemberRemoveRequest.
+/// Handles MemberRemove and MemberPromote. Both are parsed as a MemberRemoveRequest, because both have only an `ID`
+/// field.
 void change_one_member(Request& request, MemberChange::Kind kind) {
   change_members<pb::MemberRemoveRequest>(request, reply_changed, [kind](const auto& message, MemberChange& change) {
     change.kind = kind;
@@ -323,8 +325,8 @@ void handle::describe(Request& request) {
     request.fail(auth_result);
     return;
   }
-  // An initial member that has no state yet knows only its flags. It responds anyway, to show which members are
-  // missing.
+  // An initial member that has no replicated state yet knows the cluster only from its flags. It responds anyway, so
+  // that the operator can see which members are missing.
   const bool is_bootstrapping = auth_result.outcome == service::Outcome::waits_for_leader && config.is_initial_member;
   if (auth_result.outcome != service::Outcome::ok && !is_bootstrapping) {
     describe_unready_node(config, *response.mutable_node());

@@ -9,7 +9,7 @@
 namespace quorate::etcd {
 namespace {
 
-/// A call that waits for another service. That service owns it.
+/// An operator call that is waiting for a response from another service of this node. That service owns this object.
 class OperatorsCall final : public rpc::CallOwner {
  public:
   OperatorsCall(Responder& responder, rpc::Call& call) : responder_(responder), call_(&call) { call.owner = this; }
@@ -50,7 +50,8 @@ void pass_if_root(Request& request, const service::Response& /*round*/) {
 
 void handle::inspect(Request& request) { pass_to_service(request, false); }
 
-/// After the ReadIndex, this member has applied every permission revocation that preceded the call.
+/// Performs a ReadIndex before checking for the root role, so that this member has applied every permission revocation
+/// that preceded the call.
 void handle::command(Request& request) {
   request.call_service(pass_if_root, [](Request& pending, service::ResponseCallback to) {
     return pending.group.service->barrier_read(pending.call.deadline(), to);

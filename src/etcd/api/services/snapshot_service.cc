@@ -11,7 +11,7 @@
 namespace quorate::etcd {
 namespace {
 
-// SnapshotResponse: the protobuf tags of its fields. The messages have no header.
+// The protobuf tags of SnapshotResponse's fields. These messages are sent without a response header.
 constexpr std::uint8_t kRemainingTag = 0x10;
 constexpr std::uint8_t kBlobTag = 0x1A;
 constexpr std::uint8_t kVersionTag = 0x22;
@@ -108,7 +108,7 @@ void SnapshotService::send(Stream& stream, env::RecordPage page) {
   for (const env::RecordPage::Sizes& sizes : page.sizes) {
     offset += sizes.key;
     if (sizes.value == 0) {
-      continue;  // this step only computed the size
+      continue;  // an empty value is a step of the size-measuring pass, and has no file data
     }
     stream.sent_bytes += sizes.value;
     codec::Writer head;

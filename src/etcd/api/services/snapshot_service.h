@@ -5,8 +5,8 @@
 //   1. The snapshot is a point-in-time state, and contains every write that was acknowledged before the call.
 //      Exception: a restarted member without a leader sends its local state (etcd/service/authorizer.h).
 //   2. Only one page of the file is in memory, plus the bytes held back by flow control. Nothing is written to disk.
-//   3. If a client reads nothing for kStallTimeout, its call fails, because its view prevents the engine from freeing
-//      space.
+//   3. If a client reads nothing for kStallTimeout, its call fails. Otherwise its pinned view of the records would keep
+//      the storage engine from freeing space indefinitely.
 //   4. At most kMaxStreams snapshots run at a time.
 // Owned by the Api, on the loop. The file's bytes are built on the engine's thread.
 
@@ -45,7 +45,7 @@ class SnapshotService final : public rpc::CallOwner {
     std::uint64_t number;
     rpc::Call* call;
     Group* group;
-    Ticket ticket = 0;  ///< set until the records are pinned
+    Ticket ticket = 0;  ///< the Authorizer request that checks permissions and pins the records
     env::RecordStore* store = nullptr;
     std::shared_ptr<backup::FileCursor> file;
     std::uint64_t sent_bytes = 0;

@@ -12,7 +12,8 @@ namespace {
 
 constexpr std::size_t kMaxUnsentBytes = 256U << 10;
 constexpr std::int64_t kNoWatcher = -1;
-constexpr std::size_t kMessageOverhead = 512U << 10;  // a response is split at max-request-bytes plus this
+// A response is fragmented once it exceeds --max-request-bytes by this much.
+constexpr std::size_t kMessageOverhead = 512U << 10;
 
 constexpr std::string_view kEmptyRange = "mvcc: watcher range is empty";
 constexpr std::string_view kDuplicateId = "mvcc: duplicate watch ID provided on the WatchStream";
@@ -49,7 +50,7 @@ std::size_t event_size(const WatchEvent& event) {
   return 1 + codec::varint_size(event.encoded.size()) + event.encoded.size();
 }
 
-/// WatchCreateRequest.filters, one value: NOPUT 0, NODELETE 1.
+/// Applies one value of WatchCreateRequest.filters to `spec`: 0 is NOPUT, and 1 is NODELETE.
 void add_filter(WatchSpec& spec, std::uint64_t value) {
   spec.no_put = spec.no_put || value == 0;
   spec.no_delete = spec.no_delete || value == 1;
@@ -127,7 +128,7 @@ bool WatchStream::parse_create(ByteView message, CreateRequest& out) {
       out.spec.progress_notify = fields.boolean();
     } else if (fields.is_varint(5)) {
       add_filter(out.spec, fields.value());
-    } else if (fields.is_bytes(5)) {  // packed
+    } else if (fields.is_bytes(5)) {  // the filters in packed encoding
       ByteView packed = fields.bytes();
       while (!packed.empty()) {
         std::uint64_t value = 0;
@@ -300,7 +301,7 @@ void WatchStream::send_control(const Control& control) {
 
 void WatchStream::send_events(const Watcher& watcher, std::int64_t header_revision, std::span<const WatchEvent> events,
                               bool is_fragment) {
-  // Smaller events are copied after the header instead of being sent as separate parts.
+  // Events below this size are copied into the header's buffer instead of being sent as separate parts.
   constexpr std::size_t kJoinBelow = 256;
   const Buffer header = events_header(header_revision);
   BufferArena& arena = group_.headers.arena();

@@ -3,7 +3,8 @@
 //
 // Invariants:
 //   1. A watcher's `created` response is sent before its first event.
-//   2. A response with `created` and `canceled` has watch_id -1, because clients then end the whole stream.
+//   2. A response that rejects a watcher (both `created` and `canceled` are set) has watch_id -1, because clients end
+//      the whole stream when they receive it.
 //   3. The bytes of an event are shared by all watchers.
 //   4. Above kMaxUnsentBytes the stream reports that it is full. Its watchers then read from the history later.
 // Owned by the Api, on the loop.
@@ -69,7 +70,8 @@ class WatchStream final : public BidiStream, public WatchSink {
   void send_events(const Watcher& watcher, std::int64_t header_revision, std::span<const WatchEvent> events,
                    bool is_fragment);
   void send_fragments(const Watcher& watcher, std::int64_t header_revision, std::span<const WatchEvent> events);
-  /// The term is looked up only once for each revision.
+  /// Returns the header for event responses at `revision`. It is cached, so the term is looked up only once per
+  /// revision.
   [[nodiscard]] const Buffer& events_header(std::int64_t revision);
   [[nodiscard]] std::int64_t revision() const { return group_.service->store().revision(); }
 

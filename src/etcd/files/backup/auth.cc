@@ -38,7 +38,8 @@ AuthConversion command(Operation operation, const auth::Request& request = {}) {
   return {Outcome::command, Buffer::concat(parts)};
 }
 
-/// Since etcd 3.5, the log contains the hash in base64.
+/// Builds a command that sets a password. Since 3.5, etcd logs the base64-encoded hash (`hashed`). Older versions log
+/// the plain text (`plain`), which is hashed here.
 AuthConversion with_password(Operation operation, auth::Request request, ByteView plain, ByteView hashed, ByteView salt,
                              HashPassword hash) {
   if (!request.no_password && !plain.empty() && hashed.empty()) {
@@ -63,7 +64,7 @@ AuthConversion add_user(const Fields& fields, ByteView salt, HashPassword hash) 
                        fields.bytes[4], salt, hash);
 }
 
-/// AuthRoleGrantPermissionRequest has the fields of authpb.Role.
+/// The request is decoded as an authpb.Role, because AuthRoleGrantPermissionRequest has the same fields.
 AuthConversion grant_permission(const Fields& fields, ByteView request) {
   std::optional<auth::Role> role = auth::read_role(request);
   if (!role) {

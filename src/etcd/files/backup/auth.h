@@ -21,7 +21,8 @@ struct AuthConversion {
   Buffer request;  ///< the request for a command of the kind `auth`
 };
 
-/// `number` is a field number of etcdserverpb.InternalRaftRequest, 1000 to 1299. `salt` must be unique to the entry.
+/// Converts one Auth request. `number` is its field number in etcdserverpb.InternalRaftRequest, from 1000 to 1299.
+/// `salt` must be unique to the log entry.
 [[nodiscard]] AuthConversion convert_auth_request(std::uint32_t number, ByteView request, ByteView salt,
                                                   HashPassword hash);
 

@@ -20,13 +20,14 @@ inline constexpr std::string_view kBuckets[] = {kAlarmBucket,      kAuthBucket, 
                                                 "cluster",         kKeyBucket,  kLeaseBucket, "members",
                                                 "members_removed", kMetaBucket};
 
-// Keys in the `meta` bucket. If a compaction was scheduled and not finished, the server that opens the database runs it
-// again.
+// Keys in the `meta` bucket. If a compaction was scheduled but not finished, the server that opens the database reruns
+// the compaction.
 inline constexpr std::string_view kConsistentIndex = "consistent_index";
 inline constexpr std::string_view kScheduledCompaction = "scheduledCompactRev";
 inline constexpr std::string_view kFinishedCompaction = "finishedCompactRev";
 
-// Keys in the `auth` bucket. Their values are one byte, and eight big-endian bytes.
+// Keys in the `auth` bucket. The value of `authEnabled` is one byte, and that of `authRevision` is a big-endian 64-bit
+// number.
 inline constexpr std::string_view kAuthEnabled = "authEnabled";
 inline constexpr std::string_view kAuthRevision = "authRevision";
 

@@ -16,7 +16,8 @@ namespace {
 
 // The fields of etcdserverpb.InternalRaftRequest.
 constexpr std::uint32_t kId = 1;
-constexpr std::uint32_t kVersion2 = 2;  // also the method of a bare request of the v2 API
+// In an entry that is an unwrapped v2 API request, this field number holds the request's method.
+constexpr std::uint32_t kVersion2 = 2;
 constexpr std::uint32_t kRange = 3;
 constexpr std::uint32_t kPut = 4;
 constexpr std::uint32_t kDeleteRange = 5;
@@ -25,11 +26,11 @@ constexpr std::uint32_t kCompaction = 7;
 constexpr std::uint32_t kLeaseGrant = 8;
 constexpr std::uint32_t kLeaseRevoke = 9;
 constexpr std::uint32_t kAlarm = 10;
-constexpr std::uint32_t kLeaseCheckpoint = 11;  // the remaining time of a lease; an import does not keep it
+constexpr std::uint32_t kLeaseCheckpoint = 11;  // records a lease's remaining TTL, which an import does not preserve
 constexpr std::uint32_t kHeader = 100;
 constexpr std::uint32_t kFirstOfAuth = 1000;
 constexpr std::uint32_t kLastOfAuth = 1299;
-constexpr std::uint32_t kFirstOfVersions = 1300;  // the cluster's version, and the members' names
+constexpr std::uint32_t kFirstOfVersions = 1300;  // start of the requests that set the cluster version or member names
 constexpr std::uint32_t kLastOfVersions = 9999;
 
 constexpr std::string_view kStartOnceMore =
@@ -48,7 +49,8 @@ Buffer command(const auth::Caller& caller, store::CommandKind kind, ByteView req
   return command(store::CommandKind::as_caller, inner.view(), decided);
 }
 
-/// etcd checks permissions for these requests before it logs them, so its log contains only authorized ones.
+/// Builds a command that bypasses permission checks. etcd checks permissions for these requests before it logs them, so
+/// its log contains only authorized ones.
 Buffer allowed(store::CommandKind kind, ByteView request, std::uint64_t decided = 0) {
   return command(auth::Caller::node(), kind, request, decided);
 }
@@ -73,7 +75,7 @@ Header read_header(ByteView bytes) {
   return header;
 }
 
-/// The salt is unique to the entry, equal on all members that import it, and independent of the password.
+/// Returns a bcrypt salt that is unique to the entry, equal on all importing members, and independent of the password.
 std::string salt_of(const EtcdEntry& entry, const Header& header) {
   codec::Sha256 sum;
   sum.add(std::to_string(entry.term) + "/" + std::to_string(entry.index) + "/" + std::to_string(header.id));
@@ -103,7 +105,7 @@ Result<std::optional<Buffer>> EtcdCommands::convert(const EtcdEntry& entry) {
   Header header;
   while (fields.next()) {
     if (fields.is_bytes(kVersion2)) {
-      return std::nullopt;  // etcd 3.4 and 3.5 publish a member's name in this way at each start
+      return std::nullopt;  // etcd 3.4 and 3.5 use a v2 request to publish the member's name at each start
     }
     if (fields.is_bytes(kHeader)) {
       header = read_header(fields.bytes());

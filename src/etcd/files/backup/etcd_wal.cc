@@ -20,7 +20,7 @@ constexpr std::int64_t kStateRecord = 3;
 constexpr std::int64_t kChecksumRecord = 4;
 constexpr std::int64_t kSnapshotRecord = 5;
 
-/// 0 if the message has no such field.
+/// Returns a varint field of a protobuf message, or 0 if the field is absent.
 std::uint64_t number_in(ByteView message, std::uint32_t field) {
   std::uint64_t number = 0;
   for (codec::FieldReader fields(message); fields.next();) {
@@ -29,7 +29,7 @@ std::uint64_t number_in(ByteView message, std::uint32_t field) {
   return number;
 }
 
-/// Empty if the message has no such field.
+/// Returns a bytes field of a protobuf message, or an empty view if the field is absent.
 ByteView bytes_in(ByteView message, std::uint32_t field) {
   ByteView bytes;
   for (codec::FieldReader fields(message); fields.next();) {
@@ -46,7 +46,7 @@ std::uint64_t read_length(ByteView bytes) {
   return length;
 }
 
-/// True if a sector of the record was not written.
+/// True if a sector of the record is all zeros, which indicates a torn write.
 bool has_empty_sector(ByteView file, std::size_t offset, std::size_t size) {
   const std::size_t end = std::min(file.size(), offset + size);
   while (offset < end) {

@@ -31,7 +31,7 @@ class EtcdWal {
   /// Entries up to index `applied` are skipped.
   explicit EtcdWal(std::uint64_t applied) : applied_(applied), last_index_(applied) {}
 
-  /// Adds the next file. `is_last`: the file may end with an incomplete write.
+  /// Reads the next WAL file. Only the last file (`is_last`) may end with an incomplete write.
   [[nodiscard]] Status add_file(ByteView bytes, bool is_last);
 
   [[nodiscard]] const std::vector<EtcdEntry>& entries() const { return entries_; }
@@ -44,13 +44,13 @@ class EtcdWal {
   /// A new cluster has no such snapshot, and an election raises the term. Requires that `applied` is 0.
   [[nodiscard]] bool is_only_restored() const;
 
-  /// True if the log begins with the snapshot of a restore. Only that one has term 1.
+  /// True if the log begins with the snapshot record written by a restore. No other snapshot has term 1.
   [[nodiscard]] bool began_with_restore() const { return began_with_restore_; }
   [[nodiscard]] std::uint64_t snapshot_index() const { return snapshot_index_; }
   [[nodiscard]] std::uint64_t snapshot_term() const { return snapshot_term_; }
-  /// The voters and learners at the end of the log, if all its files were added. An uncommitted addition counts, and an
-  /// uncommitted removal does not. `snapshot_file` is the content of the latest snapshot file, where etcd 3.4 stores
-  /// its members. Returns nullopt if the members are unknown.
+  /// Returns the voters and learners at the end of the log, or nullopt if they are unknown. All WAL files must have
+  /// been added. An uncommitted addition is taken into account, but an uncommitted removal is not. `snapshot_file` is
+  /// the content of the latest snapshot file, where etcd 3.4 stores its members.
   [[nodiscard]] std::optional<std::set<std::uint64_t>> members(ByteView snapshot_file) const;
 
  private:
@@ -69,7 +69,7 @@ class EtcdWal {
   bool began_with_restore_ = false;
   std::string snapshot_members_;                         ///< a raftpb.ConfState; empty before etcd 3.5
   std::map<std::uint64_t, std::string> member_changes_;  ///< each raftpb.ConfChange, by index
-  std::uint32_t checksum_ = 0;  ///< covers the last checksum record's value and all data since that record
+  std::uint32_t checksum_ = 0;  ///< running CRC-32C, seeded by the last checksum record and updated with all later data
   std::vector<EtcdEntry> entries_;
 };
 

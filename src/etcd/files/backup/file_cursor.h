@@ -24,12 +24,12 @@ class FileCursor final : public env::RecordCursor {
   static constexpr std::size_t kChunkBytes = 32U << 10;
   static constexpr std::size_t kStepBytes = 1U << 20;
 
-  /// Two cursors over the same view of one group's records.
+  /// `measured` and `written` are cursors over the same view of one group's records, for the first and the second pass.
   FileCursor(std::shared_ptr<env::RecordCursor> measured, std::shared_ptr<env::RecordCursor> written)
       : measured_(std::move(measured)), written_(std::move(written)) {}
 
-  /// A record with an empty value is a measuring step; any other record is the next chunk of the file. A page with a
-  /// limit of one byte has one record.
+  /// The cursor yields the file as records. A record with an empty value is a step of the measuring pass; any other
+  /// record is the next chunk of the file. To advance by a single record, read a page with a limit of one byte.
   [[nodiscard]] bool valid() const override { return stage_ != Stage::ended && status_.has_value(); }
   [[nodiscard]] ByteView key() const override { return "."; }
   [[nodiscard]] ByteView value() const override { return chunk_; }
@@ -52,7 +52,7 @@ class FileCursor final : public env::RecordCursor {
   Exporter exporter_;
   bbolt::Totals totals_;
   codec::Sha256 sum_;
-  std::string pending_;     ///< written, but not returned yet
+  std::string pending_;     ///< bytes that the exporter has produced and the cursor has not returned yet
   std::size_t offset_ = 0;  ///< the offset of the next chunk in `pending_`
   std::string chunk_;
   Stage stage_ = Stage::measuring;

@@ -100,7 +100,8 @@ Status Importer::on_revision(ByteView key, ByteView value) {
   return {};
 }
 
-/// Revisions below the compacted one may be missing, but the compacted revision is known only at the end.
+/// Records any gap before `at`. Gaps are legal up to the compacted revision, which is known only at the end, so
+/// finish() decides whether the gap is an error.
 void Importer::look_for_gap(store::Revision at) {
   const store::Revision before = last_.has_value() ? last_->at : store::Revision{1, 0};
   const bool follows = at == store::Revision{before.main, before.sub + 1} && last_.has_value();

@@ -40,19 +40,20 @@ struct ImportStats {
 
 class Importer final : public bbolt::Visitor {
  public:
-  /// The records get keys in `space`, and hold the state of a log up to index `applied`. If `sink` is null, the
-  /// importer only checks and counts. A nonzero `bump` is added to the revision, and all earlier revisions are marked
-  /// as compacted.
+  /// Writes the records to `sink`, with keys in `space`, as the state after log index `applied`. If `sink` is null, the
+  /// importer only validates and counts. A nonzero `bump` is added to the revision, and all earlier revisions are
+  /// marked as compacted.
   Importer(group::RecordSpace space, LogIndex applied, group::RecordSink* sink, std::int64_t bump = 0)
       : keys_(space), applied_(applied), sink_(sink), bump_(bump) {}
 
   [[nodiscard]] Status on_bucket(ByteView name) override;
   [[nodiscard]] Status on_item(ByteView key, ByteView value) override;
-  /// Call it after the whole database was read. The sink has all records only after this call.
+  /// Must be called after the whole database has been read. Writes the remaining records to the sink.
   [[nodiscard]] Result<ImportStats> finish();
 
  private:
-  /// The change that was read last. The next change shows whether this one ended its revision.
+  /// The most recently read change. It is held back until the next change shows whether it was the last of its
+  /// revision.
   struct Change {
     store::Revision at;
     bool tombstone = false;

@@ -17,10 +17,10 @@ namespace quorate::etcd::bbolt {
 using PageId = std::uint64_t;
 
 inline constexpr std::size_t kPageBytes = 4096;
-inline constexpr std::size_t kPageHeaderBytes = 16;  ///< id 8, flags 2, count 2, overflow 4
-inline constexpr std::size_t kElementBytes = 16;     ///< in leaf pages and in branch pages
+inline constexpr std::size_t kPageHeaderBytes = 16;  ///< id (8 bytes), flags (2), count (2), overflow (4)
+inline constexpr std::size_t kElementBytes = 16;     ///< size of an element header, in both leaf and branch pages
 inline constexpr std::size_t kMetaBytes = 64;
-inline constexpr std::size_t kMetaSummedBytes = 56;  ///< everything except the checksum
+inline constexpr std::size_t kMetaSummedBytes = 56;  ///< the checksummed part of a meta: all but the checksum itself
 
 inline constexpr std::uint16_t kBranchPage = 0x01;
 inline constexpr std::uint16_t kLeafPage = 0x02;

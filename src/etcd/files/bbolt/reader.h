@@ -19,9 +19,10 @@ namespace quorate::etcd::bbolt {
 
 inline constexpr int kMaxDepth = 32;
 inline constexpr std::uint64_t kMaxBranchPageBytes = 1U << 20;
-inline constexpr std::uint64_t kMaxItemPageBytes = 64U << 20;  ///< a leaf page with its overflow pages
+/// Maximum size of a leaf page, including its overflow pages.
+inline constexpr std::uint64_t kMaxItemPageBytes = 64U << 20;
 
-/// The bytes of the file.
+/// Provides random access to the bytes of the database file.
 class Source {
  public:
   virtual ~Source() = default;
@@ -68,7 +69,7 @@ class Reader {
   Source* source_;
   Meta meta_;
   std::uint64_t pages_read_ = 0;
-  bool has_last_key_ = false;  ///< in the current tree
+  bool has_last_key_ = false;  ///< a key of the current tree has been read into last_key_
   std::string last_key_;
 };
 

@@ -17,8 +17,8 @@ void write_page_header(codec::Writer& out, PageId id, std::uint16_t flags, std::
   out.u32(static_cast<std::uint32_t>(overflow));
 }
 
-/// A large value alone in its leaf may leave half of the pages empty. Such a leaf takes more values, until at most an
-/// eighth is padding.
+/// True if writing the leaf now would waste too much space. A leaf that holds one large value can be half padding, so
+/// more values are added to it until at most an eighth is padding.
 bool is_wasteful(std::size_t leaf_bytes, ByteView first_value) {
   const std::size_t padding = (kPageBytes - leaf_bytes % kPageBytes) % kPageBytes;
   return first_value.size() > kPageBytes / 2 && 8 * padding > leaf_bytes;
@@ -98,7 +98,7 @@ void Writer::add_element(std::size_t level, Element element) {
   const bool is_leaf = level == 0;
   const std::size_t bytes = kElementBytes + element.key.size() + element.value.size();
   const std::size_t kept_back = is_leaf ? 0 : kMinChildren;
-  // A branch page is written only if at least two children remain for the next one.
+  // A branch page is written only if at least two children remain for the next branch page.
   const std::size_t count = levels_[level].elements.size();
   const bool is_full = levels_[level].bytes + bytes > kPageBytes && count >= (is_leaf ? 1 : 2 * kMinChildren);
   if (is_full && !is_wasteful(levels_[level].bytes, levels_[level].elements.front().value)) {

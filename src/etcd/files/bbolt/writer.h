@@ -64,7 +64,7 @@ class Writer {
 
   std::string out_;
   PageId next_page_ = kFirstDataPage;
-  std::vector<Level> levels_;              ///< [0] is the leaf
+  std::vector<Level> levels_;              ///< the page being filled at each tree level; [0] is the leaf level
   std::map<std::string, PageId> buckets_;  ///< finished buckets and their root pages
   std::string name_;
   std::string last_key_;

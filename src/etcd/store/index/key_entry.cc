@@ -106,8 +106,8 @@ std::size_t KeyEntry::obsolete_at(std::int64_t revision) const {
   if (reached == 0) {
     return 0;
   }
-  // The newest of these versions must be kept. A read at `revision` sees it, or a watch from `revision` must see the
-  // deletion.
+  // Keep the newest of these versions, because a read at `revision` sees it. If it is a tombstone, keep it only if it
+  // is exactly at `revision`, where a watch from `revision` must see the deletion.
   const Version& newest = version_at(reached - 1);
   return newest.tombstone && newest.main < revision ? reached : reached - 1;
 }

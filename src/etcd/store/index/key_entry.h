@@ -28,7 +28,8 @@ struct Version {
   std::int64_t main = 0;
   std::uint32_t sub = 0;
   std::uint32_t size_bytes = 0;  ///< size of the record in the store
-  std::uint32_t checksum = 0;  ///< covers the record's value, so that state hashes include values without reading them
+  /// CRC-32C of the encoded KeyValue, so that state hashes cover values without reading them.
+  std::uint32_t checksum = 0;
   bool tombstone = false;
 
   [[nodiscard]] Revision revision() const { return {main, sub}; }
@@ -84,12 +85,12 @@ class KeyEntry {
   struct Generation {
     std::int64_t create_revision = 0;
     std::int64_t version = 0;  ///< the key's version after the last put of this generation
-    std::uint64_t end = 0;     ///< number of the tombstone, counting all versions that the key ever had
+    std::uint64_t end = 0;     ///< ordinal of the generation's tombstone among all versions that the key ever had
   };
   struct History {
-    std::vector<Version> older;      ///< all but the latest
+    std::vector<Version> older;      ///< all versions except the latest, oldest first
     std::vector<Generation> closed;  ///< the finished generations, oldest first
-    std::uint64_t dropped = 0;  ///< number of versions that compaction removed; this is also the number of older[0]
+    std::uint64_t dropped = 0;  ///< number of versions that compaction removed, which is also the ordinal of older[0]
   };
 
   explicit KeyEntry(ByteView key);

@@ -8,8 +8,8 @@
 
 namespace quorate::etcd::store {
 
-/// Prefetches the whole node, so the binary search does not stall on each cache line in turn. This includes the
-/// pointers after the words, because the search ends at one of them.
+/// Prefetches the whole node, so that the binary search does not stall on one cache line after another. This includes
+/// the pointer array after `words`, because the search ends by reading one of those pointers.
 void KeyIndex::fetch_words(const Node* node) {
   const auto* bytes = reinterpret_cast<const char*>(node);
   for (std::size_t line = 0; line < sizeof(Leaf); line += 64) {
@@ -34,7 +34,7 @@ void KeyIndex::Cursor::next() {
   const unsigned at = ahead < leaf_->size ? ahead : ahead - leaf_->size;
   if (leaf != nullptr && at < leaf->size) {
     __builtin_prefetch(leaf->entries[at]);
-    __builtin_prefetch(leaf->entries[at] + 1);  // its key
+    __builtin_prefetch(leaf->entries[at] + 1);  // the key's bytes follow the entry
   }
   *this = Cursor(leaf_, position_ + 1);
 }

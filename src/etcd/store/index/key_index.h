@@ -6,8 +6,8 @@
 //   2. A leaf has one bit for each key that is live at the current revision. Inner nodes have the sums.
 //   3. Iteration is in byte order and deterministic.
 //   4. Entries do not move. A cursor is valid until the next insert() or remove().
-// Besides its pointers, a node stores the eight bytes of each key that follow the common prefix of its keys. So a
-// search reads an entry only if these bytes are equal. Owned by the store, on the loop.
+// For each of its keys, a node also stores the eight bytes that follow the node's common key prefix. So a search
+// dereferences an entry only if those eight bytes match the search key. Owned by the store, on the loop.
 
 #include <array>
 #include <cstdint>
@@ -46,13 +46,13 @@ class KeyIndex {
   ~KeyIndex();
   KeyIndex(const KeyIndex&) = delete;
   KeyIndex& operator=(const KeyIndex&) = delete;
-  /// Entries do not move in memory.
+  /// Swaps the contents of two indexes. Pointers to entries stay valid.
   void swap(KeyIndex& other) noexcept;
 
   [[nodiscard]] KeyEntry* find(ByteView key) const;
   /// Returns the key's entry, creating one without versions if necessary, and marks it live.
   [[nodiscard]] KeyEntry& insert_live(ByteView key);
-  /// Destroys the entry.
+  /// Removes the key from the index, and destroys its entry.
   void remove(ByteView key);
   /// Sets whether the key counts as live. It must be in the index.
   void set_live(ByteView key, bool live);

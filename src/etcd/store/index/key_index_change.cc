@@ -69,7 +69,8 @@ void KeyIndex::set_live(ByteView key, bool live) {
   }
 }
 
-/// If keys are inserted in ascending order, the last leaf is split at its end, so that leaves stay full.
+/// Splits a full leaf in half. An append to the last leaf starts an empty new leaf instead, so that leaves stay full
+/// when keys are inserted in ascending order.
 void KeyIndex::split_leaf(Leaf& leaf, unsigned position, ByteView key, const Path& path) {
   auto* right = new Leaf;
   const bool append = leaf.next == nullptr && position == kCapacity;
@@ -137,7 +138,7 @@ void KeyIndex::remove(ByteView key) {
   if (leaf->size < kSparse) {
     shrink_leaf(*leaf, path);
   }
-  KeyEntry::destroy(entry);  // last, because `key` may point into the entry
+  KeyEntry::destroy(entry);  // destroy the entry last, because `key` may point into it
 }
 
 /// Unlinks an empty leaf, or merges a sparse one with a neighbour of the same parent.

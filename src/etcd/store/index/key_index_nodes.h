@@ -38,7 +38,7 @@ inline std::uint64_t word_of(ByteView key, std::size_t skip) {
   return codec::load<std::uint64_t, std::endian::big>(raw);
 }
 
-/// The first of `count` ascending words that is >= `word`. The code has no branches that depend on the words.
+/// Returns the index of the first of `count` ascending words that is >= `word`. The binary search is branchless.
 inline unsigned first_not_less(const std::uint64_t* words, unsigned count, std::uint64_t word) {
   const std::uint64_t* base = words;
   while (count > 0) {
@@ -96,7 +96,8 @@ struct KeyIndex::Leaf : Node {
     }
     return at;
   }
-  /// Compares the word first, because the entry is rarely in the CPU cache.
+  /// True if the entry at position `at` has this key. It compares the stored word first, because the entry is rarely in
+  /// the CPU cache.
   [[nodiscard]] bool has(unsigned at, ByteView key) const {
     return at < size && words[at] == word_of(key, skip) && entries[at]->key() == key;
   }
@@ -131,7 +132,7 @@ struct KeyIndex::Leaf : Node {
 struct KeyIndex::Inner : Node {
   std::array<Node*, kCapacity> children;
   std::array<std::uint64_t, kCapacity> live;      ///< live keys below each child
-  std::array<std::string, kCapacity> separators;  ///< [i] <= every key of child i; [0] is not used
+  std::array<std::string, kCapacity> separators;  ///< separators[i] is <= every key of child i; separators[0] is unused
 
   /// The child whose keys may include `key`.
   [[nodiscard]] unsigned child_of(ByteView key) const {

@@ -7,7 +7,8 @@
 namespace quorate::etcd::store {
 namespace {
 
-constexpr std::size_t kMaxRemembered = 1U << 20;  ///< this many versions take 24 MiB
+/// A limit on LastCompaction::removed; this many versions take 24 MiB.
+constexpr std::size_t kMaxRemembered = 1U << 20;
 
 }  // namespace
 
@@ -34,7 +35,7 @@ void Compactor::restart() {
   last_ = LastCompaction{};
 }
 
-/// Call before the `count` oldest versions of a key are removed.
+/// Remembers the `count` oldest versions of a key for HashKV. Must be called before they are removed.
 void Compactor::remember_removed(const KeyEntry& entry, std::size_t count) {
   if (!last_.is_known) {
     return;
@@ -47,7 +48,7 @@ void Compactor::remember_removed(const KeyEntry& entry, std::size_t count) {
   }
 }
 
-/// Returns the number of removed records. It may destroy the entry.
+/// Removes up to `max_records` obsolete versions of the key, and returns their number. It may destroy the entry.
 std::size_t Compactor::compact_entry(KeyEntry& entry, std::size_t obsolete, std::size_t max_records) {
   if (QUORATE_INJECTED_BUG(compaction_drops_live) && entry.is_live() &&
       entry.latest().main < mvcc_.compact_revision() && entry.latest().main % 4 == 0) {
@@ -68,7 +69,7 @@ void Compactor::step(std::size_t max_records, std::int64_t max_revision) {
   if (pass_key_.empty()) {
     pass_revision_ = revision;
   }
-  // Visiting a key costs much less than removing a record, but it is not free.
+  // Limit the visited keys too. Visiting a key costs much less than removing a record, but it is not free.
   std::size_t keys_left = 8 * max_records;
   std::size_t records_left = max_records;
   KeyIndex::Cursor at = mvcc_.index().lower_bound(pass_key_);

@@ -25,7 +25,7 @@ class Compactor {
   explicit Compactor(Mvcc& mvcc) : mvcc_(mvcc) {}
 
   [[nodiscard]] group::WorkStatus compact(ApplyTask& task);
-  /// Must be called after the keys are replaced.
+  /// Must be called after recovery or a snapshot has replaced the store's keys.
   void restart();
   [[nodiscard]] bool is_active() const { return is_active_; }
   [[nodiscard]] bool is_in_pass() const { return !pass_key_.empty(); }

@@ -7,7 +7,7 @@ namespace {
 
 using wire::CompareRequest;
 
-/// An unknown result is always true. etcd's `default` branch does the same.
+/// True if `order` satisfies the comparison operator `result`. An unknown operator is always true, as in etcd.
 bool holds(std::int32_t result, std::strong_ordering order) {
   switch (result) {
     case CompareRequest::equal: return order == 0;
@@ -58,7 +58,7 @@ group::WorkStatus Comparisons::run(const KeyIndex& index, View& view, group::Wor
       }
       has_compare_ = has_found_key_ = false;
       next_key_.clear();
-      unspent_keys_ += kKeysPerUnit / 4;  // the search in the index
+      unspent_keys_ += kKeysPerUnit / 4;  // charge for the index lookup
       if (spend(work)) {
         return group::WorkStatus::paused;
       }

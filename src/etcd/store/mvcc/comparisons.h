@@ -27,7 +27,8 @@ class Comparisons {
 
  private:
   [[nodiscard]] group::WorkStatus compare(const KeyIndex& index, View& view, group::Work& work);
-  /// Sets holds_. False if the key's record is being fetched.
+  /// Evaluates the current comparison for one key, and stores the result in holds_. Returns false if the key's record
+  /// is still being fetched.
   [[nodiscard]] bool compare_key(const KeyEntry& entry, const VersionInfo& info, View& view);
   void fetch_following_values(const KeyIndex& index, View& view) const;
   /// Continues with the next nested transaction. False if there is none.
@@ -38,7 +39,7 @@ class Comparisons {
   const std::int64_t revision_;
   std::vector<bool> branches_;
   wire::TxnFields ops_;                     ///< the rest of the branch that is searched for nested transactions
-  std::vector<wire::TxnFields> outer_ops_;  ///< the same for the enclosing transactions
+  std::vector<wire::TxnFields> outer_ops_;  ///< the rest of the branch of each enclosing transaction
   std::uint64_t unspent_keys_ = 0;          ///< work not yet charged, in keys
   bool is_done_ = false;
 
@@ -47,7 +48,7 @@ class Comparisons {
   wire::TxnFields compares_;
   bool holds_ = true;
   wire::CompareRequest compare_;
-  bool has_compare_ = false;  ///< compare_ is not finished
+  bool has_compare_ = false;  ///< compare_ holds a comparison that is only partly evaluated
   bool has_found_key_ = false;
   std::string next_key_;  ///< the key at which compare_ resumes
 };

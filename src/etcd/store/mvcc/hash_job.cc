@@ -11,8 +11,8 @@ namespace {
 
 constexpr std::size_t kRecordsASlice = 16'384;
 constexpr std::size_t kKeysASlice = 65'536;
-constexpr std::size_t kFoldsASlice = 4096;     ///< combining two checksums takes about 0.3 us
-constexpr std::size_t kRecordsAhead = 8192;    ///< old records that are read together
+constexpr std::size_t kFoldsASlice = 4096;     ///< checksums combined per slice; each takes about 0.3 us
+constexpr std::size_t kRecordsAhead = 8192;    ///< maximum number of old records that are read together
 constexpr std::size_t kAheadBytes = 4U << 20;  ///< size of a page of records that is read ahead
 
 /// Hashes a record as etcd does: its revision's key, then the encoded KeyValue.
@@ -110,8 +110,9 @@ bool HashJob::find_old() {
   return true;
 }
 
-/// Finds all versions that the store had at the compacted revision before that compaction. A version may be found
-/// twice, if the running compaction removes it after it was found here. Returns true once all keys are checked.
+/// For a hash at exactly the compacted revision: finds all versions that existed before that compaction. A version may
+/// be found twice, if the running compaction removes it after it was found here. Returns true once all keys are
+/// checked.
 bool HashJob::find_known() {
   KeyIndex::Cursor at = mvcc_.index().lower_bound(job_.next_key);
   for (std::size_t keys = 0; at.valid() && keys < kKeysASlice; at.next(), ++keys) {
@@ -157,7 +158,7 @@ std::optional<Version> HashJob::take_oldest() {
   return version;
 }
 
-/// Combines the found checksums until the slice is full.
+/// Combines the checksums of the found versions into the hash, at most kFoldsASlice per call.
 void HashJob::fold_checksums() {
   for (std::size_t taken = 0; taken < kFoldsASlice && !job_.found.empty(); ++taken) {
     if (const std::optional<Version> version = take_oldest()) {
@@ -182,8 +183,8 @@ void HashJob::take_batch() {
   }
 }
 
-/// Old records are fetched by key. A range scan would also load the records between them, which are never read and
-/// would keep their pages in memory.
+/// Prefetches the next records. Records up to the compacted revision are fetched by key, because a range scan would
+/// also load the records between them, which are never read and would keep their pages in memory.
 void HashJob::read_ahead(Revision from) {
   job_.prefetched = from;
   is_fetching_ = true;
@@ -195,7 +196,7 @@ void HashJob::read_ahead(Revision from) {
   }
 }
 
-/// Hashes records until the slice is full or one of them must be fetched.
+/// Hashes records until the slice's limit is reached, or until a record must be fetched from the engine.
 void HashJob::read_records() {
   reader_.begin();
   bool has_new_batch = false;
@@ -239,7 +240,7 @@ void HashJob::read_records() {
   (void)reader_.finish(Callback<>::to<&HashJob::on_fetched>(this));
 }
 
-/// Keeps the result and frees everything else.
+/// Finishes the job: keeps the hash for later requests, and frees the working memory.
 void HashJob::end() { job_ = Progress{.upto = job_.upto, .compacted = job_.compacted, .hash = job_.hash}; }
 
 }  // namespace quorate::etcd::store

@@ -28,7 +28,7 @@ class HashJob {
   [[nodiscard]] group::WorkStatus hash(std::int64_t revision, Reply& reply, Callback<> ready);
   void step();
   [[nodiscard]] bool is_active() const { return job_.is_active; }
-  /// Must be called after the keys are replaced. The waiting callers must then retry.
+  /// Drops the job. Must be called after a snapshot has replaced the store's keys. The waiting callers must then retry.
   void cancel() { job_ = Progress{}; }
   [[nodiscard]] std::vector<Callback<>> take_waiting() { return std::exchange(waiting_, {}); }
 
@@ -49,12 +49,13 @@ class HashJob {
     bool is_active = false;
     std::uint32_t hash = 0;
     std::string next_key;  ///< the key at which the search resumes
-    /// A heap, because sorting millions of versions at once would block the loop for as long as an election timeout.
+    /// The versions that the search has found, oldest on top. This is a heap, because sorting millions of versions at
+    /// once would block the loop for as long as an election timeout.
     std::vector<Found> found;
     bool keeps_any = false;
-    bool has_old = false;         ///< true once the search has finished
+    bool has_old = false;         ///< true once the search for versions up to `compacted` has finished
     Revision last_taken;          ///< the last revision popped from the heap
-    std::vector<Revision> batch;  ///< popped from the heap, to be read together
+    std::vector<Revision> batch;  ///< revisions popped from the heap, whose records are read together
     std::size_t next_in_batch = 0;
     Revision next;        ///< the next revision above `compacted` to hash
     Revision prefetched;  ///< the last revision from which a page was read ahead
@@ -77,7 +78,7 @@ class HashJob {
   RecordReader& reader_;
   const LastCompaction& last_compaction_;
   Progress job_;
-  bool is_fetching_ = false;  ///< the pending read may belong to an abandoned job
+  bool is_fetching_ = false;  ///< a read is in flight; it may belong to an abandoned job
   std::vector<Callback<>> waiting_;
 };
 

@@ -13,7 +13,7 @@ constexpr std::int64_t kRevisionsAhead = 256;
 
 }  // namespace
 
-/// `value` is the whole record; the event shares its bytes.
+/// Builds the event for a record. `value` is the whole record, and the event shares its bytes.
 Event Reads::make_event(const RecordView& view, Revision at, const Buffer& value) const {
   Event event{.type = view.tombstone ? Event::Type::erase : Event::Type::put,
               .key = value.slice_of(view.kv.key),
@@ -79,8 +79,8 @@ HistoryPage Reads::history(Revision from, ByteView key, ByteView end, std::size_
     }
     records += sub - first;
     if (!whole) {
-      // The events of a small revision are left for the next page, which will have all of them. The events of a large
-      // revision are returned now.
+      // The revision was read only in part. If it is small, its events are left for the next page, which will contain
+      // the whole revision. If it is large, the events read so far are returned now.
       const bool is_large = sub - first >= kRevisionsAhead || (waits && first > 0 && sub > first);
       if (is_large) {
         page.next_sub = sub;
@@ -96,7 +96,7 @@ HistoryPage Reads::history(Revision from, ByteView key, ByteView end, std::size_
     page.next_revision = main + 1;
     page.next_sub = 0;
   }
-  // If there are events to return, the caller requests the rest anyway and needs no callback.
+  // Register the callback only for an empty, pending page. Otherwise the caller requests the next page by itself.
   (void)reader().finish(page.pending ? ready : Callback<>());
   return page;
 }

@@ -41,8 +41,8 @@ class Mvcc {
   /// The revision of the index, including the changes in progress.
   [[nodiscard]] std::int64_t newest_revision() const { return has_changes() ? revision_ + 1 : revision_; }
   [[nodiscard]] std::int64_t compact_revision() const { return compact_revision_; }
-  /// The compacted revision of a restored cluster whose revision was bumped. No command created it, so it has no
-  /// records.
+  /// After a restore with a bumped revision: the compacted revision, which has no records because no command created
+  /// it. Otherwise -1.
   [[nodiscard]] std::int64_t revision_without_records() const { return revision_without_records_; }
   [[nodiscard]] std::uint64_t size_bytes() const { return size_bytes_; }
   /// Total size of the revision records read when the state was loaded, plus all later ones. Compaction does not reduce
@@ -83,7 +83,8 @@ class Mvcc {
   std::int64_t changes_ = 0;  ///< the number of changes so far, which is also the next sub-revision
   NewRecord last_record_;
   std::vector<Event> events_;
-  std::vector<std::pair<const KeyEntry*, std::int64_t>> leases_before_;  ///< the previous leases of the changed keys
+  /// The lease that each changed key had before the command in progress.
+  std::vector<std::pair<const KeyEntry*, std::int64_t>> leases_before_;
 };
 
 }  // namespace quorate::etcd::store

@@ -77,8 +77,8 @@ std::shared_ptr<IncrementalScan> Reads::scan_txn(Buffer bytes) {
                                    [this](Buffer range) { return scan(std::move(range)); });
 }
 
-/// A cursor starts from the lease's current keys, so it must wait while the command in progress has uncommitted
-/// changes.
+/// A lease cursor starts from the lease's current keys, so the scan cannot start while the command in progress has
+/// uncommitted changes.
 std::shared_ptr<IncrementalScan> Reads::scan_lease(std::int64_t id, Buffer head, Callback<> ready) {
   if (mvcc_.has_changes()) {
     waiting_.push_back(ready);

@@ -54,7 +54,7 @@ class Reads {
   Mvcc& mvcc_;
   View view_;
   const RangeScan::Source source_;
-  const ReadLimit read_limit_;  ///< a larger read becomes a scan
+  const ReadLimit read_limit_;  ///< a read that exceeds this limit is served by an incremental scan
   StoreStats& stats_;
   std::vector<Callback<>> waiting_;
   std::vector<std::weak_ptr<RangeScan>> scans_;

@@ -11,7 +11,8 @@
 namespace quorate::etcd::store {
 namespace {
 
-/// Stands in for a response that was not built because it is too large. The sender rejects it because of its size.
+/// A placeholder for a response that was too large to build. It reports a size above the limit, so the sender fails the
+/// call.
 class OversizedReply final : public group::StreamedReply {
  public:
   [[nodiscard]] std::uint64_t size_bytes() const override { return kMaxBytes + 1; }
@@ -97,7 +98,8 @@ RangeInCommand::RangeInCommand(RangeScan::Source source, const wire::RangeReques
 
 group::WorkStatus RangeInCommand::run(group::Work& work, std::uint64_t max_bytes, Callback<> ready) {
   constexpr std::uint64_t kMaxUnits = UINT64_MAX / kKeysPerUnit;
-  constexpr std::size_t kChunkBytesPerUnit = 256;  // a chunk may have many small pairs
+  // Chunks are charged at a higher rate than kBytesPerUnit, because a chunk may hold many small pairs.
+  constexpr std::size_t kChunkBytesPerUnit = 256;
   const std::uint64_t allowed = std::clamp<std::uint64_t>(work.left, 1, kMaxUnits) * kKeysPerUnit;
   group::Work keys{allowed};
   group::WorkStatus progress = scan_->prepare(keys, ready);
@@ -209,7 +211,7 @@ group::WorkStatus Txn::scan_range(const wire::RangeRequest& request, wire::TxnRe
   return progress;
 }
 
-/// Prefetches the previous values of the following puts while the current put waits for its own.
+/// Prefetches the previous values for the following puts, while the current put waits for its previous value.
 void Txn::fetch_ahead(wire::TxnFields ops) {
   RequestOp op;
   while (ops.next(op)) {

@@ -18,8 +18,8 @@
 
 namespace quorate::etcd::store {
 
-/// Returns false, and changes nothing, if the previous value is being fetched. `previous` receives the previous record
-/// if the request needs it.
+/// Applies a put. Returns false, and changes nothing, if the previous value is still being fetched. `previous` receives
+/// the previous record if the request needs it.
 [[nodiscard]] bool apply_put(Mvcc& mvcc, View& view, const wire::PutRequest& request, bool wants_reply,
                              Buffer& previous);
 
@@ -28,7 +28,8 @@ class Deletion {
  public:
   [[nodiscard]] group::WorkStatus run(Mvcc& mvcc, View& view, const wire::DeleteRangeRequest& request, bool wants_reply,
                                       group::Work& work);
-  /// After run() is done, call reply_chunks() if is_large(), or reply_fields() otherwise. Call it only once.
+  /// True if the reply needs several chunks. After run() is done, get the reply exactly once: with reply_chunks() if
+  /// this is true, and with reply_fields() otherwise.
   [[nodiscard]] bool is_large() const { return !chunks_.empty(); }
   [[nodiscard]] wire::DeleteRangeFields reply_fields();
   [[nodiscard]] std::vector<Buffer> reply_chunks();
@@ -38,14 +39,14 @@ class Deletion {
 
   std::string next_key_;  ///< the key at which run() resumes
   std::int64_t deleted_ = 0;
-  std::vector<Buffer> previous_;  ///< the deleted records that the reply contains, after those in chunks_
+  std::vector<Buffer> previous_;  ///< deleted records for the reply's prev_kvs that are not yet encoded into chunks_
   std::size_t previous_bytes_ = 0;
   std::vector<ByteView> pairs_;
   std::vector<Buffer> chunks_;
 };
 
-/// A Range inside a command that is too large for one step. No keys change meanwhile, so it can read the uncommitted
-/// revision.
+/// A Range inside a write transaction that is too large for one step. No keys change while it runs, so it can read the
+/// transaction's uncommitted revision.
 class RangeInCommand {
  public:
   RangeInCommand(RangeScan::Source source, const wire::RangeRequest& request, std::int64_t revision,
@@ -54,7 +55,7 @@ class RangeInCommand {
   RangeInCommand(const RangeInCommand&) = delete;
   RangeInCommand& operator=(const RangeInCommand&) = delete;
 
-  /// Reads no chunks if the response is larger than `max_bytes`.
+  /// Continues building the response. If the response is larger than `max_bytes`, only its size is computed.
   [[nodiscard]] group::WorkStatus run(group::Work& work, std::uint64_t max_bytes, Callback<> ready);
   /// The size of the response, when run() is done.
   [[nodiscard]] std::uint64_t size_bytes() const { return scan_->size_bytes(); }
@@ -76,8 +77,9 @@ class RangeInCommand {
 
 class Txn {
  public:
-  /// A command passes a `source`, and scans each Range that exceeds `read_limit`. A read passes null. In that case
-  /// run() returns `paused` if the ranges together exceed `read_limit`, and must not be called again.
+  /// A write command passes a `source`; each Range that exceeds `read_limit` is then served by an incremental scan. A
+  /// read-only transaction passes null; if its ranges together exceed `read_limit`, run() returns `paused` and must not
+  /// be called again.
   Txn(ApplyTask& task, Mvcc& mvcc, View& view, StoreStats& stats, ReadLimit read_limit, const RangeScan::Source* source)
       : task_(task), mvcc_(mvcc), view_(view), stats_(stats), read_limit_(read_limit), source_(source) {}
 
@@ -86,7 +88,7 @@ class Txn {
   [[nodiscard]] bool is_scan_pending() const { return large_range_ && large_range_->waits(); }
 
  private:
-  /// Each nested transaction has its own frame.
+  /// The execution state of one transaction. Each nested transaction has its own frame.
   struct Frame {
     wire::TxnFields ops;  ///< the remaining operations
     bool succeeded = false;
@@ -103,7 +105,8 @@ class Txn {
                                              group::Work& work);
   void fetch_ahead(wire::TxnFields ops);
   [[nodiscard]] bool is_reply_too_large() const { return reply_bytes_ > group::StreamedReply::kMaxBytes; }
-  /// If false, the remaining operations run without building a reply. The value changes only between operations.
+  /// True if a client wants the reply and it is not too large. Otherwise the remaining operations run without building
+  /// a reply. The result changes only between operations.
   [[nodiscard]] bool builds_reply() const { return task_.wants_reply && !is_reply_too_large(); }
 
   ApplyTask& task_;
@@ -117,7 +120,7 @@ class Txn {
   std::size_t next_branch_ = 0;
   std::vector<Frame> frames_;  ///< empty until the checks have passed
   wire::RequestOp op_;
-  bool has_op_ = false;  ///< op_ is not finished
+  bool has_op_ = false;  ///< op_ holds an operation that has not finished yet
   Deletion deletion_;    ///< the deletion that op_ performs
   std::optional<RangeInCommand> large_range_;
   std::uint64_t reply_bytes_ = 0;  ///< size of the finished ranges; a lower bound on the reply size

@@ -127,7 +127,7 @@ void View::sort_by_value(Selection& selection, bool descend) {
   });
 }
 
-/// A single key needs no order and no limit, so this common read uses one lookup.
+/// Fast path for the common single-key Range: one index lookup, without sorting or a limit.
 void View::select_one(const RangeRequest& request, std::int64_t revision, Selection& out) const {
   KeyEntry* entry = mvcc_.index().find(request.key);
   VersionInfo info;

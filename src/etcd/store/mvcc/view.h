@@ -21,10 +21,10 @@ namespace quorate::etcd::store {
 
 /// Visiting this many index keys takes about as long as changing one key, which is one unit of group::Work.
 inline constexpr std::uint64_t kKeysPerUnit = 16;
-/// Copying or comparing this many bytes also counts as one unit.
+/// Copying or comparing this many bytes counts as one unit of group::Work.
 inline constexpr std::uint64_t kBytesPerUnit = 4096;
 
-/// Limits for one step. The default is unlimited.
+/// Limits on the keys and bytes that a read may process in one step. The default is unlimited.
 struct ReadLimit {
   std::size_t keys = SIZE_MAX;
   std::size_t bytes = SIZE_MAX;
@@ -74,7 +74,8 @@ class View {
   /// to be checked.
   [[nodiscard]] std::optional<std::int64_t> count_at(const KeyRange& range, std::int64_t revision,
                                                      std::size_t max) const;
-  /// The initial count for a RangeScan, if the scan can use one and it can be computed in one step.
+  /// Returns the number of keys in the request's range, for a RangeScan. Returns nullopt if the scan has no use for it,
+  /// or if counting would take more than one step.
   [[nodiscard]] std::optional<std::int64_t> count_for_scan(const wire::RangeRequest& request, std::int64_t revision,
                                                            std::size_t max) const {
     const KeyRange range = key_range(request.key, request.range_end);
@@ -95,7 +96,7 @@ class View {
   const Visibility visibility_;
   RangeCountCache count_cache_;
   std::string key_pairs_;        ///< the encoded pairs of a keys_only reply
-  std::vector<ByteView> pairs_;  ///< a member so that its memory is reused
+  std::vector<ByteView> pairs_;  ///< scratch space for read_pairs(); kept to reuse its memory
 };
 
 }  // namespace quorate::etcd::store

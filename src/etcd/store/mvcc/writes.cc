@@ -66,13 +66,14 @@ group::WorkStatus Writes::grant_lease(ApplyTask& task, std::int64_t min_ttl) {
     return task.fail(Failure::malformed);
   }
   if (request.id == 0) {
-    // The service sets an id before it proposes the grant, so a missing id is an error
+    // The service assigns an id before it proposes the grant, so a missing id is an error.
     return task.fail(Failure::lease_not_found);
   }
   if (request.ttl > kMaxLeaseTtl) {
     return task.fail(Failure::lease_ttl_too_large);
   }
-  // Before version 1, each replica computed the TTL from its own flags.
+  // The leader decides the TTL. Entries from before version 1 carry none, so each replica computes it from its own
+  // flags.
   const auto decided = static_cast<std::int64_t>(task.command.header.decided);
   const bool is_decided = decided > 0 && !QUORATE_INJECTED_BUG(lease_ttl_by_own_flag);
   const std::int64_t ttl = is_decided ? decided : std::max(request.ttl, min_ttl);
@@ -93,8 +94,8 @@ group::WorkStatus Writes::revoke_lease(ApplyTask& task, group::Work& work) {
     return task.fail(Failure::malformed);
   }
   const Term term_of_expiry = expired_in(task.command.header);
-  // A suspended leader may propose an expiry after its successor renewed the lease. Comparing the terms detects this
-  // (E-04).
+  // A leader that was paused may propose an expiry after its successor renewed the lease. The entry then has a
+  // different term from the one in which the expiry was seen, so the command is ignored (E-04).
   const bool void_expiry = !term_of_expiry.is_none() && term_of_expiry != task.id.term;
   if (void_expiry || !mvcc_.leases().contains(request.id)) {
     return task.fail(Failure::lease_not_found);

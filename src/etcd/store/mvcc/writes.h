@@ -43,7 +43,7 @@ class Writes {
   Mvcc& mvcc_;
   View view_;
   const RangeScan::Source source_;
-  const ReadLimit read_limit_;  ///< a larger Range in a transaction becomes a scan
+  const ReadLimit read_limit_;  ///< a transaction's Range that exceeds this limit is served by an incremental scan
   WriteBuffer& write_buffer_;
   StoreObserver& observer_;
   StoreStats& stats_;

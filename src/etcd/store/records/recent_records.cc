@@ -41,10 +41,10 @@ void RecentRecords::mark_collected(std::int64_t last) {
   next_ = first_of(last + 1);
 }
 
-/// A revision is removed in one step, but its records are freed over several calls. Until then they count toward
-/// bytes_.
+/// A revision becomes unreadable in one step, but its records are freed over several calls. They count toward bytes_
+/// until they are freed.
 void RecentRecords::trim() {
-  constexpr std::size_t kMaxFreed = 16'384;  // more than the records in one engine batch
+  constexpr std::size_t kMaxFreed = 16'384;  // records freed per call; more than one engine batch contains
   for (std::size_t freed = 0; freed < kMaxFreed;) {
     if (begin_ < first_of(first_main_)) {
       bytes_ -= blocks_.front().size();

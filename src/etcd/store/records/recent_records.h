@@ -5,8 +5,9 @@
 // Invariants:
 //   1. Records are in revision order, and only whole main revisions are removed. Finding a record is O(1), because main
 //      revisions are consecutive and sub-revisions count from 0.
-//   2. A record is removed only after it was collected.
-//   3. After trim(), the collected records are within the limit. Only a very large revision needs several calls.
+//   2. A record is removed only after collect() has passed it on to be written to the engine.
+//   3. After trim(), the collected records are within the byte limit. Only a very large revision takes several calls to
+//      free.
 // Owned by the store.
 
 #include <algorithm>
@@ -29,8 +30,9 @@ class RecentRecords {
   /// The record's block (key and value), or null.
   [[nodiscard]] const Buffer* find(Revision at) const;
 
-  /// Collects the records up to main revision `last`. It stops when their cost has used up `budget`, so a large
-  /// revision takes several calls. Calls visit(block) for each record. Returns true when all of them are collected.
+  /// Calls visit(block) for each uncollected record up to main revision `last`, so that it can be written to the
+  /// engine. Stops when `budget` is used up, so a large revision takes several calls. Returns true once all these
+  /// records are collected.
   template <class Visit>
   bool collect(std::int64_t last, std::size_t& budget, Visit visit) {
     for (const std::uint64_t end = first_of(last + 1); next_ < end; ++next_) {
@@ -44,8 +46,8 @@ class RecentRecords {
     mark_collected(last);
     return true;
   }
-  /// Removes the oldest collected records until the rest is within the limit. Call it after the engine has received
-  /// them.
+  /// Removes the oldest collected records until the remaining ones fit the byte limit. Call it only after the engine
+  /// has received the collected records.
   void trim();
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
 

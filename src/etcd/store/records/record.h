@@ -39,11 +39,13 @@ enum class RecordKind : std::uint8_t {
 [[nodiscard]] constexpr bool is_skipped_if_unknown(RecordKind kind) { return static_cast<std::uint8_t>(kind) >= 0x80; }
 
 using group::kSpaceBytes;
-inline constexpr std::size_t kRevisionKeyBytes = kSpaceBytes + 1 + 12;  ///< kind, main, sub
+/// A revision record's key: the group and generation prefix, the kind (1 byte), the main revision (8) and the
+/// sub-revision (4).
+inline constexpr std::size_t kRevisionKeyBytes = kSpaceBytes + 1 + 12;
 using RevisionKey = std::array<char, kRevisionKeyBytes>;
 
 inline constexpr unsigned char kTombstoneFlag = 1;
-inline constexpr unsigned char kLastFlag = 2;  ///< the last change of its main revision
+inline constexpr unsigned char kLastFlag = 2;  ///< marks the last change of a main revision
 
 /// The content of the meta record. All other records are complete up to the command at `applied`.
 struct Meta {
@@ -63,7 +65,7 @@ class RecordKeys {
   [[nodiscard]] Buffer member(NodeId member) const;
   [[nodiscard]] Buffer member_urls(NodeId member) const;
   [[nodiscard]] Buffer version() const { return make(RecordKind::version, {}); }
-  /// `name` is the name of the user or role.
+  /// The key of an auth record. `name` is the name of the user or role, and empty for the status record.
   [[nodiscard]] Buffer auth(auth::ChangedRecord::Kind kind, ByteView name) const;
   [[nodiscard]] RevisionKey revision(Revision at) const;
   /// The prefix of all revisions.

@@ -21,7 +21,8 @@ env::Lookup::State RecordReader::read(Revision at, Buffer& value) {
   }
   if (const auto held = held_.find(at); held != held_.end()) {
     value = held->second.value;
-    held->second.round = round_;  // a long attempt must not lose the records that it found first
+    // Mark the record as in use, so that drop_old() does not evict it during a long attempt.
+    held->second.round = round_;
     used_.push_back(at);
     return State::value;
   }

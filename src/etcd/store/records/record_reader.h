@@ -8,8 +8,8 @@
 //
 // Invariants:
 //   1. At most kMaxFetches records of an attempt are being fetched.
-//   2. Records kept for the next attempt take at most kHeldBytes. The newest one may exceed it, because it is needed
-//      for the response anyway.
+//   2. Records kept for the next attempt take at most kHeldBytes. The newest attempt may exceed this limit, because its
+//      records are needed for the response anyway.
 // Owned by the store; the engine calls it back on the loop.
 
 #include <cstdint>
@@ -76,7 +76,7 @@ class RecordReader {
   const RecentRecords& recent_;
   ValueCache& cache_;  ///< shared by all readers of a store
 
-  /// Attempts that wait for records, and the current one if a record was missing
+  /// The attempts that are waiting for records, by number. Includes the current attempt once it has missed a record.
   std::map<std::uint64_t, Round> rounds_;
   std::uint64_t round_ = 0;  ///< number of the current attempt
   std::map<Revision, Held> held_;

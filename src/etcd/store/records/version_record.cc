@@ -13,9 +13,11 @@
 namespace quorate::etcd::store {
 namespace {
 
-/// This field number is far above any that etcd is likely to add to Member.
+/// The field of etcdserverpb.Member that carries the running version. Its number is far above any that etcd is likely
+/// to add.
 constexpr std::uint32_t kVersionOfMember = 1000;
-constexpr std::uint64_t kNextVersionMarks = 63;  // an added field of the version record
+// The number of the version record's added field for `next_version_marks`.
+constexpr std::uint64_t kNextVersionMarks = 63;
 
 }  // namespace
 
@@ -75,7 +77,7 @@ std::optional<VersionRecord> read_version_record(ByteView value, quorate::Versio
   }
   VersionRecord record{.version = static_cast<quorate::Version>(version)};
   if (version > runs_as) {
-    return record;  // the caller rejects it regardless of its fields
+    return record;  // skip the added fields: the caller rejects a record of a newer version anyway
   }
   codec::AddedFields fields;
   if (const std::optional<ByteView> marks = fields.find(in, kNextVersionMarks)) {

@@ -17,7 +17,8 @@ namespace quorate::etcd::store {
 
 /// Appends the member's running version to `member`, an encoded etcdserverpb.Member.
 [[nodiscard]] Buffer with_version(Buffer member, quorate::Version version);
-/// Returns 0 if the member published no version, which is the case for all programs before version 1.
+/// Returns the running version that a member published. Returns 0 if it published none, as programs before version 1
+/// do.
 [[nodiscard]] quorate::Version published_version(ByteView member);
 
 /// The request of CommandKind::raise_version.

@@ -28,22 +28,24 @@ class WriteBuffer {
   [[nodiscard]] bool is_collected(LogIndex applied) const { return applied == collected_ && states_.empty(); }
 
   void add_revision(Revision at, Buffer block) { recent_.append(at, std::move(block)); }
-  /// Call it after each command that changed the revision or the compacted revision.
+  /// Records the store's state after a command. Call it after each command that changed the revision or the compacted
+  /// revision.
   void add_state(const Meta& state) { states_.push_back(state); }
-  /// Buffer changes to other records, made by the entry at `index`.
+  /// put() and erase() buffer a change to a non-revision record, made by the log entry at `index`.
   void put(LogIndex index, Buffer key, Buffer value) {
     ops_.push_back({index, {Op::Kind::put, std::move(key), std::move(value)}});
   }
   void erase(LogIndex index, Buffer key) { ops_.push_back({index, {Op::Kind::erase, std::move(key), {}}}); }
-  /// Sets the head that the meta record gets once the entry at `index` and all earlier changes are collected.
+  /// Sets the head of the saved index. It is written to the meta record once the entry at `index` and all earlier
+  /// changes are collected.
   void set_index_head(LogIndex index, Buffer head) { put(index, {}, std::move(head)); }
-  /// The head in the last batch for the engine.
+  /// The saved index's head, as it was written in the last batch for the engine.
   [[nodiscard]] const Buffer& written_index_head() const { return index_head_; }
 
   /// See StateMachine::collect(). Entries up to `applied` are applied and durable.
   [[nodiscard]] LogIndex collect(LogIndex applied, env::RecordBatch& batch);
-  /// Writes the changes that background work has made for entries that were already collected. On failure they stay
-  /// buffered, and the runtime hits the error with its next batch.
+  /// Writes changes that background work, such as compaction, has made for entries that were already collected. If the
+  /// write fails, the changes stay buffered, and the runtime sees the error when it writes its next batch.
   void write_late_changes(env::RecordStore& records);
 
  private:

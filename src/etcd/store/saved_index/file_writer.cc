@@ -7,8 +7,8 @@ namespace {
 
 constexpr std::size_t kIndexPageBytes = 256U << 10;  ///< a page ends with the row that exceeds this
 
-/// The index stores only the lease of the latest version. That is enough, because recovery reads the later versions
-/// too.
+/// Builds the row for the key's i-th version. The index stores only the lease of the latest version, so older versions
+/// get lease 0. That is enough, because recovery also loads the later versions, which set the lease.
 IndexRow row_of(const KeyEntry& entry, std::size_t i) {
   const Version& at = entry.version_at(i);
   return {.key = entry.key(),

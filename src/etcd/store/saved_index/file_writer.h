@@ -4,7 +4,7 @@
 // Invariants:
 //   1. The file contains the versions up to the head's revision. Later commands do not change them. The owner must not
 //      let a compaction remove any of them before is_done().
-//   2. Until then, exactly one file system call is in flight. Its callback builds the next page.
+//   2. Until is_done(), exactly one file system call is in flight. Its callback builds the next page.
 // Owned by the IndexSaver, on the loop. It is destroyed only when it is done, or when the node shuts down.
 
 #include <memory>
@@ -19,7 +19,7 @@ namespace quorate::etcd::store {
 
 class IndexFileWriter {
  public:
-  /// Starts creating the file `name`. `head` must not cover any page yet. A page has at most `page_rows` rows.
+  /// Starts creating the file `name`. `head` must describe an empty file. Each page has at most `page_rows` rows.
   IndexFileWriter(const KeyIndex& index, env::FileSystem& files, std::string name, IndexHead head,
                   std::size_t page_rows);
   IndexFileWriter(const IndexFileWriter&) = delete;
@@ -37,7 +37,7 @@ class IndexFileWriter {
   void on_created(std::uint64_t, Status status);
   [[nodiscard]] Status open();
   void on_written(std::uint64_t, Status status);
-  /// Returns true if it reached the end of the index.
+  /// Adds the next rows to `page`. Returns true if it reached the end of the index.
   [[nodiscard]] bool fill(IndexPageWriter& page);
 
   const KeyIndex& index_;

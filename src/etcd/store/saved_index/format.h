@@ -39,7 +39,7 @@ using IndexPageSize = std::uint32_t;
 
 [[nodiscard]] std::string index_file_name(GroupId group, std::uint8_t file);
 
-/// Empty if there is no head.
+/// Encodes the head for the meta record. Returns an empty buffer if there is no head.
 [[nodiscard]] Buffer encode_index_head(const std::optional<IndexHead>& head);
 /// Returns nullopt if `value` is empty or has an unknown format.
 [[nodiscard]] std::optional<IndexHead> decode_index_head(ByteView value);

@@ -21,7 +21,8 @@ std::string read_index_page(env::File& file, std::uint64_t offset, std::uint64_t
   return offset + size <= end ? file.read(offset, size).value_or("") : "";
 }
 
-/// False if the file is missing or damaged, or belongs to another save.
+/// Loads all pages of the saved index into `loaded`. Returns false if the file is missing or damaged, or belongs to
+/// another save.
 bool add_pages(env::FileSystem& files, GroupId group, LoadedState& loaded) {
   const IndexHead& head = *loaded.saved_index;
   const auto file = files.open(index_file_name(group, head.file), env::OpenMode::existing);

@@ -50,27 +50,27 @@ bool IndexSaver::end_if_done(LogIndex index) {
   return true;
 }
 
-/// Keeps the file open while unlinking it. Its space is then freed on close, which does not block the loop. If the file
-/// cannot be removed, the next save to it fails.
+/// Keeps the file open while unlinking it, so that its space is freed on close, which does not block the loop. Errors
+/// are ignored here: if the file cannot be removed, the next save to it fails.
 void IndexSaver::remove_file(std::uint8_t file) {
   const std::string name = index_file_name(group_, file);
   const auto opened = options_.files->open(name, env::OpenMode::existing);
   static_cast<void>(options_.files->remove(name));
 }
 
-/// The head refers to the same file as before, so it needs no flush.
+/// Records the compactor's progress in the head. The head still refers to the same file, so no flush is needed.
 void IndexSaver::on_removed(std::int64_t revision, LogIndex index) {
   if (saved_ && revision > saved_->removed) {
     saved_->removed = revision;
     write_buffer_.set_index_head(index, encode_index_head(saved_));
   } else if (!saved_ && options_.files != nullptr) {
-    added_bytes_at_save_.reset();  // retries a failed save
+    added_bytes_at_save_.reset();  // makes a new save due, in case the last one failed
     remove_file(0);                // a snapshot or an older program may have left files behind
     remove_file(1);
   }
 }
 
-/// If `head` is empty, the files are removed too.
+/// Sets the head for the meta record. If `head` is nullopt, both index files are removed too.
 void IndexSaver::set_head(const std::optional<IndexHead>& head, LogIndex index) {
   write_buffer_.set_index_head(index, encode_index_head(head));
   if (!head) {
@@ -82,8 +82,8 @@ void IndexSaver::set_head(const std::optional<IndexHead>& head, LogIndex index) 
   stats_.saved_index_revision = head ? head->revision : 0;
 }
 
-/// A change that stays in the write buffer is waiting for its entry. The runtime collects and flushes it with that
-/// entry.
+/// Changes for a log entry that is not collected yet stay in the write buffer. The runtime later collects and flushes
+/// them together with that entry.
 void IndexSaver::write() {
   if (saved_ || !is_small() || is_head_new_) {
     write_buffer_.write_late_changes(records_);

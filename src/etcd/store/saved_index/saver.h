@@ -4,7 +4,8 @@
 //
 // Invariants:
 //   1. The owner must not let a compaction remove a version while is_saving().
-//   2. A head is set once its file is durable. It passes through the write buffer, in order with compaction's erasures.
+//   2. A new head is set only once its file is durable. It passes through the write buffer, so it stays ordered with
+//      the erasures of compaction.
 //   3. A save begins only after the engine has flushed the last head. So it never replaces a file that recovery needs.
 //   4. A failed save is not fatal. The store then has no saved index, and retries after a compaction or more writes.
 // Owned by the store, on the loop. The `index` parameters are the log index of the latest command, finished or not.
@@ -25,19 +26,21 @@ class IndexSaver {
   /// Must be called after the keys are replaced by those of `loaded`.
   void restart(const LoadedState& loaded);
 
-  /// True if a restart would have to read too many records.
+  /// True if the index should be saved, because a restart would otherwise have to read too many records.
   [[nodiscard]] bool is_due() const;
   [[nodiscard]] bool is_saving() const { return writer_.has_value(); }
   /// A compaction must not remove versions above this revision, or the next start would have to read everything.
   [[nodiscard]] std::int64_t removable_revision() const { return saved_ ? saved_->revision : INT64_MAX; }
 
-  /// Begins a save, unless the last head is not durable yet. If the store is small, it only removes the saved index.
+  /// Begins a save, unless the previous head is not durable yet. If the store is below `min_bytes`, it removes the
+  /// saved index instead.
   void try_to_begin(LogIndex index);
   /// Finishes the save if its file is complete or has failed. Returns true in that case.
   [[nodiscard]] bool end_if_done(LogIndex index);
   /// Called when a compactor pass has removed everything that is obsolete at `revision`.
   void on_removed(std::int64_t revision, LogIndex index);
-  /// Writes the last slice's changes to the engine if the store is large. collect() is never called on an idle store.
+  /// If the store is large, writes the changes of the last background slice to the engine. This is needed because the
+  /// runtime never calls collect() on an idle store.
   void write();
 
  private:
@@ -58,7 +61,7 @@ class IndexSaver {
   std::optional<IndexFileWriter> writer_;  ///< the save in progress
   /// Mvcc::added_bytes() when the last save began. If unset, a large store saves immediately.
   std::optional<std::uint64_t> added_bytes_at_save_;
-  bool is_head_new_ = false;  ///< no flush has started since the head was set
+  bool is_head_new_ = false;  ///< the head has changed, and no flush has started since
   int running_flushes_ = 0;
 };
 

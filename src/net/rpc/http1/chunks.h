@@ -23,7 +23,7 @@ class ChunkedBody {
  private:
   enum class Part : std::uint8_t { size, data, data_end, trailers };
 
-  /// True if `line_` is complete. Its line end is removed.
+  /// Appends input to `line_`. Returns true once the line is complete, with its CRLF removed.
   [[nodiscard]] bool read_line(std::string_view& input);
   [[nodiscard]] bool parse_size();
 

@@ -82,7 +82,7 @@ Http1Parser::State Http1Parser::feed(std::string_view& input) {
   constexpr std::string_view kEnd = "\r\n\r\n";
   if (!has_head_) {
     if (head_.empty() && !input.empty() && !is_token(input.substr(0, 1))) {
-      return refuse(400);  // for example TLS, whose client would wait if we did not refuse now
+      return refuse(400);  // not HTTP; a TLS client, for example, would hang if we did not refuse now
     }
     const std::size_t searched = head_.size() < kEnd.size() ? 0 : head_.size() - (kEnd.size() - 1);
     const std::size_t taken = std::min(input.size(), max_head_bytes_ + kEnd.size() - head_.size());

@@ -22,7 +22,7 @@ class Http1Parser {
  public:
   enum class State : std::uint8_t {
     needs_more,
-    ready,    ///< take_request(), then reset()
+    ready,    ///< a request is complete: call take_request(), then reset()
     refused,  ///< status() says why; the connection must be closed
   };
 
@@ -34,7 +34,7 @@ class Http1Parser {
 
   [[nodiscard]] HttpRequest take_request() { return std::move(request_); }
   [[nodiscard]] int status() const { return status_; }
-  /// For the request that is ready: true if the client will send another one on this connection.
+  /// True if the parsed request allows the connection to be kept alive for further requests.
   [[nodiscard]] bool keeps_alive() const { return keeps_alive_; }
   /// True if the parsed request uses HTTP/1.0. Such a client cannot read a chunked response.
   [[nodiscard]] bool is_http_1_0() const { return is_http_1_0_; }

@@ -55,9 +55,9 @@ class Http1Session {
   HttpHandler& handler_;
   Output& output_;
   Http1Parser parser_;
-  std::shared_ptr<Responder> responder_;  ///< for the request that is being handled
-  std::size_t passed_bytes_ = 0;          ///< the size of that request's body
-  std::string waiting_;                   ///< bytes after that request
+  std::shared_ptr<Responder> responder_;  ///< the responder of the request that is being handled
+  std::size_t passed_bytes_ = 0;          ///< the body size of the request that is being handled
+  std::string waiting_;                   ///< bytes that arrived after that request, parsed once it is complete
   std::shared_ptr<WebSocket> socket_;     ///< set after an upgrade
   std::string out_;
   bool is_head_request_ = false;

@@ -9,11 +9,12 @@
 namespace quorate::rpc {
 namespace {
 
-// A call's queue and the socket's queue each count as short up to this size, so their sum is within kResumeBelowBytes.
+// A call's queue and the socket's queue are each considered short up to this size. If both are short, their sum is at
+// most kResumeBelowBytes.
 constexpr std::size_t kShortQueue = kResumeBelowBytes / 2;
-constexpr std::size_t kResumedAtATime = 256;  // producers resumed in one loop iteration
-// Larger compressed stream messages are charged to the call, because the handler may keep them indefinitely, for
-// example as the key of a watch.
+constexpr std::size_t kResumedAtATime = 256;  // maximum number of producers resumed per loop iteration
+// Compressed stream messages larger than this are charged to the call's memory usage, because the handler may keep them
+// indefinitely, for example as the key of a watch.
 constexpr std::size_t kSmallStreamMessage = 4U << 10;
 
 }  // namespace
@@ -22,9 +23,9 @@ constexpr std::size_t kSmallStreamMessage = 4U << 10;
 
 bool Http2Session::has_room() const { return queued_total_ + output_.unsent_bytes() <= limits_.max_unsent_bytes; }
 
-// Many small queues can add up to a lot of memory, so the limit is for the whole connection. But a call with an empty
-// queue may send above the limit, because its client may read that response first. Long-lived streams, such as watches,
-// may do so only up to twice the limit, because a connection can have thousands of them.
+// Many small queues can add up to a lot of memory, so max_unsent_bytes applies to the whole connection. But a call with
+// an empty queue may send above the limit, because its client may read that response first. Long-lived streams, such as
+// watches, may do so only up to twice the limit, because a connection can have thousands of them.
 bool Http2Session::has_room_for(const ServerCall& call) const {
   const bool lasts = call.method_->server_streams && !call.is_counted_;
   const bool may_pass = !lasts || queued_total_ + output_.unsent_bytes() <= 2 * limits_.max_unsent_bytes;
@@ -65,7 +66,8 @@ void Http2Session::resume_producers() {
     auto& waiting = !await_room_.empty() && has_room() ? await_room_ : await_output_;
     const auto first = waiting.begin();
     ServerCall& call = *call_of(first->second);
-    if (unsent_bytes_of(call) > kResumeBelowBytes) {  // the call has sent more, or the connection is full now
+    // The call has queued more data since, or the connection is full now.
+    if (unsent_bytes_of(call) > kResumeBelowBytes) {
       waiting.erase(first);
       await_connection(call);
       continue;
@@ -87,8 +89,8 @@ void Http2Session::resume_producers() {
 
 // ---- messages
 
-// Each message may produce a response. A client that does not read its responses could otherwise exhaust memory with
-// small requests on one stream.
+// Stops delivering a stream's messages while too many of its responses are unread. Each message may produce a response,
+// so a client that does not read could otherwise exhaust memory with small requests on one stream.
 bool Http2Session::hold_back_unread(ServerCall& call) {
   const bool is_full = call.queued_bytes_ > 0 && !has_room();
   if (!call.method_->client_streams || (!is_full && output_.unsent_bytes() + call.queued_bytes_ <= kMaxUnreadBytes)) {
@@ -172,7 +174,7 @@ void Http2Session::count_decompressed(ServerCall& call, std::size_t size) {
   }
 }
 
-// The oldest call comes first, so few messages are incomplete at a time.
+// Resumes the calls that wait for decompression, oldest first, so that few messages are incomplete at a time.
 void Http2Session::continue_decompressing() {
   decompression_budget_ = kDecompressionBudget;
   while (!compressed_.empty() && may_decompress()) {
@@ -217,7 +219,7 @@ void Http2Session::release_slot(ServerCall& call) {
   decompressed_bytes_ -= std::exchange(call.decompressed_bytes_, 0);
 }
 
-// Calls begin in the order of their arrival.
+// Starts waiting calls in the order of their arrival, as far as the limits allow.
 void Http2Session::begin_waiting_calls() {
   while (!waiting_.empty()) {
     ServerCall& call = *call_of(*waiting_.begin());

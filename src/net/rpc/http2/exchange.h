@@ -29,7 +29,7 @@ class Http2Exchange final : public HttpResponder {
   [[nodiscard]] std::size_t unsent_bytes() const override;
 
   void on_writable();
-  /// The stream has ended.
+  /// Called when the stream has ended. Detaches from the call, and notifies the producer if the response is incomplete.
   void forget();
 
   HttpRequest request;  ///< kept here until the handler gets it

@@ -14,7 +14,7 @@ constexpr std::uint8_t kHasPath = 2;
 constexpr std::uint8_t kHasScheme = 4;
 constexpr std::uint8_t kHasAuthority = 8;
 
-/// 0 for an unknown field.
+/// Returns the bit for a pseudo-header field, or 0 if the field is unknown.
 std::uint8_t bit_of_pseudo_field(std::string_view name) {
   return name == ":method"      ? kHasMethod
          : name == ":path"      ? kHasPath

@@ -20,11 +20,12 @@ class FieldCheck {
  public:
   /// Adds a field. Call it for all fields in order, including trailers.
   void add(std::string_view name, std::string_view value);
-  /// No pseudo-header field may follow.
+  /// Ends the header block. Any later pseudo-header field makes the request malformed.
   void end_block() { has_regular_ = true; }
 
   [[nodiscard]] bool is_valid_call() const;
-  /// `request` has the fields that were added, with :authority as "host".
+  /// Validates a request that is not a gRPC call. `request` must contain the fields passed to add(), with :authority
+  /// stored as "host".
   [[nodiscard]] bool is_valid_request(const HttpRequest& request) const;
 
  private:

@@ -8,7 +8,8 @@
 namespace quorate::rpc {
 namespace {
 
-constexpr Duration kDeadlineGrace = std::chrono::seconds(1);  // time for the handler to respond first
+// Gives the handler time to respond before the call times out.
+constexpr Duration kDeadlineGrace = std::chrono::seconds(1);
 constexpr Duration kOverfullTimeout = std::chrono::seconds(5);
 constexpr Duration kCheckInterval = std::chrono::seconds(1);  // the interval of check_timeouts()
 // If a check is overdue by more than this, the loop is assumed to have been suspended.
@@ -37,8 +38,8 @@ void Http2Session::count_control_frame() {
   }
 }
 
-// In a loop iteration, sockets are read before timers run. So after a suspension this code runs before the late
-// check_timeouts().
+// Detects that the loop was suspended, from the fact that check_timeouts() is overdue. A loop iteration reads sockets
+// before it fires timers, so after a suspension this function runs before the overdue check_timeouts().
 void Http2Session::notice_stall(Instant now) {
   if (now - checked_ > kCheckInterval + kCheckLateness) {
     guard_.on_stall(now - checked_);

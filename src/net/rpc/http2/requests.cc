@@ -19,7 +19,8 @@ ServerCall* Http2Session::call_of(std::int32_t stream) const {
 }
 
 void Http2Session::begin_frame(std::uint8_t type) {
-  // Frames that are not used here are skipped. This is the only place that counts them.
+  // PRIORITY frames and frames of unknown type are ignored. Count them as control frames here, because no later
+  // callback sees them.
   if (type == NGHTTP2_PRIORITY || type > NGHTTP2_CONTINUATION) {
     count_control_frame();
   }
@@ -58,7 +59,7 @@ int Http2Session::handle_header(const nghttp2_frame& frame, std::string_view nam
   return 0;
 }
 
-// nghttp2 passes on no further frames of the stream.
+// Resets the stream of a malformed request. nghttp2 delivers no further frames of that stream.
 void Http2Session::reset_malformed(const ServerCall& call) {
   nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, call.stream_, NGHTTP2_PROTOCOL_ERROR);
 }
@@ -165,7 +166,7 @@ void Http2Session::request_ended(ServerCall& call) {
     return;
   }
   if (!call.is_dispatched_ || call.is_finished_ || call.holds_messages()) {
-    return;  // a paused call gets its messages first, then its end
+    return;  // a paused call gets the half-close later, after its buffered messages
   }
   if (!call.reader_.at_boundary()) {
     refuse(call, Code::internal, "unexpected EOF");
@@ -182,7 +183,7 @@ void Http2Session::refuse(ServerCall& call, Code code, std::string_view text) {
     handler_.on_call_gone(call);
   }
   held_bytes_ -= call.reader_.held_bytes();
-  call.reader_.reset();  // free it now: the call exists until its client reads the refusal
+  call.reader_.reset();  // free the buffer now: the call exists until its client reads the refusal
   call.finish(code, text);
 }
 

@@ -11,7 +11,8 @@ namespace {
 
 // The maximum number of bytes pulled from nghttp2 ahead of the socket.
 constexpr std::size_t kFlushBytes = 256U << 10;
-// How long to wait for the PING acknowledgement, and then for the client to close.
+// The timeout for each step of a graceful shutdown: waiting for the PING acknowledgement, and then for the client to
+// close the connection.
 constexpr Duration kDrainTimeout = std::chrono::seconds(1);
 
 }  // namespace
@@ -99,7 +100,7 @@ bool Http2Session::flush() {
   is_calling_ = false;
   resume_producers();
   if (can_continue() && decompression_budget_ < kDecompressionBudget) {
-    output_.request_later_flush();  // a further flush in this loop iteration would renew the budget
+    output_.request_later_flush();  // another flush in this loop iteration would renew the decompression budget
   } else if (can_continue()) {
     request_flush();
   }
@@ -147,7 +148,7 @@ bool Http2Session::wants_flush() const {
 }
 
 std::size_t Http2Session::held_bytes() const {
-  constexpr std::size_t kCallBytes = 1024;  // a ServerCall and nghttp2's stream
+  constexpr std::size_t kCallBytes = 1024;  // approximate memory of a ServerCall and its nghttp2 stream
   return queued_total_ + held_bytes_ + request_bytes_ + header_bytes_ + calls_.size() * kCallBytes;
 }
 
@@ -170,8 +171,8 @@ void Http2Session::shut_down() {
   }
   is_draining_ = true;
   drain_began_ = now_;
-  // Requests may still be arriving. All requests that the client sent before it read GOAWAY arrive before its PING
-  // acknowledgement.
+  // Requests may still be in flight, so send a preliminary GOAWAY and a PING. All requests that the client sent before
+  // it read the GOAWAY arrive before its PING acknowledgement.
   nghttp2_submit_shutdown_notice(session_);
   nghttp2_submit_ping(session_, NGHTTP2_FLAG_NONE, nullptr);
   request_flush();

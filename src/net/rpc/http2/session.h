@@ -54,7 +54,8 @@ class Http2Session {
   friend nghttp2_session* make_server_session(Http2Session& owner);
   struct Callbacks;  // nghttp2's C functions
 
-  static constexpr std::ptrdiff_t kDecompressionBudget = 512 << 10;  ///< about a millisecond
+  /// Decompressed bytes per loop iteration, about a millisecond of work.
+  static constexpr std::ptrdiff_t kDecompressionBudget = 512 << 10;
 
   // ---- events of nghttp2
   void begin_frame(std::uint8_t type);
@@ -102,26 +103,27 @@ class Http2Session {
   [[nodiscard]] bool has_room() const;
   [[nodiscard]] bool has_room_for(const ServerCall& call) const;
   [[nodiscard]] std::size_t unsent_bytes_of(const ServerCall& call) const;
-  /// The call gets on_writable() when the client has read most of its responses.
+  /// Marks the call as congested. It gets on_writable() once the client has read most of its responses.
   void note_congestion(const ServerCall& call);
   /// Adds a congested call to await_output_ or await_room_, if its own queue is short.
   void await_connection(const ServerCall& call);
   void forget_congestion(ServerCall& call);
   [[nodiscard]] bool can_resume_producers() const;
   void resume_producers();
-  /// True if the call gets no more messages until its client has read its responses.
+  /// Pauses message delivery, and returns true, if the client must first read the call's pending responses.
   [[nodiscard]] bool hold_back_unread(ServerCall& call);
   /// Reopens the flow-control windows for `size` bytes that were consumed.
   void consume(ServerCall& call, std::size_t size);
-  /// Reopens the connection's window for the bytes that a waiting call holds. Refuses the call above max_waiting_bytes.
+  /// Reopens the connection's flow-control window for the bytes that a waiting call has buffered. Refuses the call if
+  /// the total for all waiting calls exceeds max_waiting_bytes.
   void lend_window(ServerCall& call);
-  /// The next flush delivers the messages that the call holds.
+  /// Schedules the delivery of the call's buffered messages for the next flush.
   void deliver_later(ServerCall& call);
   void deliver_held();
   /// False if this loop iteration has used up its decompression budget, or the handler holds too many decompressed
   /// bytes.
   [[nodiscard]] bool may_decompress() const;
-  /// True if the call's compressed message must wait.
+  /// Pauses the call, and returns true, if its compressed message cannot be decompressed now.
   [[nodiscard]] bool hold_back_compressed(ServerCall& call);
   void count_decompressed(ServerCall& call, std::size_t size);
   void continue_decompressing();
@@ -131,7 +133,7 @@ class Http2Session {
   void begin_call(ServerCall& call);
   void release_slot(ServerCall& call);
   void begin_waiting_calls();
-  /// True if the next flush can continue a call that waited.
+  /// True if a waiting or paused call can make progress in the next flush.
   [[nodiscard]] bool can_continue() const;
 
   // ---- connection shutdown
@@ -162,23 +164,24 @@ class Http2Session {
   Instant now_;
   std::vector<std::unique_ptr<ServerCall>> calls_;
   std::size_t queued_total_ = 0;        ///< response bytes queued in the calls
-  std::size_t held_bytes_ = 0;          ///< bytes of incomplete messages and of ServerCall::kept_bytes_, of all calls
-  std::size_t lent_bytes_ = 0;          ///< ServerCall::lent_bytes_ of all calls
-  std::size_t request_bytes_ = 0;       ///< ServerCall::held_ and ServerCall::passed_bytes_ of all calls
-  std::size_t header_bytes_ = 0;        ///< ServerCall::header_bytes_ of all calls
+  /// Total bytes of incomplete messages and ServerCall::kept_bytes_, over all calls.
+  std::size_t held_bytes_ = 0;
+  std::size_t lent_bytes_ = 0;          ///< sum of ServerCall::lent_bytes_ over all calls
+  std::size_t request_bytes_ = 0;       ///< sum of ServerCall::held_.size() and passed_bytes_ over all calls
+  std::size_t header_bytes_ = 0;        ///< sum of ServerCall::header_bytes_ over all calls
   std::size_t served_calls_ = 0;        ///< running calls, without the long-lived ones
-  std::size_t decompressed_bytes_ = 0;  ///< ServerCall::decompressed_bytes_ of all calls
+  std::size_t decompressed_bytes_ = 0;  ///< sum of ServerCall::decompressed_bytes_ over all calls
   /// The work that MessageReader::decompress() may still do; each flush renews it.
   std::ptrdiff_t decompression_budget_ = 0;
   // Stream ids, in order of arrival.
   std::set<std::int32_t> compressed_;  ///< streams that wait for decompression
-  std::set<std::int32_t> resumed_;     ///< the next flush delivers their messages
+  std::set<std::int32_t> resumed_;     ///< streams whose buffered messages the next flush delivers
   std::set<std::int32_t> waiting_;     ///< streams whose calls are waiting to begin
   // Streams with a congested producer, ordered by ServerCall::congestion_. A call with a long queue is in neither map
   // until send_data() has shortened it, so resumable calls are found without a search. Streams in await_output_ wait
   // for the socket to drain.
   std::map<std::uint64_t, std::int32_t> await_output_;
-  std::map<std::uint64_t, std::int32_t> await_room_;  ///< streams that also wait until has_room()
+  std::map<std::uint64_t, std::int32_t> await_room_;  ///< congested streams that also wait until has_room() is true
   std::uint64_t last_congestion_ = 0;
   Instant checked_;              ///< when check_timeouts() was last called, or a stall was noticed
   std::string_view end_reason_;  ///< the reason that enhance_your_calm() was given
@@ -193,7 +196,7 @@ class Http2Session {
   Instant headers_began_;
   Instant created_at_;
   Instant heard_;            ///< when the client last sent something
-  bool has_pinged_ = false;  ///< a keepalive PING was sent since then
+  bool has_pinged_ = false;  ///< a keepalive PING was sent since heard_
   Instant pinged_;
   bool is_flush_full_ = false;  ///< the current flush has reached its byte limit
   std::uint64_t written_bytes_ = 0;

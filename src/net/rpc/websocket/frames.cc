@@ -40,7 +40,7 @@ FrameReader::Event FrameReader::next(ByteView& input, std::string& content) {
       head_.push_back(input.front());
       input.remove_prefix(1);
       if (head_.size() == kFixedHeadBytes && (head_[1] & 0x80) == 0) {
-        return Event::invalid;  // a client must mask
+        return Event::invalid;  // clients must mask their frames
       }
       if (!has_head()) {
         continue;

@@ -33,7 +33,7 @@ class FrameReader {
 
  private:
   [[nodiscard]] bool has_head() const;
-  /// needs_more if the frame is allowed.
+  /// Validates the frame's header. Returns needs_more if the frame is allowed, and an error event otherwise.
   [[nodiscard]] Event begin_frame();
   [[nodiscard]] Event end_frame(std::string& content);
   [[nodiscard]] Opcode opcode() const { return static_cast<Opcode>(head_[0] & 0x0F); }
@@ -45,7 +45,7 @@ class FrameReader {
   std::uint64_t length_ = 0;
   std::uint64_t taken_ = 0;  ///< the bytes of the frame's payload that were read
   std::string message_;
-  std::string control_;  ///< a control frame may come between the frames of a message
+  std::string control_;  ///< payload of a control frame, which may come between the frames of a message
   bool is_in_message_ = false;
 };
 

@@ -19,7 +19,7 @@ bool lists_word(std::string_view list, std::string_view word) {
                              [word](std::string_view item) { return equals_ignore_case(item, word); });
 }
 
-/// Sec-WebSocket-Accept: RFC 6455, 4.2.2.
+/// Computes the Sec-WebSocket-Accept header value for the client's key (RFC 6455, section 4.2.2).
 std::string accept_key(std::string_view key) {
   const std::string text = std::string(key) + "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
   std::array<unsigned char, SHA_DIGEST_LENGTH> digest{};
@@ -77,7 +77,7 @@ void WebSocket::read_and_notify() {
   const bool had_message = message_.has_value();
   read_frames();
   if (!had_message && message_.has_value() && !is_closed_) {
-    const std::function<void()> on_readable = on_readable_;  // the handler may set another one
+    const std::function<void()> on_readable = on_readable_;  // a copy, because the callback may replace itself
     on_readable();
   }
 }
@@ -123,7 +123,8 @@ void WebSocket::drop_messages() {
 }
 
 bool WebSocket::check_timeouts(Instant now) {
-  if (reader_.at_boundary() || input_read_ < input_.size()) {  // in both cases we are not waiting for the client
+  // We are not waiting for the client if no message is incomplete, or if received input is still unparsed.
+  if (reader_.at_boundary() || input_read_ < input_.size()) {
     incomplete_since_.reset();
     return true;
   }

@@ -50,7 +50,7 @@ class WebSocket final : public HttpResponder, private HttpProducer {
   void set_reader(std::function<void()> on_readable) { on_readable_ = std::move(on_readable); }
   /// The next message, if it is complete. The producer may get on_client_gone() during this call.
   [[nodiscard]] std::optional<std::string> take_message();
-  /// The handler needs no further messages. Pings still get a pong.
+  /// Discards all further messages from the client. Pings still get a pong.
   void drop_messages();
 
   // ---- HttpResponder. Status and headers are not sent.
@@ -64,7 +64,7 @@ class WebSocket final : public HttpResponder, private HttpProducer {
 
   // ---- for the connection
   void receive(std::string_view bytes);
-  /// False if a message stays incomplete for too long.
+  /// Returns false if a message from the client has stayed incomplete for longer than the message timeout.
   [[nodiscard]] bool check_timeouts(Instant now);
   /// Called when the server stops. If the handler has taken a message, it must end the response itself.
   void shut_down();
@@ -103,7 +103,7 @@ class WebSocket final : public HttpResponder, private HttpProducer {
   std::optional<Instant> incomplete_since_;
   bool has_given_message_ = false;
   bool drops_messages_ = false;
-  bool is_in_line_ = false;  ///< a part of a line was sent
+  bool is_in_line_ = false;  ///< a line has been sent in part; its rest goes in continuation frames
   bool is_closed_ = false;
 };
 

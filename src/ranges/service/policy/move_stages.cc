@@ -32,7 +32,8 @@ MoveStage next_stage(const MoveFacts& facts, const std::vector<NodeId>& target) 
     if (successor != target.end()) {
       return *successor;
     }
-    voters.insert(std::ranges::upper_bound(voters, facts.self), facts.self);  // until a new voter can lead
+    // Stay a voter until one of the new voters can take over leadership.
+    voters.insert(std::ranges::upper_bound(voters, facts.self), facts.self);
   }
   return consensus::Membership{.voters = voters, .outgoing_voters = {}, .learners = {}};
 }

@@ -3,7 +3,7 @@
 // have caught up; then one joint change swaps them in. Each stage follows from the membership, so a new leader resumes
 // where the last one stopped.
 //
-// Pure.
+// A pure function.
 
 #include <span>
 #include <variant>
@@ -19,7 +19,8 @@ struct MoveFacts {
   consensus::CoreStatus status{};
   /// The other members that are connected and have caught up, ascending.
   std::vector<NodeId> ready{};
-  /// The range table has the current membership. Until then a node may still remove a replica that was added again.
+  /// True once the range table lists the current membership. Until then, a node that was added back to the range may
+  /// still remove its replica.
   bool is_reported = false;
 };
 

@@ -3,7 +3,7 @@
 // the leader has had for an election timeout. A short delay does not make a voter pending, and neither does a new
 // leader's unknown match index. TiKV calls them pending peers.
 //
-// A value. Pure.
+// A plain value type, without I/O.
 
 #include <algorithm>
 #include <span>
@@ -45,7 +45,7 @@ class PendingVoters {
 
  private:
   std::vector<NodeId> pending_;
-  LogIndex overdue_;  ///< the leader has had this entry for the whole timeout
+  LogIndex overdue_;  ///< a voter that lacks this entry lags by at least the whole timeout
   LogIndex recent_;   ///< the leader's last index at `recent_since_`
   Instant recent_since_;
 };

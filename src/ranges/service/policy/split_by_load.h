@@ -26,7 +26,8 @@ class RangeLoad {
 
   /// Counts a request. True if it is the first of its period.
   [[nodiscard]] bool count(Instant now, ByteView key);
-  /// Ends a period. `hot`: the requests per second at which keys are sampled; 0: never.
+  /// Ends the current measurement period. Keys are sampled while the load is at least `hot` requests per second; a
+  /// `hot` of 0 disables sampling.
   void end_period(Instant now, std::uint32_t hot);
 
   [[nodiscard]] Instant period_began() const { return since_; }
@@ -41,7 +42,7 @@ class RangeLoad {
   Instant since_;
   std::uint32_t requests_ = 0;
   std::uint32_t per_second_ = 0;
-  std::uint32_t sample_every_ = 0;  ///< 0: the range is not hot
+  std::uint32_t sample_every_ = 0;  ///< sample the key of every nth request; 0 while the range is not hot
   std::uint32_t hot_periods_ = 0;
   std::vector<std::string> sample_;  ///< in the order of the requests
 };

@@ -14,10 +14,12 @@ Instant SplitBySize::next_scan(const RangeState& state, Instant now, Instant not
   if (state.changed_bytes > state.size_bytes / 8) {
     due = std::min(due, after_pause);
   }
-  if (state.changed_bytes > std::max(max_bytes_ / 4, state.size_bytes / 2)) {  // even if the writes never pause
+  // After large changes, scan even if the writes never pause.
+  if (state.changed_bytes > std::max(max_bytes_ / 4, state.size_bytes / 2)) {
     due = std::min(due, not_before);
   }
-  if (state.size_bytes > max_bytes_ && !(is_one_key_ && state.changed_bytes == 0)) {  // its last split has failed
+  // The range is still too large, for example because its last split has failed.
+  if (state.size_bytes > max_bytes_ && !(is_one_key_ && state.changed_bytes == 0)) {
     due = std::min(due, std::max(after_pause, not_before));
   }
   return due;

@@ -34,7 +34,7 @@ class SplitBySize {
   std::uint64_t max_bytes_;
   Duration write_pause_;
   std::uint64_t changed_bytes_ = 0;
-  Instant changed_at_{};     ///< when `changed_bytes_` last differed from the range's
+  Instant changed_at_{};     ///< when RangeState::changed_bytes was last seen to change
   bool is_one_key_ = false;  ///< the last scan found no split key: one key has nearly all versions
 };
 

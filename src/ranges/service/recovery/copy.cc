@@ -10,8 +10,9 @@
 namespace quorate::ranges {
 namespace {
 
-/// Within one range, the log that would win an election is the newest, unless it lacks what another replica has
-/// applied. Between two ranges, the one with the greater version got the key later (descriptor.h).
+/// Chooses the newest copy of `key`. Among the replicas of one range, that is the one whose log would win an election,
+/// unless it lacks entries that another replica has applied. Between two ranges, the one with the greater version owned
+/// the key later (descriptor.h).
 const Copy* newest_copy_of(std::span<const Copy> copies, ByteView key) {
   std::map<RangeId, std::vector<const Copy*>> by_range;
   for (const Copy& copy : copies) {

@@ -2,7 +2,7 @@
 // The copies of keys that survive a lost majority, and the choice of the newest one for each key.
 //
 // Any replica may have a copy: one of the lost range, or an older one that has missed a split, a merge or a move.
-// Values, and pure functions.
+// Plain value types and pure functions.
 
 #include <cstdint>
 #include <optional>
@@ -19,7 +19,7 @@ struct Copy {
   std::string start{};
   std::string end{};  ///< empty means unbounded
   NodeId node{};
-  RangeId range{};  ///< none: no replica has these keys
+  RangeId range{};  ///< the replica's range; none if no replica has these keys
   /// The replica's version, or the later version at which a merge in its log adds these keys. A split in the log does
   /// not count: it changes no key, and it may never have been committed.
   std::uint64_t version = 0;
@@ -41,7 +41,7 @@ struct Copy {
 
 /// Layout: docs/internals/formats/ranges.md.
 [[nodiscard]] std::string encode_copies(std::span<const Copy> copies);
-/// Nothing if the bytes are malformed.
+/// Returns nullopt if the bytes are malformed.
 [[nodiscard]] std::optional<std::vector<Copy>> decode_copies(ByteView bytes);
 
 }  // namespace quorate::ranges

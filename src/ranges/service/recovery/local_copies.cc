@@ -51,7 +51,7 @@ bool LocalCopies::is_needed(const LocalRange& range) const {
   }
   for (auto at = range_table_.ranges.find(first->descriptor.start); at != range_table_.ranges.end(); ++at) {
     const Descriptor& listed = at->second.descriptor;
-    // A merge in its log may reach beyond its end.
+    // Also check the ranges that replace this one: a merge in the replica's log may have extended it past `own.end`.
     if (&at->second != first && !own.contains(listed.start) && at->second.replaced_range != range.id) {
       break;
     }
@@ -249,7 +249,7 @@ void LocalCopies::on_page(std::uint64_t, Result<env::RecordPage> page) {
   timer_.arm_no_later_than(context_.now());
 }
 
-/// The next call of inherit() starts over.
+/// Discards the partly copied replacement. The next call of inherit() starts over.
 void LocalCopies::drop_replacement() {
   replacement_.reset();
   env::RecordBatch batch;

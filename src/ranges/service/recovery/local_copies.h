@@ -31,7 +31,8 @@ class LocalCopies {
   [[nodiscard]] Status open();
   /// All copies held by replicas that have keys in this interval. Unset if they are not known yet.
   [[nodiscard]] std::optional<std::vector<Copy>> list(ByteView start, ByteView end);
-  /// True if `batch` now creates `replacement`. The caller must write it at once.
+  /// Copies the local keys of `replacement` in the background. Returns true once it has added the records that create
+  /// the range to `batch`, which the caller must then write at once.
   [[nodiscard]] bool inherit(const Descriptor& replacement, env::RecordBatch& batch);
   /// True if a recovery may need this replica, which is not a member of any current range.
   [[nodiscard]] bool is_needed(const LocalRange& range) const;
@@ -43,7 +44,7 @@ class LocalCopies {
   };
   struct Replacement {
     RangeId id;
-    std::vector<Copy> missing;  ///< the last one is being copied
+    std::vector<Copy> missing;  ///< intervals that remain to be copied, processed from the back
     RangeEstimates estimates{};
     std::unique_ptr<LogReplay> replay{};
     std::shared_ptr<env::RecordCursor> cursor{};
@@ -69,7 +70,7 @@ class LocalCopies {
   env::RecordStore& records_;
   const GroupId scratch_;
   std::map<RangeId, Known> known_;
-  std::unique_ptr<LogReplay> replay_;  ///< one at a time, because its changes are in memory
+  std::unique_ptr<LogReplay> replay_;  ///< one replay at a time, because a replay keeps its changes in memory
   std::optional<Replacement> replacement_;
   env::Timer timer_;
 };

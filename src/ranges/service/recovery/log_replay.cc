@@ -16,7 +16,8 @@ Copy applied_copy_of(const LocalRange& range) {
   const consensus::CoreStatus status = range.replica->status();
   EntryId last = group::LogReader::of(*range.replica).last_entry();
   if (range.waits_for_replacement && !range.leader.is_none()) {
-    last.index = range.state_machine.applied();  // the log grows, but no longer has the replacement's keys
+    // Ignore the log's tail: it keeps growing, but no longer covers the replacement's keys.
+    last.index = range.state_machine.applied();
   }
   return {.start = range.descriptor().start,
           .end = range.descriptor().end,
@@ -67,7 +68,8 @@ LogReplay::Progress LogReplay::advance(const LocalRange* range, Callback<> recor
   return Progress::in_progress;
 }
 
-/// The members matter only because a range does not split while they change.
+/// Applies a configuration entry. The replay needs the membership only because a range rejects splits during a
+/// membership change.
 void LogReplay::configure(const consensus::Entry& entry) {
   const consensus::Membership members = consensus::decode_configuration(entry.payload.view())->membership;
   state_machine_.configure(

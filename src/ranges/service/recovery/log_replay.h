@@ -21,16 +21,16 @@ class LogReplay final : private RangeObserver {
   enum class Progress : std::uint8_t {
     done,
     in_progress,
-    waits,     ///< one of the callbacks will be called
+    waits,     ///< blocked on a disk read; one of advance()'s callbacks will be called
     is_stale,  ///< the replica has changed or was removed
   };
 
   /// The record store must contain everything that `range` has applied. The replay ends with the entry `until`.
   LogReplay(const LocalRange& range, LogIndex until, env::RecordStore& records);
 
-  /// Does one slice of the work. `range`: the replica, or null.
+  /// Replays the next batch of entries. `range` is the replica, or null if it has been removed.
   [[nodiscard]] Progress advance(const LocalRange* range, Callback<> record_ready, Callback<Status> entries_ready);
-  /// The next entry cannot be read, so the replay ends before it.
+  /// Ends the replay at the current index. Call it if the next entry cannot be read.
   void end_early() { until_ = state_machine_.applied(); }
 
   [[nodiscard]] const Copy& base() const { return base_; }

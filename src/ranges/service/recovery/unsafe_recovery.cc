@@ -26,7 +26,8 @@ bool lacks_majority(const Descriptor& range, const auto& is_out) {
          (!range.is_steady() && 2 * (voters + learners) + 1 >= range.voters.size() + range.learners.size());
 }
 
-/// `range` after the merges that exist only in its logs. Their sources are sealed, so they serve nothing any more.
+/// Returns `range` extended by the merges that are only in its replicas' logs. The source ranges of these merges are
+/// sealed, so they no longer serve requests.
 Descriptor with_logged_merges(Descriptor range, const std::vector<Copy>& copies) {
   for (const Copy& copy : copies) {
     if (copy.range == range.id && copy.version > range.version) {
@@ -140,7 +141,7 @@ UnsafeRecovery::End UnsafeRecovery::advance(Table::Call& running) {
   return std::nullopt;
 }
 
-/// The first key of the next entry that `range` has not absorbed.
+/// The start key of the next range table entry that `range` has not absorbed.
 std::string UnsafeRecovery::end_of(const Descriptor& range) const {
   const auto& entries = range_table_.table().ranges;
   auto next = entries.upper_bound(range.start);
@@ -168,7 +169,8 @@ bool UnsafeRecovery::is_lost(const RecoverCommand& command, NodeId node) const {
          !context_.node.member_sync().members().status().membership.contains(node);
 }
 
-/// An unreachable node may come back, and may have a newer copy. `voters_of`: null to check all nodes.
+/// Fails if a node declared lost is running, or if another node is unreachable: it may come back with a newer copy. If
+/// `voters_of` is not null, only its voters must be reachable.
 Status UnsafeRecovery::check_silent_nodes(const RecoverCommand& command, const Descriptor* voters_of) const {
   for (const NodeView& node : cluster_.nodes()) {
     const bool is_linked = node.id == context_.self || range_table_.is_linked(node.id);
@@ -184,7 +186,8 @@ Status UnsafeRecovery::check_silent_nodes(const RecoverCommand& command, const D
   return {};
 }
 
-/// Unset until every node that is up has responded. The next call then starts a new query.
+/// Asks all nodes for their copies. Returns nullopt until every node that is up has responded. The next call then
+/// starts a new query.
 std::optional<std::vector<Copy>> UnsafeRecovery::query_nodes(Running& running, const Descriptor& subject) {
   CopiesQuery& query = running.query;
   if (query.number == 0 || query.subject != subject) {
@@ -227,9 +230,9 @@ void UnsafeRecovery::on_copies(NodeId from, CopiesResponse reported) {
 
 // ---- the change ---------------------------------------------------------------------------------------------
 
-/// The log of the left neighbour may have the last page of a merge. If that were committed after the recovery, two
-/// ranges would have these keys. A leader commits or drops it soon, and no new page can come from a range without a
-/// majority.
+/// True once the left neighbour can no longer absorb `range`. Its log may contain the last page of a merge, and if that
+/// entry were committed after the recovery, two ranges would own the same keys. A leader soon commits or drops such an
+/// entry, and a range without a majority cannot export new pages.
 bool UnsafeRecovery::is_left_settled(Running& running, const Descriptor& range) const {
   const auto& entries = range_table_.table().ranges;
   const auto own = entries.find(range.start);

@@ -26,9 +26,9 @@ class UnsafeRecovery {
   void on_copies(NodeId from, CopiesResponse reported);
 
  private:
-  /// The nodes' copies of the keys of `subject`.
+  /// A query that collects each node's copies of the keys of `subject`.
   struct CopiesQuery {
-    Descriptor subject{};  ///< for a gap, only the interval is set
+    Descriptor subject{};  ///< for a gap in the range table, only the start key is set
     std::uint64_t number = 0;
     Instant query_at{};
     std::map<NodeId, std::vector<Copy>> responses{};
@@ -41,15 +41,15 @@ class UnsafeRecovery {
     std::optional<Instant> left_leads_since{};
     std::string waits_for = "the recovery is not done yet";
   };
-  /// A period in which these keys were continuously seen without a leader. It may span several commands, because one
-  /// command may time out before the period is long enough.
+  /// A period in which the keys to recover were continuously seen without a leader. It may span several commands,
+  /// because one command may time out before the period is long enough.
   struct Watch {
     Instant since{};
     Instant seen_at{};
   };
   using ResponseCallback = std::function<void(const Result<RecoveryPlan>&)>;
   using Table = service::PendingCalls<Running, Result<RecoveryPlan>, ResponseCallback>;
-  /// Unset while the command is still running.
+  /// The result of a command; unset while the command is still running.
   using End = std::optional<Result<RecoveryPlan>>;
 
   Ticket add(Running running, Instant deadline, ResponseCallback to);

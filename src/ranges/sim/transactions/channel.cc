@@ -28,7 +28,7 @@ NodeId Channel::any_server() {
   return servers.empty() ? NodeId(1) : servers[random_.between(0, servers.size() - 1)]->id();
 }
 
-/// A deposed leader may be among them.
+/// Usually picks a server that believes it leads the range table, which may be a deposed leader.
 NodeId Channel::timestamp_server() {
   const std::vector<Server*> leaders = cluster_.servers([](const Server& server) {
     return server.is_running() &&

@@ -37,7 +37,7 @@ class Channel {
   /// Sends to the route's leader if it is running and the request is not routed. A lost response is reported as
   /// ReplyCode::unknown.
   void submit(const Route& route, mvcc::Operation operation, bool is_routed, OnReply then);
-  /// Usually sent to the range table's leader. The other calls go to any server.
+  /// A timestamp request usually goes to the range table's leader. The other calls go to any server.
   void timestamp(OnTimestamp then);
   void set_service_safe_point(std::string name, Timestamp at, Duration ttl, OnTimestamp then);
   void raise_safe_point(Timestamp safe_point, OnTimestamp then);
@@ -56,12 +56,12 @@ class Channel {
   struct Call {
     NodeId server{};
     std::string text{};
-    /// Gets the deadline, and the number of the call.
+    /// Makes the call on the server. The last two arguments are the call's deadline and its number.
     std::function<Ticket(Transactions&, Instant, std::uint64_t)> send{};
     OnResponse then{};  ///< null once the client has given up
     std::function<void(const HistoryRecorder::Before&, const Response&)> check_response{};
     HistoryRecorder::Before before{};
-    Ticket ticket = 0;  ///< 0 until it has arrived
+    Ticket ticket = 0;  ///< 0 until the request has arrived at the server
   };
 
   [[nodiscard]] NodeId any_server();

@@ -50,7 +50,8 @@ std::string TransactionChecker::on_read(const Before& before, const mvcc::Snapsh
       return {};
     }
   } else {
-    // A reader that ignores a transaction has seen it alive since its first attempt.
+    // A read of the latest version may return any version since the request arrived. It may also miss a commit in
+    // `resolved`, because the reader has seen that transaction alive after starting the read.
     for (const Version& version : std::views::reverse(key.versions)) {
       if (fits(version)) {
         return {};

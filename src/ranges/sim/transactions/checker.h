@@ -46,7 +46,7 @@ class TransactionChecker {
  public:
   /// The history at the moment when a request reached its server.
   struct Before {
-    Timestamp floor = 0;  ///< a new timestamp must be above it
+    Timestamp floor = 0;  ///< every newly issued timestamp must be greater than this
     std::size_t commits = 0;
     Timestamp safe_point = 0;
   };
@@ -70,17 +70,17 @@ class TransactionChecker {
   // ---- locks
   /// The transaction requests a lock of any kind.
   void on_lock_wanted(Timestamp start_ts, const std::string& key) { wanted_.emplace(start_ts, key); }
-  /// A range has shown or granted a lock of the transaction.
+  /// A range has reported or granted a lock of this transaction. Checks that the lock is not below the safe point.
   [[nodiscard]] static std::string on_lock(const Before& before, Timestamp start_ts);
   [[nodiscard]] std::string on_deadlock(Timestamp start_ts, std::span<const mvcc::Wait> cycle) const;
 
   // ---- the safe point
-  /// A range table or a range has this safe point.
+  /// Records a safe point seen in a range table or a range, and checks it against the service safe points.
   [[nodiscard]] std::string on_safe_point(Timestamp safe_point);
   [[nodiscard]] std::string on_read_refused(Timestamp ts) const;
   /// A service safe point is granted. It does not expire during the run.
   [[nodiscard]] std::string on_service_safe_point(const std::string& name, Timestamp at);
-  /// The client is about to release it.
+  /// The client is about to release the service safe point `name`.
   void on_release(const std::string& name) { service_safe_points_.erase(name); }
 
  private:
@@ -100,13 +100,13 @@ class TransactionChecker {
   struct Transaction {
     std::vector<Write> writes{};
     Timestamp min_commit_ts = 0;
-    std::optional<Timestamp> outcome{};  ///< its commit timestamp, or 0
+    std::optional<Timestamp> outcome{};  ///< the commit timestamp, or 0 for a rollback
   };
 
   [[nodiscard]] std::string take(const Write& write, Timestamp start_ts, Timestamp commit_ts);
 
   Before now_;
-  std::map<Timestamp, Timestamp> batches_;  ///< the first timestamp of each batch, by its last
+  std::map<Timestamp, Timestamp> batches_;  ///< issued batches of timestamps: maps the last to the first
   std::map<std::string, Key> keys_;
   std::map<Timestamp, Transaction> transactions_;
   std::set<std::pair<Timestamp, std::string>> wanted_;

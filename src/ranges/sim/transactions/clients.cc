@@ -17,9 +17,10 @@ constexpr std::ptrdiff_t kMaxSessions = 18;  // not counting stalled sessions
 constexpr int kBurstsPerElectionTimeout = 4;
 constexpr int kElectionTimeoutsForASession = 14;  // longer than a stall
 
-/// Empty if the replica has only the current versions of the keys that exist.
+/// Returns a key that still has a lock or a garbage record in this replica; empty if there is none.
 std::string key_with_leftovers(const RangeStateMachine& state_machine, const TransactionChecker& checker) {
-  std::map<std::string, Timestamp> present;  // the start of the version, by key; the heads come first
+  // The start_ts of each key's current version. A key's head record is visited before its other records.
+  std::map<std::string, Timestamp> present;
   for (const Pair& record : stored_pairs(state_machine)) {
     const mvcc::RecordKey parts = *mvcc::decode_record_key(record.key.view());
     const std::string key = mvcc::decode_bound(parts.encoded);

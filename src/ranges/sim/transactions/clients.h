@@ -23,8 +23,8 @@ class TransactionClients final : public Workload {
   void start(Duration time) override;
   void on_process_ended(const Server& server) override { side_.channel.on_process_ended(server); }
   [[nodiscard]] std::string any_open_request() const override;
-  /// Releases the service safe points. Without a retention it takes a backup, and raises the safe point. In the end no
-  /// lock may be left, and only the current version of each key that exists.
+  /// Releases the service safe points. If the retention is off, also takes a backup and raises the safe point. In the
+  /// end, no locks and no old versions may be left.
   [[nodiscard]] std::string clean_up() override;
   void begin_backup() override { backup_ = nullptr; }
   void continue_backup() override;
@@ -44,8 +44,8 @@ class TransactionClients final : public Workload {
   Instant end_;
   TransactionMix mix_;
   std::vector<std::unique_ptr<Session>> sessions_;
-  const ClientBackup* backup_ = nullptr;  ///< one of `sessions_`, after the last fault
-  bool has_raised_safe_point_ = false;    ///< after the last fault
+  const ClientBackup* backup_ = nullptr;  ///< the backup taken after the last fault; points into `sessions_`
+  bool has_raised_safe_point_ = false;    ///< clean_up() has started the final GC
 };
 
 }  // namespace quorate::ranges::simulated

@@ -61,7 +61,7 @@ void Committer::on_prewritten(const Keys& batch, const mvcc::Reply& reply, const
     next.done();
     return;
   }
-  // An optimistic transaction cannot win against a younger one.
+  // An optimistic transaction does not resolve the lock of a younger one, because it would get a write conflict anyway.
   if (const mvcc::Lock* lock = lock_in(reply);
       lock && (whole_.for_update_ts != 0 || lock->start_ts < whole_.start_ts)) {
     resolve_lock(session_, {*lock, whole_.start_ts}, next.again);

@@ -2,7 +2,7 @@
 // The commit of a client's transaction, modeled on client-go's twoPhaseCommitter: the prewrites of all ranges at once,
 // then the primary, then the other keys. If one range has all keys, it may request a one-phase commit.
 //
-// It reports a failed transaction to the checker only if the application could rely on that.
+// It reports a failure to the checker only if a real application could be sure that the transaction did not commit.
 // Owned by its session, which it ends.
 
 #include <vector>
@@ -13,8 +13,8 @@ namespace quorate::ranges::simulated {
 
 /// A transaction that is ready to commit.
 struct Prepared {
-  /// The whole prewrite, of which each range gets a part. The primary's mutation is the first. With a `commit_ts` it
-  /// tries one phase.
+  /// The whole prewrite, of which each range gets a part. The primary's mutation is the first. A nonzero `commit_ts`
+  /// requests a one-phase commit.
   mvcc::Prewrite prewrite{};
   std::vector<Write> writes{};  ///< the same mutations, for the checker
 };
@@ -35,7 +35,8 @@ class Committer {
   void commit_primary(Timestamp commit_ts);
   void commit_secondaries(const Keys& committed, Timestamp commit_ts);
   void on_committed();
-  /// `is_certain`: no request that is still in flight can commit the transaction.
+  /// Aborts the commit. Rolls back only if `is_certain`, meaning that no request in flight can still commit the
+  /// transaction.
   void give_up(bool is_certain);
 
   Session& session_;

@@ -16,9 +16,9 @@ constexpr std::array<std::string_view, 4> kLockKindNames = {"put", "erase", "loc
 constexpr std::array<std::string_view, 6> kActionNames = {
     "", " expired", " missing and rolled back", " pushed", " expired and unlocked", " missing"};
 
-/// Without the dots that fill a value.
+/// The text of a key or value, without the dots that pad a value.
 std::string plain(const Buffer& bytes) { return std::string(bytes.view().substr(0, bytes.view().find('.'))); }
-/// Empty for no timestamp.
+/// Formats a labelled timestamp, as in " at @1250.3". Empty if `ts` is 0.
 std::string named(const char* name, mvcc::Timestamp ts) { return ts == 0 ? "" : " " + (name + (" " + time_text(ts))); }
 
 std::string snapshot_text(const mvcc::Snapshot& snapshot) {

@@ -7,7 +7,7 @@
 
 namespace quorate::ranges::simulated {
 
-/// "@1250.3": the last five digits of its milliseconds, and its counter.
+/// Formats a timestamp as in "@1250.3": the last five digits of its milliseconds, and its logical counter.
 [[nodiscard]] std::string time_text(mvcc::Timestamp ts);
 [[nodiscard]] std::string gc_state_text(const mvcc::GcState& gc_state);
 [[nodiscard]] std::string operation_text(const mvcc::Operation& operation);

@@ -13,7 +13,7 @@
 namespace quorate::ranges::simulated {
 namespace {
 
-/// 0 unless the operation is a snapshot read.
+/// The timestamp of a snapshot read; 0 for other operations.
 Timestamp read_ts_of(const mvcc::Operation& operation) {
   const auto* get = std::get_if<mvcc::Get>(&operation);
   const auto* scan = std::get_if<mvcc::Scan>(&operation);
@@ -92,7 +92,7 @@ void HistoryRecorder::take_outcomes(const Before& before, const mvcc::Operation&
                    },
                    [&](const mvcc::ResolveLock& one) {
                      for (const mvcc::Outcome& outcome : one.outcomes) {
-                       // Below the safe point the outcome is forgotten, and no lock is left that it could resolve.
+                       // Below the safe point the outcome may be wrong, but harmless: no lock is left to resolve.
                        if (outcome.start_ts >= checker_.now().safe_point) {
                          ends(outcome.start_ts, outcome.commit_ts);
                        }

@@ -24,9 +24,10 @@ class HistoryRecorder {
 
   HistoryRecorder(Cluster& cluster, TransactionChecker& checker) : cluster_(cluster), checker_(checker) {}
 
-  /// The first replica has applied this write. It may come from a client or from a server.
+  /// Called when a write is applied for the first time, on any replica. The write may come from a client or from a
+  /// server.
   void on_command_applied(const mvcc::Operation& operation, const Reply& reply);
-  /// A server responds to a request that was made for `range`.
+  /// Called when a server responds to a request that was made for `range`.
   void on_completed(const Before& before, const Descriptor& range, const mvcc::Operation& operation,
                     const Reply& reply);
   /// Reads the safe point from the range tables of all servers.
@@ -34,10 +35,10 @@ class HistoryRecorder {
 
  private:
   void take_errors(const Before& before, const mvcc::Operation& operation, const mvcc::Reply& reply);
-  /// Only for a write that has succeeded.
+  /// Reports the outcomes and locks that the reply implies to the checker. Call it only if the operation succeeded.
   void take_outcomes(const Before& before, const mvcc::Operation& operation, const mvcc::Reply& reply);
   void take_scan(const Before& before, const Descriptor& range, const mvcc::Scan& scan, const mvcc::Reply& reply);
-  /// The read has covered `keys`, in this order.
+  /// Checks the rows of a read that covered `keys`, in this order.
   void take_rows(const Before& before, const mvcc::Snapshot& snapshot, const Keys& keys, bool has_values,
                  const mvcc::Reply& reply);
   void take_commit(Timestamp start_ts, Timestamp commit_ts, std::string_view trace_point);

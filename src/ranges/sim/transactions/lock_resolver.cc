@@ -61,12 +61,12 @@ class ClientLockResolver {
     }
   }
 
-  /// An empty list means the whole range.
+  /// The keys to resolve: the locked key, or sometimes an empty list, which means the whole range.
   [[nodiscard]] std::vector<Buffer> keys() const {
     return session_.chance(1, 3) ? std::vector<Buffer>() : std::vector{lock().key};
   }
 
-  /// It also names the keys that other transactions have locked.
+  /// Sends the ResolveLock for all keys, including keys that other transactions have locked.
   void resolve_everywhere(const mvcc::ResolveLock& resolve) const {
     const auto make = [resolve](const Keys& batch) { return mvcc::ResolveLock{buffers_of(batch), resolve.outcomes}; };
     session_.send(transaction_keys(), {.make = make, .then = again_});

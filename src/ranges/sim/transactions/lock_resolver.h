@@ -1,6 +1,6 @@
 #pragma once
 // Resolves a lock that blocks a client. Like client-go's LockResolver, it checks the primary, and then commits the
-// lock, rolls it back, pushes its commit, or waits.
+// lock, rolls it back, pushes its commit timestamp, or waits.
 
 #include "ranges/sim/transactions/session.h"
 
@@ -9,7 +9,8 @@ namespace quorate::ranges::simulated {
 struct LockConflict {
   mvcc::Lock lock{};
   Timestamp caller_ts = 0;
-  mvcc::Snapshot* snapshot = nullptr;  ///< for a reader: receives the locks that it may ignore or read
+  /// For a reader: the resolver adds the transactions whose locks the reader may ignore or read through.
+  mvcc::Snapshot* snapshot = nullptr;
   bool is_forced = false;              ///< for GC: roll back live transactions too
 };
 

@@ -17,7 +17,8 @@ ClientBackup::ClientBackup(ClientContext& side, Instant end, ClientFaults faults
     : Session(side, end, faults),
       name_((faults == ClientFaults::stalls_and_crashes ? "brief" : "lasting") + std::to_string(++side.numbers)) {
   timestamp([=, this](Timestamp ts) {
-    ts_ = faults == ClientFaults::none ? ts : before(ts, 60);  // an old one races with the txn safe point
+    // An older timestamp makes the backup race with the transaction safe point.
+    ts_ = faults == ClientFaults::none ? ts : before(ts, 60);
     set_service_safe_point();
   });
 }

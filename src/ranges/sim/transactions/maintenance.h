@@ -10,7 +10,8 @@ namespace quorate::ranges::simulated {
 /// Reads all keys at one timestamp, under a service safe point. The servers resolve the locks that it encounters.
 class ClientBackup final : public Session {
  public:
-  /// A backup that may crash uses a service safe point that expires soon. Any other keeps it until it is released.
+  /// A backup that may crash uses a service safe point that expires soon. Any other backup's service safe point lasts
+  /// until it is released.
   ClientBackup(ClientContext& side, Instant end, ClientFaults faults);
 
   [[nodiscard]] bool is_complete() const { return is_complete_; }

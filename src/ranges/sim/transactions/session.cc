@@ -11,7 +11,7 @@
 namespace quorate::ranges::simulated {
 namespace {
 
-/// By Session::Stage.
+/// The trace point for a crash in each stage, indexed by Session::Stage.
 constexpr std::array<std::string_view, 7> kCrashPoints = {
     "sim.crash_at_lock",     "sim.crash_at_prewrite", "sim.crash_at_commit", "sim.crash_at_secondaries",
     "sim.crash_at_rollback", "sim.crash_at_resolve",  "sim.crash_at_backup"};

@@ -39,7 +39,8 @@ class Session {
 
   /// One request for each range that has some of the keys.
   struct Batches {
-    /// The two ways to continue after a reply. Without either, `then` is never called.
+    /// The two ways to continue after a reply: complete the batch, or resend it. If `on_reply` calls neither, `then` is
+    /// never called.
     struct Next {
       Action done;
       Action again;
@@ -51,7 +52,7 @@ class Session {
     bool is_only_first = false;  ///< only the batch with the first key is sent
   };
 
-  /// It ends at `end` at the latest.
+  /// The session ends at `end` at the latest.
   Session(ClientContext& side, Instant end, ClientFaults faults);
   virtual ~Session() = default;
   Session(const Session&) = delete;
@@ -70,14 +71,16 @@ class Session {
 
   void end() { end_ = side_.cluster.now(); }
   void after(Duration delay, Action action);
-  /// The pause grows with each use in a stage.
+  /// Calls `again` after a random pause, which grows with each retry within a stage.
   void back_off(Action again);
-  /// Calls `proceed`, perhaps after a stall. In a crash only its first few requests are sent, or none.
+  /// Enters `stage` by calling `proceed`, perhaps after a stall. If the client crashes here, at most the first two
+  /// requests of the stage are sent.
   void enter(Stage stage, Action proceed);
 
   void timestamp(const std::function<void(Timestamp)>& then);
   void send(Keys keys, Batches batches);
-  /// One request to the range that has the encoded key `bound`. If it is routed, any server forwards it.
+  /// Sends one request to the range that contains the encoded key `bound`. With `is_routed`, the request goes to a
+  /// random server, which forwards it to the leader.
   void send_to(const std::string& bound, const mvcc::Operation& operation, bool is_routed,
                const std::function<void(const Descriptor&, const mvcc::Reply&)>& then);
 

@@ -12,7 +12,8 @@ class SnapshotReader {
   SnapshotReader(Session& session, Timestamp ts) : session_(session), snapshot_{ts} {}
 
   void get(Keys keys, Action then);
-  /// Goes from range to range until it has `limit` rows. `to` must not be empty. It sets the snapshot.
+  /// Scans range by range until it has `limit` rows. `scan.to` must not be empty. `scan.snapshot` is replaced by the
+  /// reader's snapshot.
   void scan(mvcc::Scan scan, const Action& then);
 
  private:

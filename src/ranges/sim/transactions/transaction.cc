@@ -92,7 +92,8 @@ void ClientTransaction::read() {
 
 // ---- a commit after a change of the range ---------------------------------------------------------------
 
-/// A later transaction reads the key. The next leader or range has not seen that read, and must still commit above it.
+/// Reads the key at a later timestamp, and commits it once its range or leader has changed. The new leader has not seen
+/// that read, but must still choose a commit timestamp above it.
 void ClientTransaction::be_overtaken(const std::string& key) {
   timestamp([=, this](Timestamp later) {
     readers_.emplace_back(*this, later).get({key}, [=, this] {
@@ -191,7 +192,7 @@ void ClientTransaction::lock(const Keys& keys, Timestamp for_update_ts) {
               }});
 }
 
-/// A lock that returns a value is a read at its timestamp.
+/// A pessimistic lock that returns a value is checked as a read at its for_update_ts.
 void ClientTransaction::on_locked(const mvcc::PessimisticLock& request, const Keys& batch, const mvcc::Reply& reply) {
   for (std::size_t i = 0; i < batch.size() && (request.returns_values || request.checks_existence); ++i) {
     const mvcc::Row& row = reply.rows.at(i);
@@ -214,7 +215,7 @@ void ClientTransaction::on_lock_failed(const Keys& keys, bool tries_again) {
         [=, this] { send({wanted_.begin(), wanted_.end()}, {.make = unlock, .then = [this] { end(); }}); });
 }
 
-/// The heartbeats stop during a stall.
+/// Sends periodic heartbeats for the primary lock, except while the client is stalled.
 void ClientTransaction::beat() {
   after(ttl_ / 2 + tenths(2, 4), [this] {
     if (committer_ && !committer_->is_open()) {

@@ -55,9 +55,9 @@ class ClientTransaction final : public Session {
   const TransactionMix mix_;
   const Duration ttl_;
   Timestamp start_ts_ = 0;
-  Timestamp for_update_ts_ = 0;  ///< 0: it is optimistic
+  Timestamp for_update_ts_ = 0;  ///< 0 if the transaction is optimistic
   std::uint64_t reads_left_;
-  std::uint64_t statements_left_ = 0;  ///< each takes pessimistic locks
+  std::uint64_t statements_left_ = 0;  ///< remaining statements; each one takes pessimistic locks
   std::uint64_t failed_statements_ = 0;
   std::deque<SnapshotReader> readers_;
   std::string primary_;

@@ -45,7 +45,8 @@ void start_clone(Ensemble& ensemble, SimHost& original) {
     return;
   }
   clone.crash();
-  ensemble.run_for(ensemble.election_timeout());  // other servers may still hold its hello, and probe the original
+  // Other servers may still hold the clone's hello, and probe the original.
+  ensemble.run_for(ensemble.election_timeout());
   original.crash();
   clone.start();
   ensemble.run_for(2 * ensemble.election_timeout());

@@ -10,14 +10,16 @@
 
 namespace quorate::sim {
 
-/// Waits until each server has a link to every other server. False if that takes longer than any fault lasts.
+/// Waits until each server has a link to every other server. Returns false after a timeout that is longer than any
+/// fault.
 [[nodiscard]] bool wait_until_linked(Ensemble& ensemble);
 
-/// Starts a copy with the originals' zoo.cfg. It must stop, even if it is restarted while the original is down.
+/// Starts a clone of `original` with the same zoo.cfg. The clone must stop itself, even if it is restarted while the
+/// original is down.
 void start_clone(Ensemble& ensemble, SimHost& original);
 
-/// Starts copies with their own zoo.cfg, which lists one server or all. They must serve while the first original is
-/// down.
+/// Starts copies of `originals` with their own zoo.cfg, which lists either one server or all of them. The copies must
+/// serve as a separate cluster while the first original is down.
 void start_test_system(Ensemble& ensemble, const std::vector<SimHost*>& originals);
 
 }  // namespace quorate::sim

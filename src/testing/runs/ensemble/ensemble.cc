@@ -64,7 +64,7 @@ SimHost* Ensemble::any(const std::function<bool(const SimHost&)>& is) {
   return found.empty() ? nullptr : found[random_.between(0, found.size() - 1)];
 }
 
-/// May return a host that was used before. It keeps its old address.
+/// The result may have been used by an earlier server, in which case it still has the same address.
 SimHost& Ensemble::unused_host() {
   while (true) {
     if (SimHost& one = *hosts_[random_.between(0, kHosts - 1)]; one.name().empty()) {
@@ -119,7 +119,7 @@ void Ensemble::inject_fault(std::uint64_t) {
   const std::uint32_t other = any(&SimHost::is_started)->index();
   const Fault fault = kFaults[random_.between(0, kFaults.size() - 1)];
   const Duration lasts = draw_time((random_.chance(1, 10) ? 15 : 2) * election_timeout());
-  healed_at_ = std::max(healed_at_, now() + lasts + election_timeout());  // links time out after the fault
+  healed_at_ = std::max(healed_at_, now() + lasts + election_timeout());  // links need extra time to time out
   ++result_.faults[std::to_underlying(fault)];
   log_event(std::string(fault_name(fault)) + " of " + victim->name() + " for " +
             std::to_string(lasts / std::chrono::milliseconds(1)) + " ms");

@@ -100,7 +100,7 @@ class EnsembleRun {
     start_test_system(ensemble_, originals);
   }
 
-  /// Retries the read, and returns the body of the first successful response.
+  /// Retries a read on `host` until it succeeds, and returns the body of the response.
   Buffer read(SimHost& host, const std::string& what, const std::function<void(service::ResponseCallback)>& send) {
     std::optional<service::Response> response;
     operator_.retry("read " + what + " at " + host.name(), [&] {

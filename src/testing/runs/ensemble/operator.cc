@@ -58,7 +58,7 @@ void Operator::work() {
 
 // ---- steps --------------------------------------------------------------------------------------------------
 
-/// Sometimes the new disk is replaced too, before its server is serving.
+/// Replaces the server's disk with an empty one. Sometimes the new disk is replaced too, before the server is serving.
 void Operator::replace_disk(SimHost& host) {
   ensemble_.log_event("the operator replaces the disk of " + host.name());
   host.crash();
@@ -85,7 +85,8 @@ void Operator::replace_host(SimHost& host) {
   wait_until_serving(successor);
 }
 
-/// As with ZooKeeper, the other servers are restarted with the updated zoo.cfg.
+/// Moves the server's disk to a host with a different address. As with ZooKeeper, the other servers are then restarted
+/// with the updated zoo.cfg.
 void Operator::move_disk(SimHost& host) {
   SimHost& successor = ensemble_.unused_host();
   ensemble_.log_event("the operator moves " + host.name() + " with its disk to n" + std::to_string(successor.index()));
@@ -108,7 +109,8 @@ void Operator::add_server() {
   wait_until_serving(host);
 }
 
-/// The old server is stopped as soon as its removal is accepted, even if the new one does not serve yet.
+/// Adds a new server and removes `host`. The old server is stopped as soon as its removal is accepted, even if the new
+/// one is not serving yet.
 void Operator::exchange_server(SimHost& host) {
   SimHost& successor = list_new_server();
   ensemble_.log_event("the operator adds " + successor.name() + " on n" + std::to_string(successor.index()) +
@@ -126,7 +128,7 @@ void Operator::remove_server(SimHost& host) {
   host.install("");
 }
 
-/// The server keeps running, and stays listed in zoo.cfg.
+/// Removes the server from the cluster, and then adds it again. Meanwhile it keeps running and stays listed in zoo.cfg.
 void Operator::remove_and_add_again(SimHost& host) {
   const NodeId former = host.member();
   remove_member(host);
@@ -135,7 +137,7 @@ void Operator::remove_and_add_again(SimHost& host) {
     ensemble_.fail("a removal: " + host.name() + " was removed, and has come back although nobody has added it");
   }
   ensemble_.log_event("the operator adds " + host.name() + " again");
-  bool may_be_added = false;  // an earlier attempt may have succeeded; only then "the URL exists" means success
+  bool may_be_added = false;  // "the URL exists" means success only if an earlier attempt had an unknown outcome
   retry("add " + host.name(), [&] {
     if (host.member() != former) {
       return true;  // the server saw an attempt that a deposed leader had appended, and has requested its own addition
@@ -162,8 +164,8 @@ void Operator::set_address(const SimHost& host) {
   std::ranges::find(ensemble_.servers, host.name(), &node::ListedServer::name)->urls = host.urls();
 }
 
-/// An earlier attempt may have removed the member without a response. The operator sees that when the server stops
-/// serving.
+/// Retries the removal until it succeeds. An attempt may remove the member even though its response is lost; the
+/// operator notices this when the server stops serving.
 void Operator::remove_member(SimHost& host) {
   ensemble_.log_event("the operator removes " + host.name());
   retry("remove " + host.name(), [&, member = host.member()] {
@@ -182,8 +184,8 @@ std::optional<service::Outcome> Operator::change_members(const MemberChange& cha
   return response ? std::optional(response->outcome) : std::nullopt;
 }
 
-/// A member that restarts while it is a voter in only one group cannot know that it is new. After a restart, only
-/// `srvr` is therefore used.
+/// If the server restarts during the wait, only the `srvr` check is used from then on. A member that restarts while it
+/// is a voter in only one of the two groups cannot know that it is new.
 void Operator::wait_until_serving(SimHost& host, bool by_etcd) {
   std::optional<std::uint32_t> first;
   retry("see " + host.name() + " serve", [&] {

@@ -23,7 +23,7 @@ class Operator {
 
   /// Starts `servers` servers, one after the other, and waits until all are serving.
   void bootstrap(std::uint32_t servers);
-  /// Performs one random step.
+  /// Performs one random maintenance step, such as adding a server or replacing a disk.
   void work();
 
   /// Sends a request to a server, and waits for its response. Returns nullopt if the process ends first.
@@ -43,10 +43,10 @@ class Operator {
   SimHost& list_new_server();
   void set_address(const SimHost& host);
   void remove_member(SimHost& host);
-  /// Sends the change to a random member.
+  /// Sends the membership change to a random member. Returns nullopt if there is no member or no response.
   [[nodiscard]] std::optional<service::Outcome> change_members(const service::MemberChange& change);
-  /// With `by_etcd`, tests with a linearizable read, like `etcdctl endpoint health`. Otherwise reads the mode from
-  /// `srvr`.
+  /// Waits until the server is serving. With `by_etcd`, it tests this with a linearizable read, like `etcdctl endpoint
+  /// health`. Otherwise it reads the server's mode, like `srvr`.
   void wait_until_serving(SimHost& host, bool by_etcd = false);
   void on_response(std::uint64_t number, const service::Response& response);
 

@@ -114,7 +114,7 @@ struct SimHost::Process final : node::NodeEvents {
     sim_host.removed_ = sim_host.member();
     sim_host.old_ids_ = node->member_sync().members().all_ids();
     sim_host.shared_.log_event(sim_host.name_ + " was removed: " + std::string(reason));
-    // The delay lets the server respond to its last requests.
+    // Restart after a short delay, so that the server can respond to its last requests.
     env.arm(env.now() + sim_host.shared_.settings.core.election_timeout / 20,
             Callback<>::to<&SimHost::on_restart>(&sim_host, 0));
   }
@@ -171,7 +171,8 @@ void SimHost::lose_power() {
   ++incarnations_;
   process_.reset();
   shared_.on_process_ended(index_);
-  // Otherwise the log may get an uncertain tail. A group cannot tolerate that and a replaced disk at the same time.
+  // Make the disk keep writes in order. Otherwise the power loss may leave the log with an uncertain tail, and a group
+  // cannot tolerate that and a replaced disk at the same time.
   directory_->disk->behaviour.writes_in_order = true;
   directory_->disk->on_power_loss();
   shared_.network.on_power_loss(index_);

@@ -62,13 +62,13 @@ class SimHost {
   [[nodiscard]] const std::string& name() const { return name_; }
   /// True if a process runs, even if it is still asking the other servers for its identity.
   [[nodiscard]] bool is_started() const { return process_ != nullptr; }
-  /// True if the process has its groups. Only then may the services be used.
+  /// True if the process has opened its consensus groups. store() and tree() may be used only while this is true.
   [[nodiscard]] bool is_member() const;
   [[nodiscard]] bool waits_to_be_added() const { return is_started() && !removed_.is_none(); }
-  /// None until the bootstrap on this disk has finished.
+  /// The server's member id; none until the bootstrap on this disk has finished.
   [[nodiscard]] NodeId member() const { return identity_ ? identity_->self : NodeId(); }
   [[nodiscard]] bool runs(std::uint32_t incarnation) const { return is_started() && incarnations_ == incarnation; }
-  /// Changes when the process ends. Its requests then get no response.
+  /// Changes whenever a process starts or ends. Requests to an earlier incarnation never get a response.
   [[nodiscard]] std::uint32_t incarnation() const { return incarnations_; }
   [[nodiscard]] etcd::KvService& store() const;
   [[nodiscard]] zookeeper::ZnodeService& tree() const;
@@ -90,8 +90,8 @@ class SimHost {
   [[nodiscard]] Status open_node(bool forces_new_cluster);
   /// Restarts the process in a later event.
   void restart_bootstrap();
-  /// If `opens_node` is 0, the disk and `removed_` decide whether the new process first asks the others for its
-  /// identity.
+  /// Restarts the process. If `opens_node` is nonzero, the new process opens the node directly. Otherwise the disk and
+  /// `removed_` determine whether it first asks the other servers for its identity.
   void on_restart(std::uint64_t opens_node);
   void on_added_again(std::uint64_t);
 
@@ -103,7 +103,7 @@ class SimHost {
   std::unique_ptr<NodeDirectory> directory_;
   std::optional<node::ClusterIdentity> identity_;  ///< counts as part of the disk's content
   NodeId removed_;                                 ///< this server's former id, once it has learned of its removal
-  std::set<NodeId> old_ids_;                       ///< the members that it knew at its removal
+  std::set<NodeId> old_ids_;                       ///< the ids of the members that this server knew when it was removed
   std::uint32_t incarnations_ = 0;                 ///< incremented at every start and every end of a process
   std::unique_ptr<Process> process_;
 };

@@ -29,7 +29,7 @@ void DiskFaults::heal(std::uint32_t node) {
 
 void DiskFaults::on_started(std::uint32_t node) {
   disks_[node - 1].refused_with.reset();
-  disks_[node - 1].is_corrupted = false;  // the replicas now report their losses
+  disks_[node - 1].is_corrupted = false;  // from now on the replicas themselves report any lost data
 }
 
 bool DiskFaults::lost_without_fault(std::uint32_t node) const {
@@ -68,9 +68,10 @@ bool DiskFaults::all_repaired() const {
          all_nodes([](const group::Host& host) { return host.groups_in_repair() == 0; });
 }
 
-/// A replica whose log has an uncertain end after a power loss does not vote, like a damaged one. During a membership
-/// change it is unknown which nodes must be intact. A paused node may hold a change request that no other node knows
-/// of.
+/// The following states also count as unhealthy:
+/// - A replica whose log has an uncertain tail after a power loss does not vote, just like a damaged one.
+/// - During a membership change it is unknown which nodes must stay intact.
+/// - A paused node may hold a membership change request that no other node knows of.
 bool DiskFaults::all_healthy() const {
   for (std::uint32_t node = 1; node <= cluster_.node_count(); ++node) {
     if (cluster_.wakes_at(node) > cluster_.now()) {
@@ -106,7 +107,7 @@ bool DiskFaults::are_settled(group::Host& host) const {
   return true;
 }
 
-/// True if the other voters are not enough to elect a leader, or to decide.
+/// True if `node` is a voter, and the other voters alone cannot elect a leader or cannot commit.
 bool DiskFaults::is_needed(std::uint32_t node, const consensus::Membership& membership) const {
   const auto is_needed_among = [&](const std::vector<NodeId>& voters) {
     if (!std::ranges::binary_search(voters, NodeId(node))) {
@@ -140,7 +141,7 @@ bool DiskFaults::scatter_damage(GroupId group, std::uint32_t first) {
   }
   std::uint32_t next = first;
   bool any = false;
-  bool is_batch_lost = false;  // two nodes that lose their last batch may lose the same entry
+  bool is_batch_lost = false;  // at most one node may lose its last batch, or two could lose the same entry
   for (auto entry = logs.front().rbegin(); entry != logs.front().rend() && next < first + cluster_.node_count();
        ++entry) {
     const bool all_have_it = std::ranges::all_of(logs, [&entry](const auto& log) {
@@ -149,8 +150,8 @@ bool DiskFaults::scatter_damage(GroupId group, std::uint32_t first) {
     });
     const std::uint32_t node = next % cluster_.node_count() + 1;
     const auto here = logs[node - 1].find(entry->first);
-    // Membership changes are not damaged: a replica that has applied one and cannot read it starts empty
-    // (damaged-logs.md).
+    // Damage only commands, not configuration entries: a replica that has applied a configuration entry and cannot read
+    // it restarts empty (damaged-logs.md).
     const bool is_command = all_have_it && here->second.kind == consensus::EntryKind::command && here->second.size > 0;
     if (is_command && !(is_batch_lost && here->second.is_in_last_batch) &&
         cluster_.node(node).disk().flip_bit_at(here->second.path, here->second.offset)) {

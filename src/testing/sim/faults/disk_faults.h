@@ -28,9 +28,10 @@ class DiskFaults {
   void heal(std::uint32_t node);
   /// Called when a new incarnation starts on a healthy disk.
   void on_started(std::uint32_t node);
-  /// True if the node reports a loss after its start, although no fault caused one.
+  /// True if the node reports lost data after its start, although its disk was never damaged.
   [[nodiscard]] bool lost_without_fault(std::uint32_t node) const;
-  /// True if the disk gave, or may have given, this incarnation the error `reason`. Then the node may stop itself.
+  /// True if a disk fault may have returned the error `reason` to this incarnation, in which case the node is allowed
+  /// to stop itself.
   [[nodiscard]] bool explains_error(std::uint32_t node, ErrorCode reason) const {
     const DiskHealth& disk = disks_[node - 1];
     return disk.refused_with == reason || (reason == ErrorCode::corrupt && disk.is_corrupted);
@@ -46,8 +47,8 @@ class DiskFaults {
   void update_repair_state();
   /// True if no replica is known to wait for repair.
   [[nodiscard]] bool all_repaired() const;
-  /// Damages the log of the node, which may be running. `place` selects where. Returns false if nothing was written
-  /// that could be lost.
+  /// Damages the log of the node, which may be running. `place` is a random number that selects the location. Returns
+  /// false if the log has no data that can be damaged.
   [[nodiscard]] bool damage_log(std::uint32_t node, Disk::Corruption how, std::uint64_t place);
   /// Damages a different payload of the group in each node's log, among the last payloads that all logs have. `first`
   /// selects the node that loses the last payload. Call it while all nodes are healthy and idle. Returns false if
@@ -61,20 +62,21 @@ class DiskFaults {
   [[nodiscard]] bool has_hidden_damage(std::uint32_t node) const {
     return disks_[node - 1].is_corrupted && cluster_.node(node).is_alive();
   }
-  /// Restores the log, as an operator would from a copy. Returns false if nothing was changed.
+  /// Undoes the damage to the node's log, as an operator would by restoring a copy. Returns false if the log was not
+  /// damaged.
   bool restore_log(std::uint32_t node);
 
  private:
   struct DiskHealth {
     bool is_failing = false;
     std::optional<ErrorCode> refused_with;  ///< the error that the disk may have returned to this incarnation
-    bool is_corrupted = false;              ///< true until the node's next start
+    bool is_corrupted = false;              ///< the log was damaged, and the node has not restarted since
     bool was_damaged = false;               ///< true if the disk was ever damaged in this run
-    /// The last known state; a node that is down may have been repaired since it was seen.
+    /// True if the node was still repairing damage when it was last seen. A node that is down may have finished since.
     bool is_in_repair = false;
   };
 
-  /// True if `are` is true for every running node.
+  /// True if the predicate `are` holds for the host of every running node.
   [[nodiscard]] bool all_nodes(const std::function<bool(group::Host&)>& are) const;
   [[nodiscard]] bool are_settled(group::Host& host) const;
   void note_damage(std::uint32_t node);

@@ -13,7 +13,7 @@ std::uint64_t percent_of(Fault fault) {
     case Fault::take_backup:  // rare: a small membership acknowledges few writes, and a restore costs a second run
     case Fault::lost_directory:
     case Fault::old_copy: return 20;
-    case Fault::black_hole:  // nothing is acknowledged while it lasts
+    case Fault::black_hole:  // rare, because no write is acknowledged while these faults last
     case Fault::hanging_disk: return 10;
     default: break;
   }
@@ -173,7 +173,7 @@ void FaultInjector::inject() {
   const bool can_lose_one = disks_.healthy_count() > majority && cluster_.node(victim).is_alive();
   const bool loses_power = event_.fault == Fault::power_loss || event_.fault == Fault::power_loss_all;
   if (loses_power && !disks_.all_repaired()) {
-    return;  // one log with an uncertain end and one damaged log may leave too few nodes to decide
+    return;  // a log with an uncertain tail plus a damaged log may leave too few nodes for a quorum
   }
   switch (event_.fault) {
     case Fault::crash:
@@ -197,7 +197,7 @@ void FaultInjector::inject() {
       cluster_.pause(victim, cluster_.now() + milliseconds(detail(10, 500)));
       return;
     case Fault::slow_disk: {
-      // An event without a detail makes a slow disk fast again.
+      // A scheduled event without a latency parameter makes the disk fast again. A random event toggles its speed.
       DiskBehaviour& disk = cluster_.node(victim).disk().behaviour;
       const bool is_slow = disk.latency_max > std::chrono::milliseconds(1);
       const bool ends = schedule_ ? event_.details.empty() : is_slow;
@@ -278,7 +278,8 @@ void FaultInjector::transfer_leadership() {
   }
 }
 
-/// Does nothing during a repair, because the remaining nodes might be too few to finish the repair.
+/// Requests a random membership change. Does nothing while a node is being repaired, because the remaining members
+/// might be too few to finish the repair.
 void FaultInjector::change_membership() {
   if (!disks_.all_repaired()) {
     return;
@@ -326,7 +327,7 @@ void FaultInjector::damage_log(std::uint32_t node) {
   }
 }
 
-/// Also crashes all nodes, so that recovery reads the damaged logs.
+/// Damages a different entry in each node's log, and then crashes all nodes, so that recovery reads the damaged logs.
 void FaultInjector::scatter_damage() {
   const GroupId group(detail(1, cluster_.group_count()));
   if (!disks_.scatter_damage(group, static_cast<std::uint32_t>(detail(0, cluster_.node_count() - 1)))) {
@@ -348,7 +349,7 @@ bool FaultInjector::on_node_stopped(std::uint32_t node, const Error& reason) {
   if (!disks_.explains_error(node, reason.code)) {
     return false;
   }
-  // Must run later, because the node is still in the call that reports this.
+  // Take the node down in a later event, because it is still inside the call that reports its stop.
   cluster_.queue().schedule(cluster_.now(), cluster_.node(node).owner(),
                             Callback<>::to<&FaultInjector::take_down_stopped>(this, node));
   return true;

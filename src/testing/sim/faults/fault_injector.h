@@ -71,14 +71,14 @@ class FaultInjector {
   void transfer_leadership();
   void change_membership();
   void take_backup(std::uint32_t node);
-  // links.cc
+  // Network faults, implemented in links.cc.
   void cut();
   void swizzle();
   void clog(std::uint64_t node);
   void unclog(std::uint64_t node);
   void blackhole(std::uint32_t node);
   void heal_network(std::uint64_t);
-  // incarnations.cc
+  // Process faults, implemented in incarnations.cc.
   void take_down(std::uint32_t node, bool power);
   void take_down_stopped(std::uint64_t node);
   void bring_up(std::uint64_t node);
@@ -90,14 +90,15 @@ class FaultInjector {
   /// True if all other nodes know this incarnation, so that they would reject an impostor.
   [[nodiscard]] bool is_known_to_all(std::uint32_t node);
   void begin_impostor(std::uint32_t node, NodeDirectory directory, Duration until_noticed);
-  /// Begins an event. end_event() reports it if it had an effect.
+  /// Makes `event` the current fault event. end_event() reports it to the listener if it had an effect.
   void begin_event(FaultEvent event);
   void end_event();
   void count(std::uint32_t node = 0);
   [[nodiscard]] static Duration milliseconds(std::uint64_t count) {
     return std::chrono::milliseconds(static_cast<std::int64_t>(count));
   }
-  /// The next detail of the current event: from the schedule, or drawn.
+  /// Returns the next parameter of the current event, such as a duration, in [low, high]. It comes from the schedule if
+  /// there is one, and is drawn at random otherwise.
   std::uint64_t detail(std::uint64_t low, std::uint64_t high);
   [[nodiscard]] std::uint32_t draw_victim();
   [[nodiscard]] std::uint32_t random_node();

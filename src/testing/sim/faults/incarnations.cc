@@ -58,11 +58,12 @@ void FaultInjector::take_down_stopped(std::uint64_t node) {
 void FaultInjector::lose_directory(std::uint32_t node) {
   count(node);
   NodeDirectory empty = cluster_.node(node).new_directory();
-  empty.incarnation = Incarnation(detail(0, 100));  // as if it had been started many times
+  empty.incarnation = Incarnation(detail(0, 100));  // as if the directory had seen many starts
   begin_impostor(node, std::move(empty), milliseconds(detail(20, 500)));
 }
 
-/// The node is down for a moment while its directory is copied.
+/// Copies the node's data directory, and schedules an impostor to run on the copy later. The node is briefly down while
+/// the copy is taken.
 void FaultInjector::copy_directory(std::uint32_t node) {
   count(node);
   take_down(node, false);
@@ -71,7 +72,8 @@ void FaultInjector::copy_directory(std::uint32_t node) {
   cluster_.queue().schedule(cluster_.now() + age, Owner{}, Callback<>::to<&FaultInjector::put_back_copy>(this, node));
 }
 
-/// Does nothing if the others could not detect the copy, or could not continue without the node.
+/// Restarts the node on the old copy of its directory. Does nothing if the other nodes could not detect the copy, or
+/// could not continue without the node.
 void FaultInjector::put_back_copy(std::uint64_t number) {
   const auto node = static_cast<std::uint32_t>(number);
   auto copy = copies_.extract(node);

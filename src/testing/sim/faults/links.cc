@@ -56,7 +56,7 @@ void FaultInjector::cut() {
                             Callback<>::to<&FaultInjector::heal_network>(this));
 }
 
-/// Connections to and from some of the other nodes stay open, and new ones are accepted, but no data arrives.
+/// Drops all data between `node` and some of the other nodes. Their connections stay open, and new ones are accepted.
 void FaultInjector::blackhole(std::uint32_t node) {
   count(node);
   for (std::uint32_t other = 1; other <= cluster_.node_count(); ++other) {

@@ -8,7 +8,7 @@ namespace {
 constexpr std::uint64_t kRoles = 4;  // 0 and 1: voter, 2: learner, 3: not a member
 /// No node leaves this group. A node that is in no group would be removed from the cluster, and could not come back.
 constexpr GroupId kGroupOfAll(1);
-constexpr std::uint64_t kRequestIds = std::uint64_t{1} << 62;  // ids that no service uses
+constexpr std::uint64_t kRequestIds = std::uint64_t{1} << 62;  // start of a request id range that no service uses
 constexpr Duration kRestoreInterval = std::chrono::milliseconds(20);
 
 }  // namespace
@@ -45,7 +45,8 @@ std::uint32_t MembershipOperator::change(GroupId group, std::uint64_t roles) {
 
 void MembershipOperator::restore_all() { restore(0); }
 
-/// This repeats until the run ends, because a node that was paused may still propose an old change.
+/// Makes all nodes voters again. It repeats until the run ends, because a node that was paused may still propose an old
+/// change.
 void MembershipOperator::restore(std::uint64_t) {
   for (std::uint64_t group = 1; group <= cluster_.group_count(); ++group) {
     const std::uint32_t leader = cluster_.leader_of(GroupId(group));
@@ -58,7 +59,7 @@ void MembershipOperator::restore(std::uint64_t) {
                             Callback<>::to<&MembershipOperator::restore>(this));
 }
 
-/// If the core refuses the change now, only restore() retries.
+/// Sends the change request once. If the core refuses it, there is no retry, except by restore().
 void MembershipOperator::request_change(std::uint32_t node, GroupId group, consensus::Membership target) {
   cluster_.node(node).host().replica(group).reconfigure(RequestId(kRequestIds + ++requested_), std::move(target), {});
 }

@@ -15,9 +15,9 @@ class MembershipOperator {
  public:
   explicit MembershipOperator(Cluster& cluster) : cluster_(cluster) {}
 
-  /// The number of possible role assignments, for change().
+  /// The number of ways to assign roles to the nodes. The `roles` argument of change() is below this number.
   [[nodiscard]] std::uint64_t choices() const;
-  /// Requests the membership that `roles` encodes from the leader of `group`. Returns that leader, or 0 if there is
+  /// Asks the leader of `group` to change to the membership that `roles` encodes. Returns that leader, or 0 if there is
   /// none.
   std::uint32_t change(GroupId group, std::uint64_t roles);
   /// From now on, makes every node a voter in every group.

@@ -3,9 +3,9 @@
 // 5.3; thesis 4.3). A joint configuration needs a quorum in both halves. For protocols that commit when a quorum has
 // the entry on disk, as all consensus protocols do.
 //
-// If ids do not identify a prefix, a new leader may learn decided entries from others. These were checked when they
-// were first decided. A copy that a damaged disk has lost still counts: it was acknowledged before, and the faults
-// leave enough other copies.
+// In protocols whose entry ids do not identify a log prefix, a new leader may learn decided entries from other
+// replicas. Such entries were already checked when they were first decided. A copy that a damaged disk has lost still
+// counts: it was acknowledged before, and the faults leave enough other copies.
 
 #include <algorithm>
 #include <map>
@@ -34,7 +34,8 @@ class DurableOnQuorum : public Invariant {
     if (commit == nullptr) {
       return {};
     }
-    // The core's status is from the end of the step, and role and membership may have changed after the commit.
+    // Use the tracked role and membership rather than the core's status, which is from the end of the step: both may
+    // have changed after the commit.
     const EntryId id{commit->up_to, logs_.term_at(replica, commit->up_to)};
     if (roles_[replica] != consensus::Role::leader || id.term == Term()) {
       return {};

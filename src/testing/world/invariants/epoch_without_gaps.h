@@ -1,7 +1,7 @@
 #pragma once
 // I-39 The entries of a term are contiguous in every log, and the first one is the no-op of its leader
 // (Junqueira, Reed and Serafini 2011: zxids of an epoch are contiguous; ZOOKEEPER-4925). The last entry therefore
-// determines the epoch of a whole history. For protocols whose ids identify a prefix.
+// determines the epoch of a whole history. For protocols whose entry ids identify a log prefix.
 
 #include "testing/world/invariants/invariant.h"
 #include "testing/world/log_tracker.h"

@@ -1,7 +1,7 @@
 #pragma once
 // I-44 A follower commits only what a leader has committed, in a term that the follower has accepted (Junqueira, Reed
 // and Serafini 2011: a follower delivers on COMMIT; ZOOKEEPER-3911). I-40 checks that its log has these entries. For
-// protocols whose ids identify a prefix.
+// protocols whose entry ids identify a log prefix.
 
 #include <algorithm>
 #include <map>

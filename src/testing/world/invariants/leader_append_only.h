@@ -1,7 +1,7 @@
 #pragma once
 // I-11 Leader append-only: a leader never removes or replaces entries of its own log (Ongaro and Ousterhout 2014,
-// figure 3). For protocols whose ids identify a prefix. In others a leader may learn that another value was decided at
-// an index.
+// figure 3). For protocols whose entry ids identify a log prefix. In other protocols, a leader may learn that another
+// value was decided at an index.
 
 #include <algorithm>
 

@@ -1,6 +1,7 @@
 #pragma once
 // I-38 No log has an entry of a term that its replica has not accepted: the current epoch is never above the accepted
-// one (Junqueira, Reed and Serafini 2011; ZOOKEEPER-1653, 2307, 4269). For protocols whose ids identify a prefix.
+// one (Junqueira, Reed and Serafini 2011; ZOOKEEPER-1653, 2307, 4269). For protocols whose entry ids identify a log
+// prefix.
 
 #include "testing/world/invariants/invariant.h"
 

@@ -47,7 +47,7 @@ class MatchIndexIsDurable : public Invariant {
   [[nodiscard]] bool has(const ReplicaId& leader, const ReplicaId& member, LogIndex index) const {
     const Term led = logs_.term_at(leader, index);
     if (led.is_none() || index <= logs_.base_of(member)) {
-      return true;  // discarded entries cannot be checked
+      return true;  // an entry that has been compacted away cannot be checked
     }
     const EntryId own{index, logs_.term_at(member, index)};
     const bool is_durable = !own.term.is_none() && logs_.has_durably(member, own) &&

@@ -1,6 +1,7 @@
 #pragma once
-// I-21 A replica uses the latest membership in its own log, committed or not (thesis 4.1). Protocols whose ids do not
-// identify a prefix decide each slot separately; there a replica uses the latest membership that it has committed.
+// I-21 A replica uses the latest membership in its own log, committed or not (thesis 4.1). Protocols whose entry ids do
+// not identify a log prefix decide each slot separately; there a replica uses the latest membership that it has
+// committed.
 
 #include "testing/world/invariants/invariant.h"
 #include "testing/world/membership_tracker.h"

@@ -35,7 +35,7 @@ class Monotonicity : public Invariant {
     seen.commit = status.commit;
     seen.applied = applied;
     if (status.role == consensus::Role::leader) {
-      seen.announced = std::max(seen.announced, status.term);  // others voted for it: the term is durable here
+      seen.announced = std::max(seen.announced, status.term);  // a leader's term is durable: others voted in it
     }
     return wrong.empty() ? wrong
                          : wrong + " at node " + std::to_string(node) + ", group " + std::to_string(group.value());

@@ -1,7 +1,7 @@
 #pragma once
 // I-20 A leader appends a membership change only after it has committed the previous change and an entry of its own
 // term (M-01; Ongaro, "bug in single-server membership changes", 2015). Two consecutive memberships never have disjoint
-// majorities (thesis 4.1 and 4.3). For protocols whose ids identify a prefix.
+// majorities (thesis 4.1 and 4.3). For protocols whose entry ids identify a log prefix.
 
 #include <algorithm>
 #include <iterator>

@@ -66,7 +66,8 @@ class OnlyVotersElect : public Invariant {
   std::optional<consensus::ImpliedPromise> (*promise_in_)(ByteView message);
   std::optional<consensus::Vote> (*vote_of_)(ByteView message);
   const quorum::PhaseSizes sizes_;
-  std::map<std::tuple<GroupId, Term, NodeId>, std::set<NodeId>> given_;  ///< by term and candidate
+  /// The nodes that voted for each (group, term, candidate).
+  std::map<std::tuple<GroupId, Term, NodeId>, std::set<NodeId>> given_;
 };
 
 }  // namespace quorate::sim

@@ -1,6 +1,7 @@
 #pragma once
 // I-14 A leader commits by counting replicas only for entries of its own term (Ongaro and Ousterhout 2014, 5.4.2,
-// figure 8; R-01). For protocols whose ids identify a prefix. In others each entry is decided separately, in any term.
+// figure 8; R-01). For protocols whose entry ids identify a log prefix. In other protocols, each entry is decided
+// separately, in any term.
 
 #include "testing/world/invariants/invariant.h"
 #include "testing/world/log_tracker.h"

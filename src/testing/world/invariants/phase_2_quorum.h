@@ -1,6 +1,6 @@
 #pragma once
-// Whether a set of nodes is enough to decide in the current membership. During a joint configuration both halves must
-// agree.
+// Returns true if the nodes for which `says_yes` holds form a commit (phase 2) quorum of the membership. A joint
+// configuration needs a quorum in both halves.
 //
 // This deliberately duplicates the cores' quorum logic, so that a bug there cannot hide from the check.
 

@@ -1,8 +1,8 @@
 #pragma once
 // I-37 Primary integrity (Junqueira, Reed and Serafini 2011, section 3). A leader is established when it has committed
 // an entry of its own term. Its log then has every entry of a lower term that is or will ever be committed. So from
-// then on, no entry of a lower term is committed at or after the leader's first index. For protocols whose ids identify
-// a prefix.
+// then on, no entry of a lower term is committed at or after the leader's first index. For protocols whose entry ids
+// identify a log prefix.
 
 #include <map>
 

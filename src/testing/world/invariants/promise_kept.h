@@ -70,7 +70,7 @@ class PromiseKept : public Invariant {
 
  private:
   using Ballot = std::pair<Term, Incarnation>;
-  /// A promise that waits for a write.
+  /// A promise whose message is held back until the write `after` is durable.
   struct Held {
     WriteSeq after;
     std::string cell;

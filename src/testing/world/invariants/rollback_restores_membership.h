@@ -1,7 +1,7 @@
 #pragma once
 // I-23 When a replica removes or replaces a change of membership in its log, it uses the earlier membership from the
-// same step on (thesis 4.1). For protocols whose ids identify a prefix. In others no replica uses an uncommitted
-// membership.
+// same step on (thesis 4.1). For protocols whose entry ids identify a log prefix. In other protocols, no replica uses
+// an uncommitted membership.
 
 #include "testing/world/invariants/invariant.h"
 #include "testing/world/membership_tracker.h"

@@ -35,7 +35,7 @@ class SafeProposals : public Invariant {
     for (const consensus::PersistOp& op : persist->ops) {
       const auto* put = std::get_if<consensus::Put>(&op);
       if (put == nullptr || put->entry.id.term != status.term || logs_.value_of(replica.group, put->entry.id) != 0) {
-        continue;  // not new: proposed before, by this leader or another
+        continue;  // not a new value: this leader or another one proposed it before
       }
       for (auto [term, up_to] : decided) {
         if (term <= status.term && put->entry.id.index <= up_to) {

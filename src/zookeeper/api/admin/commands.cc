@@ -93,7 +93,7 @@ std::string connection_list(const ServerReport& server, bool is_brief) {
   return json::list(list);
 }
 
-/// TLS connections are in the same list as the others.
+/// Lists all client connections. TLS connections are included in "connections", so "secure_connections" is empty.
 void connections(json::Object& out, const ServerReport& server) {
   out.add("connections", connection_list(server, false)).add("secure_connections", "[]");
 }
@@ -111,7 +111,7 @@ std::string paths_by_session(const Listing& listing) {
   return all.done();
 }
 
-/// A JSON object: each key with the list of its values.
+/// Encodes a JSON object that maps each key to the list of its values.
 std::string groups(const std::map<std::string, std::vector<std::string>>& values) {
   json::Object all;
   for (const auto& [key, items] : values) {
@@ -229,7 +229,8 @@ void watch_summary(json::Object& out, const ServerReport& server) {
   out.number("num_total_watches", server.listing.entries);
 }
 
-/// A ZooKeeper server may have several addresses; a Quorate member reports one.
+/// Encodes `address` as ZooKeeper's address set. A ZooKeeper server may have several addresses; a Quorate member
+/// reports one.
 std::string address_set(std::string_view address) {
   const std::size_t colon = address.rfind(':');
   if (colon == std::string_view::npos) {
@@ -287,7 +288,8 @@ constexpr Command kCommands[] = {
     {"environment", "env envi", environment, false},
     {"get_trace_mask", "gtmk",
      [](json::Object& out, const ServerReport& server) { out.number("tracemask", server.trace_mask); }, false},
-    {"hash", "", nothing},  // AdminServer handles `hash` and the commands that change something or send a file
+    // AdminServer itself handles `hash` and the commands that change something or send a file.
+    {"hash", "", nothing},
     {"initial_configuration", "icfg",
      [](json::Object& out, const ServerReport& server) {
        out.text("initial_configuration", server.info.admin().server_lines);

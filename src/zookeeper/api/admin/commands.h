@@ -15,13 +15,15 @@ namespace quorate::zookeeper {
 /// command.
 [[nodiscard]] std::string_view admin_command_of(std::string_view name);
 
-/// The empty listing that a command needs in its ServerReport, if any. `command`: a primary name.
+/// Returns an empty Listing of the kind that must be collected for the command's ServerReport, or nullopt if the
+/// command needs none. `command`: a primary name.
 [[nodiscard]] std::optional<Listing> listing_for_admin_command(std::string_view command);
 
 /// HTML with a link to each command below `url`.
 [[nodiscard]] std::string list_admin_commands(std::string_view url);
 
-/// The JSON response. `command`: a primary name. A command that resets something must already have been executed.
+/// Returns the JSON response to `command`, which must be a primary name. This function has no side effects: for a reset
+/// command, the caller must perform the reset first.
 [[nodiscard]] std::string admin_command_response(std::string_view command, const ServerReport& server);
 
 /// A response that contains only an error.

@@ -90,7 +90,7 @@ std::optional<std::vector<tree::Identity>> AdminServer::identities_of(const rpc:
   return user ? std::optional(front_end_.identities_of(std::move(*user))) : std::nullopt;
 }
 
-// The order of the checks, their codes and texts are ZooKeeper's.
+// The order of the checks, the status codes and the error texts match ZooKeeper's.
 std::optional<rpc::HttpResponse> AdminServer::refuse_unauthorized(std::string_view command,
                                                                   const rpc::HttpRequest& request) const {
   const auto refuse = [command](int status, std::string_view reason) {
@@ -143,7 +143,7 @@ rpc::HttpResponse AdminServer::shed_connections(const rpc::HttpRequest& request)
     return refuse(405, "shed_connections requires the POST method");
   }
   if (const ZnodeStats tree = service_.stats(); !tree.is_serving && !tree.is_read_only) {
-    // The tree's ACLs may be stale.
+    // Authorization is not possible now, because the tree's ACLs may be stale.
     return refuse(503, "This ZooKeeper instance is not currently serving requests");
   }
   if (std::optional<rpc::HttpResponse> refusal = refuse_unauthorized(kCommand, request)) {

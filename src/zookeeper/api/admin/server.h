@@ -40,14 +40,14 @@ class AdminServer final : public rpc::HttpHandler {
   void on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResponder> responder) override;
 
  private:
-  /// A command that lists watches or ephemeral nodes.
+  /// A pending command that is waiting for its listing of watches or ephemeral nodes.
   struct Listed {
     std::string_view command;
     Listing listing;
     std::shared_ptr<rpc::HttpResponder> responder;
   };
 
-  /// Nothing if the command needs a listing: `responder` gets its response later.
+  /// Returns nullopt if the command must collect a listing first. The response is then sent through `responder` later.
   [[nodiscard]] std::optional<rpc::HttpResponse> make_response(const rpc::HttpRequest& request,
                                                                const std::shared_ptr<rpc::HttpResponder>& responder);
   void schedule_slice();

@@ -31,7 +31,8 @@ class SnapshotDownload final : public rpc::HttpProducer {
   SnapshotDownload& operator=(const SnapshotDownload&) = delete;
 
   [[nodiscard]] bool is_running() const { return client_ != nullptr; }
-  /// Call it only if no download is running. To get a file, `identities` must have all permissions on the root.
+  /// Starts a download. Call it only if none is running. To download the file, `identities` must have all permissions
+  /// on the root znode.
   void begin(std::shared_ptr<rpc::HttpResponder> client, std::vector<tree::Identity> identities = {});
 
   // ---- rpc::HttpProducer
@@ -45,12 +46,12 @@ class SnapshotDownload final : public rpc::HttpProducer {
   void send(std::string chunk);
   void send_digest();
   void fail(const std::string& reason, int status = 500);
-  /// Ends this download. Returns its client, so that the caller can end the response.
+  /// Resets the download state. Returns the client's responder, so that the caller can end the response.
   std::shared_ptr<rpc::HttpResponder> forget();
 
   ZnodeService& service_;
   const Content content_;
-  std::uint64_t number_ = 0;  ///< callbacks for earlier downloads are ignored
+  std::uint64_t number_ = 0;  ///< identifies the current download; callbacks for earlier ones are ignored
   std::shared_ptr<rpc::HttpResponder> client_;
   std::vector<tree::Identity> identities_;
   env::RecordStore* store_ = nullptr;

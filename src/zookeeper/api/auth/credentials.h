@@ -9,7 +9,7 @@
 
 namespace quorate::zookeeper {
 
-/// ("ip", address) for "host:port".
+/// Returns the identity ("ip", host) of a client whose address is `remote`, given as "host:port".
 [[nodiscard]] tree::Identity identity_of_address(std::string_view remote);
 
 /// The identity for an auth packet. For `digest`, "user:password" becomes "user:" plus the base64 of its SHA-1. For
@@ -17,8 +17,8 @@ namespace quorate::zookeeper {
 [[nodiscard]] std::optional<tree::Identity> identity_of(std::string_view scheme, ByteView credentials,
                                                         std::string_view remote);
 
-/// The check of the scheme `key`, ZooKeeper's sample provider. Both arguments must be numbers, and `key` must be 0 or
-/// divide `credentials`. This provides no security, because 0 always passes.
+/// Implements the scheme `key`, ZooKeeper's sample authentication provider. Both arguments must be numbers, and `key`
+/// must be 0 or divide `credentials`. This provides no security, because 0 always passes.
 [[nodiscard]] bool is_multiple_of_key(ByteView credentials, ByteView key);
 
 }  // namespace quorate::zookeeper

@@ -26,7 +26,7 @@ std::string md5(std::string_view text) {
   return {sum.begin(), sum.begin() + size};
 }
 
-/// The RFC requires ISO 8859-1 where possible. Other text is returned unchanged.
+/// Converts UTF-8 to ISO 8859-1, as the RFC requires. Text that ISO 8859-1 cannot represent is returned unchanged.
 std::string to_latin1(std::string_view utf8) {
   std::string latin1;
   for (std::size_t i = 0; i < utf8.size(); ++i) {
@@ -83,8 +83,8 @@ std::string_view field(const Fields& fields, std::string_view name) {
   return found == fields.end() ? std::string_view() : found->second;
 }
 
-/// `response-value` in the RFC. `secret`: user, realm and password. `who`: "AUTHENTICATE" for the client, empty for
-/// the server.
+/// Computes the RFC's `response-value`. `secret`: "user:realm:password". `who`: "AUTHENTICATE" for the client's proof,
+/// empty for the server's.
 std::string proof(std::string_view secret, std::string_view nonce, const Fields& fields, std::string_view who) {
   const std::string client_nonce(field(fields, "cnonce"));
   const std::string_view acts_as = field(fields, "authzid");
@@ -133,7 +133,8 @@ std::optional<std::string> DigestMd5::check(ByteView response, const SaslUsers& 
   const auto secret = [](const std::string& name, const std::string& password) {
     return name + ":" + std::string(kRealm) + ":" + password;
   };
-  // Java encodes the text as the RFC says. Python's puresasl always uses UTF-8.
+  // Try both encodings of the credentials: Java uses ISO 8859-1, as the RFC requires, but Python's puresasl always uses
+  // UTF-8.
   for (const std::string& known :
        {secret(to_latin1(user->first), to_latin1(user->second)), secret(user->first, user->second)}) {
     if (is_equal(proof(known, nonce_, *fields, "AUTHENTICATE"), field(*fields, "response"))) {

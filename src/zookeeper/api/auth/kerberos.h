@@ -12,18 +12,19 @@ namespace quorate::zookeeper {
 
 /// The server's response to a client's next token.
 struct SaslStep {
-  std::optional<std::string> response;  ///< none: the response is empty, as when ZooKeeper ends a Kerberos login
+  /// The token to send. If unset, the response is empty, as when ZooKeeper ends a Kerberos login.
+  std::optional<std::string> response;
   std::string user;                     ///< the user that the client has authenticated as; empty: none yet
-  std::string failure;                  ///< why the login failed; empty unless it did
+  std::string failure;                  ///< the reason why the login failed; empty if it has not failed
 };
 
 /// One client's login in progress. Owned by its connection, on the loop.
 class KerberosLogin {
  public:
-  /// After destruction, the callback is never called.
+  /// Destroying the login cancels its callback.
   virtual ~KerberosLogin() = default;
-  /// Processes the client's next token, one at a time. The callback runs in a later loop iteration. Returns false if
-  /// too many logins are pending; the client must then retry.
+  /// Processes the client's next token. Only one token may be in progress at a time. The callback runs in a later loop
+  /// iteration. Returns false if too many logins are pending; the client must then retry.
   [[nodiscard]] virtual bool advance(std::string token) = 0;
 };
 

@@ -9,7 +9,7 @@ namespace {
 struct Principal {
   std::string realm;
   std::string user;
-  std::string host;  ///< empty: there is none
+  std::string host;  ///< empty if the principal has no host component
 };
 
 /// Returns nothing for a name that ZooKeeper cannot parse either, such as one with three components.
@@ -65,7 +65,8 @@ Result<std::vector<KerberosRule>> parse_kerberos_rules(const std::string& text) 
       return fail(ErrorCode::invalid, "not a rule: '" + std::string(at, text.cend()) + "'");
     }
     KerberosRule rule{.is_default = !parts[1].matched, .form = parts[2], .replacement = parts[5]};
-    rule.components = parts[1] == "1" ? 1 : parts[1] == "2" ? 2 : 0;  // other principals have no short name
+    // With any other component count, the rule never matches.
+    rule.components = parts[1] == "1" ? 1 : parts[1] == "2" ? 2 : 0;
     rule.replaces_all = parts[6].matched;
     try {
       if (parts[3].matched) {

@@ -15,8 +15,8 @@ namespace quorate::zookeeper {
 
 /// One rule of `security.auth_to_local`, as in Hadoop. It turns a principal into a short name such as "alice".
 struct KerberosRule {
-  /// The other fields come from this form: RULE:[COMPONENTS:FORM](CONDITION)s/REPLACED/REPLACEMENT/g
-  bool is_default = true;  ///< DEFAULT: the first component, if the client is in the server's realm
+  /// If false, the other fields hold the parts of RULE:[COMPONENTS:FORM](CONDITION)s/REPLACED/REPLACEMENT/g
+  bool is_default = true;  ///< DEFAULT: maps a principal of the server's realm to its first component
   std::size_t components = 0;
   std::string form;  ///< $0 is the realm, $1 the first component
   std::optional<std::regex> condition;
@@ -25,7 +25,7 @@ struct KerberosRule {
   bool replaces_all = false;
 };
 
-/// "DEFAULT" or "RULE:[1:$1](a.*)s/a/b/ RULE:[2:$1]".
+/// Parses a rule list such as "DEFAULT" or "RULE:[1:$1](a.*)s/a/b/ RULE:[2:$1]".
 [[nodiscard]] Result<std::vector<KerberosRule>> parse_kerberos_rules(const std::string& text);
 
 struct KerberosNames {
@@ -33,8 +33,8 @@ struct KerberosNames {
   bool removes_realm = false;                       ///< `kerberos.removeRealmFromPrincipal`
   std::vector<KerberosRule> rules{KerberosRule()};  ///< the first matching rule applies
 
-  /// `client` is a principal. If no rule matches, the client keeps its full name, so a user of another realm is never
-  /// mistaken for a local user.
+  /// Returns the ACL user name for the principal `client`. If no rule matches, the client keeps its full name, so a
+  /// user of another realm is never mistaken for a local user.
   [[nodiscard]] std::string user_of(const std::string& client, std::string_view own_realm) const;
 };
 

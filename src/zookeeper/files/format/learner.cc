@@ -66,7 +66,7 @@ void Learner::send(std::int32_t type, std::int64_t zxid, std::optional<ByteView>
   packet.int32(type);
   packet.int64(zxid);
   packet.buffer(data);
-  packet.int32(-1);  // no identities
+  packet.int32(-1);  // a null list of auth identities
   const Buffer chunks[] = {Buffer::adopt(packet.take())};
   stream_->send(chunks);
 }
@@ -171,7 +171,8 @@ void Learner::handle(const Packet& packet) {
       is_synced_ = true;
       events_.on_synced();
       return;
-    case kPing: send(kPing, packet.zxid, ByteView()); return;  // with no sessions: this server has no clients
+    // The reply lists no sessions, because this observer has no clients.
+    case kPing: send(kPing, packet.zxid, ByteView()); return;
     default: return;
   }
 }

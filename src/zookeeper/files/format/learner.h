@@ -25,11 +25,12 @@ namespace quorate::zookeeper::files {
 class LearnerEvents {
  public:
   virtual ~LearnerEvents() = default;
-  /// state() has everything that the leader had committed when this server connected.
+  /// Called when state() contains everything that the leader had committed at the time this observer connected.
   virtual void on_synced() = 0;
-  /// state() now includes this transaction. `transaction` is valid only during the call.
+  /// Called after `transaction` has been applied to state(). `transaction` is valid only during the call.
   virtual void on_transaction(const tree::Transaction& transaction) = 0;
-  /// The connection has closed, or could not be established. connect() may be called again, but not inside this call.
+  /// Called when the connection has closed, or could not be established. connect() may be called again, but not from
+  /// inside this callback.
   virtual void on_ended(const std::string& reason) = 0;
 };
 

@@ -25,9 +25,10 @@ std::optional<ByteView> whole_entry(ByteView bytes) {
 
 bool is_sum_right(ByteView entry, ByteView payload) { return tree::JuteReader(entry).int64() == adler32(payload); }
 
-/// True if a complete entry begins anywhere after the first byte.
+/// True if an intact entry begins anywhere after the first byte. This distinguishes damage in the middle of the file
+/// from a torn last write.
 bool has_entry_after(ByteView bytes) {
-  const ByteView used = bytes.substr(0, bytes.find_last_not_of('\0') + 1);  // the rest is preallocated
+  const ByteView used = bytes.substr(0, bytes.find_last_not_of('\0') + 1);  // trailing zeros are preallocated space
   for (std::size_t at = 1; at + kBeforePayload < used.size(); ++at) {
     const ByteView entry = used.substr(at);
     const std::optional<ByteView> payload = whole_entry(entry);

@@ -1,9 +1,9 @@
 #pragma once
 // One file of ZooKeeper's transaction log: log.N, where N is the zxid of its first transaction.
 //
-// Invariant: a damaged file never looks like a shorter one. An incomplete last entry does not count as damage:
-// ZooKeeper stopped while writing it, and never acknowledged it.
-// docs/internals/formats/zookeeper_files.md describes the format. Owned by one function.
+// Invariant: damage is reported as an error, and is never mistaken for the end of the file. An incomplete last entry
+// does not count as damage: ZooKeeper stopped while writing it, and never acknowledged it.
+// docs/internals/formats/zookeeper_files.md describes the format. Used as a local variable.
 
 #include <cstdint>
 #include <optional>
@@ -19,7 +19,7 @@ class LogFile {
   /// `bytes` must outlive the object and the transactions.
   explicit LogFile(ByteView bytes) : bytes_(bytes) {}
 
-  /// Returns nothing at the end of the file. A `corrupt` error includes the offset.
+  /// Returns the next transaction, or nullopt at the end of the file. A `corrupt` error includes the offset.
   [[nodiscard]] Result<std::optional<tree::Transaction>> next();
   /// The offset of the last transaction that next() returned.
   [[nodiscard]] std::size_t offset() const { return begin_; }

@@ -79,7 +79,7 @@ void visit_nodes(const tree::Tree& tree,
 
 std::uint64_t digest_of(ByteView path, const tree::NodeImage& node, const tree::ChildrenImage& children) {
   if (path.starts_with("/zookeeper/")) {
-    return 0;  // these nodes may differ between ZooKeeper servers
+    return 0;  // excluded, because nodes under /zookeeper may differ between servers
   }
   tree::JuteWriter stat;
   for (const std::int64_t value : {node.czxid, node.mzxid, children.zxid, node.ctime_ms, node.mtime_ms}) {

@@ -25,7 +25,8 @@ struct ServerState {
   tree::Tree tree;
   std::map<std::int64_t, std::int32_t> sessions;  ///< session id to timeout in ms
   std::int64_t zxid = 0;
-  /// Nodes whose ACL is missing from the fuzzy snapshot. A later transaction in the same server's log sets it.
+  /// Paths of the nodes whose ACL is missing from the fuzzy snapshot. A later transaction in the same server's log
+  /// supplies the ACL.
   std::vector<std::string> without_acl;
 
   /// Applies one transaction. The result is that of tree::replay().
@@ -35,8 +36,8 @@ struct ServerState {
   /// Fails with `invalid` if a session was created on server 255. Such a session id looks like the owner of a TTL node,
   /// even to ZooKeeper with extendedTypesEnabled.
   [[nodiscard]] Status check_sessions() const;
-  /// A ZooKeeper crash may leave ephemeral nodes whose session has ended. ZooKeeper deletes them when it starts.
-  /// This function adds those sessions again, so that they expire.
+  /// Recreates the ended sessions that still own ephemeral nodes, so that they expire and their nodes are deleted. A
+  /// ZooKeeper crash can leave such nodes behind; ZooKeeper itself deletes them at startup.
   void add_missing_sessions();
 };
 
@@ -56,7 +57,7 @@ void visit_nodes(const tree::Tree& tree,
 /// The password that ZooKeeper's servers compute from the id of a session (ZooKeeperServer.generatePasswd).
 [[nodiscard]] std::string session_password(std::int64_t session);
 
-/// Writes this state as the records of a znode store whose applied index is `applied`. docs/internals/formats/znode.md
+/// Writes `state` as the records of a znode store whose applied index is `applied`. docs/internals/formats/znode.md
 /// describes their format.
 [[nodiscard]] Status write_records(const ServerState& state, group::RecordSpace space, LogIndex applied,
                                    const std::function<Status(Buffer key, Buffer value)>& put);

@@ -12,7 +12,7 @@ namespace {
 constexpr std::int32_t kSnapshotMagic = 0x5A4B534E;  // "ZKSN"
 constexpr std::int32_t kSnapshotVersion = 2;
 constexpr std::int64_t kOpenList = -1;  // the open ACL, which is not in the file's ACL table
-constexpr ByteView kLastPath = "/";     // follows the last node; the root's own path is empty
+constexpr ByteView kLastPath = "/";     // end marker after the last node (the root's path is stored as "")
 constexpr std::size_t kSealBytes = 13;  // the checksum, then "/" with its length
 constexpr std::size_t kWriteBytes = 1U << 20;
 
@@ -33,7 +33,7 @@ class FileBytes {
     rest_ += *more;
     return !more->empty();
   }
-  /// False if the file has fewer bytes left.
+  /// Reads until at least `bytes` bytes are buffered. Returns false if the file ends first.
   [[nodiscard]] Result<bool> has(std::size_t bytes) {
     while (view().size() < bytes) {
       const Result<bool> more = read_more();

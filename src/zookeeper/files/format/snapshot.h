@@ -30,7 +30,7 @@ class SnapshotReader {
  private:
   enum class Part : std::uint8_t { session_count, sessions, list_count, lists, nodes, end };
 
-  /// False if the record is incomplete.
+  /// Parses one record. Returns false if the record is incomplete.
   [[nodiscard]] bool take_one(tree::JuteReader& in);
   [[nodiscard]] bool take_node(tree::JuteReader& in);
 
@@ -48,7 +48,8 @@ class SnapshotReader {
 /// Encodes a snapshot file that ZooKeeper 3.5 to 3.9 can read. The file name must be snapshot_name().
 class SnapshotWriter {
  public:
-  /// `sessions`: the timeout of each session in ms. `lists`: the ids, in `acl`, of the ACLs of all nodes.
+  /// Writes the file header, the sessions and the ACL table. `sessions`: the timeout of each session in ms. `lists`:
+  /// the ids, in `acl`, of all ACLs that the nodes use.
   void begin(const std::map<std::int64_t, std::int32_t>& sessions, const std::set<tree::AclId>& lists,
              const tree::AclTable& acl);
   /// Parents must be added before their children.

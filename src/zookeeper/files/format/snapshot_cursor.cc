@@ -10,7 +10,7 @@ namespace {
 
 using tree::RecordKind;
 
-/// The records of one kind, in the same space as `record`.
+/// Opens a cursor over all records of `kind`, in the same record space as `record`.
 std::unique_ptr<env::RecordCursor> scan(env::RecordStore& store, const env::RecordCursor& record, RecordKind kind) {
   std::string first(record.key().substr(0, group::kSpaceBytes));
   std::string behind = first;
@@ -34,7 +34,7 @@ SnapshotCursor::SnapshotCursor(env::RecordStore& store, std::shared_ptr<env::Rec
       children_(scan(store, *all_, RecordKind::children)) {
   const tree::Tree new_tree;
   visit_nodes(new_tree, [&](const std::string& path, tree::NodeIndex node) {
-    lists_.insert(new_tree.nodes().at(node).acl);  // these ACLs have the same ids in all tables
+    lists_.insert(new_tree.nodes().at(node).acl);  // the built-in nodes' ACLs have the same ids in every AclTable
     permanent_.emplace(path, Node{new_tree.image(node), new_tree.children(node)});
   });
 }

@@ -1,8 +1,8 @@
 #pragma once
 // A cursor that generates a snapshot file from the records of a znode store, one chunk at a time.
 //
-// The file begins with all sessions and ACLs, but these are spread over the records. So the cursor walks over
-// the records twice: first to collect those, then to write the nodes.
+// The file must begin with all sessions and ACLs, but these are spread over the records. The cursor therefore makes two
+// passes: the first collects the sessions and ACLs, and the second writes the nodes.
 //
 // Invariants:
 //   1. The file reflects the records at the time when the cursor was created.
@@ -27,12 +27,12 @@ class SnapshotCursor final : public env::RecordCursor {
   static constexpr std::size_t kChunkBytes = 128U << 10;
   static constexpr std::size_t kStepBytes = 1U << 20;
 
-  /// `records`: a new cursor over all records of a state; there must be at least one. `store` must still have the same
-  /// records, because this constructor opens more cursors on it.
+  /// `records`: a new cursor over all records of the tree; there must be at least one record. `store` must not have
+  /// changed since `records` was opened, because this constructor opens more cursors on it.
   SnapshotCursor(env::RecordStore& store, std::shared_ptr<env::RecordCursor> records);
 
-  /// A record has an empty value during the first pass; any other value is the next chunk of the file. A page
-  /// with a limit of one byte has one record.
+  /// During the first pass, value() is empty. After that, it is the next chunk of the file. To get one chunk at a time,
+  /// read pages with a limit of one byte.
   [[nodiscard]] bool valid() const override { return stage_ != Stage::ended && status_.has_value(); }
   [[nodiscard]] ByteView key() const override { return "."; }
   [[nodiscard]] ByteView value() const override { return chunk_; }
@@ -55,13 +55,14 @@ class SnapshotCursor final : public env::RecordCursor {
   [[nodiscard]] Status collect_record();
   [[nodiscard]] Status write();
   [[nodiscard]] Status write_node();
-  /// Sets `children` from their record, if there is one.
+  /// Fills `children` from the children record of `path`, if there is one.
   [[nodiscard]] Status read_children(ByteView path, tree::ChildrenImage& children);
 
   std::shared_ptr<env::RecordCursor> all_;
   std::unique_ptr<env::RecordCursor> nodes_;
   std::unique_ptr<env::RecordCursor> children_;
-  /// The built-in nodes that are not written yet. They have records only after their first change.
+  /// The built-in nodes that have not been written to the file yet. They are tracked here because a built-in node has
+  /// no record until it is first changed.
   std::map<std::string, Node, std::less<>> permanent_;
   std::map<std::int64_t, std::int32_t> sessions_;
   tree::AclTable acls_;

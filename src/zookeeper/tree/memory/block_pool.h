@@ -25,10 +25,11 @@ class BlockPool {
 
   BlockPool() : pages_(1) {}
 
-  /// `size`: at least 1.
+  /// Allocates a block of `size` bytes. `size` must be at least 1.
   [[nodiscard]] Handle take(std::size_t size);
   void deallocate(Handle handle);
-  /// True if take(size) would return a block of the same size as this one. Always false for large blocks.
+  /// True if the block can be reused for `size` bytes, because take(size) would pick the same size class. Always false
+  /// for large blocks.
   [[nodiscard]] bool fits(Handle handle, std::size_t size) const;
   [[nodiscard]] char* at(Handle handle) const { return pages_[handle.page].bytes.get() + handle.unit * kUnitBytes; }
   [[nodiscard]] std::size_t pages() const { return pages_.size() - 1 - free_numbers_.size(); }
@@ -44,9 +45,9 @@ class BlockPool {
     std::unique_ptr<char[]> bytes;
     std::uint32_t next = kNoPage;  ///< the next page with free space for blocks of this size
     std::uint32_t previous = kNoPage;
-    std::uint16_t block_units = 0;  ///< 0: a large block
+    std::uint16_t block_units = 0;  ///< the block size in units; 0: the page holds one large block
     std::uint16_t blocks = 0;
-    std::uint16_t free = kNoUnit;  ///< a freed block; its first bytes point to the next freed block
+    std::uint16_t free = kNoUnit;  ///< head of the free list; a free block stores the offset of the next
     std::uint16_t unused = 0;      ///< the units from here on have never been allocated
   };
 

@@ -10,10 +10,11 @@
 namespace quorate::zookeeper::tree {
 namespace {
 
-// A node's text: the name size, the name, the data size plus one (0: null), the data, and the
-// history. All numbers are varints. A field that has not changed since the node was created takes one byte.
+// A node's "text" is one block that holds, in order: the name size, the name, the data size plus one (0: null), the
+// data, and the history. All numbers are varints. A field that has not changed since the node was created takes one
+// byte.
 
-/// No bounds checks are needed, because the table wrote the text itself.
+/// Reads a varint. No bounds checks are needed, because the table wrote these bytes itself.
 inline std::uint64_t take_number(const char*& at) {
   std::uint64_t value = 0;
   for (unsigned shift = 0;; shift += 7) {
@@ -35,8 +36,8 @@ std::optional<ByteView> take_data(const char*& at) {
   return size == 0 ? std::nullopt : std::optional(ByteView(std::exchange(at, at + size - 1), size - 1));
 }
 
-/// Returns the address after the bytes. Skips the copy if they are already in place, as a name or unchanged data may
-/// be.
+/// Copies `bytes` to `to`, and returns the address just past them. The copy is skipped if they are already in place, as
+/// a name or unchanged data may be.
 char* put_bytes(char* to, ByteView bytes) {
   if (bytes.data() != to) {
     bytes.copy(to, bytes.size());
@@ -44,7 +45,8 @@ char* put_bytes(char* to, ByteView bytes) {
   return to + bytes.size();
 }
 
-/// Imported nodes may have any values, so the subtraction wraps around instead of overflowing.
+/// Encodes `to - from` as a zigzag value. The subtraction wraps around instead of overflowing, because imported nodes
+/// may have arbitrary values.
 std::uint64_t difference(std::int64_t to, std::int64_t from) {
   return codec::zigzag(static_cast<std::int64_t>(static_cast<std::uint64_t>(to) - static_cast<std::uint64_t>(from)));
 }
@@ -239,7 +241,7 @@ void NodeTable::leave(NodeIndex index) {
   while (shard.slots[hole] != index) {
     hole = (hole + 1) & mask;
   }
-  // Moves later entries into the hole if a search for them would stop there.
+  // Backward-shift deletion: move later entries into the hole if it would otherwise end their probe sequence.
   for (std::size_t slot = (hole + 1) & mask; shard.slots[slot] != kNoNode; slot = (slot + 1) & mask) {
     const std::size_t home = hash(shard.slots[slot]) / kShards & mask;
     if (((slot - home) & mask) >= ((slot - hole) & mask)) {

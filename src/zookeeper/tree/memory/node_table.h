@@ -1,9 +1,9 @@
 #pragma once
 // The nodes of a tree, stored compactly: a million nodes of 100 bytes must fit in 250 MB of a server's memory.
 //
-// A node takes 28 bytes, a block with its name, data and history (about 15 bytes more than name and data), and 4 to 9
-// bytes in a hash table. Only a node that has or had children, an owner, or a changed ACL takes 40 bytes more
-// (NodeExtra).
+// Each node costs 28 bytes for its Node struct, one block for its name, data and history (about 15 bytes more than the
+// name and data), and 4 to 9 bytes in a hash table. A node that has or had children, has an owner, or whose ACL was
+// changed needs another 40 bytes (NodeExtra).
 //
 // Invariants:
 //   1. A node keeps its index until remove(). The index may then be reused.
@@ -33,7 +33,7 @@ struct Node {
   BlockPool::Handle text;  ///< name, data and history
   AclId acl = kOpenAcl;
   NodeIndex parent = kNoNode;
-  NodeIndex next = kNoNode;  ///< a sibling
+  NodeIndex next = kNoNode;  ///< the next sibling
   NodeIndex previous = kNoNode;
   std::uint32_t extra = 0;
 };
@@ -51,12 +51,12 @@ struct NodeHistory {
 /// The decoded form of Node::text.
 struct NodeContent {
   ByteView name;
-  std::optional<ByteView> data;  ///< nothing: null, which is not the same as empty
+  std::optional<ByteView> data;  ///< nullopt for null data, which differs from empty data
   NodeHistory history;
 };
 
 struct NodeExtra {
-  std::int64_t pzxid = 0;  ///< ZooKeeper's pzxid
+  std::int64_t pzxid = 0;  ///< the zxid of the last change to the node's list of children
   std::int64_t owner = 0;  ///< a session id, or a special value for a container or TTL node
   std::uint32_t created_children = 0;
   std::int32_t aversion = 0;
@@ -94,7 +94,7 @@ class NodeTable {
   [[nodiscard]] NodeHistory history(NodeIndex index) const { return content(index).history; }
 
   [[nodiscard]] std::string path(NodeIndex index) const;
-  /// `data` must be the node's whole current data, or must not overlap it.
+  /// Replaces the node's history and data. `data` must be the node's whole current data, or must not overlap it.
   void change(NodeIndex index, const NodeHistory& history, std::optional<ByteView> data);
 
   /// The parent must not have a child of this name.
@@ -118,7 +118,8 @@ class NodeTable {
 
   [[nodiscard]] std::uint64_t hash(NodeIndex parent, ByteView name) const;
   [[nodiscard]] std::uint64_t hash(NodeIndex index) const { return hash(at(index).parent, name(index)); }
-  /// Writes into the block `present` if it fits, and otherwise into a new one.
+  /// Encodes a node's name, data and history. Reuses the block `present` if the result fits, and otherwise allocates a
+  /// new one.
   [[nodiscard]] BlockPool::Handle make_text(ByteView name, const NodeHistory& history, std::optional<ByteView> data,
                                             BlockPool::Handle present = {});
   void enter(NodeIndex index);
