@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "etcd/hosting/product.h"
-#include "server/config/flags.h"
+#include "server/config/flag_parser.h"
 #include "server/config/server_flags.h"
 #include "zookeeper/hosting/product.h"
 

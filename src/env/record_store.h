@@ -26,7 +26,7 @@ struct RecordBatch {
   struct Op {
     enum class Kind : std::uint8_t { put, erase, erase_range, move };
     Kind kind = Kind::put;
-    Buffer key;    ///< for erase_range and move: the first key of the range
+    Buffer key;  ///< for erase_range and move: the first key of the range
     /// For erase_range: the exclusive end of the range; for move: the new prefix, followed by the exclusive end.
     Buffer value;
   };

@@ -101,11 +101,11 @@ struct ReplicaLimits {
   /// If at least this many committed entries wait, they are applied in the next loop iteration. So the messages and the
   /// log write of the current iteration go out first, and the other nodes and the disk work in parallel.
   std::uint64_t postponed_entries = 8;
-  std::uint64_t tail_entries = 250'000;        ///< entries kept in the log for disconnected members
-  std::uint64_t tail_bytes = 64U << 20;        ///< maximum payload bytes of the entries kept for disconnected members
+  std::uint64_t tail_entries = 250'000;  ///< entries kept in the log for disconnected members
+  std::uint64_t tail_bytes = 64U << 20;  ///< maximum payload bytes of the entries kept for disconnected members
   /// Entries kept for members that are catching up, once the node's log is full.
   std::uint64_t catch_up_entries = 1'000'000;
-  std::uint64_t catch_up_bytes = 2ULL << 30;   ///< maximum payload bytes kept for members that are catching up
+  std::uint64_t catch_up_bytes = 2ULL << 30;  ///< maximum payload bytes kept for members that are catching up
   WriteThrottleLimits throttle;
   SnapshotLimits snapshots;
 };

@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "server/config/flags.h"
+#include "server/config/flag_parser.h"
 #include "server/config/server_flags.h"
 #include "server/daemon.h"
 #include "server/logging/event_log.h"

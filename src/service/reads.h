@@ -1,7 +1,7 @@
 #pragma once
 // Reads. All linearizable reads of a loop iteration share one read-index round. Local reads are served immediately, but
-// they too wait for a round until this member has caught up (catch_up.h). On the leader, renewals and TTL queries use
-// the same rounds.
+// they too wait for a round until this member has caught up (catch_up_after_restart.h). On the leader, renewals and TTL
+// queries use the same rounds.
 //
 // Invariants:
 //   1. A linearizable read is served from a state that includes everything that was committed when the read arrived.

@@ -3,7 +3,7 @@
 
 #include <cstdint>
 
-#include "service/requests.h"
+#include "service/request_table.h"
 
 namespace quorate::service {
 

@@ -41,9 +41,10 @@ enum class Outcome : std::uint8_t {
   not_a_learner = 22,
   learner_not_ready = 23,   ///< the learner has not caught up
   quorums_do_not_fit = 24,  ///< ServiceConfig::quorum_sizes do not fit this number of voters
-  waits_for_leader = 25,    ///< this member has not caught up since its start (catch_up.h), and there is no leader
-  catching_up = 26,         ///< this member has a leader, but still fetches or applies committed entries
-  member_is_needed = 27,    ///< a service still needs that member; Response::body says why
+  waits_for_leader =
+      25,  ///< this member has not caught up since its start (catch_up_after_restart.h), and there is no leader
+  catching_up = 26,       ///< this member has a leader, but still fetches or applies committed entries
+  member_is_needed = 27,  ///< a service still needs that member; Response::body says why
 };
 inline constexpr Outcome kLastOutcome = Outcome::member_is_needed;
 

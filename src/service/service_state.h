@@ -12,7 +12,7 @@
 #include "base/ids.h"
 #include "base/version.h"
 #include "service/expiry_times.h"
-#include "service/requests.h"
+#include "service/request_table.h"
 #include "service/response.h"
 
 namespace quorate::service {

@@ -8,7 +8,7 @@
 
 #include "base/assert.h"
 #include "base/injected_bug.h"
-#include "wal/log_damage.h"
+#include "wal/damaged_groups.h"
 #include "wal/segment_scan.h"
 
 namespace quorate::wal {

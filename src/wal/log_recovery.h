@@ -15,10 +15,10 @@
 #include "base/result.h"
 #include "env/entropy.h"
 #include "env/files.h"
-#include "wal/liveness.h"
 #include "wal/log.h"
 #include "wal/log_table.h"
 #include "wal/segment_files.h"
+#include "wal/segment_liveness.h"
 
 namespace quorate::wal {
 

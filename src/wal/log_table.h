@@ -20,8 +20,8 @@
 #include "base/bytes.h"
 #include "base/ids.h"
 #include "wal/entry_window.h"
-#include "wal/liveness.h"
 #include "wal/log.h"
+#include "wal/segment_liveness.h"
 
 namespace quorate::wal {
 

@@ -16,12 +16,12 @@
 #include <string>
 
 #include "env/timer.h"
-#include "wal/liveness.h"
 #include "wal/log.h"
 #include "wal/log_batch.h"
 #include "wal/log_recovery.h"
 #include "wal/log_table.h"
 #include "wal/segment_files.h"
+#include "wal/segment_liveness.h"
 
 namespace quorate::wal {
 

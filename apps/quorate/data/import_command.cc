@@ -15,7 +15,7 @@
 #include "server/command_line/command_line.h"
 #include "server/members/identity.h"
 #include "zookeeper/config/config.h"
-#include "zookeeper/config/protocol.h"
+#include "zookeeper/config/consensus_protocol.h"
 #include "zookeeper/files/directory.h"
 #include "zookeeper/files/import.h"
 

@@ -13,7 +13,7 @@
 //             6. at most one Persist per step.
 // Lamport, "Paxos Made Simple"; Chandra and others, "Paxos Made Live". Runs on its group's loop. Files: core.cc (inputs
 // and effects), election.cc, proposer.cc (phase 1), acceptor.cc, leader.cc (phase 2), learner.cc, reads.cc,
-// membership.cc, snapshot.cc, transfer.cc.
+// membership.cc, snapshot.cc, leadership_transfer.cc.
 
 #include <cstdint>
 #include <map>
@@ -184,7 +184,7 @@ class MultiPaxosCore final : public consensus::LeaderBasedCore<MultiPaxosCore, T
   // ---- snapshot.cc
   void send_snapshot(NodeId to, LogIndex requested);
 
-  // ---- transfer.cc
+  // ---- leadership_transfer.cc
   void begin_transfer(NodeId to);
   /// True if enough voters for phase 1 have links that are not known to be down, so that one of them can be elected.
   [[nodiscard]] bool can_transfer_leadership() const;

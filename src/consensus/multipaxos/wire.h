@@ -128,8 +128,7 @@ struct HeartbeatResponse {
   Term ballot;
   std::uint64_t round = 0;
   LogIndex decided;
-  LogIndex
-      durable_decided;  ///< the sender's durable decided index; it will never request slots up to it
+  LogIndex durable_decided;  ///< the sender's durable decided index; it will never request slots up to it
   bool regular = false;
   std::uint64_t has_readers = 0;  ///< 1 if clients read or watch the sender's local state (LocalReaders)
 };

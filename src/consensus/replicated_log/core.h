@@ -199,7 +199,7 @@ class ReplicatedLogCore : public LeaderBasedCore<typename Types::Core, Replicate
   /// now.
   [[nodiscard]] bool has_all_of(const EntryId& id);
 
-  // ---- transfer.h
+  // ---- leadership_transfer.h
   void begin_transfer(NodeId to);
   [[nodiscard]] static bool can_transfer_leadership() { return true; }
   [[nodiscard]] static bool counts(const Progress& follower) { return follower.counts; }
@@ -579,9 +579,9 @@ void ReplicatedLogCore<Types>::notify_deposed_leader(NodeId from, const One& mes
 #include "consensus/replicated_log/election.h"
 #include "consensus/replicated_log/follower.h"
 #include "consensus/replicated_log/injected_bugs.h"
+#include "consensus/replicated_log/leadership_transfer.h"
 #include "consensus/replicated_log/membership.h"
 #include "consensus/replicated_log/reads.h"
 #include "consensus/replicated_log/replication.h"
 #include "consensus/replicated_log/snapshot.h"
 #include "consensus/replicated_log/state_hash.h"
-#include "consensus/replicated_log/transfer.h"

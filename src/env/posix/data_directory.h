@@ -79,7 +79,7 @@ inline constexpr std::string_view kMarkerFolder = "member";
 struct DataSharing {
   /// A new data directory may already contain other programs' files, unless is_node_data_name() matches their names.
   bool allows_foreign_files = false;
-  bool has_marker = false;            ///< open() creates kMarkerFolder and records it in the identity file
+  bool has_marker = false;  ///< open() creates kMarkerFolder and records it in the identity file
 };
 
 class DataDirectory {

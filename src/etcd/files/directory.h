@@ -2,7 +2,7 @@
 // The data directory of a stopped etcd member: its database, and the requests in its WAL that are not applied to the
 // database yet.
 //
-// Reading never changes the directory. The calls block. Used by `quorate import etcd` and by restored_folder.h.
+// Reading never changes the directory. The calls block. Used by `quorate import etcd` and by member_folder_import.h.
 
 #include <cstdint>
 #include <string>

@@ -1,5 +1,6 @@
 #pragma once
-// Moves data aside within a data directory before a node starts. Used by restored_folder.h and removed_folder.h.
+// Moves data aside within a data directory before a node starts. Used by member_folder_import.h and
+// member_folder_removal.h.
 //
 // Invariant: each step is a rename within one disk, and is durable when the call returns. Blocking.
 

@@ -1,7 +1,5 @@
 // Flags, ETCD_* variables and configuration files: effects, warnings and errors.
 
-#include "server/config/flags.h"
-
 #include <filesystem>
 #include <fstream>
 
@@ -9,6 +7,7 @@
 #include <unistd.h>
 
 #include "etcd/hosting/options.h"
+#include "server/config/flag_parser.h"
 #include "server/config/server_flags.h"
 
 namespace quorate::etcd {

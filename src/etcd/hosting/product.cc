@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "etcd/files/removed_folder.h"
-#include "etcd/files/restored_folder.h"
+#include "etcd/files/member_folder_import.h"
+#include "etcd/files/member_folder_removal.h"
 #include "etcd/files/single_store.h"
 #include "etcd/hosting/service.h"
 

@@ -70,8 +70,9 @@ class KvService : public store::StoreObserver {
   [[nodiscard]] virtual SimpleTokens& tokens() = 0;
   /// Performs a ReadIndex without reading any data. Used for MemberList and for the health and readiness checks.
   virtual Ticket barrier_read(Instant deadline, service::ResponseCallback to) = 0;
-  /// Returns `ok` if this member may serve its local state (catch_up.h). Once `ok`, it stays `ok`. Otherwise returns
-  /// the reason: `waits_for_leader` or `catching_up`. Serializable reads and lists check this themselves.
+  /// Returns `ok` if this member may serve its local state (service/catch_up_after_restart.h). Once `ok`, it stays
+  /// `ok`. Otherwise returns the reason: `waits_for_leader` or `catching_up`. Serializable reads and lists check this
+  /// themselves.
   [[nodiscard]] virtual service::Outcome catch_up_state() const = 0;
   /// Completes once catch_up_state() is `ok`. If the wait times out, the outcome is the current catch_up_state().
   virtual Ticket await_catch_up(Instant deadline, service::ResponseCallback to) = 0;

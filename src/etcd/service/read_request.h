@@ -10,7 +10,7 @@
 #include "base/bytes.h"
 #include "etcd/auth/caller.h"
 #include "etcd/store/store.h"
-#include "service/requests.h"
+#include "service/request_table.h"
 
 namespace quorate::etcd {
 

@@ -14,10 +14,10 @@ namespace quorate::etcd::store {
 using group::RequestOrigin;
 
 enum class CommandKind : std::uint8_t {
-  put = 1,             ///< etcdserverpb.PutRequest
-  delete_range = 2,    ///< etcdserverpb.DeleteRangeRequest
-  txn = 3,             ///< etcdserverpb.TxnRequest
-  compact = 4,         ///< etcdserverpb.CompactionRequest
+  put = 1,           ///< etcdserverpb.PutRequest
+  delete_range = 2,  ///< etcdserverpb.DeleteRangeRequest
+  txn = 3,           ///< etcdserverpb.TxnRequest
+  compact = 4,       ///< etcdserverpb.CompactionRequest
   /// etcdserverpb.LeaseGrantRequest with its ID filled in. The header's `decided` field holds the TTL in seconds.
   lease_grant = 5,
   lease_revoke = 6,    ///< etcdserverpb.LeaseRevokeRequest; for the header's `decided` field, see expired_in()

@@ -130,7 +130,7 @@ struct SavedIndexOptions {
   /// The directory for the index files. If null, no index is read or saved. It must outlive the store, and must not run
   /// callbacks after the store is destroyed.
   env::FileSystem* files = nullptr;
-  std::uint64_t min_bytes = 64U << 20;      ///< a smaller store saves no index; see also IndexSaver::is_due()
+  std::uint64_t min_bytes = 64U << 20;  ///< a smaller store saves no index; see also IndexSaver::is_due()
   /// The next save is due once this many record bytes have been written for each row of the saved index.
   std::uint64_t bytes_per_row = 256;
   std::size_t page_rows = 4096;             ///< maximum versions visited in one step
@@ -144,10 +144,10 @@ struct StoreOptions {
   std::int64_t min_lease_ttl = 2;             ///< seconds; applies only to entries written before version 1
   /// Memory for recent records that are kept after being written to the engine.
   std::size_t recent_bytes = 64U << 20;
-  std::size_t cache_bytes = 32U << 20;        ///< cache for records read from the engine
-  std::size_t max_read_keys = 4096;           ///< maximum keys that a Range visits in one step
-  std::size_t max_read_bytes = 1U << 20;      ///< maximum record bytes that a Range reads in one step
-  std::size_t max_events = 4096;              ///< maximum events in one observer call
+  std::size_t cache_bytes = 32U << 20;                     ///< cache for records read from the engine
+  std::size_t max_read_keys = 4096;                        ///< maximum keys that a Range visits in one step
+  std::size_t max_read_bytes = 1U << 20;                   ///< maximum record bytes that a Range reads in one step
+  std::size_t max_events = 4096;                           ///< maximum events in one observer call
   Duration slow_command = std::chrono::milliseconds(100);  ///< commands that take longer count as slow in StoreStats
   SavedIndexOptions saved_index{};
 };

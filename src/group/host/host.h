@@ -98,7 +98,7 @@ struct HostConfig {
   /// True if the records were damaged and moved aside. A replica whose log has discarded entries then starts empty, and
   /// other members send its state. If false, such a log is refused.
   bool records_quarantined = false;
-  bool force_new_cluster = false;  ///< make this node the only member of its groups; see sole_member.h
+  bool force_new_cluster = false;  ///< make this node the only member of its groups; see force_new_cluster.h
   Duration scrub_interval{};       ///< interval at which log and records are scrubbed; 0: never
   SnapshotLimits snapshots;
   std::uint64_t snapshot_bytes_per_second = 0;  ///< rate limit for all snapshots that the node sends; 0: no limit

@@ -140,7 +140,7 @@ class ReplicaImpl final : public CoreDriver,
   void resume_apply(std::uint64_t);
   void report_unsent(std::uint64_t);
 
-  // snapshots: snapshots.cc
+  // snapshots: snapshots_and_log_compaction.cc
   void send_snapshot(NodeId to, bool replaces_payloads);
   void on_snapshot_slot(std::uint64_t to);
   void open_snapshot(NodeId to, LogIndex min_index, bool replaces_payloads);
@@ -224,7 +224,7 @@ class ReplicaImpl final : public CoreDriver,
   EntryId discarded_;          ///< the last entry that was discarded from the log
   EntryId wanted_;             ///< the last snapshot that the core asked for
   WriteSeq adopting_;          ///< the pending log write that installs a snapshot; none if there is none
-  std::vector<consensus::Reconfigure> reconfigurations_;             ///< collected in this loop iteration
+  std::vector<consensus::Reconfigure> reconfigurations_;  ///< collected in this loop iteration
   /// The leadership transfer requested in this iteration.
   std::optional<NodeId> transfer_to_;
   consensus::Membership base_membership_;                            ///< the membership in effect at `discarded_`

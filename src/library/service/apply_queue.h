@@ -19,7 +19,7 @@
 #include <vector>
 
 #include "group/state_machine/file_state_machine.h"
-#include "library/service/calls.h"
+#include "library/service/calls_and_retries.h"
 #include "library/service/group_service.h"
 #include "library/service/job_queue.h"
 #include "library/service/snapshot_policy.h"

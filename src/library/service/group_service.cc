@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "library/service/apply_queue.h"
-#include "library/service/calls.h"
+#include "library/service/calls_and_retries.h"
 #include "library/service/leader_tasks.h"
 #include "library/service/state_machine_errors.h"
 #include "library/state/group_number.h"

@@ -18,7 +18,7 @@
 
 #include "net/rpc/grpc_message.h"
 #include "net/rpc/http2/exchange.h"
-#include "net/rpc/http2/fields.h"
+#include "net/rpc/http2/header_field_check.h"
 #include "net/rpc/output_blocks.h"
 #include "net/rpc/server.h"
 

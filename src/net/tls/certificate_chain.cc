@@ -166,7 +166,7 @@ class ChainSearch {
   int min_bits_ = 0;
   std::vector<X509*> path_;  ///< begins with the peer's leaf certificate
   int tries_left_ = kMaxIssuersTried;
-  int verdict_;              ///< why no chain was found so far
+  int verdict_;  ///< why no chain was found so far
   /// `verdict_` concerns an issuer whose signature is valid; later signature failures do not replace it.
   bool has_signer_ = false;
 };

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "node/health/refusals.h"
+#include "node/health/link_refusals.h"
 #include "node/health/report.h"
 
 namespace quorate::health {

@@ -25,13 +25,13 @@ struct PeerReport {
   std::string urls{};  ///< peer URLs, separated by commas
   bool has_started = true;
   bool is_linked = true;
-  std::string link_error{};                ///< why it is not linked: "refused", "wrong cluster: ..."
+  std::string link_error{};  ///< why it is not linked: "refused", "wrong cluster: ..."
   /// The peer's wall clock minus ours. Trends clears the offset unless it is large and persistent.
   std::optional<Duration> clock_offset{};
   /// The peer is suspected after being silent for this long. Older versions do not report it.
   std::optional<Duration> timeout{};
-  std::uint64_t restarts = 0;              ///< restarts within Trends::kRestartMemory; set by Trends
-  Incarnation incarnation{};               ///< the peer's incarnation when it was last connected
+  std::uint64_t restarts = 0;  ///< restarts within Trends::kRestartMemory; set by Trends
+  Incarnation incarnation{};   ///< the peer's incarnation when it was last connected
 
   friend bool operator==(const PeerReport&, const PeerReport&) = default;
 };

@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "ranges/mvcc/keys.h"
+#include "ranges/mvcc/key_encoding.h"
 #include "ranges/store/request.h"
 
 namespace quorate::ranges {

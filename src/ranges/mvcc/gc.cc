@@ -1,7 +1,7 @@
 // Removes the records that a garbage collection pass has found below the safe point.
 
 #include "base/injected_bug.h"
-#include "ranges/mvcc/keys.h"
+#include "ranges/mvcc/key_encoding.h"
 #include "ranges/mvcc/rules.h"
 
 namespace quorate::ranges::mvcc {

@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "ranges/mvcc/keys.h"
+#include "ranges/mvcc/key_encoding.h"
 
 namespace quorate::ranges::mvcc {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "base/injected_bug.h"
 #include "codec/varint.h"
-#include "ranges/mvcc/keys.h"
+#include "ranges/mvcc/key_encoding.h"
 
 namespace quorate::ranges::mvcc {
 namespace {

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/injected_bug.h"
-#include "ranges/mvcc/keys.h"
+#include "ranges/mvcc/key_encoding.h"
 
 namespace quorate::ranges::mvcc {
 namespace {

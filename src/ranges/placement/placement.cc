@@ -5,8 +5,8 @@
 #include "ranges/placement/layout.h"
 #include "ranges/placement/leader_balance.h"
 #include "ranges/placement/merges.h"
-#include "ranges/placement/repair.h"
 #include "ranges/placement/replica_balance.h"
+#include "ranges/placement/replica_repair.h"
 
 namespace quorate::ranges {
 

@@ -80,8 +80,8 @@ struct TransactionState {
   /// The GC safe point: reads at a lower timestamp may be rejected, and versions that only such reads need may be
   /// removed.
   mvcc::Timestamp safe_point = 0;
-  mvcc::Timestamp wanted = 0;   ///< the highest safe point that a client has requested
-  std::uint64_t wanted_ms = 0;  ///< when `wanted` was requested
+  mvcc::Timestamp wanted = 0;                           ///< the highest safe point that a client has requested
+  std::uint64_t wanted_ms = 0;                          ///< when `wanted` was requested
   std::vector<ServiceSafePoint> service_safe_points{};  ///< ascending by ServiceSafePoint::at
 
   void apply(const TransactionCommand& command);

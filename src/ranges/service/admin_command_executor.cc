@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "ranges/mvcc/keys.h"
+#include "ranges/mvcc/key_encoding.h"
 #include "ranges/service/coordinator.h"
 
 namespace quorate::ranges {

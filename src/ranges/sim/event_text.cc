@@ -6,7 +6,7 @@
 #include <variant>
 
 #include "base/text.h"
-#include "ranges/mvcc/keys.h"
+#include "ranges/mvcc/key_encoding.h"
 #include "ranges/sim/transactions/event_text.h"
 
 namespace quorate::ranges::simulated {

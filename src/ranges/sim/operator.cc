@@ -8,7 +8,7 @@
 
 #include "base/text.h"
 #include "node/health/rules.h"
-#include "ranges/mvcc/keys.h"
+#include "ranges/mvcc/key_encoding.h"
 #include "ranges/sim/clients.h"
 #include "ranges/sim/event_text.h"
 

@@ -187,7 +187,7 @@ void RangeReader::read(const RangeStateMachine& state_machine, Request request, 
 }
 
 bool RangeReader::read_inline(Read& read) {
-  constexpr std::size_t kBytesOfARecord = 128;      // finding a record costs as much as copying this many bytes
+  constexpr std::size_t kBytesOfARecord = 128;  // finding a record costs as much as copying this many bytes
   // Extra cost of an unfinished read: it may have skipped many records.
   constexpr std::size_t kBytesOfAMiss = 16U << 10;
   if (inline_timer_.is_armed()) {

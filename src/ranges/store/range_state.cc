@@ -7,7 +7,7 @@
 
 #include "base/injected_bug.h"
 #include "base/match.h"
-#include "ranges/mvcc/keys.h"
+#include "ranges/mvcc/key_encoding.h"
 
 namespace quorate::ranges {
 namespace {

@@ -9,7 +9,7 @@
 #include "base/assert.h"
 #include "base/injected_bug.h"
 #include "codec/varint.h"
-#include "ranges/mvcc/keys.h"
+#include "ranges/mvcc/key_encoding.h"
 #include "ranges/mvcc/workspace.h"
 #include "ranges/store/write_applier.h"
 

@@ -87,7 +87,7 @@ struct CompareAndSwap {
 /// Each key begins a new range; the new ids are consecutive from `first_id`. Reply::ranges has all parts.
 /// Fails with ReplyCode::busy during a merge or a membership change.
 struct Split {
-  std::vector<Buffer> keys{};  ///< ascending; inside the range, and not its first key. See also mvcc/keys.h
+  std::vector<Buffer> keys{};  ///< ascending; inside the range, and not its first key. See also mvcc/key_encoding.h
   RangeId first_id{};
   bool is_manual = false;
 };

@@ -8,7 +8,7 @@
 
 #include "base/match.h"
 #include "codec/varint.h"
-#include "ranges/mvcc/keys.h"
+#include "ranges/mvcc/key_encoding.h"
 #include "ranges/mvcc/records.h"
 #include "ranges/store/transaction_cursor.h"
 

@@ -7,7 +7,7 @@
 
 #include <gtest/gtest.h>
 
-#include "ranges/mvcc/keys.h"
+#include "ranges/mvcc/key_encoding.h"
 #include "ranges/store/world_for_test.h"
 
 namespace quorate::ranges {

@@ -7,7 +7,7 @@
 #include <variant>
 
 #include "base/injected_bug.h"
-#include "ranges/mvcc/keys.h"
+#include "ranges/mvcc/key_encoding.h"
 #include "ranges/mvcc/rules.h"
 
 namespace quorate::ranges {

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "base/assert.h"
-#include "ranges/mvcc/keys.h"
+#include "ranges/mvcc/key_encoding.h"
 #include "ranges/tikv/api.h"
 #include "testing/fakes/loop.h"
 

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "codec/proto_fields.h"
-#include "ranges/mvcc/keys.h"
+#include "ranges/mvcc/key_encoding.h"
 #include "ranges/tikv/command.h"
 
 namespace quorate::ranges::tikv {

@@ -6,7 +6,7 @@
 
 #include "codec/field_writer.h"
 #include "codec/proto_fields.h"
-#include "ranges/mvcc/keys.h"
+#include "ranges/mvcc/key_encoding.h"
 #include "ranges/tikv/command.h"
 #include "ranges/tikv/regions.h"
 

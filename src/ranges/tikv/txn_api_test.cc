@@ -7,7 +7,7 @@
 #include <gtest/gtest.h>
 
 #include "codec/field_writer.h"
-#include "ranges/mvcc/keys.h"
+#include "ranges/mvcc/key_encoding.h"
 #include "ranges/tikv/api_for_test.h"
 
 namespace quorate::ranges::tikv {

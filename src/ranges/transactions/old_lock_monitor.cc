@@ -4,7 +4,7 @@
 #include <iterator>
 #include <utility>
 
-#include "ranges/mvcc/keys.h"
+#include "ranges/mvcc/key_encoding.h"
 
 namespace quorate::ranges {
 namespace {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "ranges/transactions/retention.h"
+#include "ranges/transactions/safe_point_policy.h"
 
 namespace quorate::ranges {
 namespace {

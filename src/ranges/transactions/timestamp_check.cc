@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "ranges/mvcc/keys.h"
+#include "ranges/mvcc/key_encoding.h"
 
 namespace quorate::ranges {
 namespace {

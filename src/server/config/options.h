@@ -44,8 +44,8 @@ struct MemberOptions {
   std::string initial_cluster_state = "new";
   /// --join: client addresses of a running cluster. The node learns the membership from that cluster.
   std::vector<std::string> join;
-  bool force_new_cluster = false;               ///< start a single-member cluster from this member's data
-  std::string consensus;                        ///< the protocol; empty: that of the data directory, or the default
+  bool force_new_cluster = false;  ///< start a single-member cluster from this member's data
+  std::string consensus;           ///< the protocol; empty: that of the data directory, or the default
   /// 0 means a majority. If unset: the quorum size that the cluster has stored, or a majority for a new cluster.
   std::optional<std::uint32_t> phase_1_quorum;
   std::optional<std::uint32_t> phase_2_quorum;

@@ -100,8 +100,8 @@ class MemberChanger {
   std::vector<Ticket> done_;
   /// The last committed membership; none if no configuration was committed since startup.
   std::optional<consensus::Membership> committed_;
-  std::optional<Instant> transferred_;              ///< when this node last tried to transfer leadership
-  std::vector<NodeId> joining_;                     ///< on the leader: learners that will become voters
+  std::optional<Instant> transferred_;  ///< when this node last tried to transfer leadership
+  std::vector<NodeId> joining_;         ///< on the leader: learners that will become voters
 };
 
 }  // namespace quorate::service

@@ -20,8 +20,8 @@ inline constexpr std::size_t kMaxNodes = 5;
 
 /// How often each event may still happen. Part of every state. Each number is at most 15.
 struct Budget {
-  std::uint8_t elections = 0;   ///< election timeouts; in a protocol without a log, any proposer timeout
-  std::uint8_t proposals = 0;   ///< commands proposed to a leader; in a protocol without a log, to any node
+  std::uint8_t elections = 0;  ///< election timeouts; in a protocol without a log, any proposer timeout
+  std::uint8_t proposals = 0;  ///< commands proposed to a leader; in a protocol without a log, to any node
   /// Crashes, each followed by a restart; the disk may keep any legal part of the unsynced writes.
   std::uint8_t crashes = 0;
   std::uint8_t heartbeats = 0;  ///< regular heartbeats and commit notifications of a leader

@@ -201,7 +201,7 @@ class Cluster {
   std::set<std::pair<std::string, std::string>> proposed_;  ///< every (cell, value) pair that a client proposed
   /// Reads that began after their cell was decided, and so must return a value.
   std::set<RequestId> decided_at_read_;
-  std::map<RequestId, LogIndex> committed_at_read_;         ///< for each read, the index that it must include
+  std::map<RequestId, LogIndex> committed_at_read_;  ///< for each read, the index that it must include
   std::uint64_t last_request_id_ = 0;
   std::uint64_t last_packet_id_ = 0;
   std::vector<NodeEvent> node_events_;

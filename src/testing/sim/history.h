@@ -85,7 +85,7 @@ struct WatchRecord {
   std::vector<ReceivedEvent> reported;
   /// Progress notifications, as (number of events received before it, revision that it promised).
   std::vector<std::pair<std::size_t, std::int64_t>> progress;
-  bool compacted = false;                                      ///< ended by a compaction, which is legal
+  bool compacted = false;  ///< ended by a compaction, which is legal
   std::int64_t compact_revision = 0;
   bool alive_at_end = false;  ///< the watch lasted until the end of the run, so it must have received every event
 };

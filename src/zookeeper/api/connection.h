@@ -154,7 +154,7 @@ class Connection final : public rpc::Connection, private ZnodeClient {
   bool lets_client_read_ = false;  ///< a closing connection waits until the client closes, or until kLinger has passed
   /// Close without sending the rest: too much output is unsent, or a long response was invalidated.
   bool drops_output_ = false;
-  bool has_timed_out_ = false;     ///< the server is closing the connection because the client is silent
+  bool has_timed_out_ = false;  ///< the server is closing the connection because the client is silent
 
   FrameReader input_;
   std::unique_ptr<Request> throttled_;  ///< the request that is waiting in the request throttle, if any

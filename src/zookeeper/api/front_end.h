@@ -66,7 +66,7 @@ struct FrontEndConfig {
   /// The accepted names for the auth scheme `ensemble`. A client that asks for another name is disconnected. Empty: any
   /// name is accepted. Not set: the scheme is not supported.
   std::optional<std::vector<std::string>> ensemble_names;
-  bool knows_key_scheme = false;                                      ///< see is_multiple_of_key()
+  bool knows_key_scheme = false;  ///< see is_multiple_of_key()
   /// Called when a connection is closed for misbehavior. Malicious clients can trigger this often.
   std::function<void(const BrokenConnection&)> on_broken_connection;
   std::function<void(std::string_view client, std::string_view reason)> on_failed_login;

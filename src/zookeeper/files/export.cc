@@ -21,7 +21,7 @@
 #include "server/data/dry_run_file_system.h"
 #include "server/data/wal_directory.h"
 #include "wal/log.h"
-#include "zookeeper/config/protocol.h"
+#include "zookeeper/config/consensus_protocol.h"
 #include "zookeeper/files/format/server_state.h"
 #include "zookeeper/files/format/snapshot.h"
 #include "zookeeper/tree/store.h"

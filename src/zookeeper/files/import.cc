@@ -4,7 +4,7 @@
 #include "group/host/restored_log.h"
 #include "node/service.h"
 #include "server/data/new_member.h"
-#include "zookeeper/config/protocol.h"
+#include "zookeeper/config/consensus_protocol.h"
 #include "zookeeper/tree/path.h"
 
 namespace quorate::zookeeper {

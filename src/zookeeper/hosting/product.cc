@@ -7,7 +7,7 @@
 
 #include "base/text.h"
 #include "zookeeper/config/config.h"
-#include "zookeeper/config/protocol.h"
+#include "zookeeper/config/consensus_protocol.h"
 #include "zookeeper/hosting/service.h"
 
 namespace quorate::zookeeper {

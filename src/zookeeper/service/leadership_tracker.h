@@ -15,7 +15,7 @@ namespace quorate::zookeeper {
 
 /// Totals since the server started. The histograms are in nanoseconds.
 struct LeadershipStats {
-  std::uint64_t losses = 1;                   ///< number of periods without a known leader, including startup
+  std::uint64_t losses = 1;  ///< number of periods without a known leader, including startup
   /// Time without a known leader; 0 if one leader directly succeeded another.
   Histogram elections{kFineLatencyBounds};
   Histogram outages{kFineLatencyBounds};      ///< like `elections`, excluding the one at startup

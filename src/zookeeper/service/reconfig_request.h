@@ -18,8 +18,8 @@
 namespace quorate::zookeeper {
 
 struct ReconfigRequest {
-  std::string joining{};      ///< servers to add, such as "server.5=host:2888:3888:participant;2181,..."
-  std::string leaving{};      ///< ids of the servers to remove, such as "3,4"
+  std::string joining{};  ///< servers to add, such as "server.5=host:2888:3888:participant;2181,..."
+  std::string leaving{};  ///< ids of the servers to remove, such as "3,4"
   /// The complete new list, separated by commas or newlines; an alternative to `joining` and `leaving`.
   std::string all{};
   std::int64_t version = -1;  ///< the expected configuration version; -1: any

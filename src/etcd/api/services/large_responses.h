@@ -56,7 +56,7 @@ class LargeResponses final : public rpc::CallOwner {
     rpc::Call* call = nullptr;
     /// Null once the client is evicted for holding too much memory. `stall_timer` then ends the call.
     std::shared_ptr<group::StreamedReply> reply;
-    Buffer header;                                ///< the response header; set only for RangeStream
+    Buffer header;  ///< the response header; set only for RangeStream
     std::uint64_t made_bytes = 0;
     env::Timer stall_timer;  ///< armed while the client is not reading
     std::size_t list_index = 0;

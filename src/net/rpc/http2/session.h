@@ -163,7 +163,7 @@ class Http2Session {
   AbuseGuard guard_;
   Instant now_;
   std::vector<std::unique_ptr<ServerCall>> calls_;
-  std::size_t queued_total_ = 0;        ///< response bytes queued in the calls
+  std::size_t queued_total_ = 0;  ///< response bytes queued in the calls
   /// Total bytes of incomplete messages and ServerCall::kept_bytes_, over all calls.
   std::size_t held_bytes_ = 0;
   std::size_t lent_bytes_ = 0;          ///< sum of ServerCall::lent_bytes_ over all calls

@@ -6,7 +6,7 @@
 #include <variant>
 
 #include "base/match.h"
-#include "ranges/mvcc/keys.h"
+#include "ranges/mvcc/key_encoding.h"
 
 namespace quorate::ranges {
 namespace {

@@ -6,7 +6,7 @@
 #include <optional>
 #include <span>
 
-#include "ranges/mvcc/keys.h"
+#include "ranges/mvcc/key_encoding.h"
 #include "ranges/mvcc/records.h"
 #include "ranges/sim/event_text.h"
 

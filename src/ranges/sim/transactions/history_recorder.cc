@@ -5,7 +5,7 @@
 
 #include "base/match.h"
 #include "base/text.h"
-#include "ranges/mvcc/keys.h"
+#include "ranges/mvcc/key_encoding.h"
 #include "ranges/sim/clients.h"
 #include "ranges/sim/event_text.h"
 #include "ranges/sim/transactions/event_text.h"

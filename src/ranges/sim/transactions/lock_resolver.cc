@@ -4,7 +4,7 @@
 #include <variant>
 #include <vector>
 
-#include "ranges/mvcc/keys.h"
+#include "ranges/mvcc/key_encoding.h"
 
 namespace quorate::ranges::simulated {
 namespace {

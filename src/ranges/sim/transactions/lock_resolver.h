@@ -11,7 +11,7 @@ struct LockConflict {
   Timestamp caller_ts = 0;
   /// For a reader: the resolver adds the transactions whose locks the reader may ignore or read through.
   mvcc::Snapshot* snapshot = nullptr;
-  bool is_forced = false;              ///< for GC: roll back live transactions too
+  bool is_forced = false;  ///< for GC: roll back live transactions too
 };
 
 /// The lock of the first error; null if that error is not Locked, or if there is none.

@@ -6,7 +6,7 @@
 #include <variant>
 #include <vector>
 
-#include "ranges/mvcc/keys.h"
+#include "ranges/mvcc/key_encoding.h"
 #include "ranges/sim/transactions/lock_resolver.h"
 
 namespace quorate::ranges::simulated {

@@ -6,7 +6,7 @@
 #include <utility>
 #include <variant>
 
-#include "ranges/mvcc/keys.h"
+#include "ranges/mvcc/key_encoding.h"
 
 namespace quorate::ranges::simulated {
 namespace {

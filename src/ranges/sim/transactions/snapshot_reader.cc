@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-#include "ranges/mvcc/keys.h"
+#include "ranges/mvcc/key_encoding.h"
 #include "ranges/sim/transactions/lock_resolver.h"
 
 namespace quorate::ranges::simulated {

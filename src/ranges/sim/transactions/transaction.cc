@@ -5,7 +5,7 @@
 #include <utility>
 #include <variant>
 
-#include "ranges/mvcc/keys.h"
+#include "ranges/mvcc/key_encoding.h"
 #include "ranges/mvcc/records.h"
 #include "ranges/sim/transactions/lock_resolver.h"
 

@@ -14,8 +14,8 @@ namespace quorate::zookeeper {
 struct SaslStep {
   /// The token to send. If unset, the response is empty, as when ZooKeeper ends a Kerberos login.
   std::optional<std::string> response;
-  std::string user;                     ///< the user that the client has authenticated as; empty: none yet
-  std::string failure;                  ///< the reason why the login failed; empty if it has not failed
+  std::string user;     ///< the user that the client has authenticated as; empty: none yet
+  std::string failure;  ///< the reason why the login failed; empty if it has not failed
 };
 
 /// One client's login in progress. Owned by its connection, on the loop.

@@ -1,4 +1,4 @@
-#include "ranges/transactions/retention.h"
+#include "ranges/transactions/safe_point_policy.h"
 
 #include <algorithm>
 #include <chrono>

@@ -1,4 +1,4 @@
-#include "ranges/mvcc/keys.h"
+#include "ranges/mvcc/key_encoding.h"
 
 namespace quorate::ranges::mvcc {
 namespace {

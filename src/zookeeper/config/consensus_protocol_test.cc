@@ -1,4 +1,4 @@
-#include "zookeeper/config/protocol.h"
+#include "zookeeper/config/consensus_protocol.h"
 
 #include <set>
 

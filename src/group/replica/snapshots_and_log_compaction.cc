@@ -1,5 +1,5 @@
 // The replica's part in snapshots: it connects the core to the snapshot sender and receiver, and switches to a received
-// state.
+// state. Also decides how much of the log may be discarded.
 
 #include <algorithm>
 #include <limits>

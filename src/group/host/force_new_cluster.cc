@@ -1,4 +1,4 @@
-#include "group/host/sole_member.h"
+#include "group/host/force_new_cluster.h"
 
 #include <algorithm>
 #include <ranges>

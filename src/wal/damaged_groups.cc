@@ -1,4 +1,4 @@
-#include "wal/log_damage.h"
+#include "wal/damaged_groups.h"
 
 #include <utility>
 

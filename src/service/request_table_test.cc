@@ -1,6 +1,6 @@
 // The table of waiting requests: numbers are never reused, and deadlines are never early and at most a little late.
 
-#include "service/requests.h"
+#include "service/request_table.h"
 
 #include <map>
 #include <random>

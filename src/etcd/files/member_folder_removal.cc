@@ -1,4 +1,4 @@
-#include "etcd/files/removed_folder.h"
+#include "etcd/files/member_folder_removal.h"
 
 #include <algorithm>
 #include <filesystem>

@@ -1,4 +1,4 @@
-#include "node/health/refusals.h"
+#include "node/health/link_refusals.h"
 
 #include <algorithm>
 #include <charconv>

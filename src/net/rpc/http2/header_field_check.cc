@@ -1,4 +1,4 @@
-#include "net/rpc/http2/fields.h"
+#include "net/rpc/http2/header_field_check.h"
 
 #include <algorithm>
 

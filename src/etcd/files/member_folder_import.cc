@@ -1,4 +1,4 @@
-#include "etcd/files/restored_folder.h"
+#include "etcd/files/member_folder_import.h"
 
 #include <algorithm>
 #include <filesystem>
@@ -179,7 +179,7 @@ class RestoredFolder {
   }
 
   /// Returns the shell command that moves etcd's data away. The command recreates an empty `member` folder, because a
-  /// missing folder would make the node start without data (removed_folder.h).
+  /// missing folder would make the node start without data (member_folder_removal.h).
   [[nodiscard]] std::string keep_command() const {
     const std::string member = (data_ / "member").string();
     return "mv '" + member + "' '" + member + ".etcd' && mkdir -m 700 '" + member + "'";

@@ -1,4 +1,4 @@
-#include "wal/liveness.h"
+#include "wal/segment_liveness.h"
 
 #include "base/assert.h"
 

@@ -1,8 +1,8 @@
-#include "wal/log_damage.h"
+#include "wal/damaged_groups.h"
 
 #include <gtest/gtest.h>
 
-#include "wal/liveness.h"
+#include "wal/segment_liveness.h"
 
 namespace quorate::wal {
 namespace {

@@ -1,4 +1,4 @@
-#include "service/requests.h"
+#include "service/request_table.h"
 
 #include <algorithm>
 

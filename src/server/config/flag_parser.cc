@@ -1,4 +1,4 @@
-#include "server/config/flags.h"
+#include "server/config/flag_parser.h"
 
 #include <algorithm>
 #include <cctype>

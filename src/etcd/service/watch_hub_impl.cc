@@ -1,4 +1,4 @@
-#include "etcd/service/watchers.h"
+#include "etcd/service/watch_hub_impl.h"
 
 #include <algorithm>
 #include <tuple>

@@ -62,8 +62,8 @@ struct Request {
   bool had_happened = false;   ///< a member change: the membership already matched it before it was forwarded
   /// The request is in a retry list, and stays there until that list is next processed.
   bool is_queued = false;
-  Buffer bytes;                ///< the client's message
-  ResponseCallback to;         ///< empty if another node forwarded the request
+  Buffer bytes;         ///< the client's message
+  ResponseCallback to;  ///< empty if another node forwarded the request
   Instant began;
   Instant deadline;
   std::int64_t revision = 0;  ///< the revision at which a multi-step request began

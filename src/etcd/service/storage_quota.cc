@@ -1,4 +1,4 @@
-#include "etcd/service/quota.h"
+#include "etcd/service/storage_quota.h"
 
 #include <algorithm>
 #include <utility>

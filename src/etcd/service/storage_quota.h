@@ -1,6 +1,6 @@
 #pragma once
 // The storage quota (--quota-backend-bytes): the leader rejects writes that would exceed it, and raises the NOSPACE
-// alarm. alarm_rules.h decides which writes are rejected while that alarm is active.
+// alarm. writes_under_alarm.h decides which writes are rejected while that alarm is active.
 //
 // Owned by the group's service, on the loop.
 

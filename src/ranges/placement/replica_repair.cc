@@ -1,4 +1,4 @@
-#include "ranges/placement/repair.h"
+#include "ranges/placement/replica_repair.h"
 
 #include <algorithm>
 #include <iterator>
