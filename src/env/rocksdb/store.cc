@@ -444,9 +444,11 @@ Result<RecordPage> RocksDbStore::read_records(std::span<const Buffer> keys) cons
     status = db_->Get(options, db_->DefaultColumnFamily(), slice_of(key->view()), &value);
     if (status.ok()) {
       add(*key, value);
+    } else if (status.IsNotFound()) {
+      status = rocksdb::Status::OK();
     }
   }
-  if (!status.ok() && !status.IsNotFound()) {
+  if (!status.ok()) {
     return std::unexpected(engine_error("read", status));
   }
   return page;

@@ -126,7 +126,7 @@ class ConformanceRun {
     }
   }
 
-  /// Reads a random subset of the records, both adjacent and non-adjacent ones.
+  /// Reads a random subset of the records, both adjacent and non-adjacent ones, and some missing keys.
   void read_several() {
     Model wanted;
     std::vector<Buffer> keys;
@@ -134,6 +134,9 @@ class ConformanceRun {
       if (random_() % 3 != 0) {
         wanted.emplace(key, value);
         keys.push_back(Buffer::copy_of(key));
+      }
+      if (const std::string missing = key + '\0'; random_() % 16 == 0 && !model().contains(missing)) {
+        keys.push_back(Buffer::copy_of(missing));
       }
     }
     page_.reset();
