@@ -208,7 +208,7 @@ int run_quorate(std::vector<std::string> args) {
     if (args.size() == 2 || find_main_command(args[1]) == nullptr) {
       return handle_usage_request(usage_of_quorate(), args);
     }
-    std::swap(args[0], args[1]);  // pass the usage query on to the named command
+    std::swap(args[0], args[1]);  // put the subcommand first, so that it handles the completion or man page request
   }
   if (!args.empty() && args[0] == "help") {
     args.erase(args.begin());

@@ -118,7 +118,8 @@ void add_options(CLI::App& app, Choices& choices) {
       ->envname("QUORATE_INJECTED_BUG");
 }
 
-/// The named bounds, as modified by the flags. `name` receives their name and the modifications.
+/// Returns the bounds that --bounds selects, with the other flags' overrides applied. Sets `name` to their name,
+/// followed by those overrides.
 std::optional<explore::Bounds> chosen_bounds(const Choices& choices, const consensus::Protocol& protocol,
                                              std::string& name) {
   std::optional<explore::Bounds> bounds = explore::bounds_named(choices.bounds, protocol.cores);

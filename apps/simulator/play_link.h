@@ -1,6 +1,7 @@
 #pragma once
-// A link describes a whole playground run: PROTOCOL/BEGIN/ACTIONS. BEGIN is a seed, SEED-NODES, or the name of a
-// scenario. "zab/lock" and "raft/ranges" run whole servers. ACTIONS are separated by commas:
+// A link (part of a URL) describes a whole playground run, in the form PROTOCOL/BEGIN/ACTIONS. BEGIN is a seed, a seed
+// and a node count (SEED-NODES), or the name of a scenario. The special links "zab/lock" and "raft/ranges" run whole
+// servers. ACTIONS are separated by commas:
 // "12:crash.n1,30:write.n2.x=1" crashes n1 after step 12.
 
 #include <cstdint>

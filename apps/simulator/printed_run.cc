@@ -77,7 +77,7 @@ bool print_run(sim::RunSettings settings, const consensus::Protocol& protocol, b
   sim::FaultSchedule faults;
   settings.on_fault = [&faults](const sim::FaultEvent& fault) { faults.push_back(fault); };
   const sim::RunResult result = sim::run(settings);
-  // Runs of the other services have already printed their faults.
+  // Only etcd and znode runs need a summary of their faults; the other kinds of run have already printed theirs.
   if (is_verbose && (settings.services == sim::Services::etcd || settings.services == sim::Services::znode)) {
     print(summary_of(faults, result, protocol.keeps_log()));
   }

@@ -101,7 +101,8 @@ std::string to_json(const scenarios::Disk& disk, const consensus::Protocol& prot
   for (std::size_t i = 0; i < kShownEntries && entry != disk.log.begin(); ++i) {
     --entry;
   }
-  std::string log;  // appended to one string, because building the log takes most of a step's time
+  // Append all entries to one string for speed: formatting the log is most of the cost of writing a step.
+  std::string log;
   for (; entry != disk.log.end(); ++entry) {
     log += log.empty() ? "[" : ",[";
     log += digits(entry->first.value());

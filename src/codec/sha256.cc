@@ -40,7 +40,8 @@ FourInts load_four(const void* from) {
   return words;
 }
 
-/// The instructions keep the state in two registers, as (a, b, e, f) and (c, d, g, h) from the highest word down.
+/// The x86 SHA instructions keep the hash state in two registers, as (a, b, e, f) and (c, d, g, h) from the highest
+/// word down.
 __attribute__((target("sha,sse4.1"))) void add_block_by_instructions(std::array<std::uint32_t, 8>& state,
                                                                      const char* block) {
   const FourInts first = load_four(state.data());
@@ -108,7 +109,8 @@ void Sha256::add(ByteView bytes) {
   while (!bytes.empty()) {
     if (partial_bytes_ == 0 && bytes.size() >= kBlockBytes) {
 #if defined(__x86_64__)
-      // Buffered partial blocks always use the portable code, so that tests cover both it and the hardware path.
+      // Only whole input blocks, here, use the SHA instructions. Blocks assembled from smaller pieces always use the
+      // portable code, so that tests cover both implementations.
       static const bool has_instructions = __builtin_cpu_supports("sha") != 0;
       has_instructions ? add_block_by_instructions(state_, bytes.data()) : add_block(bytes.data());
 #else

@@ -17,7 +17,8 @@ namespace quorate::env {
   if (std::ranges::count(batch.ops, Op::Kind::erase_range, &Op::kind) < 2) {
     return batch;
   }
-  // Changes that a later erasure covers are dropped, so all erasures can be moved to the front.
+  // Drop every operation whose key a later erase_range covers. All erase_range operations can then be moved to the
+  // front of the batch without changing its effect.
   IntervalSet erased;
   RecordBatch merged;
   for (Op& op : std::views::reverse(batch.ops)) {

@@ -13,7 +13,8 @@ namespace quorate::env {
 namespace {
 
 constexpr std::size_t kMovedPrefixBytes = 16;
-/// In the base store, the mapping table occupies the first space of group 2^32. The following spaces are base prefixes.
+/// The key prefix of the mapping table in the base store: the first prefix of group 2^32. Base prefixes (see
+/// remapping_store.h) are allocated from the prefixes after it.
 constexpr ByteView kMappingTable("\0\0\0\1\0\0\0\0\0\0\0\0\0\0\0\0", kMovedPrefixBytes);
 
 bool is_movable(ByteView key) { return key >= kMappingTable; }
@@ -256,7 +257,8 @@ class RemappingStore::Writer {
   }
 
  private:
-  /// Adds a row that maps the whole unmapped interval around `key`, within its space, to a newly allocated base prefix.
+  /// Adds a row to the mapping table for `key`, which no row covers yet. The row spans the whole gap between its
+  /// neighbouring rows, within the key's space, and gets a newly allocated base prefix.
   const Row& add_row_around(ByteView key) {
     std::string from(space_of_key(key));
     std::string to = space_after(from);
@@ -291,8 +293,8 @@ class RemappingStore::Writer {
     }
   }
 
-  /// Erases the records in [from, to). A row is removed only if its whole interval is erased. It is never split,
-  /// because clients could otherwise make the mapping table grow without bound.
+  /// Erases the records in [from, to). A row of the mapping table is removed only if its whole interval is erased.
+  /// Erasing part of the interval does not split the row, or clients could make the table grow without bound.
   void erase(ByteView from, ByteView to) {
     for (const Extent& extent : owner_.extents_of(from, to)) {
       erase_records(extent);
@@ -307,7 +309,9 @@ class RemappingStore::Writer {
   void erase_records(const Extent& extent) {
     constexpr std::size_t kFew = 64;
     const Selection::Interval stored = extent.in_base();
-    if (!written_base_prefixes_.contains(extent.row.base_prefix)) {  // a cursor would not see the writes of this batch
+    // The cursor below would miss records that this batch writes, so use it only if the batch has written none under
+    // this prefix.
+    if (!written_base_prefixes_.contains(extent.row.base_prefix)) {
       const std::size_t before = out_.ops.size();
       const auto cursor = owner_.base_.select({.intervals = {stored}});
       for (; out_.ops.size() - before <= kFew && cursor->is_cached() && cursor->status(); cursor->next()) {

@@ -66,7 +66,7 @@ class RemappingStore final : public RecordStore {
   };
   /// The mapping table. Each row is keyed by the first key of its interval.
   using Table = std::map<std::string, Row, std::less<>>;
-  /// The intersection of a row with an interval.
+  /// The part of a Table row's key interval that overlaps a requested key interval.
   struct Extent {
     std::string from;
     Row row;

@@ -52,7 +52,7 @@ class Stream {
   virtual void send(std::span<const Buffer> chunks) = 0;
   /// Bytes passed to send() that the network has not accepted yet.
   [[nodiscard]] virtual std::size_t unsent_bytes() const = 0;
-  /// The stream must be open. The frame is sent between calls of send(), never in the middle of one call's data.
+  /// Enables keepalives on an open stream. A keepalive frame is never inserted in the middle of the data of one send().
   virtual void set_keepalive(const Keepalive& /*keepalive*/) {}
   /// For keepalives: like send(), but on another thread, and without waiting for the end of the loop iteration.
   virtual void send_now(const Buffer& /*chunk*/) {}

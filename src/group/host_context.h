@@ -40,7 +40,8 @@ class ReplicaOwner {
   /// Called when the group's configuration changes, before the group's own GroupEvents are notified.
   virtual void on_configuration_changed(GroupId group, const consensus::ConfigurationChanged& change) = 0;
   [[nodiscard]] virtual std::vector<consensus::MemberUrls> member_urls() const = 0;
-  /// Called for snapshots that reach a replica which is waiting for lost payloads; see PayloadRepair.
+  /// These two handle a snapshot sent to a replica that is waiting for other nodes to repair its damaged log entries.
+  /// See the PayloadRepair methods of the same names.
   [[nodiscard]] virtual bool on_snapshot_offered(GroupId group, EntryId id) = 0;
   [[nodiscard]] virtual bool replace_payloads(GroupId group, const consensus::SnapshotReceived& snapshot) = 0;
   /// Reports a fatal error: every replica must stop.
@@ -98,8 +99,9 @@ struct ReplicaLimits {
   std::size_t slice_bytes = 4U << 20;         ///< maximum payload bytes applied in one loop iteration
   std::uint64_t slice_work = 2048;            ///< maximum Work in one loop iteration; SliceWork adjusts it
   Duration slice_time = std::chrono::milliseconds(4);  ///< the target duration of one apply slice
-  /// If at least this many committed entries wait, they are applied in the next loop iteration. So the messages and the
-  /// log write of the current iteration go out first, and the other nodes and the disk work in parallel.
+  /// If at least this many committed entries wait, applying them is postponed to the next loop iteration. The messages
+  /// and the log write of the current iteration then go out first, so the other nodes and the disk can work while this
+  /// node applies.
   std::uint64_t postponed_entries = 8;
   std::uint64_t tail_entries = 250'000;  ///< entries kept in the log for disconnected members
   std::uint64_t tail_bytes = 64U << 20;  ///< maximum payload bytes of the entries kept for disconnected members

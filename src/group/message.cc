@@ -45,7 +45,7 @@ bool read_ids(codec::Reader& reader, std::uint64_t count, GroupMessage& out) {
   return true;
 }
 
-/// Reads kinds, sizes and payloads.
+/// Reads the kind and payload size of each entry in `out`, and then the payloads. Returns false if they are malformed.
 bool read_payloads(codec::Reader& reader, const Buffer& message, GroupMessage& out) {
   codec::Reader sizes = reader;
   std::uint64_t total = 0;

@@ -18,7 +18,9 @@ using service::MemberChange;
 // Times, in election timeouts.
 constexpr int kTimeToChange = 5;
 constexpr int kTimeToConnect = 3;  // a running member reconnects within this time
-constexpr int kTimeToTakeId = 15;  // longer than an empty server waits before it accepts a new id
+// How long a server without data gets to accept an offered member id and connect, before that member is replaced.
+// Longer than such a server waits before it accepts a new id (bootstrap.h).
+constexpr int kTimeToTakeId = 15;
 constexpr int kTimeBetweenTicks = 5;
 
 bool is_empty(const consensus::CoreStatus& group) { return group.last.is_none() && group.leader.is_none(); }
@@ -65,15 +67,16 @@ JoinStatus AutoJoin::join_status_of(std::string_view urls) {
   const std::vector<MemberUrls> members = members_.urls();
   const auto known = std::ranges::find_if(members, [urls](const auto& one) { return has_common_url(one.urls, urls); });
   const bool has_not_started = known != members.end() && !members_.published_name(known->node);
-  // A new leader may drop an addition that is not committed. The others would then refuse that id as a removed one.
+  // Do not give the joining server its id before its addition is committed. A new leader may drop the addition, and the
+  // other members would then refuse that id as a removed one.
   if (has_not_started && status.is_changing_members && !status.membership.is_voter(known->node) &&
       !members_.stored_urls().contains(known->node)) {
     return JoinStatus::awaited;
   }
   const ServerList list = config_.read_list();
   const ListedServer* const server = find_by_url(list, urls);
-  // If this node has seen an earlier incarnation of the member, it would refuse the member's new data directory, so it
-  // must not offer the old id. The leader may never have seen that incarnation.
+  // Do not offer the member's old id if this node has ever been linked to that member, because it would then refuse the
+  // new data directory. The member may have run even though the leader never saw it.
   if (has_not_started && (server == nullptr || !host_.has_known_incarnation(known->node) ||
                           QUORATE_INJECTED_BUG(lost_member_gets_its_old_id))) {
     if (server != nullptr && status.role == consensus::Role::leader && !status.membership.is_voter(known->node)) {
@@ -89,7 +92,8 @@ JoinStatus AutoJoin::join_status_of(std::string_view urls) {
     return JoinStatus::awaited;
   }
   const ListedServer* const owner = known == members.end() ? nullptr : entry_of(*known, list);
-  if (owner != nullptr && owner != server) {  // that member has moved away from this address
+  // The requester's address is stored for an existing member, but the list now gives that member another address.
+  if (owner != nullptr && owner != server) {
     if (config_.list_decides_addresses) {
       correct_address(known->node, *owner);
     }
@@ -109,8 +113,8 @@ JoinStatus AutoJoin::join_status_of(std::string_view urls) {
   return JoinStatus::awaited;
 }
 
-/// A member that has never started has no name. If no list entry has its address, it will never start, so it may be
-/// replaced.
+/// Returns the member that `server` would replace: the one with the same name. Failing that, it can be a member that
+/// has never started (and so has no name) and never will, because no list entry has its address.
 NodeId AutoJoin::predecessor_of(const ListedServer& server, const ServerList& list) const {
   NodeId nameless;
   for (const MemberUrls& member : members_.urls()) {
@@ -157,8 +161,8 @@ std::vector<peer::MemberNames> AutoJoin::listed_names() const {
   return names;
 }
 
-/// Any host can send a join request with these URLs. Only a response from the listed address proves that the data is
-/// lost.
+/// Replaces a disconnected member whose server claims to have lost its data. The join request alone proves nothing,
+/// because any host can send one with that server's URLs. So this first queries the server at its listed address.
 void AutoJoin::consider_replacing(NodeId member, const ListedServer& server, int timeout) {
   if (members_.is_linked(member)) {
     replaceable_at_.erase({member, timeout});
@@ -195,8 +199,8 @@ void AutoJoin::change(MemberChange wanted, std::string what) {
                               service::ResponseCallback::to<&AutoJoin::on_changed>(this));
 }
 
-/// The empty server retries after a failure. Newly started members count toward the quorum check only after a few
-/// seconds.
+/// Called when a membership change has completed. A failure is only reported, because the server that asked to join
+/// will ask again. It may be temporary: a newly started member counts toward the quorum check only after a few seconds.
 void AutoJoin::on_changed(std::uint64_t, const service::Response& response) {
   changing_ = 0;
   if (response.outcome == service::Outcome::ok) {
@@ -236,8 +240,8 @@ bool AutoJoin::corrects_own_address() {
   return true;
 }
 
-/// Skips this server: its own list entry says only where it listens. Its reachable address comes from the other
-/// servers' lists.
+/// Updates the other members' addresses to match `list`. The local server is skipped, because its entry in its own list
+/// is only a listen address. The other servers correct its address from their lists.
 bool AutoJoin::corrects_other_address(const ServerList& list) {
   const std::vector<MemberUrls> members = members_.urls();
   bool must_wait = false;
@@ -246,7 +250,8 @@ bool AutoJoin::corrects_other_address(const ServerList& list) {
     if (member.node == context_.self || server == nullptr || has_common_url(server->urls, member.urls)) {
       continue;
     }
-    // Two servers may swap their addresses. Then one of them first gets a placeholder address.
+    // The new address may still belong to another member, for example if two servers swap addresses. In that case this
+    // server first moves to a placeholder address, which frees its old one.
     const bool is_taken =
         std::ranges::any_of(members, [server](const auto& one) { return has_common_url(one.urls, server->urls); });
     const ListedServer next{server->name, is_taken ? "http://" + server->name + ".invalid:1" : server->urls};
@@ -299,8 +304,9 @@ bool AutoJoin::compare() {
 
 // ---- mistaken bootstrap -------------------------------------------------------------------------------------
 
-/// A server that found no others at its first start has bootstrapped a new cluster. The others may refuse it because
-/// they have data or another cluster id. If its log stays empty, it restarts the bootstrap.
+/// A server that finds no other servers at its first start bootstraps a new cluster. The others may later refuse its
+/// links, because they already have data or another cluster id. If its own log is still empty after a timeout, it
+/// restarts the bootstrap.
 void AutoJoin::on_peer_rejected() {
   if (!rejection_timer_.is_armed() && members_.status().last.is_none()) {
     rejection_timer_.arm(after(kTimeToConnect));

@@ -56,7 +56,8 @@ class AutoJoin {
   AutoJoin(const AutoJoin&) = delete;
   AutoJoin& operator=(const AutoJoin&) = delete;
 
-  /// Responds to an empty server's join request (see is_name()), and starts the steps that add the server.
+  /// Responds to the join request of a server without data, and starts the steps that add that server. `question` holds
+  /// the server's name or its URLs; see is_name().
   [[nodiscard]] group::JoinResponse consider(std::string_view question);
   /// Called when another server has refused this server's link, or vice versa.
   void on_peer_rejected();
@@ -65,7 +66,8 @@ class AutoJoin {
 
  private:
   [[nodiscard]] group::JoinStatus join_status_of(std::string_view urls);
-  /// The member that `server` replaces although their addresses differ. None if there is no such member.
+  /// The member at another address that `server` should replace: the one with the same name, or else one that never
+  /// started and is no longer listed. None if there is no such member.
   [[nodiscard]] NodeId predecessor_of(const ListedServer& server, const ServerList& list) const;
   /// Finds a member's entry in the server list: by its published name, or else by its URLs. Null if there is none.
   [[nodiscard]] const ListedServer* entry_of(const consensus::MemberUrls& member, const ServerList& list) const;
@@ -73,7 +75,7 @@ class AutoJoin {
   /// first request to do so.
   void consider_replacing(NodeId member, const ListedServer& server, int timeout);
   void on_server_reported(NodeId member, const ListedServer& server);
-  /// True if this server is the only member, and has begun to change its own address.
+  /// If this server is the only member and its stored address is out of date, starts an update and returns true.
   bool corrects_own_address();
   /// Returns true while another member's address differs from the list. Starts at most one address update per call.
   bool corrects_other_address(const ServerList& list);
@@ -92,13 +94,14 @@ class AutoJoin {
   service::ClusterMembers& members_;
   group::Host& host_;
   env::Transport& transport_;
-  /// The earliest time at which each disconnected member may be replaced by an empty server. The key is the member and
-  /// the timeout.
+  /// The earliest time at which each disconnected member may be replaced by a server without data. Keyed by the member
+  /// and the `timeout` argument of consider_replacing().
   std::map<std::pair<NodeId, int>, Instant> replaceable_at_;
   Instant compare_at_;
   bool has_compared_ = false;
   Ticket changing_ = 0;
-  std::string changed_;                                ///< describes `changing_`, for notices
+  /// Describes the membership change in progress, for log messages.
+  std::string changed_;
   std::string refused_;                                ///< describes the last change that was refused
   std::unique_ptr<peer::MembersQuery> members_query_;  ///< queries the server that seems to have no data
   bool is_querying_ = false;                           ///< `members_query_` is still pending

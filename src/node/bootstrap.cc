@@ -12,10 +12,12 @@ namespace {
 using group::JoinStatus;
 
 // Times, in election timeouts.
-constexpr int kTimeForHello = 1;  // the last hello of an earlier disk may still be in flight
+/// Wait before using an existing member id: a hello that this server sent before it lost its data may be in flight.
+constexpr int kTimeForHello = 1;
 constexpr int kTimeToRespond = 2;
-constexpr int kTimeToBootstrap = 10;  // a server with data may just be restarting
-constexpr int kTimeToJoin = 20;       // a join that takes longer is reported as a problem
+/// Wait before proceeding without the servers that do not respond: one of them may have data and just be restarting.
+constexpr int kTimeToBootstrap = 10;
+constexpr int kTimeToJoin = 20;  // a join that takes longer is reported as a problem
 constexpr int kRoundsPerElectionTimeout = 4;
 
 }  // namespace
@@ -55,7 +57,8 @@ void Bootstrap::send_query(const std::string& question, env::Timer& on_responses
   members_query_->send_query(addresses_, kTimeToRespond * context_.election_timeout);
 }
 
-/// The servers' files may differ while an operator edits them. This server's own entry wins if another file agrees.
+/// Chooses this server's URLs from the other servers' lists, which may differ while an operator edits them. The entry
+/// in this server's own list is preferred if at least one other list agrees with it.
 void Bootstrap::on_urls_responses(std::uint64_t) {
   const std::string own = urls_of(servers_, name_);
   std::set<std::string> listed;
@@ -116,7 +119,8 @@ std::vector<Bootstrap::PeerResponse> Bootstrap::read_responses() {
 std::optional<BootstrapResult> Bootstrap::decide(const std::vector<PeerResponse>& responses) {
   note_old_ids(responses);
   if (!responses.empty() && !knows_own_urls_) {
-    return std::nullopt;  // the responding server started between the URL query and the members query
+    // Wait for the next round: the responding server started too late for this round's query for our own URLs.
+    return std::nullopt;
   }
   const PeerResponse* clearest = nullptr;
   for (const PeerResponse& reported : responses) {
@@ -151,7 +155,8 @@ std::optional<BootstrapResult> Bootstrap::decide_as_removed(const std::vector<Pe
   return added == responses.end() ? std::nullopt : std::optional(BootstrapResult{own_urls_, *added->outcome});
 }
 
-/// Collects ids until a majority has responded in one round. A single server may be behind, and lack an old member.
+/// Collects the member ids that the cluster already had for this server's URLs, until a majority has responded in one
+/// round. One response is not enough, because that server may be behind and not know such an id.
 void Bootstrap::note_old_ids(const std::vector<PeerResponse>& responses) {
   if (knows_old_ids_) {
     return;
@@ -166,9 +171,10 @@ void Bootstrap::note_old_ids(const std::vector<PeerResponse>& responses) {
   knows_old_ids_ = voters > 0 && 2 * with_data > voters;
 }
 
-/// No earlier disk can have used a new id. For an old id, each member must confirm that it was never connected to that
-/// id. An initial member's id is accepted after a wait instead, because the cluster may need its vote to assign a new
-/// id.
+/// True if no other data directory has used the member id that is offered to this server. Normally all members must
+/// confirm that they were never connected to that id. In two cases, members that stay silent are skipped after a wait:
+///   - The id was assigned during this bootstrap attempt, so an earlier data directory cannot have used it.
+///   - The id is an initial member's. The cluster may be unable to assign a new id without that member's vote.
 bool Bootstrap::is_unused(const PeerResponse& offer, const std::vector<PeerResponse>& responses) const {
   const auto has_met_it = [&](const auto& server) { return !server.second.is_none() && server.second == offer.member; };
   const auto has_responded = [&](const std::string& address) {

@@ -40,8 +40,8 @@ namespace quorate::node {
 struct BootstrapResult {
   std::string own_urls;  ///< this server's URLs in the lists of the other servers
   /// The response from a member of the cluster that this server joins. None if this server bootstraps a new cluster.
-  /// With JoinStatus::unknown that cluster does not add servers automatically, and may not have this server as a
-  /// member.
+  /// If the response has JoinStatus::unknown, that cluster does not add servers automatically, so this server might
+  /// not be one of its members.
   std::optional<peer::MembersQuery::Outcome> reported;
 };
 
@@ -49,7 +49,8 @@ class Bootstrap final : public env::AcceptEvents, private peer::ConnectionOwner 
  public:
   /// `name`: this server's name, which also appears in `servers`.
   /// `context.self`: this server's former id if its member was removed; none if this server has no data.
-  /// `old_ids`: the members that the removed member knew. A server that is behind may still report one of these ids.
+  /// `old_ids`: the member ids that this server knew before its removal. A lagging server may still report one of them
+  /// for this server, which does not mean that it was added again.
   /// `ended` is called once, on the loop. The caller lets this object accept the connections of other servers.
   Bootstrap(NodeContext context, std::string name, ServerList servers, std::set<NodeId> old_ids,
             env::Transport& transport, std::function<void(BootstrapResult)> ended);
@@ -60,8 +61,8 @@ class Bootstrap final : public env::AcceptEvents, private peer::ConnectionOwner 
   struct PeerResponse {
     const peer::MembersQuery::Outcome* outcome = nullptr;
     group::JoinStatus join_status = group::JoinStatus::unknown;
-    NodeId member;                   ///< the member at this server's URLs
-    bool is_initial_member = false;  ///< `member` has a vote, and did not get it as a learner
+    NodeId member;                   ///< the member that the response lists with the bootstrapping server's own URLs
+    bool is_initial_member = false;  ///< `member` is a voter from the start, not a promoted learner
     std::size_t voters = 0;
     std::vector<std::string> other_members{};  ///< addresses of the other members
   };
@@ -89,8 +90,9 @@ class Bootstrap final : public env::AcceptEvents, private peer::ConnectionOwner 
   const NodeContext context_;
   const std::string name_;
   const ServerList servers_;
-  std::set<NodeId> old_ids_;    ///< member ids that may predate this bootstrap attempt
-  bool knows_old_ids_ = false;  ///< a majority has responded in one round, so all other ids are newer
+  std::set<NodeId> old_ids_;  ///< member ids that may predate this bootstrap attempt
+  /// True once a majority has responded in one round of queries. Any id that is not in `old_ids_` is then new.
+  bool knows_old_ids_ = false;
   env::Transport& transport_;
   const std::function<void(BootstrapResult)> ended_;
   const Instant began_;
@@ -101,8 +103,8 @@ class Bootstrap final : public env::AcceptEvents, private peer::ConnectionOwner 
   std::set<std::string> empty_servers_;  ///< servers that have reported having no data
   bool has_data_ = false;                ///< another server has data
   std::string silent_;                   ///< the servers that did not respond in the last round, and why
-  /// For each other server's address: the member id at this server's URLs that was already connected to that server,
-  /// according to its last response.
+  /// Keyed by another server's address. If that server last responded that it has been connected to a member at this
+  /// server's URLs before, the value is that member's id; otherwise none.
   std::map<std::string, NodeId> met_;
   std::string reported_;
   std::unique_ptr<peer::MembersQuery> members_query_;

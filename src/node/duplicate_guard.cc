@@ -12,7 +12,7 @@ namespace {
 constexpr std::string_view kRefusedCopyFile = "refused_copy";
 constexpr int kElectionTimeoutsAsNewcomer = 5;
 
-/// The advice covers both cases, because the original is the one refused if the copy connected first.
+/// The refused process may be the copy or the original (if the copy connected first), so the advice covers both cases.
 std::string what_to_do(const std::string& advice_for_copy) {
   return "This directory or that of the other process is a copy. If this is the original, stop both and replace the "
          "member. If this is the copy: " +
@@ -23,7 +23,8 @@ std::string what_to_do(const std::string& advice_for_copy) {
 
 }  // namespace
 
-/// The record names the cluster and the data directory id, so it does not apply after --force-new-cluster or a restore.
+/// The contents of the `refused_copy` file. It includes the cluster and data directory IDs, so it no longer blocks
+/// startup after --force-new-cluster or a restore.
 std::string DuplicateGuard::record() const {
   return "cluster " + hex(mesh_.cluster.value()) + "\nbirth " + hex(mesh_.instance.data_dir_id) + "\n";
 }
@@ -45,8 +46,8 @@ Status DuplicateGuard::check_start() const {
 
 void DuplicateGuard::on_link_up() { first_link_at_ = first_link_at_.value_or(context_.clock.now()); }
 
-/// The original member can get the same refusal, from a peer that it could not reach when the copy connected. So a node
-/// whose first link came up a while ago ignores the refusal.
+/// Fails if `peer` has refused this node as a duplicate of a running member. The original member can get that refusal
+/// too, if its copy reached the peer while it could not. So a node whose first link came up a while ago ignores it.
 Status DuplicateGuard::on_peer_rejected(NodeId peer, std::string_view reason) const {
   const bool is_established = first_link_at_ && context_.clock.now() - *first_link_at_ >=
                                                     kElectionTimeoutsAsNewcomer * context_.election_timeout;

@@ -28,8 +28,8 @@ class DuplicateGuard {
   /// Fails with ErrorCode::foreign if an earlier start on this directory was refused as a copy. Blocks on file I/O.
   [[nodiscard]] Status check_start() const;
   void on_link_up();
-  /// Returns an error if the rejection shows that this node is a duplicate and must stop. In that case it blocks while
-  /// it stores the refusal.
+  /// Returns an error if the peer's rejection shows that this process is a duplicate of another member and must stop.
+  /// In that case the call first records the rejection on disk, which blocks.
   [[nodiscard]] Status on_peer_rejected(NodeId peer, std::string_view reason) const;
 
  private:

@@ -146,7 +146,8 @@ void HealthMonitor::add_peers(health::NodeReport& report) const {
   const std::vector<consensus::MemberUrls> urls = node_.host().member_urls();
   for (const peer::LinkStatus& link : node_.host().links()) {
     const auto is_member = [&link](const auto& service) { return service.membership.contains(link.node); };
-    // Skip former members, whose links stay for a short time. But a joining node knows no members yet, and lists all.
+    // Skip links to former members, which stay open for a short time. The exception is a joining node: it knows no
+    // members yet, so it reports all of its links.
     if (std::ranges::none_of(report.services, is_member) && !report.services.front().membership.voters.empty()) {
       continue;
     }

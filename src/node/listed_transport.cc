@@ -78,8 +78,9 @@ std::vector<std::string> ListedTransport::candidates_for(std::string_view addres
       }
     }
   }
-  // If clients change the membership, the list may be stale, so the stored address is tried too. But the list must
-  // contain an address of the original cluster, or this disk may be a copy.
+  // If membership changes come from clients rather than from the server list, the list may be stale, so also try the
+  // stored address. Do that only if the list names an address of the original cluster. Otherwise this disk may be a
+  // copy, which must not connect to that cluster.
   if ((!is_stored && std::ranges::find(list, address, listed_address) != list.end()) ||
       (!node_.options().auto_join->list_decides_addresses && has_first_address()) ||
       QUORATE_INJECTED_BUG(copy_dials_stored_addresses)) {
@@ -118,8 +119,8 @@ bool ListedTransport::is_listed_alone() {
   if (!others().empty() || std::ranges::all_of(members, [&](NodeId member) { return member == identity.self; })) {
     return false;
   }
-  // A cluster may have grown without a change to the file. The file's only entry is then the one from the bootstrap, or
-  // the one that this server got while it was still alone. The cluster has stored that address.
+  // The server list may just be outdated, if the cluster has grown without anyone editing it. Its only entry then dates
+  // from the bootstrap, or from when this server was still alone, and so matches an address that the cluster stored.
   const auto is_own_line = [&](const consensus::MemberUrls& one) {
     return one.node == identity.self && has_common_url(one.urls, config.own_urls);
   };

@@ -1,9 +1,9 @@
 #pragma once
 // A transport that connects only to the addresses in the operator's server list (server_list.h).
 //
-// A copy of a disk has stored the addresses of the original cluster, and must never use them. So a connection to a
-// member's stored address is redirected to the address in its list entry. A member without an entry must open the
-// connection itself.
+// A node that starts from a copied disk finds the original cluster's addresses there, and must never connect to them.
+// So a connection to a member's stored address is redirected to that member's address in the list. This node never
+// connects to an unlisted member, and waits for that member to connect instead.
 // Reasons and limits: docs/internals/decisions/copied-disks.md.
 // Owned by the node, on the loop.
 
@@ -42,7 +42,8 @@ class ListedTransport final : public env::Transport {
  private:
   /// The servers of the list except this one.
   [[nodiscard]] const ServerList& others();
-  /// True if another server has a list entry with an address that a member had when this directory was created.
+  /// True if the list still gives some other server one of the cluster's original addresses: those that the members had
+  /// when this node's data directory was created.
   [[nodiscard]] bool has_first_address();
   /// The addresses that are tried in turn in place of `address`.
   [[nodiscard]] std::vector<std::string> candidates_for(std::string_view address);
@@ -51,7 +52,8 @@ class ListedTransport final : public env::Transport {
   env::Transport& inner_;
   ServerList others_;
   Instant read_again_at_ = Instant::min();
-  std::map<std::string, std::size_t> attempts_;  ///< only for addresses with several candidates
+  /// The number of connection attempts for each address that has several candidates; they are tried in rotation.
+  std::map<std::string, std::size_t> attempts_;
 };
 
 }  // namespace quorate::node

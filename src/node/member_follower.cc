@@ -15,7 +15,7 @@ using consensus::CoreStatus;
 using consensus::Membership;
 
 constexpr int kComparisonsPerElectionTimeout = 5;
-constexpr int kRequestElectionTimeouts = 3;  // for one read round, and for one change
+constexpr int kRequestElectionTimeouts = 3;  // the time limit for each ReadIndex and each membership change
 
 bool is_same(const Membership& one, const Membership& other) {
   return one.voters == other.voters && one.learners == other.learners;

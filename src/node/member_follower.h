@@ -1,6 +1,6 @@
 #pragma once
-// Keeps the members of a following group equal to the cluster's members. When a member joins, gets a vote or leaves in
-// the membership group, the following group makes the same change.
+// One consensus group, the membership group, defines the cluster's members. This class makes another group (a
+// "following group") mirror it: when a member joins, gets a vote or leaves, the following group makes the same change.
 //
 // The leader of the following group plans each change (MemberChange::Kind::follow). This class requests changes until
 // the memberships are equal. So it needs no stored state, and the work continues after a restart or under a new leader.
@@ -24,7 +24,7 @@
 
 namespace quorate::node {
 
-/// A service with a separate group. The referenced objects outlive the follower.
+/// A service whose consensus group follows the cluster's membership. The referenced objects outlive the MemberFollower.
 struct FollowingService {
   GroupId group;
   std::string name;

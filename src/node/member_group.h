@@ -1,9 +1,10 @@
 #pragma once
-// The membership group of a node on which no service owns the cluster's membership and version.
+// A dedicated consensus group that stores the cluster's members and version, for nodes on which no service does so.
 // It also lists groups that are created while the cluster runs, so that all members agree on their initial members.
 //
-// Invariant: a node requests a membership change only after it has published itself. So the table knows the initial
-// members before the first change. Owned by the node, on its loop.
+// Invariant: a node requests a membership change only after it has published its own attributes, which include the
+// initial members. So the MemberTable knows the initial members before the first change.
+// Owned by the node, on its loop.
 
 #include <functional>
 #include <optional>
@@ -37,10 +38,10 @@ class MemberGroup final : public Service,
   void shut_down() override { engine_.shut_down(); }
 
   [[nodiscard]] const ListedGroups& listed_groups() const { return state_machine_.table().groups(); }
-  /// Proposes to list `group`, with the current members as its initial members. Check listed_groups() for the result,
-  /// because the command has no effect if the members change meanwhile. Safe to retry.
+  /// Proposes to add `group` to listed_groups(), with the cluster's current members as its initial members. Check
+  /// listed_groups() for the result, because the command has no effect if the members change meanwhile. Safe to retry.
   Ticket list_group(GroupId group, Instant deadline, service::ResponseCallback to);
-  /// On the leader: true while a command that is not applied yet may list a group.
+  /// On the leader: true while a command that is not applied yet might add a group to listed_groups().
   [[nodiscard]] bool may_list_more() const;
   /// `changed` is called after each change of the table, inside the state machine.
   void watch(std::function<void()> changed) { changed_ = std::move(changed); }
@@ -75,8 +76,8 @@ class MemberGroup final : public Service,
   service::RequestEngine engine_{context_};
   MemberStateMachine state_machine_;
   std::function<void()> changed_ = [] {};
-  /// may_list_more() is true until this time. This covers the gap between proposing a listing and appending it to the
-  /// log.
+  /// may_list_more() is true until this time. This covers the interval in which a list_group() command is proposed but
+  /// not yet in the log.
   mutable Instant listing_until_{};
 };
 

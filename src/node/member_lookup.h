@@ -31,7 +31,8 @@ class MemberLookup {
   MemberLookup(const MemberLookup&) = delete;
   MemberLookup& operator=(const MemberLookup&) = delete;
 
-  /// The URLs that other members have for `member`, while this node has no leader. Empty if there are none.
+  /// The URLs of `member`, as reported by the other members, which are queried while this node has no leader. Empty if
+  /// none were reported.
   [[nodiscard]] std::string reported_urls(NodeId member) const;
 
  private:

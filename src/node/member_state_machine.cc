@@ -79,8 +79,8 @@ void MemberStateMachine::apply_command(Buffer command, const group::RequestOrigi
   observer_.on_command_applied(origin);
 }
 
-/// `saved_` is a second copy of the table that applies commands only up to `durable`, so that the record never holds a
-/// later state.
+/// Adds the member table as of index `durable` to `batch`. The stored table must not be ahead of the durable log, so it
+/// comes from `saved_`, a second copy to which only durable commands are applied.
 LogIndex MemberStateMachine::collect(LogIndex durable, env::RecordBatch& batch) {
   for (; !unsaved_.empty() && unsaved_.front().first <= durable; unsaved_.pop_front()) {
     saved_.table.apply(unsaved_.front().second.view());

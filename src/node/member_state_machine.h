@@ -67,8 +67,8 @@ class MemberStateMachine final : public group::StateMachine {
   Observer& observer_;
   Generation generation_ = group::kFirstGeneration;
   State live_;
-  State saved_;                                      ///< the state in the last collected record
-  std::deque<std::pair<LogIndex, Buffer>> unsaved_;  ///< commands that `saved_` has not applied
+  State saved_;                                      ///< the state that collect() last wrote to a record
+  std::deque<std::pair<LogIndex, Buffer>> unsaved_;  ///< commands applied to `live_`, but not yet to `saved_`
   Generation restored_generation_;
   std::optional<State> restored_;
 };

@@ -1,16 +1,16 @@
 #pragma once
-// Keeps the membership of all groups of a node in sync. The membership group owns it (service/cluster_members.h), and
-// the others follow.
+// Keeps the membership of all groups of a node in sync. One group, the membership group, decides who the members are
+// (service/cluster_members.h), and the other groups copy its membership.
 //
 // A script that replaces servers moves to the next one as soon as the new server reports that it is ready. So a member
 // must not report readiness before it is a voter in every group. Otherwise a group could lose its majority permanently
 // when the next disk is replaced.
 //
 // Invariants:
-//   1. A new member lacks votes until every group has committed its vote and no longer depends on a former member that
-//      is unreachable. A learner that will not be promoted never lacks votes.
-//   2. A member that is already a voter everywhere at startup never lacks votes. So a restart never waits for a
-//      membership change.
+//   1. For a new member, lacks_votes() is true until every group has committed it as a voter and no longer depends on
+//      an unreachable former member. It is always false for a learner that will not be promoted.
+//   2. lacks_votes() is always false for a member that is already a voter in every group at startup. So a restart never
+//      waits for a membership change.
 // Owned by the node, on its loop. It outlives the services; call close() before they are destroyed.
 
 #include <cstdint>
@@ -44,8 +44,8 @@ class MemberSync final : public service::NodeGroups {
   void add(FollowingService service);
   /// Stops syncing the membership of `group`. Does nothing if the group was not added.
   void remove(GroupId group);
-  /// Call it when all groups are added. `joined` is called once, when is_joining() is false; immediately if this node
-  /// is already a member.
+  /// Call it after all groups have been added. `joined` is called once, as soon as is_joining() is false. If this node
+  /// is already a member, that is immediately.
   void start(std::function<void()> joined);
   /// Ends all use of the services and their replicas.
   void close();

@@ -114,8 +114,9 @@ bool MemberTable::is_member(NodeId node) const {
   return found != urls_.end() && !found->second.view().starts_with(' ');
 }
 
-/// The log has no entry for the bootstrap. So the first publication carries the initial members, and only a member that
-/// has published can change the membership.
+/// No log entry records the initial members, so the table learns them from the first command in which a member
+/// publishes its name. That always precedes a membership change, because a member must publish before it can request
+/// one.
 void MemberTable::apply(ByteView command) {
   const bool is_first = urls_.empty();
   std::set<NodeId> staying;
@@ -178,7 +179,8 @@ Buffer MemberTable::save() const {
   return Buffer::adopt(out.number(kClusterVersionField, version_).take());
 }
 
-/// The saved table is a command that rebuilds it from an empty table, followed by groups and version.
+/// `saved` holds a command that rebuilds the members when applied to an empty table, followed by extra fields for the
+/// groups and the cluster version.
 bool MemberTable::load(ByteView saved) {
   *this = {};
   apply(saved);

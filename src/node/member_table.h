@@ -25,13 +25,14 @@ using ListedGroups = std::map<GroupId, consensus::Membership>;
 
 class MemberTable {
  public:
-  /// The command with which `node` publishes itself. `initial_members`: empty if it joined later.
+  /// Encodes the command with which `node` announces its version and attributes. `initial_members` is the cluster's
+  /// initial membership, or empty if `node` joined later.
   [[nodiscard]] static Buffer publication(NodeId node, Version version, const service::PublishedMember& member,
                                           std::span<const consensus::MemberUrls> initial_members);
   /// The command for a membership change; see group::StateMachine::configure().
   [[nodiscard]] static Buffer command_of(std::span<const NodeId> members, std::span<const group::MemberWithUrls> urls);
-  /// The command that lists a group. It has no effect if the group is already listed, or if `first` differs from the
-  /// cluster's current members.
+  /// The command that registers a new group in the table, with `first` as its initial members. It has no effect if the
+  /// group is already registered, or if `first` differs from the cluster's current members.
   [[nodiscard]] static Buffer listing(GroupId group, const consensus::Membership& first);
 
   void apply(ByteView command);

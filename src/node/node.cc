@@ -84,7 +84,9 @@ Status Node::open(std::vector<std::unique_ptr<Service>> services) {
   const bool needs_own_group =
       options_.cores.keeps_log() && (services_.empty() || !services_.front()->owns_membership());
   if (needs_own_group) {
-    options_.host.mesh.consensus += "+members";  // so links refuse a node with a different membership group
+    // The handshake compares this string, so a node with a dedicated membership group refuses links to nodes without
+    // one.
+    options_.host.mesh.consensus += "+members";
   }
   QUORATE_TRY(records_->open());
   Result<std::unique_ptr<group::Host>> host = group::Host::open(options_.host, environment_, *this);
@@ -121,12 +123,13 @@ Status Node::open(std::vector<std::unique_ptr<Service>> services) {
   if (!listed) {
     return std::unexpected(removal_error());
   }
-  on_removed("its data directory records the removal");  // a listed server may be added again
+  // Not an error: a server in the operator's list may be added again.
+  on_removed("its data directory records the removal");
   return {};
 }
 
-/// Refuses data in which another group owned the membership. A second membership group would start with the initial
-/// members, and so bring back former members.
+/// Fails if the data directory was created by a program that stores the cluster's membership in a different group. This
+/// program's membership group would start from the initial members, and so bring back removed ones.
 Status Node::check_membership_owner(bool is_own_group) const {
   const std::vector<GroupId> stored = host_->absent_groups();
   const GroupId other = is_own_group ? kFirstGroup : MemberGroup::kGroup;
@@ -294,7 +297,9 @@ bool Node::learn_members() {
 }
 
 void Node::on_members_restored() {
-  if (health_ != nullptr && !learn_members()) {  // before start(), open() makes this check for all groups
+  // Stop if the restored membership shows that this node was removed. While health_ is null the node has not started
+  // yet, and open() makes the same check for all groups.
+  if (health_ != nullptr && !learn_members()) {
     on_removed(removal_error().text);
   }
 }
@@ -331,13 +336,14 @@ void Node::on_link_event(NodeId peer, peer::LinkEvent event) {
 
 group::JoinResponse Node::on_join_request(std::string_view question) {
   if (is_stopping_ && options_.auto_join) {
-    return {.join_status = group::JoinStatus::awaited};  // another server will handle the request
+    // Make the joining server wait; a member that is not stopping will add it.
+    return {.join_status = group::JoinStatus::awaited};
   }
   return auto_join_ == nullptr ? events_.on_join_request(question) : auto_join_->consider(question);
 }
 
-/// A member may have moved while this node was down, or hosts may have been renamed in zoo.cfg. The stored URLs are
-/// then stale.
+/// Besides the stored URLs, also returns those from zoo.cfg and those that other nodes report. The stored URLs are
+/// stale if a member moved while this node was down, or if hosts were renamed in zoo.cfg.
 std::vector<peer::MemberNames> Node::member_names() {
   std::vector<peer::MemberNames> names;
   if (auto_join_ != nullptr) {

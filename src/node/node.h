@@ -82,7 +82,7 @@ class NodeEvents {
   [[nodiscard]] virtual health::DiskReport disk_space() const { return {}; }
   /// Statistics of the log's fsyncs. Called once a second; the node adds the other measurements.
   [[nodiscard]] virtual history::Reading read_syncs() { return {}; }
-  /// The name of the service that has data in `group` but does not run, and how to start it.
+  /// For a group whose data is on this node but whose service is not running: the service's name and how to start it.
   [[nodiscard]] virtual health::ServiceReport describe_absent(GroupId group) const;
 };
 
@@ -109,7 +109,7 @@ class Node final : private group::HostEvents {
   /// removed member, or to other services.
   [[nodiscard]] Status open(std::vector<std::unique_ptr<Service>> services);
   /// After open(): true if the operator's list has only this server, and the stored membership has other members. The
-  /// owner then opens another node instead, with HostConfig::force_new_cluster and a new cluster id.
+  /// caller must then discard this Node and open a new one, with HostConfig::force_new_cluster and a new cluster id.
   [[nodiscard]] bool must_separate() const;
   /// Listens for peers, and starts the groups and the services. Fails with ErrorCode::foreign if this directory was
   /// refused as a copy (duplicate_guard.h).
@@ -201,7 +201,8 @@ class Node final : private group::HostEvents {
 
   [[nodiscard]] group::GroupConfig config_of(const GroupSpec& group) const;
   [[nodiscard]] Status check_membership_owner(bool is_own_group) const;
-  /// Reports to the host the members that the membership group has stored. False if this node has left all groups.
+  /// Passes the member list stored in the membership group to the group host. Returns false if this node is no longer a
+  /// member of any group.
   [[nodiscard]] bool learn_members();
   void on_members_restored();
   [[nodiscard]] Error removal_error() const;

@@ -23,7 +23,8 @@ using ServerList = std::vector<ListedServer>;
 [[nodiscard]] bool has_common_url(std::string_view one, std::string_view other);
 /// True if the first URL is a wildcard address, which peers cannot connect to.
 [[nodiscard]] bool is_wildcard(std::string_view urls);
-/// True if a join request carries a name. An empty server sends its name to learn its URLs, or its URLs to be added.
+/// True if a join request carries a server name rather than URLs. A server without data sends its name to look up its
+/// own URLs, and sends its URLs to ask to be added.
 [[nodiscard]] bool is_name(std::string_view question);
 
 /// These two return null if no listed server matches.

@@ -110,7 +110,7 @@ std::string StopCheck::conclude(const Check& check) const {
       return node_.name_of(group) + " has no reachable leader";
     }
   }
-  // A group whose voters are all down is known only to its service.
+  // Finally ask the services. If all voters of a group are down, no member has reported that group above.
   return node_.member_sync().needs(findings.member).value_or("");
 }
 
@@ -178,7 +178,8 @@ bool StopCheck::evaluate(Evaluation& evaluation) const {
   return evaluation.unmet.empty();
 }
 
-/// An uncommitted membership change always blocks the stop: it may be undone, and the former voters would count again.
+/// No member may stop while a membership change is uncommitted: the change may be undone, and the former voters would
+/// then be needed again.
 std::optional<std::vector<NodeId>> StopCheck::missing_voters(GroupId group, LogIndex index,
                                                              const Message& request) const {
   const service::FollowingGroup evaluated{node_.host().status(group), node_.quorum_sizes_of(group)};

@@ -1,10 +1,11 @@
 #pragma once
-// Checks whether a member can safely stop now, or lose its disk, for all groups of all services. Nothing is cached:
+// Checks whether a given member (the target) can safely stop now, or lose its disk, for all groups of all services.
+// Every check runs these steps anew:
 //
 //   1. A ping round finds the members that respond and are not stopping.
-//   2. Each of them evaluates the groups that it leads. The voters that responded, excluding the member, must be a
+//   2. Each responder checks the groups that it leads. The voters that responded, excluding the target, must form a
 //      quorum, and must have the whole log that the leader had when the request arrived.
-//   3. Each of them lists the groups in which the member may vote. Each of these must have a leader.
+//   3. Each responder lists the groups in which the target may vote. Each of these groups must have a leader.
 //
 // Invariant: anything unknown blocks the stop. Messages: docs/internals/formats/health.md.
 // Owned by the node, on its loop.
@@ -48,7 +49,7 @@ class StopCheck {
     std::uint64_t process = 0;  ///< identifies the requesting process
     std::uint64_t round = 0;
     NodeId member{};
-    std::set<NodeId> alive{};  ///< empty in the ping round
+    std::set<NodeId> alive{};  ///< the members that responded to the initial ping; empty in that ping itself
     std::string blocker{};
     std::set<GroupId> led{};
     std::set<GroupId> held{};  ///< groups in which `member` may be a voter

@@ -31,12 +31,13 @@ constexpr Duration kDrainTimeout = std::chrono::seconds(5);             // limit
 constexpr Duration kCloseTimeout = std::chrono::seconds(1);             // limit for idle clients to disconnect
 constexpr Duration kFlushTime = std::chrono::milliseconds(100);         // time to write the last responses
 
-// Exists if the last start used --force-new-cluster. Contains the cluster id, so it does not apply after a restore.
+// This file exists if the last start used --force-new-cluster. It holds the cluster id, so it is ignored after a
+// restore, which changes that id.
 constexpr std::string_view kForcedStartFile = "forced_start";
 
 std::string forced_start_record(ClusterId cluster) { return "cluster " + hex(cluster.value()) + "\n"; }
 
-/// True if --force-new-cluster is left over from the start that created `cluster`. Otherwise removes the record.
+/// True if --force-new-cluster is left over from the start that created `cluster`. Otherwise deletes kForcedStartFile.
 Result<bool> repeats_forced_start(env::FileSystem& files, ClusterId cluster, bool has_flag) {
   const Result<std::unique_ptr<env::File>> file = files.open(kForcedStartFile, env::OpenMode::existing);
   if (!file && file.error().code == ErrorCode::not_found) {
@@ -97,7 +98,8 @@ Result<std::unique_ptr<Daemon>> Daemon::open(const ServerOptions& options, std::
   const bool is_forced = options.member.force_new_cluster;
   const Result<bool> is_repeated = repeats_forced_start(*resources->files, resources->directory->cluster(), is_forced);
   QUORATE_TRY(is_repeated);
-  if (*is_repeated) {  // members may have been added since, and forcing again would abandon them
+  if (*is_repeated) {
+    // Members may have been added since the last forced start, and forcing a new cluster again would drop them.
     forces_new_cluster = false;
     log.warn("--force-new-cluster is ignored because the previous start already used it",
              {{"next", "remove the flag; to force a new cluster again, delete '" + options.member.data_dir + "/" +
@@ -121,7 +123,8 @@ Result<std::unique_ptr<Daemon>> Daemon::open(const ServerOptions& options, std::
   for (ServiceFrontend* front : daemon->frontends_) {
     QUORATE_TRY(front->listen());
   }
-  if (forces_new_cluster) {  // store the new id last, so that a failed start can still rejoin the peers
+  // Store the new cluster id last, so that a node whose start failed earlier can still rejoin its former peers.
+  if (forces_new_cluster) {
     QUORATE_TRY(daemon->resources_.directory->change_cluster(identity->cluster));
     log.warn(is_forced ? "--force-new-cluster: this is now the only member"
                        : "zoo.cfg lists no other server: this is now the only member",
@@ -255,7 +258,8 @@ Status Daemon::open_services() {
   return node_->open(std::move(services));
 }
 
-/// The sole voter cannot replace its records: learners cannot elect a leader that would send it a snapshot.
+/// True if the records are damaged and can be replaced with a snapshot from a leader. That is impossible if this node
+/// is the only voter, because no other node can become the leader.
 bool Daemon::can_replace_records() const {
   return (read_damaged_records_ || (node_ != nullptr && node_->found_damaged_records())) &&
          identity_.first_membership().voters != std::vector<NodeId>{identity_.self};
@@ -334,8 +338,8 @@ void Daemon::on_link_event(NodeId peer, peer::LinkEvent update) {
   }
 }
 
-/// A server listed in a ServerFile keeps running if clients can add it again, as in ZooKeeper, or if it was started
-/// after its removal.
+/// Called when this member was removed from the cluster. If it is configured by a ServerFile, it waits to be added
+/// again in two cases: clients may change the members, as in ZooKeeper, or the removal preceded this start.
 void Daemon::on_removed(std::string_view reason) {
   const MemberOptions& member = options_.member;
   is_removed_ = true;
@@ -374,7 +378,7 @@ std::string Daemon::load_report() const {
   return load_as_json(ProcessUsage::read(), services);
 }
 
-/// Logs at most one line per second. The metric counts every eviction.
+/// Logs at most one line per second. Evictions that are not logged are still counted in the metric.
 void Daemon::log_evicted_client(std::string_view remote, std::size_t bytes) {
   if (loop_.now() < next_eviction_log_) {
     return;

@@ -111,7 +111,8 @@ Result<bool> run_node(const Program& program, const ServerOptions& options, Even
 }
 
 int serve(const Program& program, const ServerOptions& options, EventLog& log) {
-  if (::getpid() == 1) {  // as PID 1, the process ignores unhandled signals, and startup may be slow
+  // PID 1 ignores signals that have no handler. Install one now, so that SIGTERM can end a slow startup.
+  if (::getpid() == 1) {
     std::signal(SIGTERM, [](int) { std::_Exit(0); });
   }
   // The first product may replace the data directory, so it runs last, after the others had a chance to fail.

@@ -1,6 +1,6 @@
 #pragma once
-// The inputs of the web UI at /ui (src/server/ui). The program creates the web UI, because it queries all members as a
-// client.
+// The inputs of the web UI at /ui (src/server/ui). The main program creates the web UI, not the server library, because
+// the UI needs the client code to query all members.
 
 #include <functional>
 #include <memory>
@@ -24,7 +24,7 @@ struct MemberView {
 struct WebUiContext {
   posix::EventLoop& loop;
   std::string endpoint;            ///< host:port of this node's client port
-  client::Security security;       ///< for connections to the members; has no login
+  client::Security security;       ///< TLS settings for connections to the members; no user name or password
   std::vector<std::string> hosts;  ///< this node's host names that a browser may use
   rpc::HttpHandler& next;          ///< handles requests for other paths
   MemberView member;

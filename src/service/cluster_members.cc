@@ -16,7 +16,8 @@ bool report_members(const StoredUrls& stored, NodeId self, group::Host& host) {
       is_member = false;
       continue;
     }
-    if (was_removed && !text.empty()) {  // the host keeps its address while another group needs it
+    // Pass on the removed member's last address, because another group may still need it.
+    if (was_removed && !text.empty()) {
       member_urls.push_back({node, std::string(text.view().substr(1))});
     }
     member_urls.push_back(std::move(member));

@@ -1,6 +1,6 @@
 #pragma once
-// The members of the cluster, and its version. The membership group owns them, and all other groups of a node follow it
-// (node/member_sync.h).
+// The cluster's members and the cluster version. One consensus group, the membership group, stores them. All other
+// groups of a node adapt their membership to that group's (node/member_sync.h).
 //
 // Implemented by the service of that group. On the node's loop.
 
@@ -38,7 +38,8 @@ class ClusterMembers {
   /// Changes the membership. May be called on any node. See service/members/member_changer.h for the meaning of
   /// success.
   virtual Ticket change(MemberChange wanted, Instant deadline, ResponseCallback to) = 0;
-  /// Runs a read round. After it succeeds, status() reflects every change that was committed before this call.
+  /// Performs a linearizable read barrier. After it succeeds, status() reflects every change that was committed before
+  /// this call.
   virtual Ticket confirm(Instant deadline, ResponseCallback to) = 0;
   /// Publishes this node's attributes and the version that it runs. The cluster's version rises when all members
   /// have published a newer one (base/version.h).

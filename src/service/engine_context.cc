@@ -10,7 +10,8 @@ namespace quorate::service {
 void EngineContext::finish(Request& request, Response response) {
   response.term = leadership.term();
   if (!request.origin.is_none()) {
-    // Only a successful response helps the forwarding node. After a refusal it retries until its deadline.
+    // Another node forwarded this request. Any failure is sent as a `not_leader` refusal, so that the forwarding node
+    // retries until its deadline.
     const bool is_response = response.outcome == Outcome::ok;
     const Item item{.kind = is_response ? ItemKind::response : ItemKind::refuse,
                     .detail = is_response ? std::uint8_t{0} : static_cast<std::uint8_t>(Refusal::not_leader),
@@ -26,8 +27,9 @@ void EngineContext::finish(Request& request, Response response) {
   responses.add(request);
 }
 
-/// If the request was forwarded, its origin receives only a refusal and retries. Before each retry the origin checks
-/// the caller against its own state, which will soon catch up and reject the caller too.
+/// Fails the request if its client is not authorized. A node that forwarded the request learns only that it was
+/// refused, and retries. The retries end soon: that node checks the client before each one, and rejects it too once its
+/// own state has caught up.
 bool EngineContext::refuse_if_unauthorized(Request& request) {
   const std::optional<FailureCode> failure = state.check_caller(request);
   if (failure) {

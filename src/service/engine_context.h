@@ -54,7 +54,7 @@ struct EngineContext {
     const std::optional<Version> first = state.first_version_of(kind, request);
     return first && *first <= version;
   }
-  /// Sets the number of watchers and connections that see this member's state whenever it changes.
+  /// Sets the number of watchers and client connections that are served from this member's local state.
   void set_local_readers(std::size_t count) {
     if (count > std::exchange(local_readers, count)) {
       replica->note_local_read();

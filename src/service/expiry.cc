@@ -51,7 +51,7 @@ void Expiry::route(Request& request) {
   const NodeId leader = context_.leadership.leader();
   if (request.origin.is_none()) {
     if (!context_.catch_up.is_done()) {
-      // Wait for the catch-up: the response header carries this member's revision.
+      // Wait until this member has caught up after its restart, or the response header would show a stale revision.
       leave_outside(request, Stage::waiting);
       return;
     }
@@ -234,7 +234,8 @@ void Expiry::check(std::uint64_t) {
     times_.extend_after_pause(now, late);
   }
   if (!revoking_.empty()) {
-    writes_.retry_waiting();  // the replica may have been busy, and without clients no other timer runs
+    // Retry revokes that the replica was too busy to accept. Without client requests, no other timer would retry them.
+    writes_.retry_waiting();
   }
   renew_waiting(context_.requests, context_.state, times_, now);
   const std::size_t limit = context_.config.expiries_per_check;

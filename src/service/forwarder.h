@@ -1,6 +1,6 @@
 #pragma once
-// Carries items between the services of one group. All items for the same node in one loop iteration are batched into
-// one message.
+// Carries "items" (forwarded requests and their responses) between the nodes that run one group's service. All items
+// for the same node in one loop iteration are batched into one message.
 //
 // Invariants:
 //   1. Nothing is sent to a node until its incarnation is known from a hello exchange. So a delayed duplicate is
@@ -37,17 +37,18 @@ class Forwarder {
 
   Forwarder(EngineContext& context, ForwarderEvents& events) : context_(context), events_(events) {}
 
-  /// True if items may be sent to `node`. Otherwise sends it a hello; on_reachable may follow.
+  /// True if send() may be called for `node`. Otherwise starts the hello exchange with it, and on_reachable() is called
+  /// if that succeeds.
   [[nodiscard]] bool can_send(NodeId node);
   /// True if `node` understands writes that are valid in one term only. Members of earlier versions do not.
   [[nodiscard]] bool knows_terms(NodeId node) const;
   /// Adds an item to the message of this loop iteration. Requires can_send().
   void send(NodeId to, const Item& item);
-  /// Responds to a request from the given incarnation of a node. The response is dropped if the node has restarted.
-  /// While that node's incarnation is unknown, a refusal is held for later delivery, so that the node can retry
-  /// elsewhere.
+  /// Responds to a request from the given incarnation of a node. The response is dropped if the node has restarted. If
+  /// the node's current incarnation is not known yet and `item` is a refusal, it is kept and sent later, because a
+  /// refusal lets the node retry elsewhere.
   void reply(NodeId to, Incarnation incarnation, const Item& item);
-  /// Resends the hello to each node for which refusals are held.
+  /// Repeats the hello to each node for which reply() is holding back a refusal, to learn that node's incarnation.
   void retry();
   [[nodiscard]] bool has_waiting() const { return held_count_ > 0; }
 
@@ -57,15 +58,16 @@ class Forwarder {
  private:
   struct Session {
     Incarnation incarnation;          ///< the other node's incarnation; none: unknown
-    bool knows_terms = false;         ///< that incarnation accepts propose_in_term
+    bool knows_terms = false;         ///< the other node understands ItemKind::propose_in_term
     std::uint64_t next_sequence = 1;  ///< never used twice in this incarnation
     SequenceWindow seen;              ///< sequence numbers already received from the other node
     Incarnation seen_of;              ///< the incarnation to which `seen` belongs
     codec::Writer batch;
     std::vector<Item> items;  ///< the items in `batch`, without their bytes
     bool is_queued = false;
-    Instant greeted;         ///< time of the last hello, for rate limiting
-    std::vector<Item> held;  ///< refusals that are held until the incarnation `held_for` has sent a hello
+    Instant greeted;  ///< time of the last hello, for rate limiting
+    /// Refusals of this peer's requests; they are sent once its incarnation `held_for` has sent a hello.
+    std::vector<Item> held;
     Incarnation held_for;
     Instant held_since;
   };

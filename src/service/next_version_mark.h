@@ -36,7 +36,7 @@ class NextVersionMark {
   EngineContext& context_;
   RequestEngine& engine_;
   const std::uint8_t kind_;
-  Term marked_in_;  ///< the last term in which this leader used the command
+  Term marked_in_;  ///< the last term in which this node proposed the next-version command
 };
 
 }  // namespace quorate::service

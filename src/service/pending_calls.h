@@ -52,7 +52,7 @@ class CallRegistry {
     return last_table_;
   }
   void remove(Ticket any_of_table) { tables_[any_of_table % kMaxTables] = nullptr; }
-  /// Returns a unique id that never collides with a ticket.
+  /// Returns a unique id that differs from the ticket of every call in every table.
   [[nodiscard]] std::uint64_t new_id() { return last_id_ += kMaxTables; }
 
   void abandon(Ticket ticket) {
@@ -75,7 +75,7 @@ class CallRegistry {
   [[nodiscard]] bool is_stopped() const { return is_stopped_; }
 
  private:
-  std::array<Table*, kMaxTables> tables_{};  ///< number 0 is for new_id()
+  std::array<Table*, kMaxTables> tables_{};  ///< slot 0 stays empty: the ids of new_id() use that table number
   Ticket last_table_ = 0;
   std::uint64_t last_id_ = 0;
   bool is_stopped_ = false;
@@ -87,7 +87,8 @@ struct CallOptions {
   env::Loop& loop;
   std::optional<Duration> timeout{};  ///< caps each call's deadline
   Duration sweep_interval{};          ///< 0: only sweep_at() starts the timer
-  /// True: a call times out in the last sweep before its deadline. False: in the first sweep at or after it.
+  /// Deadlines are checked only in periodic sweeps. If true, a call times out in the last sweep before its deadline; if
+  /// false, in the first sweep at or after it.
   bool times_out_early = false;
   std::size_t max_calls = SIZE_MAX;
   std::size_t max_bytes = SIZE_MAX;
@@ -224,7 +225,8 @@ class PendingCalls final : public CallRegistry::Table {
       responses_.emplace_back(call.ticket, std::move(response));
     }
   }
-  /// Runs the callback immediately. Use it only if the caller is not on the stack, or allows reentrancy.
+  /// Like finish(), but runs the call's callback immediately. Use it only if the code that started the call is not on
+  /// the stack, or allows reentrancy.
   void pass(Ticket ticket, const Response& response) {
     if (const auto found = calls_.find(ticket); found != calls_.end() && !found->second.is_complete) {
       call_back(found, response);
@@ -292,7 +294,8 @@ class PendingCalls final : public CallRegistry::Table {
     }
     return calls_.extract(call);
   }
-  /// The call leaves the table first, because its callback may make new calls. `response` may be a part of its state.
+  /// Removes the call from the table before invoking its callback, which may start new calls. The call stays alive
+  /// meanwhile, so `response` may refer to its state.
   void call_back(typename Calls::iterator call, const Response& response) {
     if (auto ended = extract(call); ended.mapped().to) {
       ended.mapped().to(response);

@@ -18,7 +18,8 @@ namespace quorate::service {
 
 class Reads {
  public:
-  /// `confirmed` is called for each request whose round succeeded and that does not read the state.
+  /// Renewals, TTL queries and membership changes also wait for read-index rounds, but are served elsewhere.
+  /// `confirmed` is called for each such request once its round has succeeded.
   Reads(EngineContext& context, Callback<Request&> confirmed) : context_(context), confirmed_(confirmed) {}
 
   /// Adds the request to this loop iteration's read round, or serves it immediately if it needs no round.

@@ -32,7 +32,8 @@ void RequestEngine::attach(group::Replica& replica) {
   begin_catch_up();
 }
 
-/// The response is ignored: it only matters that the read round succeeded.
+/// Starts an internal linearizable read, if one is needed to catch up after a restart. It has no callback, because only
+/// its success matters.
 void RequestEngine::begin_catch_up() {
   if (context_.catch_up.must_query(context_.leadership.has_leader())) {
     Request* request = context_.requests.add(RequestKind::barrier, Buffer(), context_.clock.now(), Instant::max(),
@@ -248,7 +249,9 @@ Request* RequestEngine::on_applied(const group::RequestOrigin& origin) {
   if (!wants_reply(origin)) {
     return nullptr;
   }
-  context_.catch_up.finish();  // this write's entry comes after everything that was served before the restart
+  // This member has now caught up: the write was submitted after its restart, so the write's log entry follows
+  // everything that was served before the restart.
+  context_.catch_up.finish();
   Request* waiting = context_.requests.find_waiting(origin.number);
   return waiting != nullptr && waiting->kind == RequestKind::write ? waiting : nullptr;
 }
@@ -261,7 +264,8 @@ void RequestEngine::on_role_changed(const consensus::RoleChanged& change) {
   }
   context_.leadership.on_role_changed(change, context_.clock.now());
   if (context_.leadership.has_leader() && !context_.leadership.is_leader()) {
-    static_cast<void>(forwarder_.can_send(context_.leadership.leader()));  // says hello before the first write
+    // Called for its side effect: it starts the handshake with the leader, ahead of the first forwarded write.
+    static_cast<void>(forwarder_.can_send(context_.leadership.leader()));
   }
   begin_catch_up();
   writes_.on_role_changed();

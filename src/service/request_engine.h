@@ -55,12 +55,13 @@ class RequestEngine final : public group::GroupEvents, private ForwarderEvents {
   /// Submits a write that the service itself issues. It is exempt from the request limits.
   void write_internal(std::uint8_t kind, Buffer request, ResponseCallback to);
   Ticket read(std::uint8_t kind, Buffer request, ReadConsistency from, Instant deadline, ResponseCallback to);
-  /// Renews a lease or session (`how` is RequestKind::renew), or queries its TTL (time_to_live). See
-  /// ServiceState::id_in.
+  /// Renews a lease or session if `how` is RequestKind::renew, or queries its TTL if it is RequestKind::time_to_live.
+  /// ServiceState::id_in() extracts the lease or session id from `query`.
   Ticket query_expiry(RequestKind how, Buffer query, Instant deadline, ResponseCallback to);
-  /// Queries the local state of `member`. Fails immediately if this node has no session with it yet.
+  /// Queries the local state of `member`. Fails immediately if this node has not yet completed the Forwarder's
+  /// handshake with it; see can_query().
   Ticket query_member(NodeId member, Buffer query, Instant deadline, ResponseCallback to);
-  /// True if this node has a session with `member`. Otherwise starts to open one.
+  /// True if the hello exchange with `member` is complete, so that it can be queried. Otherwise sends it a hello.
   [[nodiscard]] bool can_query(NodeId member) { return forwarder_.can_send(member); }
   /// Completes when a read with this consistency could be served, but reads no data.
   Ticket barrier_read(ReadConsistency from, Instant deadline, ResponseCallback to);
@@ -97,8 +98,8 @@ class RequestEngine final : public group::GroupEvents, private ForwarderEvents {
   [[nodiscard]] Expiry& expiry() { return expiry_; }
   [[nodiscard]] const Expiry& expiry() const { return expiry_; }
 
-  /// True if this node has no vote until an operator promotes it. A newly added voter has no vote either until it has
-  /// caught up, but it is not a learner.
+  /// True if this node is a learner that stays one until an operator promotes it. False for a node that was added as a
+  /// voter, even while it is still catching up and has no vote yet.
   [[nodiscard]] bool is_learner() const;
 
   // group::GroupEvents
@@ -126,7 +127,7 @@ class RequestEngine final : public group::GroupEvents, private ForwarderEvents {
   Ticket add_read(RequestKind kind, std::uint8_t operation, Buffer request, ReadConsistency from, Instant deadline,
                   ResponseCallback to);
   void on_member_query(NodeId from, Incarnation incarnation, const Item& item, const Buffer& message);
-  /// Called when a read round has succeeded for a request that does not read the state.
+  /// Called when the ReadIndex of a membership change, or of a lease or session request, has succeeded.
   void on_confirmed(std::uint64_t, Request& request);
   /// Starts the timers if something waits for them. Call it after any step that may have made a request wait.
   void arm_timers();

@@ -56,10 +56,13 @@ struct Request {
   Stage stage = Stage::free;
   std::uint8_t operation = 0;  ///< the kind of write or read, as the service defines it
   bool local_only = false;     ///< a write that only this leader may propose: it revokes an expired lease or session
-  bool is_internal = false;    ///< an internal write; the service has checked the cluster's version
-  bool was_busy = false;       ///< the last refusal was `busy`
-  bool is_local = false;       ///< a read that needs no leader once this member has caught up
-  bool had_happened = false;   ///< a member change: the membership already matched it before it was forwarded
+  /// A write that the service itself issued. The engine does not check that the cluster's version supports it, because
+  /// the service has done so.
+  bool is_internal = false;
+  bool was_busy = false;  ///< the last refusal was `busy`
+  bool is_local = false;  ///< a read that needs no leader once this member has caught up
+  /// For a membership change: true if the change was already in effect when this node forwarded the request.
+  bool had_happened = false;
   /// The request is in a retry list, and stays there until that list is next processed.
   bool is_queued = false;
   Buffer bytes;         ///< the client's message
@@ -89,7 +92,7 @@ struct Request {
   friend class RequestTable;
   std::uint32_t next = 0;  ///< next slot in its bucket, or in the list of free slots; 0: none
   std::uint32_t previous = 0;
-  std::uint32_t bucket = 0;  ///< the bucket's index plus one; 0: in no bucket
+  std::uint32_t bucket = 0;  ///< index of the request's deadline bucket, plus one; 0: none
 };
 
 class RequestTable {
@@ -126,7 +129,7 @@ class RequestTable {
   [[nodiscard]] RequestId new_request_id();
   [[nodiscard]] std::uint64_t new_attempt() { return ++last_attempt_; }
 
-  /// Appends the numbers of requests whose deadline has passed, in order of their buckets.
+  /// Appends to `due` the tickets of the requests whose deadline has passed, in the order of their deadline buckets.
   void take_due(Instant now, std::vector<Ticket>& due);
   /// A lower bound for the time of the next take_due() call; none if no request has a deadline.
   [[nodiscard]] std::optional<Instant> next_due() const {

@@ -17,12 +17,13 @@ namespace quorate::service {
 /// between nodes and must never change.
 enum class Outcome : std::uint8_t {
   ok = 0,
-  failed = 1,                 ///< refused by the state machine or by validation; see Response::failure
-  no_leader = 2,              ///< nothing was proposed
-  leader_changed = 3,         ///< the leader changed during a read
-  timed_out = 4,              ///< a write may or may not take effect
-  timed_out_leader_lost = 5,  ///< like timed_out; the request began just before this leader was elected
-  timed_out_connection = 6,   ///< like timed_out; no connection to the leader
+  failed = 1,          ///< refused by the state machine or by validation; see Response::failure
+  no_leader = 2,       ///< nothing was proposed
+  leader_changed = 3,  ///< the leader changed during a read
+  timed_out = 4,       ///< a write may or may not take effect
+  /// Like timed_out, probably due to a leader change: the request began just before this node was elected.
+  timed_out_leader_lost = 5,
+  timed_out_connection = 6,  ///< like timed_out; no connection to the leader
   too_many_requests = 7,
   request_too_large = 8,
   no_space = 9,             ///< the service's quota is used up

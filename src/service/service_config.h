@@ -20,7 +20,7 @@ struct ServiceConfig {
   std::size_t max_request_bytes = 1'572'864;
   std::size_t max_pending_requests = 20'000;
   std::size_t max_pending_bytes = 256U << 20;
-  RequestBudget* request_budget = nullptr;  ///< shared by all groups of the node; null: this group is alone
+  RequestBudget* request_budget = nullptr;  ///< shared by all groups of the node; null if there is only one group
   /// If more entries than this are committed but not yet applied, writes are throttled or refused.
   std::uint64_t max_unapplied_entries = 5'000;
   quorum::PhaseSizes quorum_sizes;  ///< must equal those of CoreConfig
@@ -31,7 +31,8 @@ struct ServiceConfig {
   /// True if this group mirrors the membership of another group (MemberChange::Kind::follow), which alone decides which
   /// members vote.
   bool follows_members = false;
-  const NodeGroups* node_groups = nullptr;  ///< null: this group is alone on its node, and no member waits for a vote
+  /// Access to the node's other groups; null if this group is alone on its node.
+  const NodeGroups* node_groups = nullptr;
   Duration election_timeout = std::chrono::milliseconds(1000);
   Duration expiry_check_interval = std::chrono::milliseconds(500);
   std::size_t expiries_per_check = 500;

@@ -32,7 +32,9 @@ enum class ItemKind : std::uint8_t {
                         ///< to any member: a query of its local state
   response = 4,         ///< the response to a query
   propose_in_term = 5,  ///< to the leader: append this write, but only as the leader of `term`
-  hello = 6,            ///< first item of a hello or its reply: the sender understands all kinds up to this one
+  /// The first item of a hello message, or of the reply to one. It announces that the sender understands every ItemKind
+  /// up to and including `hello`.
+  hello = 6,
 };
 
 enum class Refusal : std::uint8_t { not_leader = 1, busy = 2 };
@@ -57,7 +59,7 @@ void write_item(codec::Writer& writer, const Item& item);
 
 /// False if the bytes are not a message of a known version.
 [[nodiscard]] bool read_head(codec::Reader& reader, MessageHead& head);
-/// False if the bytes do not follow the format. After an unknown item the next one can be read.
+/// False if the bytes are malformed. An item of an unknown kind is not an error, and reading can continue after it.
 [[nodiscard]] bool read_item(codec::Reader& reader, Item& item);
 
 /// Sequence numbers that were seen from one incarnation of a sender. Each is accepted once. Late ones are accepted

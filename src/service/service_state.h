@@ -48,8 +48,9 @@ class ServiceState {
   /// True if the service throttles its clients while the applied index is far behind the commit index.
   /// If false, RequestEngine refuses writes in that state (ServiceConfig::max_unapplied_entries).
   [[nodiscard]] virtual bool slows_clients() const { return false; }
-  /// Called on the leader when it appends a command. Returns a value that all replicas use instead of their own
-  /// settings (CommandHeader::decided).
+  /// Called on the leader when it appends a command. Returns a value that is stored in the command
+  /// (CommandHeader::decided). Replicas apply the command with that value instead of their local settings, which may
+  /// differ.
   [[nodiscard]] virtual std::uint64_t decide(std::uint8_t /*kind*/, ByteView /*request*/) const { return 0; }
 
   /// Checks the client's permissions for a membership change, a renewal or a TTL query, against the applied state.

@@ -20,16 +20,16 @@ QUORATE_TRACE_POINTS(
     write_timed_out,          ///< the deadline passed, and the write may still happen; a: the request
     forward_refused,          ///< the leader refused a forwarded write; a: the request, b: the reason
     forwarded_write_void,     ///< the write's term ended without appending it; a: the request, b: that term
-    foreign_write_proposed,   ///< a: the forwarding node; b: its request number
+    foreign_write_proposed,   ///< a forwarded write is proposed; a: the forwarding node; b: its request number
     foreign_write_dropped,    ///< a: the request id
     write_refused_to_origin,  ///< a: the forwarding node, b: the reason
-    round_began,              ///< a: number of reads in the round
-    round_dropped,            ///< a: number of reads in the round
-    round_without_response,   ///< a: number of reads in the round
+    round_began,              ///< a ReadIndex round began; a: number of reads in it
+    round_dropped,            ///< the core dropped a ReadIndex round; a: number of reads in it
+    round_without_response,   ///< a ReadIndex round timed out; a: number of reads in it
     read_timed_out,           ///< a: the request
     batch_sent,               ///< a: number of items, b: size in bytes
     batch_not_sent,           ///< a: number of items that the link did not accept
-    greeted,                  ///< a: the node that is sent a hello because its incarnation is unknown
+    greeted,                  ///< a hello was sent to learn a node's incarnation; a: that node
     greeting_received,        ///< a: the sender
     message_repeated,         ///< the message is ignored; a: the sender, b: the sequence number
     expiry_begins,            ///< this node leads now; a: number of leases or sessions
@@ -51,7 +51,7 @@ QUORATE_TRACE_POINTS(
     unknown_applied,                   ///< a write with an unknown outcome took effect; a: the request
     renewal_waits,                     ///< a: id of the lease, which has expired and is being revoked
     expiry_failed,                     ///< a revoke failed and will be retried; a: the lease or session id
-    question_after_term,               ///< this node no longer leads, or leads in a later term; a: the request
+    question_after_term,               ///< leadership changed during a renewal or TTL query; a: the request
     message_to_earlier_incarnation,    ///< a: the sender
     message_from_earlier_incarnation,  ///< a: the sender
     message_malformed,                 ///< a: the sender

@@ -237,7 +237,7 @@ void Writes::on_forwarded(NodeId from, Incarnation incarnation, const Item& item
   }
   if (!context_.knows_command(item.detail, item.bytes, context_.replica->version())) {
     refuse(from, incarnation, item,
-           Refusal::busy);  // the sender is newer, and waits for a leader that knows the command
+           Refusal::busy);  // the sender runs a newer version; it retries until a leader knows the command
     return;
   }
   const group::CommandHeader header{.kind = item.detail,

@@ -58,7 +58,8 @@ class Writes {
   void on_not_sent(Request& request, const Item& item);
 
  private:
-  /// Another node's write that was proposed here. It is kept until it can no longer be refused.
+  /// A write that another node forwarded and this node proposed. It is remembered for a while, so that the origin can
+  /// be sent a refusal if the core drops the proposal.
   struct ForwardedWrite {
     RequestId request_id;
     NodeId origin;

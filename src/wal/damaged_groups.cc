@@ -29,7 +29,7 @@ std::vector<RecoveredGroup> LogDamage::recovered_groups(const LogTable& index) c
     group.state_lost = !whole.state;
     group.log_lost |= !whole.log;
     if (group.log_lost) {
-      group.is_removed = false;  // a lost frame may have created the group again
+      group.is_removed = false;  // the group may have been recreated in the unreadable part of the log
       group.lost_end = latest_of(group);
       group.entries.clear();
       group.unreadable.clear();

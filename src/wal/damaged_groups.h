@@ -26,7 +26,8 @@ class LogDamage {
     first_segment_ = notes_.empty() ? segment : std::min(first_segment_, segment);
     notes_.push_back(std::move(what));
   }
-  /// Records that frames of unknown groups were lost. `next_serial`: the serial of the next readable frame.
+  /// Records that frames were lost, and that it is not known which groups they belonged to. `next_serial`: the serial
+  /// number of the next readable frame.
   void on_lost(std::uint64_t next_serial) { serial_after_loss_ = next_serial; }
 
   [[nodiscard]] const std::vector<std::string>& notes() const { return notes_; }

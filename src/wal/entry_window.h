@@ -3,7 +3,7 @@
 //
 // Invariants:
 // 1. Lookups by index take constant time. An empty window allocates nothing, so idle groups are cheap.
-// 2. A slot without a serial is a hole.
+// 2. A slot whose `serial` is 0 is a hole: the log has no entry at that index.
 // 3. The first and the last slot are never holes.
 // 4. A slot never moves in memory, because a busy group has hundreds of thousands of slots.
 // Owned by the log's table (log_table.h).
@@ -33,8 +33,8 @@ struct EntrySlot {
 
 class EntryWindow {
  public:
-  /// Maximum gap between entries; no protocol leaves a larger one. Smaller gaps occur during recovery: entries that
-  /// were moved to a newer segment are read long before or after their neighbors.
+  /// The maximum gap between the indexes of neighboring entries; no protocol leaves a larger one. Recovery creates
+  /// temporary gaps, because entries that were moved to a newer segment are read long before or after their neighbors.
   static constexpr std::uint64_t kLargestGap = 1ULL << 22;
 
   [[nodiscard]] bool empty() const { return slots_ == nullptr; }

@@ -132,7 +132,7 @@ struct LogStats {
   std::uint64_t rewritten_bytes = 0;
 };
 
-/// Receives confirmations on the loop.
+/// Is notified, on the loop, when log writes become durable or the log fails.
 class LogEvents {
  public:
   virtual ~LogEvents() = default;
@@ -161,7 +161,7 @@ class Log {
   virtual void append(GroupId group, WriteSeq write_seq, std::vector<LogOp>&& ops) = 0;
 
   /// Closes the batch that contains frame number `frame` (see added_frames()), so that later frames go into another
-  /// write. An uncertain tail that contains a later frame therefore cannot contain this one.
+  /// write. If recovery finds that later write damaged (an uncertain tail), this frame is not affected.
   virtual void end_batch_of(std::uint64_t frame) = 0;
 
   /// The group's most recently written state blob, durable or not; empty if there is none.

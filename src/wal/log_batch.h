@@ -59,7 +59,8 @@ class LogBatch {
   // Valid only after place():
   [[nodiscard]] std::span<const ByteView> parts() const { return parts_; }
   [[nodiscard]] std::uint64_t start() const { return start_; }
-  /// Where the next batch begins: directly after the end frame. It overwrites the terminator.
+  /// Where the next batch begins: directly after this batch's end frame, overwriting the zero bytes that terminate the
+  /// log.
   [[nodiscard]] std::uint64_t end_offset() const { return start_ + size_; }
   [[nodiscard]] const EndFrame& end() const { return end_; }
   [[nodiscard]] FrameKind end_kind() const { return end_kind_; }

@@ -16,7 +16,8 @@ namespace {
 constexpr ByteView kMagic = "quorlog\n";
 constexpr std::uint8_t kUncertainTail = 1;
 constexpr std::size_t kChecksumAt = 12;  // the offset of the checksum in each copy of the header
-constexpr char kAddedOperation = 8;      // an operation code that wraps later versions' operations as added fields
+// The operation code reserved for operations that later versions add; their content is encoded as added fields.
+constexpr char kAddedOperation = 8;
 
 std::string encode_copy(const SegmentHeader& header) {
   codec::Writer out;

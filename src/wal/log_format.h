@@ -34,7 +34,7 @@ struct SegmentHeader {
   std::uint64_t first_live = 0;       ///< earlier segments were obsolete when this header was written
   std::uint64_t capacity = 0;         ///< size of the file when it was created; a shorter file is damaged
   std::uint64_t previous_cut_at = 0;  ///< if not 0, recovery truncated the previous segment at this offset
-  bool uncertain_tail = false;        ///< the part truncated at `previous_cut_at` may have been confirmed
+  bool uncertain_tail = false;        ///< the bytes cut off at `previous_cut_at` may have been reported as durable
   friend bool operator==(const SegmentHeader&, const SegmentHeader&) = default;
 };
 
@@ -51,7 +51,7 @@ struct SegmentIdentity {
 };
 
 enum class FrameKind : std::uint8_t {
-  group = 1,        ///< one Persist of a group
+  group = 1,        ///< the changes of one group, from one consensus::Persist effect
   batch_end = 2,    ///< the last frame of a write
   segment_end = 3,  ///< the last frame of a write; the log continues in the next segment
 };
@@ -85,11 +85,11 @@ struct EndFrame {
   bool uncertain_tail = false;   ///< an earlier recovery found an uncertain tail that is not resolved yet
 };
 
-/// Appends an unsealed head and the description of an end frame.
+/// Appends an end frame to `out`: a zeroed placeholder for its head, which is filled in later, and its description.
 void append_end_frame(std::string& out, FrameKind kind, const EndFrame& end);
 
-/// Appends the description (not the head) of a group's frame, and the payload checksums of its puts to `checksums`. The
-/// payloads follow the description in the order of the puts.
+/// Appends to `out` the description of a group's frame: the part between the frame's head and its payloads. Appends the
+/// payload checksum of each put to `checksums`. The payloads must follow in the order of the puts.
 void append_group_meta(std::string& out, GroupId group, WriteSeq write_seq, const std::vector<LogOp>& ops,
                        std::vector<std::uint32_t>& checksums);
 
@@ -110,8 +110,9 @@ struct Frame {
   EndFrame end;
 };
 
-/// Decodes a frame whose head is valid. Returns nullopt if the description is invalid, or the payloads do not match the
-/// frame's size. It also fails for an unknown critical field, which it stores in `unknown`.
+/// Decodes a frame whose head is valid. Returns nullopt if the frame's description (the metadata after the head) is
+/// invalid, or the payloads do not match the frame's size. It also fails for an unknown critical field, which it stores
+/// in `unknown`.
 [[nodiscard]] std::optional<Frame> decode_frame(ByteView frame, codec::UnknownField* unknown = nullptr);
 
 }  // namespace quorate::wal

@@ -243,8 +243,8 @@ Status LogRecovery::sort_in(SegmentFile segment) {
   return choose_one(place->second, std::move(segment));
 }
 
-/// Two files claim to be the same segment. That is harmless if one of them was only prepared: a later start may have
-/// prepared another file for the same segment. The chosen file is left in `kept`.
+/// Two files claim to be the same segment. That is harmless if one of them is only preallocated and has no frames: a
+/// later start may have preallocated another file for the same segment. The chosen file is left in `kept`.
 Status LogRecovery::choose_one(SegmentFile& kept, SegmentFile other) {
   const SegmentIdentity identity{log_id_, other.header.sequence};
   const Result<std::string> kept_bytes = read_whole(kept);
@@ -290,7 +290,8 @@ Status LogRecovery::create(env::Entropy& entropy) {
   return {};
 }
 
-/// Selects the segments to replay: the newest run without a gap, starting at the first that the headers mark as live.
+/// Selects the segments to replay: the consecutively numbered ones that end with the newest segment, except those that
+/// a header's `first_live` marks as obsolete.
 Status LogRecovery::choose_segments() {
   for (const auto& [sequence, segment] : by_sequence_) {
     first_live_ = std::max(first_live_, segment.header.first_live);
@@ -482,7 +483,9 @@ Status LogRecovery::start_after_cut(std::uint64_t cut_at) {
                   .uncertain_tail = uncertain_};
   next->end = kSegmentHeaderBytes;
   QUORATE_TRY(segments_.write_header_blocking(*next));
-  kept_from_ = first_live_;  // the new header lets recovery detect damage to all earlier batches
+  // Older segments need not be kept any longer. With the new header, a later recovery detects damage to the last batch,
+  // and does not fall back to the state before it.
+  kept_from_ = first_live_;
   liveness_.open_segment(tail_ + 1);
   segments_.adopt_live(std::move(*next));
   return {};

@@ -24,9 +24,12 @@ namespace quorate::wal {
 
 /// The state of the log's tail after recovery, from which appending continues.
 struct LogTail {
-  std::uint64_t first_live = 1;     ///< the oldest segment that is needed, according to the last batch
-  std::uint64_t kept_from = 1;      ///< the oldest segment that is needed even if the last batch is damaged later
-  bool uncertain = false;           ///< the log has an uncertain tail that is not resolved yet
+  std::uint64_t first_live = 1;  ///< the oldest segment that is needed, according to the last batch
+  /// The oldest segment to keep on disk. It may precede `first_live`, because a later recovery could find the last
+  /// batch damaged and would then need older segments.
+  std::uint64_t kept_from = 1;
+  /// The log's last writes are damaged, and may have been acknowledged; not resolved yet.
+  bool uncertain = false;
   std::uint64_t first_damaged = 0;  ///< the oldest damaged segment; 0: none
 };
 

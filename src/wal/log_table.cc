@@ -112,9 +112,9 @@ void LogTable::set_base(Group& group, const LogOp& op, std::uint64_t serial) {
   set_record(group.base, op.blob, kBaseOverhead, serial);
 }
 
-/// Entries that are very far apart are never needed together, so the lower ones are dropped. Recovery encounters such
-/// entries in two cases: a lost frame emptied the log between them, or the older entry was moved and a later frame
-/// discards it.
+/// If a huge index gap separates the new entry from the existing ones, the side with the lower indexes is obsolete and
+/// is dropped. Recovery sees such a gap in two cases: the frame that emptied the log in between was lost, or an old
+/// entry was copied to a newer segment and only a later frame discards it.
 void LogTable::put(GroupId id, Group& group, LogEntry& entry, std::uint64_t serial, std::uint32_t checksum) {
   if (group.entries.is_far_above(entry.id.index)) {
     group.left_out = std::max(group.left_out, group.entries.end().previous());
@@ -337,8 +337,8 @@ LogTable::CheckPlan LogTable::plan_check(std::pair<GroupId, LogIndex> last_check
       if (slot == nullptr || slot->damaged || slot->size == 0 || slot->serial > durable) {
         continue;
       }
-      // Skip an entry whose segment is gone. This happens if a lost frame discarded the entry and a later frame
-      // released the segment.
+      // Skip an entry whose segment is gone. The entry had been discarded and its segment released, but the frame that
+      // recorded the discard was lost, so this table still lists the entry.
       if (liveness_.segment_of(slot->serial) == 0) {
         continue;
       }
@@ -374,8 +374,9 @@ std::optional<RewritePlan> LogTable::plan_rewrite(std::pair<GroupId, LogIndex> f
   return std::nullopt;
 }
 
-/// The group's first plan contains all its records except entries and cells. A crash between two plans is harmless: the
-/// old segment stays until all its records are rewritten.
+/// Plans the rewrite of a group's live records, which may take several plans. Only entries and cells are spread over
+/// them; all other records are in the first plan. A crash between two plans is harmless: the old segment stays until
+/// all its records are rewritten.
 RewritePlan LogTable::plan_group(GroupId id, const Group& group, LogIndex from, std::uint64_t serial,
                                  std::uint64_t max_bytes) {
   using Kind = LogOp::Kind;

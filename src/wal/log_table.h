@@ -4,7 +4,7 @@
 // Invariants:
 // 1. Applying all frames of the log in order gives this table.
 // 2. Payloads in memory take at most cache_bytes, plus those that are not durable yet or were just fetched.
-// 3. Liveness counts each record once, in the frame that wrote it last.
+// 3. Each live record is counted once (segment_liveness.h), for the frame that wrote it last.
 // Owned by the log, on its loop.
 
 #include <cstddef>
@@ -30,7 +30,7 @@ struct FetchPlan {
   struct Item {
     LogIndex index;
     std::uint64_t serial = 0;
-    std::uint32_t offset = 0;  ///< counted from the beginning of the range
+    std::uint32_t offset = 0;  ///< the payload's position, relative to FetchPlan::offset
     std::uint32_t size = 0;
     std::uint32_t checksum = 0;
   };
@@ -94,7 +94,7 @@ class LogTable {
 
   /// The parts of a group that were completely rewritten since a given frame, and so depend on no earlier frame.
   struct Rewritten {
-    /// The state was rewritten, and so was the cell with the empty key, where the runtime records losses.
+    /// True if both the group's state and its record of lost data (the cell with the empty key) were rewritten.
     bool state = false;
     bool log = false;  ///< the group's log was reset; appending alone does not replace lost entries
   };
@@ -116,7 +116,9 @@ class LogTable {
     Generation generation;
     bool is_removed = false;  ///< the group was removed; only its `generation` is kept, in the `base` record
     EntryWindow entries;
-    LogIndex left_out;  ///< the highest index dropped from `entries` for being too far from the rest; usually none
+    /// The highest index that was omitted from `entries` because a very large gap separated it from the other indexes;
+    /// usually none.
+    LogIndex left_out;
     std::map<std::string, Record, std::less<>> cells;
   };
   struct Cached {

@@ -11,7 +11,8 @@ namespace {
 constexpr std::string_view kPrefix = "segment-";
 constexpr std::size_t kDigits = 6;
 constexpr std::uint64_t kZeroChunk = 256U << 10;
-constexpr std::uint64_t kLargestSpare = 2;  // a larger spare, in multiples of the segment size, is deleted
+/// A released segment file is kept for reuse only if it is at most this many times the configured segment size.
+constexpr std::uint64_t kLargestSpare = 2;
 
 }  // namespace
 
@@ -107,7 +108,7 @@ void SegmentFiles::prepare(std::uint64_t first_live, bool needed) {
 
 /// True if an old segment will probably become free in time to be the next one. A log of steady size frees its oldest
 /// segment soon after it begins a new one. Waiting for that segment saves creating a file and filling it with zeros. A
-/// log with more segments is growing, so it must prepare its next file immediately.
+/// log with more than `rewrite_from_segments` segments is growing, so it must prepare its next file immediately.
 bool SegmentFiles::expects_spare() const {
   constexpr std::size_t kMinSegments = 3;
   const SegmentFile& active = *live_.back();

@@ -19,8 +19,8 @@ constexpr std::uint64_t kFewRecords = 8;
 /// The oldest segment's live records are also moved if their size is at most 1/24 of the log's wasted space. So the log
 /// wastes at most 24 segments.
 constexpr std::uint64_t kMaxWasted = 24;
-/// Live records that fill at most 1/256 of a segment, such as the vote of an idle group, are moved when the log has one
-/// segment fewer than LogOptions::rewrite_from_segments.
+/// A segment whose live records fill at most 1/256 of it, such as the vote of an idle group, is emptied early: when the
+/// log is still one segment short of LogOptions::rewrite_from_segments.
 constexpr std::uint64_t kVeryFewRecords = 256;
 /// Records are moved in frames of at most 1/4 of a batch, so that other writes do not wait long.
 constexpr std::uint64_t kMovesPerBatch = 4;
@@ -63,7 +63,8 @@ Status WriteAheadLog::recover(env::FileSystem& files, env::Entropy& entropy, con
   stats_.live_records = liveness_.live_records();
   stats_.groups_with_entries = index_.groups_with_entries();
   if (recovery.frames != 0) {
-    marked_ = false;  // the recovered frames are durable now; write a mark to record that
+    // Write a mark (an empty batch) later, which proves to the next recovery that the recovered frames were durable.
+    marked_ = false;
     note_activity();
   }
   return {};
@@ -86,7 +87,8 @@ void WriteAheadLog::append(GroupId group, WriteSeq write_seq, std::vector<LogOp>
   Generation generation = index_.generation_of(group);
   for (LogOp& op : ops) {
     if (op.kind == LogOp::Kind::discard_below && op.generation.is_none()) {
-      op.generation = generation;  // the base record repeats the generation, so the last reset's frame may be deleted
+      // Record the current generation again, so that the frame of the last reset_to is no longer needed.
+      op.generation = generation;
     } else if (op.kind == LogOp::Kind::discard_below || op.kind == LogOp::Kind::reset_to ||
                op.kind == LogOp::Kind::restore_base) {
       generation = op.generation;
@@ -228,7 +230,8 @@ void WriteAheadLog::on_written(std::uint64_t, Status status) {
     durable_serial_ = batch->last_serial();
     index_.evict(durable_serial_);
   }
-  // A batch without frames is a mark: it only records what is durable. So it does not need another mark.
+  // A "mark" is a batch without frames, written only to prove that the previous batch is durable. A mark does not need
+  // such a proof itself, unless `uncertain_` has changed.
   marked_ = !batch->has_frames() && batch->end().uncertain_tail == uncertain_;
   if (batch->end_kind() == FrameKind::segment_end) {
     segments_.activate_next();
@@ -283,11 +286,12 @@ void WriteAheadLog::on_report_failure(std::uint64_t) {
 
 void WriteAheadLog::on_segments_changed(std::uint64_t, Status status) {
   if (!status.has_value() && waiting_ && !segments_.header_failed() && kept_from_ < first_live_) {
-    release_segments();  // release them early, rather than stop because the disk is full
+    release_segments();  // the disk is full: recycle obsolete segments earlier than usual instead of stopping
     segments_.prepare(kept_from_, true);
     return;
   }
-  // A full disk is not fatal while the active segment has space: another segment may become free in time.
+  // Failing to prepare the next segment, as on a full disk, is not fatal while the active segment has space: an old
+  // segment may become reusable before that space runs out.
   if (!status.has_value() && (waiting_ || segments_.header_failed())) {
     fail_log(status.error());
   } else if (status.has_value() && waiting_) {
@@ -305,8 +309,9 @@ void WriteAheadLog::note_activity() {
   }
 }
 
-/// Writes a mark once the log has been idle long enough. If there was activity since the timer was armed, the timer is
-/// just re-armed for the remaining time, so individual writes need not reset it.
+/// Writes a mark (an empty batch that proves the previous batch durable) once the log has been idle long enough. If
+/// there was activity since the timer was armed, the timer is just re-armed for the remaining time, so individual
+/// writes need not reset it.
 void WriteAheadLog::on_quiet(std::uint64_t) {
   if (failure_.has_value() || marked_ || writing_ != nullptr || !queue_.empty()) {
     return;  // if a write is pending, its completion arms the timer again
@@ -325,7 +330,9 @@ void WriteAheadLog::tail_settled() {
     return;
   }
   uncertain_ = false;
-  marked_ = false;  // force a mark, so that an end frame records the change even if the log is idle
+  // Force a mark (a batch with only an end frame), so that the disk records that the tail is no longer uncertain even
+  // if nothing else is written.
+  marked_ = false;
   note_activity();
 }
 
@@ -361,7 +368,7 @@ void WriteAheadLog::start_fetch(GroupId group, FetchPlan plan, Callback<Status> 
   segment->file->read_async(offset, size, callback);
 }
 
-/// The disk reads continue, but the callers' callbacks are completed without waiting for them.
+/// Completes the group's pending fetches without waiting for their disk reads, which cannot be canceled.
 void WriteAheadLog::end_fetches(GroupId group) {
   std::vector<Callback<Status>> callers;
   for (auto& [token, fetch] : fetches_) {
@@ -394,8 +401,10 @@ void WriteAheadLog::on_fetched(std::uint64_t token, Result<Buffer> bytes) {
     --segment->reads;
   }
   if (fetch.done) {
-    index_.evict(durable_serial_);  // evict first, so that the new payloads are not evicted
-  }  // an internal fetch needs no eviction, because its payloads are moved immediately
+    // Evict before install(), or the payloads just read could be evicted before the caller sees them. A fetch without
+    // a callback skips this, because its payloads are moved immediately.
+    index_.evict(durable_serial_);
+  }
   const Status status = install(fetch, bytes);
   if (fetch.done) {
     fetch.done(status);
@@ -481,8 +490,9 @@ void WriteAheadLog::end_verification(const Status& status) {
 
 // ---- recycling segments -----------------------------------------------------------------------------------
 
-/// When a batch replaces a segment's last records, the segment is released only after one more batch is durable.
-/// Otherwise damage to the last batch would destroy the only copy of old records, and recovery could not detect that.
+/// Releases obsolete segments, one batch later than the batch that made them obsolete. That batch may hold the only
+/// other copy of their records. While it is the last batch of the log, recovery cannot tell damage to it from an
+/// incomplete write, and would silently drop those records.
 void WriteAheadLog::release_segments() {
   kept_from_ = first_live_;
   liveness_.drop_below(kept_from_);
@@ -492,9 +502,9 @@ void WriteAheadLog::release_segments() {
   segments_.prepare(kept_from_);
 }
 
-/// Returns the position in Liveness::segments() of the oldest needed segment, if its records should be moved: the log
-/// has many segments, and that one has only a few live records. The threshold rises with the space that the log wastes,
-/// which bounds the size of the log.
+/// Returns the position in Liveness::segments() of the oldest needed segment if its live records should be rewritten at
+/// the tail, so that it can be dropped. That is the case if the log has many segments and this one has only a few live
+/// bytes. The more space the log wastes, the more bytes count as few, which bounds the size of the log.
 std::optional<std::size_t> WriteAheadLog::oldest_to_empty() const {
   if (pinned_from_ != kNoSegment) {
     return std::nullopt;
@@ -540,7 +550,9 @@ void WriteAheadLog::move_old_records() {
       if (moving_) {
         start_fetch(plan->group, std::move(read), {});
       } else {
-        move_budget_ = 0;  // the payload is damaged; retry with the next segment, in case it is repaired by then
+        // The payload is damaged and cannot be moved. Stop until the log opens its next segment, which renews the
+        // budget. The payload may be repaired by then.
+        move_budget_ = 0;
       }
       return;
     }

@@ -123,13 +123,16 @@ class WriteAheadLog final : public Log {
   std::optional<Error> failure_;  ///< once set, nothing is written or confirmed
   bool waiting_ = false;          ///< writing is blocked until the next segment is ready
   bool uncertain_ = false;
-  std::uint64_t first_live_ = 1;            ///< the oldest segment that is needed, according to the last durable batch
-  std::uint64_t kept_from_ = 1;             ///< the oldest segment that is needed even if the last batch is damaged
+  std::uint64_t first_live_ = 1;  ///< the oldest segment that is needed, according to the last durable batch
+  /// The oldest segment to keep on disk. It includes the segments that recovery would need if it found the last batch
+  /// damaged.
+  std::uint64_t kept_from_ = 1;
   std::uint64_t pinned_from_ = kNoSegment;  ///< the first damaged segment; kept until damage_recorded() is called
   std::uint64_t durable_serial_ = 0;
   std::size_t unsynced_bytes_ = 0;
 
-  bool marked_ = true;  ///< false while the last batch needs a mark: no later batch proves that it is durable
+  /// False while a "mark" is needed: an empty batch that proves to recovery that the batch before it was durable.
+  bool marked_ = true;
   env::Timer quiet_timer_{loop_, Callback<>::to<&WriteAheadLog::on_quiet>(this)};
   Instant last_activity_{};
 

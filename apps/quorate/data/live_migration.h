@@ -15,8 +15,8 @@ struct LiveMigration {
   bool takes_over = false;
 };
 
-// Replicates the old ensemble's tree. Returns after the cutover, once the new member's data directory exists. Like
-// take_over_ensemble(), returns the exit code.
+// Replicates the old ensemble's tree. Returns after the cutover, once the new member's data directory exists. Both
+// functions return the process's exit code.
 [[nodiscard]] int follow_ensemble(const LiveMigration& move, const zookeeper::ImportTarget& target);
 [[nodiscard]] int take_over_ensemble(const LiveMigration& move);
 

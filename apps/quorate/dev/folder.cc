@@ -64,7 +64,8 @@ std::optional<std::vector<NodePlan>> read_mark(const std::string& folder) {
   if (text.starts_with(kMark)) {
     return parse_nodes(text.substr(kMark.size()));
   }
-  std::optional<std::vector<NodePlan>> nodes = parse_nodes(text);  // the previous version wrote no first line
+  // Marker files of the previous version lack the kMark header line.
+  std::optional<std::vector<NodePlan>> nodes = parse_nodes(text);
   return nodes && !nodes->empty() ? nodes : std::nullopt;
 }
 

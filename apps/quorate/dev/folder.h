@@ -90,7 +90,8 @@ class DevFolder {
  private:
   explicit DevFolder(std::string path) : path_(std::move(path)) {}
 
-  /// The names of the listed nodes, or else the default names, which a failed first start may have used.
+  /// The names of the folder's nodes, and at least kMinNodes names. A failed first start may have left files under
+  /// these names without listing the nodes.
   [[nodiscard]] std::vector<std::string> node_names() const;
 
   std::string path_;  ///< absolute

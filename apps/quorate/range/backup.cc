@@ -29,7 +29,7 @@ class ServiceSafePointGuard {
         ttl_(std::clamp<std::chrono::milliseconds>(client.timeout(), kShortestTtl, kLongestTtl)) {}
   ~ServiceSafePointGuard() {
     const ranges::ServiceSafePointCommand release{.name = name_, .at = at_};
-    // Retry at another member.
+    // Try twice: after a failure, the second call goes to another member.
     if (at_ != 0 && !set_service_safe_point(client_, release) && !set_service_safe_point(client_, release)) {
       std::fprintf(stderr, "the service safe point %s was not released; it will expire automatically\n", name_.c_str());
     }
@@ -51,8 +51,9 @@ class ServiceSafePointGuard {
  private:
   static constexpr std::chrono::seconds kShortestTtl{5};
   static constexpr std::chrono::minutes kLongestTtl{10};
-  /// The maximum interval between renewals. Each renewal fetches a timestamp. After a minute without any timestamp
-  /// request, the cluster's time may jump and expire the service safe point.
+  /// The maximum interval between renewals of the backup's service safe point. Each renewal fetches a timestamp. After
+  /// a minute without any timestamp request, the cluster's time may jump forward, which would expire the service safe
+  /// point.
   static constexpr std::chrono::seconds kLongestPause{30};
 
   Status set(ErrorCode if_passed) {

@@ -15,12 +15,12 @@ struct Options {
   std::optional<ranges::KeySpaceKind> key_space;  ///< from the flag or the range id; unset: all
   bool is_hex = false;                            ///< keys in arguments are hexadecimal
   std::uint64_t range = 0;                        ///< the range id for show, merge and move
-  std::string key;                                ///< show --at, list --from, split --prefix
+  std::string key;                                ///< the value of `show --at`, `list --from` or `split --prefix`
   std::uint64_t limit = ~0ULL;                    ///< list --limit
-  std::vector<std::string> keys;                  ///< split
-  std::string file;                               ///< split, backup, restore
-  std::uint32_t count = 0;                        ///< split
-  bool uses_digits = false;                       ///< split
+  std::vector<std::string> keys;                  ///< the KEY arguments of `split`
+  std::string file;                               ///< the file of `split --file`, `backup` or `restore`
+  std::uint32_t count = 0;                        ///< the value of `split --count`
+  bool uses_digits = false;                       ///< set by `split --digits`
   std::string voters;                             ///< `voters`, `from`, `to` and `leader` are for move
   std::string from;
   std::string to;
@@ -29,12 +29,12 @@ struct Options {
   bool removes = false;
   bool undoes = false;
   bool returns_at_once = false;
-  std::vector<std::uint64_t> ranges;  ///< `ranges`, `lost` and `accepts_loss` are for recover
+  std::vector<std::uint64_t> ranges;  ///< `ranges`, `lost` and `accepts_loss` are for the `recover` command
   std::string lost;
   bool accepts_loss = false;
-  std::string released_service_id;  ///< transactions --release
-  bool overwrites = false;          ///< restore
-  bool is_dry_run = false;          ///< restore
+  std::string released_service_id;  ///< the value of `transactions --release`
+  bool overwrites = false;          ///< for `restore`
+  bool is_dry_run = false;          ///< for `restore`
 
   [[nodiscard]] bool is_json() const { return format == "json"; }
 };

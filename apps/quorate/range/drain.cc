@@ -144,7 +144,7 @@ Status drain_node(RangeClient& client, const Options& options) {
   }
   for (const Share& share : *shares) {
     client.use(share.kind);
-    // Replicas may have been moving to the node, so check at least once after the command.
+    // A count of 0 would skip the check. Pass at least 1, because replicas may have arrived since they were counted.
     const Status empty = wait_until_empty(client, id, std::max<std::uint64_t>(share.totals.replicas, 1));
     if (!empty) {
       return fail(empty.error().code,

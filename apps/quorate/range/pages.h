@@ -9,20 +9,20 @@
 
 namespace quorate::range_cli {
 
-// Each page has its range in Reply::ranges, and that range contains the key `from`.
+// Each function reads a page from the range that contains the key `from`, and returns that range in Reply::ranges.
 
-/// Raw: opens a point-in-time view of the range. See ranges::Dump.
+/// For a raw key space: opens a point-in-time view of the range. See ranges::Dump.
 [[nodiscard]] Result<ranges::Reply> read_first_page(RangeClient& client, const std::string& from);
-/// Raw: the page after `last`, whose Reply::view is not 0.
+/// For a raw key space: reads the page after `last`. `last.view` must not be 0.
 [[nodiscard]] Result<ranges::Reply> read_next_page(RangeClient& client, const ranges::Reply& last,
                                                    const std::string& from);
-/// Transactional: reads the page that starts at `from`, at the timestamp `at`. See ranges::PageQuery.
+/// For a transactional key space: reads the page that starts at `from`, at the timestamp `at`. See ranges::PageQuery.
 [[nodiscard]] Result<ranges::Reply> read_page_at(RangeClient& client, ranges::mvcc::Timestamp at,
                                                  const std::string& from);
 
-/// Transactional: a new timestamp, which is also above `floor`.
+/// For a transactional key space: returns a new timestamp, which is also above `floor`.
 [[nodiscard]] Result<ranges::mvcc::Timestamp> take_timestamp(RangeClient& client, ranges::mvcc::Timestamp floor = 0);
-/// Transactional: see ranges::Transactions::set_service_safe_point().
+/// For a transactional key space: see ranges::Transactions::set_service_safe_point().
 [[nodiscard]] Result<ranges::mvcc::Timestamp> set_service_safe_point(RangeClient& client,
                                                                      const ranges::ServiceSafePointCommand& command);
 

@@ -20,7 +20,8 @@ namespace {
 using ranges::TransactionsReport;
 
 struct ClusterReport {
-  TransactionsReport all;  ///< from the member with the latest safe point, plus all members' old locks
+  /// The report of the member with the latest safe point, with the other members' old locks added.
+  TransactionsReport all;
   std::vector<NodeId> silent;
 };
 

@@ -23,7 +23,8 @@ struct KeyList {
 class KeyReader {
  public:
   static constexpr int kPageKeys = 100;
-  static constexpr int kMaxReads = 25;  ///< maximum Range requests per page; each large folder costs one
+  /// Maximum Range requests for one page of a listing. Skipping over a folder with many keys takes an extra request.
+  static constexpr int kMaxReads = 25;
   static constexpr int kMaxVersions = 50;
   static constexpr std::size_t kMaxValueBytes = 16384;  ///< a longer value is truncated
 

@@ -50,8 +50,8 @@ struct CoreConfig {
   /// If true, then under steady load the leader batches the entries for followers that were not part of the last commit
   /// quorum, delaying them by at most `commit_notice_delay`. No effect with `may_quiesce`.
   bool defers_appends = false;
-  /// If true, the leader delays neither commit notifications nor appends for a follower with LocalReaders, or while the
-  /// group is nearly idle. No effect with `may_quiesce`.
+  /// If true, the leader sends commit notifications and appends without the usual delay in two cases: to a follower
+  /// whose clients read locally (LocalReaders), and while the group is nearly idle. No effect with `may_quiesce`.
   bool notifies_readers = false;
   /// If true, an idle group stops its timers and heartbeats, and relies on PeerDown to detect failures. A request at
   /// any replica wakes the group. All members must use the same setting. Only protocols with ids_identify_prefix
@@ -99,8 +99,8 @@ struct PersistedState {
   std::vector<Slot> log;  ///< ascending indexes after `discarded`; gaps only in protocols that allow them
   LogIndex applied;       ///< the last index that the state machine has applied, which is therefore committed
   std::vector<std::pair<Buffer, Buffer>> cells;
-  /// The last frame of the log was complete but damaged, so it may have been acknowledged. The replica's vote and log
-  /// do not count fully until other members have confirmed the log.
+  /// True if the last frame of the log is damaged although it was written completely, so the replica may have lost data
+  /// that it had acknowledged. Until other members have confirmed its log, its vote and log do not count fully.
   bool uncertain_tail = false;
   /// Set if durable parts of the log are damaged. The replica may then lack entries that it has acknowledged.
   Loss loss;
@@ -195,8 +195,9 @@ struct CoreFactory {
   bool supports_weights = false;
   /// Node ids break ties (in ballots), so a run is not symmetric under renaming of nodes. For the model checker.
   bool node_ids_break_ties = false;
-  /// An entry's id identifies the whole log before it, and a leader counts replicas only for entries of its own term.
-  /// All other logs converge to the leader's. Enables the invariant checkers for these properties.
+  /// True if the protocol has these properties: two logs that share an entry id are equal up to that entry; a leader
+  /// commits by counting replicas only for entries of its own term; and all logs converge to the leader's. Enables the
+  /// invariant checkers for them.
   bool ids_identify_prefix = false;
   /// True if a replica uses the latest membership in its log, committed or not. Only in such a protocol can an
   /// uncommitted entry make a replica the only member.

@@ -15,7 +15,7 @@ namespace quorate::consensus {
 
 /// The timers of a core. At most one of each kind is armed.
 enum class TimerKind : std::uint8_t {
-  election,   ///< no message from a leader or majority for too long
+  election,   ///< no leader was heard from for too long, or an election has not finished in time
   heartbeat,  ///< a leader's next heartbeat
   retry,      ///< a proposer's or candidate's back-off has ended, or a probe must be repeated
   notice,     ///< a delayed commit notification must now be sent

@@ -11,8 +11,8 @@
 
 namespace quorate::consensus {
 
-/// The most payload bytes that are deferred. In a larger append the bytes cost more than the sync and the messages that
-/// batching saves.
+/// The maximum number of payload bytes that are held back for a batch. Batching saves syncs and messages, but above
+/// this size their cost is small compared with that of the bytes themselves.
 inline constexpr std::size_t kMaxDeferredBytes = 64U << 10;
 /// Appends are deferred only up to this many uncommitted entries. Above it the disks or CPUs are busy, so batches form
 /// without an added delay.
@@ -46,8 +46,9 @@ void LeaderBasedCore<Self, Point, Leadership>::replicate_new(LogIndex first, std
   }
 }
 
-/// Recomputed at each commit. If a spare follower acknowledges its batch before another follower does, the slower of
-/// the two becomes the spare one.
+/// Marks the followers that have not acknowledged the newly committed `index` as spare: the commit did not need them,
+/// so appends to them may be deferred. This is recomputed at each commit, so a spare follower that overtakes another
+/// follower swaps roles with it.
 template <class Self, class Point, class Leadership>
 void LeaderBasedCore<Self, Point, Leadership>::find_spare_followers(LogIndex index) {
   if (config_.defers_appends) {

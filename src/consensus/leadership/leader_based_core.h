@@ -211,7 +211,8 @@ void LeaderBasedCore<Self, Point, Leadership>::handle(const TimerFired& input) {
     case TimerKind::notice:
       if (leader_state_ && !leader_state_->notice_for.is_none()) {
         send_deferred();
-        // The next commits are delayed again, because under steady load another message always carries them.
+        // Clear `notice_for`, so that the next commit notification is delayed too. Under steady load another message
+        // carries the commit index before the timer fires.
         self().send_notices(std::exchange(leader_state_->notice_for, LogIndex()));
       }
       break;

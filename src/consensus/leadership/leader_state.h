@@ -32,7 +32,9 @@ struct LeaderState {
   std::optional<Transfer> transfer;
   /// A commit index whose notification to some follower is being delayed. None while the notice timer is off.
   LogIndex notice_for;
-  std::size_t deferred_bytes = 0;    ///< payload bytes appended since the spare followers were last sent their entries
+  /// Followers that the last commit did not need get their entries in delayed batches (deferred_appends.h). This is the
+  /// number of payload bytes appended since the last such batch.
+  std::size_t deferred_bytes = 0;
   std::uint64_t recent_commits = 0;  ///< increases with each commit, and is halved with each regular heartbeat
 
   void hash_into(Hasher& hasher, WriteSeq durable) const {

@@ -8,12 +8,12 @@
 
 namespace quorate::consensus {
 
-/// A group counts as nearly idle while LeaderState::recent_commits is at most this value. Delays would save little in
-/// such a group.
+/// A group counts as nearly idle while LeaderState::recent_commits is at most this value. Delaying entries or commit
+/// notifications would save little in such a group.
 inline constexpr std::uint64_t kMaxCommitsWhenQuiet = 8;
 
-/// Reports the first local reader to the leader at once, in an unsolicited heartbeat response. The response carries
-/// round 0, so it cannot confirm any read.
+/// When clients begin to read locally on a follower, the follower tells the leader at once, in an unsolicited heartbeat
+/// response. The response carries round 0, so it cannot confirm any read.
 template <class Self, class Point, class Leadership>
 void LeaderBasedCore<Self, Point, Leadership>::handle(const LocalReaders& input) {
   has_readers_ = input.any;
@@ -31,7 +31,8 @@ void LeaderBasedCore<Self, Point, Leadership>::note_readers(Follower& follower, 
   }
 }
 
-/// `recent_commits` is capped, so that the group counts as nearly idle again three heartbeats after any load ends.
+/// Counts a commit in `recent_commits`. The count decays with each heartbeat, and is capped so that the group is
+/// considered nearly idle three heartbeats after its load ends, however high the load was.
 template <class Self, class Point, class Leadership>
 void LeaderBasedCore<Self, Point, Leadership>::count_commit() {
   if (config_.notifies_readers) {
@@ -39,7 +40,8 @@ void LeaderBasedCore<Self, Point, Leadership>::count_commit() {
   }
 }
 
-/// A nearly idle group uses no delays, because any follower may get its first reader before the next message is sent.
+/// True if a client could notice a delayed commit notification to `follower`. In a nearly idle group this holds for
+/// every follower, because one may get its first local reader before the leader sends the next message.
 template <class Self, class Point, class Leadership>
 bool LeaderBasedCore<Self, Point, Leadership>::is_delay_visible(const Follower& follower) const {
   return config_.notifies_readers && !config_.may_quiesce &&

@@ -93,8 +93,8 @@ void LeaderBasedCore<Self, Point, Leadership>::serve(const ReadQueue::Read& read
 
 // ---- the follower's side --------------------------------------------------------------------------------
 
-/// A response serves every forwarded read up to its number, because all of those reads began before the leader chose
-/// the read index.
+/// Handles the leader's response to a forwarded read. It serves all forwarded reads numbered up to `message.number`,
+/// because all of those reads began before the leader chose the read index.
 template <class Self, class Point, class Leadership>
 template <class Response>
 void LeaderBasedCore<Self, Point, Leadership>::handle_read_response(NodeId from, const Response& message) {

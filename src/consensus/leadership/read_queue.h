@@ -5,8 +5,9 @@
 //
 // Invariants: 1. a read's index is taken when its round begins, never before the read arrived.
 //             2. reads that arrive during a round share the next one.
-//             3. a response serves every earlier read of the same incarnation.
-// Values inside a core; they emit nothing.
+//             3. the leader's response to a forwarded read also serves all reads that the same incarnation forwarded
+//                earlier.
+// Both queues are members of a core, and emit no effects.
 
 #include <cstdint>
 #include <optional>
@@ -59,7 +60,8 @@ class ForwardedReads {
   /// Adds a read, and returns the sequence number to put in the request to the leader.
   [[nodiscard]] std::uint64_t add(RequestId request_id);
   [[nodiscard]] std::uint64_t last_number() const { return last_number_; }
-  /// Removes and returns the reads that a response with `number` serves.
+  /// Removes and returns the reads with sequence numbers up to `number`. The leader's response to request `number`
+  /// serves them all.
   [[nodiscard]] std::vector<RequestId> take_up_to(std::uint64_t number);
   [[nodiscard]] std::vector<RequestId> take_all() { return take_up_to(last_number_); }
   /// Must be called at regular intervals. Returns true if the oldest read was already waiting at the previous call,

@@ -196,8 +196,8 @@ void MultiPaxosCore::put(const Entry& entry) {
 
 /// Resolves the uncertainty about a damaged log tail (P-06). The tail may have held promises or acceptances that others
 /// rely on. At its restart, this node raised its promised ballot above all of those. So the current leader ran phase 1
-/// later, and did not rely on this replica. Everything that earlier leaders proposed lies before the leader's first own
-/// slot. Once that slot is committed here, nothing is missing.
+/// later, and did not rely on this replica. Everything that earlier leaders proposed lies before `own_from`, the first
+/// slot of the current leader's own proposals. Once that slot is committed here, nothing is missing.
 void MultiPaxosCore::settle_tail(LogIndex own_from) {
   if (is_uncertain() && !own_from.is_none() && commit_ >= own_from) {
     trust_own_log();

@@ -23,7 +23,8 @@ namespace quorate::multipaxos {
 struct AcceptorState {
   Term promised;
   NodeId proposer;  ///< the promise was made to this node; none: the ballot is known, but not promised to anyone
-  std::vector<TermRuns::Run> votes;  ///< slots whose value was accepted again in a later ballot than its term
+  /// The slots whose value was accepted again in a ballot above the term of its log entry, each with that ballot.
+  std::vector<TermRuns::Run> votes;
   friend bool operator==(const AcceptorState&, const AcceptorState&) = default;
 };
 

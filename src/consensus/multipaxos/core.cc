@@ -219,7 +219,9 @@ bool MultiPaxosCore::admit(NodeId from, const Message& message) {
       trace(TracePoint::unexpected_proposer, from.value(), Ballot::of(ballot).round);
       return false;
     }
-    return true;  // the handlers of these messages check the ballot: a request alone must not depose a live leader
+    // Do not adopt a higher ballot here, because a mere request must not depose a live leader. The handlers of these
+    // two messages check the ballot themselves.
+    return true;
   }
   if (std::holds_alternative<Accept>(message) || std::holds_alternative<Decide>(message) ||
       std::holds_alternative<Heartbeat>(message) || std::holds_alternative<CampaignNow>(message)) {
@@ -240,8 +242,8 @@ bool MultiPaxosCore::admit(NodeId from, const Message& message) {
   return true;
 }
 
-/// The leader of an old ballot must be notified of the new ballot, even if no other node proposes. Otherwise a node
-/// that has promised a higher ballot could never follow that leader again.
+/// An Accept or a Heartbeat with an outdated ballot gets a refusal that names the promised ballot. The sender may still
+/// be the only leader, and unless it learns of the higher ballot, this node could never follow it again.
 bool MultiPaxosCore::admit_from_leader(NodeId from, const Message& message) {
   const Term ballot = std::visit([](const auto& one) { return one.ballot; }, message);
   if (Ballot::of(ballot).member != number_of(from)) {

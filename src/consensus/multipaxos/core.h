@@ -210,7 +210,7 @@ class MultiPaxosCore final : public consensus::LeaderBasedCore<MultiPaxosCore, T
 
   // ---- durable state; the latest writes may still be in flight (see output_ and log_write_seq_)
   AcceptorState state_;                        ///< `state_.votes` stays empty; the votes are kept in log_
-  SlotLog log_;                                ///< the accepted slots; committed memberships are in memberships_
+  SlotLog log_;                                ///< the slots that this replica has accepted
   std::map<LogIndex, PendingChange> changes_;  ///< accepted membership changes after commit_
   LogIndex durable_decided_;                   ///< the decided index that this replica has persisted
   LogIndex written_decided_;
@@ -218,7 +218,7 @@ class MultiPaxosCore final : public consensus::LeaderBasedCore<MultiPaxosCore, T
 
   // ---- volatile
   LogIndex chosen_;
-  LogIndex watermark_;    ///< the decided index reported by the leader of the promised ballot
+  LogIndex watermark_;    ///< the decided index, as reported by the leader whose ballot this replica has promised
   LogIndex idle_at_;      ///< the value of chosen_ at the last regular heartbeat; detects an idle group
   consensus::Loss loss_;  ///< data lost to disk damage (from PersistedState::loss)
   std::optional<Learning> learning_;

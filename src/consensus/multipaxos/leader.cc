@@ -201,10 +201,10 @@ LogIndex MultiPaxosCore::decided_for(const Follower& follower) const {
   return target_membership().is_voter(follower.node()) ? chosen_ : commit_;
 }
 
-/// A follower responds to its clients only after it has applied their entries. So if a follower has a waiting client or
-/// local readers, and no Accept carries the decided index, the leader sends the index at once. Otherwise the leader
-/// waits for up to `commit_notice_delay`, because another message may carry the index. Indexes up to `due` have already
-/// been delayed that long.
+/// Tells the followers the decided index, unless an Accept carries it. A follower with a waiting client or local
+/// readers gets it at once, because it can respond only after applying the entries. For other followers the leader
+/// waits up to `commit_notice_delay`, in case another message carries the index. For indexes up to `due`, that delay is
+/// over.
 void MultiPaxosCore::send_notices(LogIndex due) {
   if (!leader_state_) {
     return;

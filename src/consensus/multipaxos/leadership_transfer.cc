@@ -43,7 +43,8 @@ void MultiPaxosCore::step_down_if_removed() {
   }
 }
 
-/// The leader accepts no proposals during a transfer, so the target can catch up.
+/// Tells the transfer's target to campaign once it has caught up. It can catch up because the leader accepts no
+/// proposals during a transfer.
 void MultiPaxosCore::try_transfer() {
   if (!leader_state_ || !leader_state_->transfer || leader_state_->transfer->notified) {
     return;

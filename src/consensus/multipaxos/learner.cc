@@ -213,7 +213,9 @@ void MultiPaxosCore::on(NodeId from, const Learned& message, Entries entries) {
     }
   }
   chosen_ = last;
-  write_decided();  // in the same write as the values, whose accepted ballots are not recorded
+  // Learned values are stored without the ballot in which they were accepted, so the same write must mark them as
+  // decided.
+  write_decided();
   log_write_seq_ = output_.issued();
   advance_commit();
   learn_watermark(watermark_);
@@ -223,8 +225,8 @@ void MultiPaxosCore::on(NodeId from, const Learned& message, Entries entries) {
   check_phase_1();
 }
 
-/// A slot and the term of its first proposal identify a value. So if this node's value has that term, it is the decided
-/// value.
+/// Marks slots as decided without receiving their values. Within a slot, a value is identified by the term in which it
+/// was first proposed. So if this node's value has `message.term`, it is the decided value.
 void MultiPaxosCore::on(NodeId from, const Confirmed& message) {
   LogIndex last = chosen_;
   while (last < message.last && log_.term_at(last.next()) == message.term) {

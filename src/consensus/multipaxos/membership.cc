@@ -55,8 +55,8 @@ ReconfigureRefusal MultiPaxosCore::why_not_reconfigure(const Membership& target)
   return ReconfigureRefusal::none;
 }
 
-/// True if the quorums of the two phases share a voter (P-12). It is enough to check each membership separately. Only
-/// the slot of a change has two memberships, and a phase-2 quorum of each membership must accept that slot.
+/// True if every phase-1 quorum intersects every phase-2 quorum (P-12). Quorums of different memberships need not be
+/// compared: only the slot of a membership change involves two, and a phase-2 quorum of each must accept that slot.
 bool MultiPaxosCore::quorums_fit(const Membership& membership) const {
   return config_.quorum_sizes.fit(membership.voters.size()) || QUORATE_INJECTED_BUG(quorums_do_not_intersect);
 }

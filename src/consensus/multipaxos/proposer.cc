@@ -122,7 +122,8 @@ void MultiPaxosCore::on(NodeId from, const PromisedRun& message, Entries entries
   }
   if (const auto other = std::ranges::find_if(entries, [&](const Entry& one) { return one.id.term != message.term; });
       other != entries.end()) {
-    // The entry was replaced while the message was queued, so the sender has promised a higher ballot since.
+    // The sender overwrote an attached entry while this message waited in its queue. It must have promised a higher
+    // ballot by then, so this message is stale.
     trace(TracePoint::stale_message_ignored, from.value(), Ballot::of(message.ballot).round);
     return;
   }

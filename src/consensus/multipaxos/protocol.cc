@@ -55,7 +55,7 @@ bool ignores(const consensus::CoreStatus& replica, ByteView message) {
         constexpr bool is_promise = is_one_of<One, Promise, PromisedRun>;
         constexpr bool is_acceptance = is_one_of<One, Accepted>;
         constexpr bool is_for_leader = is_one_of<One, HeartbeatResponse, DecideAck>;
-        // Accept is not listed, because an old Accept gets the response Refused.
+        // Accept is not listed, because an Accept with an old ballot is not ignored: the replica responds with Refused.
         constexpr bool is_for_follower = is_one_of<One, Decide, CampaignNow>;
         if (one.ballot < replica.term) {
           return is_promise || (is_acceptance && !QUORATE_INJECTED_BUG(ack_of_older_ballot_counted)) || is_for_leader ||

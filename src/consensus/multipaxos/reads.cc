@@ -15,10 +15,10 @@ bool MultiPaxosCore::has_committed_in_term() const {
          QUORATE_INJECTED_BUG(read_before_own_slot);
 }
 
-/// A phase-2 quorum confirms a round. Every phase-1 quorum includes one of its voters, and that voter had promised no
-/// higher ballot. So there was no newer leader. Once a membership change is chosen, enough of the new voters must
-/// respond too. The new voters may learn of the change before this leader does, and elect another leader
-/// (testdata/reads_during_change.txt).
+/// A heartbeat round confirms this node's leadership once a phase-2 quorum has responded: none of those voters had
+/// promised a higher ballot, and any newer leader would have needed a promise from one of them. Once a membership
+/// change is chosen, enough of the new voters must respond too, because they may learn of the change before this leader
+/// does, and elect another leader (testdata/reads_during_change.txt).
 void MultiPaxosCore::confirm_round() {
   const auto round_of = [this](NodeId node) {
     if (node == config_.self) {

@@ -2,9 +2,10 @@
 // An acceptor's record of its slots, without payloads: the term in which each value was first proposed, and the ballot
 // in which it was accepted last.
 //
-// Invariants: 1. a slot's accepted ballot is the term of its value, or the ballot of its vote if that is higher.
-//             2. a slot has a vote only if its value was accepted again, in a later ballot than the one that first
-//                proposed it. Votes are few, and are removed once the slot is durably known to be decided.
+// Invariants: 1. the two are stored separately only if the value was accepted again, in a later ballot than the one
+//                that first proposed it. That later ballot is called the slot's vote. Votes are few, and are removed
+//                once the slot is durably known to be decided.
+//             2. a slot's accepted ballot is the term of its value, or its vote if that is higher.
 // Owned by the core. The log contains every slot that was written, durable or not.
 
 #include <optional>

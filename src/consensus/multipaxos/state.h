@@ -1,7 +1,7 @@
 #pragma once
 // The parts of a replica's volatile state that exist only in one role. A crash loses all of it, by design.
 //
-// Values inside MultiPaxosCore. Each comment names the file that changes the value.
+// These value types are members of MultiPaxosCore. A file name in a comment says which file changes the value.
 
 #include <cstdint>
 #include <map>

@@ -79,7 +79,7 @@ QUORATE_TRACE_POINTS(TracePoint,
                      snapshot_adopted,         ///< a: the snapshot's index, b: last slot of the log
                      // reads
                      read_round_started,    ///< a: number of the heartbeat round, b: read index
-                     read_waits_for_own,    ///< the leader's first own slot is not committed yet;
+                     read_waits_for_own,    ///< the leader has not committed a slot of its own ballot yet;
                                             ///< a: ballot round (L-02)
                      read_waits_for_round,  ///< a: number of the heartbeat round in progress
                      read_forwarded,        ///< a: the leader, b: number of the read request
@@ -95,7 +95,8 @@ QUORATE_TRACE_POINTS(TracePoint,
                      // change, a runtime that tries to discard uncommitted entries, or a rare race.
                      ahead_limit_reached,            ///< the leader's window is full (P-07);
                                                      ///< a: last slot, b: commit index
-                     slots_kept_behind_snapshot,     ///< a: slot of the snapshot, b: last slot of the log (P-10)
+                     slots_kept_behind_snapshot,     ///< the slots after an installed snapshot are kept (P-10);
+                                                     ///< a: slot of the snapshot, b: last slot of the log
                      late_snapshot_outcome_ignored,  ///< a: the receiver of the snapshot
                      snapshot_outrun_by_log,         ///< the log caught up first;
                                                      ///< a: the snapshot's index, b: commit index
@@ -103,28 +104,29 @@ QUORATE_TRACE_POINTS(TracePoint,
                      critical_field_unknown,         ///< a: the sender, which runs a later version, b: field number
                      unexpected_proposer,            ///< a: the node, b: the round, which belongs to another node
                      uncertain_tail_settled,         ///< the log is trusted again; a: commit index
-                     promise_given_conditionally,    ///< a: the requester, b: round (P-06)
+                     promise_given_conditionally,    ///< this node promises, but may have lost its log tail; a: the
+                                                     ///< requester, b: round (P-06)
                      damaged_promises_nothing,       ///< this node lost data and makes no promise;
                                                      ///< a: the requester, b: round
                      damaged_waits_for_leader,       ///< a damaged replica declines to run phase 1; a: round
-                     elected_unanimously,            ///< phase 1 was won only with conditional promises; a: round
+                     elected_unanimously,            ///< phase 1 needed all voters because of disk damage; a: round
                      too_many_reads,                 ///< a: number of waiting reads
                      stale_read_response,            ///< a: the sender, b: number of the read request
                      membership_from_snapshot,       ///< a: slot of the snapshot that changed the membership
                      reconfiguration_refused,        ///< a: the reason, as a ReconfigureRefusal
                      change_accepted,                ///< a: slot of the accepted membership change
                      change_replaced,                ///< a: slot in which another value replaced a membership change
-                     change_waits_for_acks,          ///< a: slot of a chosen change that too few voters have recorded
-                     change_found,                   ///< phase 1 found a membership change and will run again;
-                                                     ///< a: its slot
-                     proposals_wait_for_change,      ///< on the leader; a: number of proposals, b: slot of the change
-                     prepared_again,                 ///< a: round; the membership changed during phase 1
-                     member_left,                    ///< on the leader;
-                                                     ///< a: the removed member, which gets no more messages
-                     removed_leader_retires,         ///< a removed leader starts to transfer leadership; a: round
-                     own_disk_hangs,                 ///< on the leader; a: sequence number of the stalled write (R-29)
-                     discard_refused,                ///< a: the slot up to which the runtime wanted to discard
-                     transfer_refused                ///< a: the target; too few voters are reachable to elect a leader
+                     change_waits_for_acks,  ///< too few voters have recorded a chosen membership change; a: its slot
+                     change_found,           ///< phase 1 found a membership change and will run again;
+                                             ///< a: its slot
+                     proposals_wait_for_change,  ///< on the leader; a: number of proposals, b: slot of the change
+                     prepared_again,             ///< a: round; the membership changed during phase 1
+                     member_left,                ///< on the leader;
+                                                 ///< a: the removed member, which gets no more messages
+                     removed_leader_retires,     ///< a removed leader starts to transfer leadership; a: round
+                     own_disk_hangs,             ///< on the leader; a: sequence number of the stalled write (R-29)
+                     discard_refused,            ///< a: the slot up to which the runtime wanted to discard
+                     transfer_refused            ///< a: the target; too few voters are reachable to elect a leader
 )
 
 inline constexpr TracePoint kFirstRareTracePoint = TracePoint::ahead_limit_reached;

@@ -103,8 +103,8 @@ struct Learned {
   LogIndex last;
   LogIndex until;
 };
-/// A response to LearnRequest without entries: the requester's values with `term` in the slots `first` to `last` are
-/// the decided ones.
+/// Responds to a LearnRequest without sending entries. It confirms that the values that the requester already holds
+/// with `term` in the slots `first` to `last` are the decided ones.
 struct Confirmed {
   Term ballot;
   LogIndex first;

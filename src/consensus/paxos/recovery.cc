@@ -51,8 +51,8 @@ void PaxosCore::repeat_recovery_requests() {
     return;
   }
   if (recovery_->refused_for >= recovery_->ballot.round) {
-    // A refused recovery restarts only here, after a delay. Otherwise two recovering nodes would keep raising the
-    // ballot.
+    // Restart a refused recovery here, on the timer, rather than as soon as the refusal arrives. Otherwise two
+    // recovering nodes would keep outbidding each other's ballots.
     begin_recovery(recovery_->refused_for);
     return;
   }

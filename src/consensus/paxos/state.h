@@ -1,8 +1,8 @@
 #pragma once
-// The parts of a replica's state. Cells are durable once written. A crash loses attempts and recovery progress, by
-// design: a ballot is never used twice.
+// The parts of a replica's state. Cells are durable once written. Attempts and recovery progress are lost in a crash.
+// That is safe, because a ballot is never used twice.
 //
-// Values inside PaxosCore. Each comment names the file that changes the value.
+// These value types are members of PaxosCore. A file name in a comment says which file changes the value.
 
 #include <cstdint>
 #include <map>
@@ -73,7 +73,7 @@ struct RecoveryProgress {
     Buffer value;
   };
   Ballot ballot;
-  std::uint64_t refused_for = 0;  ///< the highest round that another node had already promised
+  std::uint64_t refused_for = 0;  ///< the highest promised round that a node reported when it refused this recovery
   std::map<NodeId, NodeProgress> reported;
   ByCell<AcceptedValue> found;  ///< accepted values that are not known to be decided
 };

@@ -56,7 +56,7 @@ QUORATE_TRACE_POINTS(
     recovery_refused,             ///< a: the requester, b: round
     recovery_refusal_heard,       ///< a: the sender, b: round
     survey_served,                ///< a RecoveryResponse is sent; a: the requester, b: number of cells
-    survey_served_conditionally,  ///< the same, with an uncertain tail; a: the requester, b: number of cells
+    survey_served_conditionally,  ///< like survey_served (same a, b), but this node's log tail may be lost
     recovery_ignored,             ///< a: the sender; this node has lost its state too
     recovery_page,                ///< a RecoveryResponse arrived; a: the sender, b: number of cells
     state_recovered,              ///< a: round

@@ -8,7 +8,7 @@
 
 namespace quorate::quorum {
 
-/// Returns none if there is no such voter. `voters` and `weights` must be sorted.
+/// Returns a voter that forms a quorum alone, or none. `voters` and `weights` must be sorted.
 [[nodiscard]] inline NodeId find_sole_quorum(std::span<const NodeId> voters, std::span<const VoterWeight> weights) {
   const auto decides_alone = [&](NodeId voter) {
     const auto vote_of = [voter](NodeId node) { return node == voter ? Vote::granted : Vote::rejected; };

@@ -60,7 +60,8 @@ void RaftCore::on(NodeId from, const PreVoteRequest& message) {
 /// equal logs, the one with the higher id continues.
 void RaftCore::yield_to(NodeId from, const PreVoteRequest& message) {
   if (role_ == Role::follower && leader_contact_ == LeaderContact::silent) {
-    // Only once, so that a candidate that cannot win does not delay this node forever.
+    // Postpone this node's campaign only once (the state changes from `silent` to `none`), so that a candidate that
+    // cannot win does not delay it forever.
     reset_election_timer(LeaderContact::none);
   } else if (role_ == Role::pre_candidate && (message.last != log_.last() || from > config_.self)) {
     become_follower(NodeId(), RoleCause::would_not_be_elected);

@@ -43,7 +43,8 @@ struct VoteRequest {
 struct VoteResponse {
   Term term;
   bool granted = false;
-  bool conditional = false;  ///< the responder may have lost its log tail, so its vote counts only if all voters grant
+  /// The responder may have lost its log tail, so its vote counts only if all voters vote for the candidate.
+  bool conditional = false;
 };
 
 /// AppendEntries (Raft paper, figure 2), handled in ../replicated_log/append_entries.h. The attached entries follow

@@ -31,8 +31,8 @@ void ReplicatedLogCore<Types>::replicate_to(Progress& follower, bool even_empty)
 template <class Types>
 void ReplicatedLogCore<Types>::send_append(Progress& follower) {
   if (follower.next() <= log_.discarded().index) {
-    // The entries to be probed were discarded in the meantime, because the follower had acknowledged them earlier.
-    // Probe from the first index of the log, the lowest that can still be sent.
+    // The entry at next() is no longer in the log: it was discarded because the follower had acknowledged it earlier.
+    // Probe from the first index of the log instead, the lowest that can still be sent.
     follower.probe_from(log_.discarded().index.next());
   }
   const LogIndex previous = follower.next().previous();
@@ -75,7 +75,8 @@ void ReplicatedLogCore<Types>::on(NodeId from, const AppendAccepted& message) {
   }
   if (QUORATE_INJECTED_BUG(early_ack_refused) && follower->match().is_none() &&
       log_.term_at(message.match.previous()) == hard_.term) {
-    // The bug ZOOKEEPER-4685: acknowledgements are ignored until the term's first entry is acknowledged separately.
+    // This injected bug reproduces ZOOKEEPER-4685: acknowledgements are ignored until the term's first entry is
+    // acknowledged separately.
     return;
   }
   if (follower->mode() == Progress::Mode::snapshot && message.match >= log_.discarded().index) {

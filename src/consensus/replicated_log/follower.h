@@ -97,8 +97,8 @@ template <class Types>
 void ReplicatedLogCore<Types>::finish_repair() {
   trace(Point::damage_repaired, log_.last_index().value());
   if (!repair_.may_vote()) {
-    // The earlier incarnation may have voted in this term. A vote that affected the result was for the current leader,
-    // so record that vote.
+    // This node may have voted in this term before it lost its data, and must not vote twice. If that vote affected the
+    // election, it was for the current leader, so record a vote for that leader.
     hard_.vote = leader_;
     write_state();
   }

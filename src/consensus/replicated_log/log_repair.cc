@@ -7,8 +7,8 @@ namespace quorate::consensus {
 
 LogRepair::LogRepair(const Loss& loss) : loss_(QUORATE_INJECTED_BUG(damaged_replica_counts) ? Loss() : loss) {}
 
-/// Sends a read request only to learn the receiver's term, and retries on a timer. Responses to an earlier incarnation
-/// are ignored (L-03).
+/// Asks other voters for their current terms, and retries on a timer. It uses a ReadRequest for this, because responses
+/// to one that an earlier incarnation sent are recognized and ignored (L-03).
 void LogRepair::request_terms(const StepContext& replica) const {
   if (may_vote()) {
     return;

@@ -9,8 +9,9 @@
 namespace quorate::consensus {
 namespace {
 
-/// A replica that another member has woken trusts its connected leader for this many election timeouts. The waking
-/// member has usually just restarted, and the leader's node may have to respond for thousands of groups.
+/// When another member wakes a quiesced follower, the follower assumes for this many election timeouts that its
+/// connected leader is alive. The leader may be slow to respond: the waking member has usually just restarted, and may
+/// have woken thousands of groups on the leader's node at once.
 constexpr Duration::rep kTimeoutsOfTrust = 3;
 
 /// Returns the leader's progress record for `node`. Null if the replica is not the leader, or `node` is not its
@@ -28,8 +29,8 @@ bool is_caught_up(const StepContext& replica, const Progress& follower) {
          follower.match() == replica.log.last_index() && !follower.is_in_repair();
 }
 
-/// True if the follower is connected, and cannot quiesce yet. The leader does not wait for a disconnected follower,
-/// because PeerUp will announce its return. So a group can quiesce while a member is down.
+/// True if the leader must wait for this follower before quiescing: it is connected but not caught up. A disconnected
+/// follower is not waited for, because PeerUp will announce its return. So a group can quiesce while a member is down.
 bool is_awaited(const StepContext& replica, const Progress& follower) {
   return replica.links.is_up(follower.node()) && !is_caught_up(replica, follower) &&
          !QUORATE_INJECTED_BUG(quiesces_without_member);
@@ -44,7 +45,8 @@ bool awaits_follower(const StepContext& replica) {
 void quiesce_followers(const StepContext& replica) {
   const LogIndex before =
       std::exchange(replica.min_match, std::max(replica.min_match, replica.leader_state->lowest_match()));
-  // When the last member has caught up, the quiesced followers must be notified, so that they can discard their logs.
+  // When the slowest member has caught up, send Quiesce again even to quiesced followers: the new min_match lets them
+  // discard their logs.
   const bool all_have_all = replica.min_match == replica.commit && before < replica.min_match;
   for (Progress& follower : replica.leader_state->followers) {
     if (is_caught_up(replica, follower) && (follower.quiesced_at != replica.commit || all_have_all)) {
@@ -80,7 +82,7 @@ bool Quiescence::end_step(const StepContext& replica) {
     return false;
   }
   if (!is_quiesced_) {
-    // A leader without followers has no heartbeat timer.
+    // A leader without followers has no heartbeat timer that could quiesce it later, so it quiesces here if it is idle.
     is_quiesced_ = replica.leader_state->followers.empty() && is_idle(replica);
     return false;
   }
@@ -139,7 +141,8 @@ void Quiescence::on_idle_heartbeat_timer(const StepContext& replica, const Heart
   set_pause(replica, awaits_follower(replica) ? std::clamp<std::uint64_t>(2 * pause_, 1, longest) : 0);
 }
 
-/// A lagging follower that responds is awake, so the leader must send it a heartbeat before its election timer expires.
+/// Shortens the pause between heartbeats when a lagging follower responds. That follower is not quiesced, so it needs a
+/// heartbeat before its election timer expires.
 void Quiescence::after_message(const StepContext& replica, NodeId from) {
   const std::uint64_t in_time = std::max<std::uint64_t>(heartbeats_per_election_timeout(replica.config) / 2, 1);
   const Progress* follower = pause_ > in_time ? progress_of(replica, from) : nullptr;

@@ -62,7 +62,7 @@ class Quiescence {
   // ---- other roles
   /// Stops the election timer.
   void quiesce_follower(const StepContext& replica);
-  /// Called after the election timer has left the replica without a leader.
+  /// Called when the election timer has expired and the replica knows no leader.
   void on_no_leader(const StepContext& replica);
 
   // ---- leader failure detection. These functions return true if `node` is the leader and is no longer trusted; the

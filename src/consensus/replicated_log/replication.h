@@ -207,11 +207,12 @@ void ReplicatedLogCore<Types>::on(NodeId from, const HeartbeatResponse& message)
     trace(Point::stalled_follower_probed, from.value(), follower->next().value());
     must_probe = true;
   }
-  // If the follower restarted unnoticed, it no longer knows how far its log matches the leader's and cannot advance its
-  // commit index, so it needs a probe.
+  // A follower that restarted without the leader noticing has forgotten how far its log matches the leader's, so it
+  // cannot advance its commit index. A probe tells it again.
   must_probe |= !follower->has_in_flight() && message.verified < follower->match();
   if (message.verified < follower->match() && quiescence_.is_quiesced_with(context(), *follower)) {
-    follower->on_reconnected();  // the follower rejected Quiesce, and must confirm its log before the next one
+    // The follower rejected Quiesce. It must confirm its log again before it is sent another Quiesce.
+    follower->on_reconnected();
   }
   replicate_to(*follower, must_probe);
 }

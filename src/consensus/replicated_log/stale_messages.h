@@ -7,8 +7,9 @@
 
 namespace quorate::consensus {
 
-/// True for responses of an old term, and for responses in a term that this replica can never lead. Requests of an old
-/// term are never stale, because they get a response. `Vote` is the type of the response to a candidate.
+/// True if the message can be ignored: a response or notification from an old term, or a response to a candidate or
+/// leader when this replica cannot be one in this term. Requests from an old term are not ignored, because their sender
+/// must get a response. `Vote` is the type of the response to a candidate.
 template <class Vote, class One>
 [[nodiscard]] bool is_stale(const CoreStatus& replica, const One& message) {
   constexpr bool is_vote = is_one_of<One, Vote>;
@@ -17,7 +18,8 @@ template <class Vote, class One>
   if (message.term < replica.term) {
     return (is_vote && !QUORATE_INJECTED_BUG(stale_vote_counted)) || is_for_leader || is_for_follower;
   }
-  // Only the candidate of a term can lead it, and no node campaigns twice in one term.
+  // A follower or learner can never become the leader of its current term: only a candidate of that term can, and a new
+  // campaign starts a new term.
   const bool cannot_lead = replica.role == Role::follower || replica.role == Role::learner;
   return message.term == replica.term &&
          ((is_vote && replica.role != Role::candidate) || (is_for_leader && cannot_lead));

@@ -18,9 +18,10 @@ namespace quorate::consensus {
 
 /// An election in which this node is the pre-candidate or candidate (election.h).
 struct Campaign {
-  quorum::Tally votes;                ///< all votes
-  quorum::Tally unconditional_votes;  ///< all votes except conditional grants
-  WriteSeq own_vote;                  ///< this node's own vote counts once this write is durable
+  quorum::Tally votes;  ///< all votes
+  /// Like `votes`, without the grants of voters that may have lost the end of their log.
+  quorum::Tally unconditional_votes;
+  WriteSeq own_vote;  ///< this node's own vote counts once this write is durable
   bool by_transfer = false;
 };
 

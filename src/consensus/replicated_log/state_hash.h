@@ -1,7 +1,7 @@
 #pragma once
 // Part of core.h: hashes a replica's state for the model checker, so that replicas that behave alike have equal hashes.
-// Times and pointers are omitted. Writes, rounds, read numbers and request ids are counted from the oldest one still in
-// use.
+// Times and pointers are omitted. The numbers of writes, rounds, reads and requests are hashed relative to the oldest
+// one still in use.
 
 #include "consensus/replicated_log/core.h"
 

@@ -35,7 +35,7 @@ QUORATE_TRACE_POINTS(ReplicatedLogPoint,
                                                 ///< a: number of received entries that it already had (R-10)
                      conflict_truncated,        ///< on a follower;
                                                 ///< a: first truncated index, b: last index before truncating
-                     reject_repairs,            ///< on the leader, after a rejection;
+                     reject_repairs,            ///< the leader backs up after a follower rejected an append;
                                                 ///< a: the follower, b: its new next index
                      late_reject_ignored,       ///< on the leader; a: the follower, b: the rejected index (R-19)
                      late_ack_ignored,          ///< on the leader; a: the follower, b: the acknowledged index (R-07)
@@ -47,7 +47,7 @@ QUORATE_TRACE_POINTS(ReplicatedLogPoint,
                                                 ///< a: the follower, b: its match index before the restart
                      commit_notice_sent,        ///< on the leader; a: commit index
                      commit_notice_delayed,     ///< on the leader; a: commit index, which a later message may carry
-                     append_deferred,           ///< on the leader; a: the spare follower, b: first deferred index
+                     append_deferred,           ///< on the leader; a: the follower, b: first deferred index
                      commit_before_own_write,   ///< on the leader; a: commit index, b: the leader's own durable index
                      older_term_not_committed,  ///< on the leader;
                                                 ///< a: index stored on a majority, b: its term (figure 8)
@@ -96,7 +96,7 @@ QUORATE_TRACE_POINTS(ReplicatedLogPoint,
                      // tries to discard uncommitted entries, entries and a snapshot that reach a follower at the same
                      // time, or quiescence.
                      late_snapshot_outcome_ignored,  ///< a: the receiver of the snapshot
-                     snapshot_outrun_by_log,         ///< the log caught up first;
+                     snapshot_outrun_by_log,         ///< a received snapshot is ignored: the log has its entries;
                                                      ///< a: the snapshot's index, b: commit index
                      malformed_message,              ///< a: the sender, b: size in bytes
                      critical_field_unknown,         ///< a: the sender, which runs a later version, b: field number

@@ -26,7 +26,8 @@ constexpr std::string_view kMagic = "quorate-data";
 constexpr std::size_t kLargestIdentity = 1U << 20;
 constexpr std::uint64_t kVersionWithSizes = 3;  // the first format version that stores quorum sizes
 constexpr std::uint64_t kVersionWithDataDirId = 4;
-// The file in kMarkerFolder. Older versions ignore this name there, but treat most other names as part of a restore.
+// The placeholder file in kMarkerFolder. It has this name because older versions ignore it, whereas they take most
+// other files in that folder for part of a restore.
 constexpr std::string_view kMarkerFile = "restore.log";
 
 std::unexpected<Error> refused(const std::string& what, int number) {
@@ -48,7 +49,7 @@ struct Identity {
   DataOrigin origin;
   std::uint64_t data_dir_id = 0;  ///< 0: the file is from a version that did not store it
   std::uint64_t incarnation = 0;
-  std::uint64_t marked_at = 0;  ///< the incarnation that recorded kMarkerFolder; 0: none
+  std::uint64_t marked_at = 0;  ///< the incarnation that recorded that kMarkerFolder exists; 0: none did
   std::string later_lines{};    ///< lines that a later version added; this version keeps them
   std::string critical_line{};  ///< the first unknown line that is marked critical ("!")
 };
@@ -57,8 +58,8 @@ struct Identity {
 /// treat the learner as a voter.
 std::string line_of_learner(const DataOrigin::Member& member) { return "!learner " + hex(member.node.value()) + "\n"; }
 
-/// Formats the identity file line for a voter weight. The line is marked critical ("!"), because an older program would
-/// ignore the weights and use majorities.
+/// Formats the identity file line for a voter weight. The line is marked critical ("!"), so that an older program
+/// refuses the file instead of ignoring the weights and using majorities.
 std::string line_of_weight(const quorum::VoterWeight& one) {
   return "!weight " + hex(one.node.value()) + " " + hex(one.group) + " " + hex(one.weight) + "\n";
 }
@@ -321,8 +322,9 @@ Result<std::optional<StoredIdentity>> DataDirectory::look(const std::string& pat
   return StoredIdentity{found->who, found->origin, found->data_dir_id};
 }
 
-/// An older version preserves the "+marker" line, but ignores the folder and keeps using its data if the folder is
-/// removed. It also increments the incarnation, which invalidates the line.
+/// The "+marker" line of the identity file counts only if it names the current incarnation. An older version keeps the
+/// line, but ignores kMarkerFolder and may have gone on using the data after that folder was removed. Its start
+/// increments the incarnation, so the line no longer matches.
 bool DataDirectory::has_lost_marker(const std::string& path) {
   const Descriptor directory(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   const Result<std::optional<std::string>> text = read_small(directory.get(), "identity", path);
@@ -457,13 +459,15 @@ Status DataDirectory::check_identity(const DataIdentity& wanted, const DataOrigi
   return {};
 }
 
-/// The folder must be durable before the identity file records it. Otherwise a power loss could look like a removal.
+/// Creates kMarkerFolder and syncs it, before the identity file says that it exists. Otherwise a power loss could drop
+/// the folder, and the next start would conclude that an operator had removed it.
 Status DataDirectory::make_marker() {
   const std::string name(kMarkerFolder);
   if ((::mkdirat(directory_.get(), name.c_str(), 0700) != 0 && errno != EEXIST) || ::fsync(directory_.get()) != 0) {
     return refused("create directory '" + path_ + "/" + name + "'", errno);
   }
-  // Some copy tools drop empty folders. The file is never read, so a failure to create it is ignored.
+  // Put a file in the folder, because some copy tools drop empty folders. The file is never read, so a failure to
+  // create it is ignored.
   const std::string file = name + "/" + std::string(kMarkerFile);
   [[maybe_unused]] const Descriptor created(
       ::openat(directory_.get(), file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));

@@ -69,7 +69,8 @@ struct StoredIdentity {
   std::uint64_t data_dir_id = 0;  ///< see DataDirectory::data_dir_id()
 };
 
-/// etcd's tooling removes this folder to reset a member. Here it is only a marker, and usually empty.
+/// etcd's tooling removes this folder to reset a member. Quorate keeps its data elsewhere, and uses the folder only as
+/// a marker, to detect such a reset.
 inline constexpr std::string_view kMarkerFolder = "member";
 
 /// True if a server keeps its data under this name in the data directory.
@@ -116,8 +117,8 @@ class DataDirectory {
 
   [[nodiscard]] const std::string& path() const { return path_; }
   [[nodiscard]] const DataIdentity& identity() const { return identity_; }
-  /// The cluster id that this member requires of its peers. Members that were not restored from the same backup have
-  /// different ids, even with the same configuration.
+  /// The cluster id that this member requires of its peers. After a restore it also depends on the backup, so that a
+  /// restored member accepts only peers that were restored from the same backup.
   [[nodiscard]] ClusterId cluster() const { return identity_.effective_cluster(); }
   [[nodiscard]] Incarnation incarnation() const { return incarnation_; }
   /// A random number, never 0, generated when the directory was created. It distinguishes two directories of the same

@@ -110,7 +110,7 @@ int write_back(int descriptor, std::uint64_t offset, std::size_t size) {
 
 /// Fills a file with zeros. Waits for writeback after each chunk, so that WAL writes can interleave. Waiting slows the
 /// fill down, so it is skipped while the file may be needed soon: when the WAL grows nearly as fast as the zeros are
-/// written, or does not grow at all. Returns 0 or an errno value.
+/// written, or does not grow at all, as when it is already waiting for this file. Returns 0 or an errno value.
 int write_zeros(int descriptor, std::uint64_t size, const FileStats& stats) {
   const std::string zeros(static_cast<std::size_t>(std::min<std::uint64_t>(kZeroChunk, size)), '\0');
   std::uint64_t logged_before = stats.written_bytes;

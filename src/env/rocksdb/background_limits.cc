@@ -55,8 +55,9 @@ class WriteLimiter final : public rocksdb::RateLimiter {
   const std::function<Backlog()> backlog_;
 };
 
-/// Lets obsolete files accumulate up to kMaxTrashBytes before they are deleted immediately. RocksDB supports only a
-/// ratio for this limit, but in a small store one compaction may replace all files.
+/// RocksDB deletes obsolete files at a limited rate, but immediately once they exceed a ratio of the store's size. In a
+/// small store one compaction may exceed any fixed ratio. So this listener adjusts the ratio to allow at least
+/// kMaxTrashBytes.
 class TrashLimit final : public rocksdb::EventListener {
  public:
   explicit TrashLimit(std::shared_ptr<rocksdb::SstFileManager> files) : files_(std::move(files)) {}

@@ -10,10 +10,10 @@
 namespace quorate::env {
 namespace {
 
-/// The maximum number of erased or overwritten records that the loop skips to find the next record.
+/// A read on the event loop skips at most this many erased or overwritten records while it looks for the next live one.
 constexpr std::uint64_t kMaxSkippedOnTheLoop = 1000;
 
-/// Blocks that this thread has missed in the cache, and has not loaded into it.
+/// This thread's block cache misses minus its insertions: the number of data blocks that it needed but did not load.
 thread_local std::uint64_t blocks_not_loaded = 0;
 
 /// An iterator's status should report a block that it could not get from the cache or the disk. RocksDB 7.8 can lose
@@ -40,8 +40,8 @@ rocksdb::Status unreadable_block() { return rocksdb::Status::Corruption("a block
 
 rocksdb::ReadOptions cursor_options() {
   rocksdb::ReadOptions out;
-  // Fill the cache even for long scans, because MissCounter relies on it. Blocks that are read only once can evict at
-  // most half of the cache.
+  // Fill the block cache even for long scans, because MissCounter needs that to detect blocks that failed to load. The
+  // cost is limited: blocks that are read only once can evict at most half of the cache.
   out.fill_cache = true;
   out.background_purge_on_iterator_cleanup = true;  // otherwise file deletions could run on the loop
   return out;
@@ -188,8 +188,9 @@ class SelectionCursor final : public RecordCursor {
   mutable SelectionWalk walk_;
 };
 
-/// The iterator pins the view. This cursor takes no snapshot, because releasing one makes RocksDB rewrite all files
-/// that were trivially moved to the last level. In a store that is keyed by revision, that would be nearly all files.
+/// The iterator alone gives this cursor a consistent view, so it takes no RocksDB snapshot. Releasing a snapshot makes
+/// RocksDB rewrite all files that were trivially moved to the last level. In a store that is keyed by revision, that
+/// would be nearly all files.
 class ScanCursor final : public RecordCursor {
  public:
   ScanCursor(rocksdb::DB& db, ByteView from, ByteView to) : from_(from), to_(to) {

@@ -89,7 +89,8 @@ class Watcher final : public rocksdb::EventListener {
   std::atomic<std::uint64_t> file_bytes_{0};
 };
 
-/// Creates the engine's directory durably, because log entries are discarded once the engine has flushed their effects.
+/// Creates the engine's directory and syncs its parent. The directory must survive a crash, because log entries are
+/// discarded once the engine has flushed their effects into it.
 Status make_directory(const std::string& directory) {
   if (::mkdir(directory.c_str(), 0700) != 0 && errno != EEXIST) {
     return fail(ErrorCode::io, "cannot create directory '" + directory + "': " + std::strerror(errno));

@@ -12,7 +12,7 @@ struct Authentication {
   enum class Wait : std::uint8_t {
     none,
     catch_up,      ///< this member has not caught up, so it does not know the users yet
-    linearizable,  ///< a ReadIndex: this member may not know yet whether the token is valid
+    linearizable,  ///< wait for a ReadIndex, because this member may not know yet whether the token is valid
   };
 
   Client client;

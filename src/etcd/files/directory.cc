@@ -156,7 +156,8 @@ Result<EtcdRestore> read_etcd_restore(const std::string& member, const std::stri
   QUORATE_TRY(check_stopped(database));
   const auto has_run = [&member] { return fail(ErrorCode::foreign, "etcd has run on '" + member + "'"); };
   const Result<std::vector<fs::path>> files = log_files(wal_dir, 0);
-  if (files ? files->size() > 1 : files.error().code == ErrorCode::corrupt) {  // a restore writes only the first file
+  // A restore creates only the first WAL file, so any later file shows that etcd has run.
+  if (files ? files->size() > 1 : files.error().code == ErrorCode::corrupt) {
     return has_run();
   }
   const Result<backup::EtcdWal> log = read_log(wal_dir, 0);

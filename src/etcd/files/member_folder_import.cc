@@ -53,8 +53,8 @@ class RestoredFolder {
     }
     const Result<posix::Descriptor> lock = lock_for_moves(data_);
     QUORATE_TRY(lock);
-    // As long as etcd's database has not been moved aside, rebuild the member from it, because the operator may have
-    // replaced the database since an interrupted start.
+    // If etcd's database has not been moved aside yet, convert it now, even if an interrupted start already did so: the
+    // operator may have replaced the database since then.
     if (path_exists(restored_member_of(data_) / "snap")) {
       QUORATE_TRY(build());
     }
@@ -91,7 +91,7 @@ class RestoredFolder {
                                         keep_command());
   }
 
-  /// Removes a staged member that was never started, and its log.
+  /// Deletes the staging folder `folder` and its log. It holds imported data on which no member has run yet.
   void discard(const char* folder) const {
     std::error_code error;
     if (const fs::path log = fs::read_symlink(data_ / folder / "log", error); log.filename() == kNewLogFolder) {
@@ -139,8 +139,9 @@ class RestoredFolder {
         .file = restore->database, .identity = restore->identity, .content_hash = restore->content_hash};
   }
 
-  /// Reads a folder that etcd has run on. Only a cluster's sole member is sure to have every acknowledged write. Also,
-  /// members that imported logs of different lengths would not form a cluster.
+  /// Reads a folder that etcd has run on. Without --force-new-cluster, refuses it if the etcd cluster had other
+  /// members: this member may lack acknowledged writes, and members that imported logs of different lengths would not
+  /// form a cluster.
   [[nodiscard]] Result<RestoreOptions> read_used_source(const fs::path& member, const fs::path& wal) const {
     const Result<EtcdMembership> membership = read_etcd_membership(member, wal);
     QUORATE_TRY(membership);
@@ -154,7 +155,8 @@ class RestoredFolder {
           " with other members, whose logs may have newer writes. Stop them all. All must import the same data: copy "
           "their directories here, and name them after this one (docs/etcd/moving-from-etcd.md). Run ");
     }
-    // etcd does not see Quorate's data. If it is started here by mistake, it bootstraps an empty cluster.
+    // etcd ignores Quorate's data, so if etcd is started on this directory by mistake, it bootstraps an empty cluster.
+    // Do not let that cluster's data replace Quorate's without asking.
     if (server::is_bootstrapped(data_) && !membership->began_with_restore) {
       return refuse(", next to Quorate's data. To keep Quorate's data, run: " + keep_command() +
                     ". To import etcd's, run ");
@@ -273,7 +275,8 @@ class RestoredFolder {
     std::erase_if(*of_node, [](const std::string& name) { return !posix::is_node_data_name(name); });
     QUORATE_TRY(move_entries(data_ / "member", *of_etcd, data_ / "member" / aside_));
     QUORATE_TRY(move_entries(data_, *of_node, data_ / aside_));
-    if (path_exists(data_ / aside_)) {  // the marker folder lets a member start on the old data later
+    // Add the marker folder, or the data that was set aside could not be started again.
+    if (path_exists(data_ / aside_)) {
       QUORATE_TRY(make_folder_durably(data_ / aside_ / posix::kMarkerFolder));
     }
     QUORATE_TRY(move_entries(wal_, *of_log, wal_ / aside_));
@@ -294,7 +297,7 @@ class RestoredFolder {
       QUORATE_TRY(move_entries(wal_ / kNewLogFolder, *of_log, wal_));
       QUORATE_TRY(server::prepare_wal_directory(data_, wal_, *data_dir_id));
     }
-    // The identity is moved last, so that an older program does not start on incomplete data.
+    // Move the `identity` file last, so that after a crash an older Quorate version does not start on incomplete data.
     std::ranges::stable_partition(*names, [](const std::string& name) { return name != "identity"; });
     QUORATE_TRY(move_entries(folder, *names, data_));
     std::vector<server::Field> fields = {{"from", (data_ / "member").string()}};

@@ -84,7 +84,8 @@ Status set_aside_if_removed(const server::MemberOptions& options, const OtherSer
     aside += "-again";
   }
   QUORATE_TRY(set_log_aside(leaving, data_dir_id, aside));
-  // The marker folder lets a member start on the set-aside data later.
+  // Create a `member` folder in the set-aside data. Without it, a later start on that data would take the missing
+  // folder as another request to start empty.
   QUORATE_TRY(make_folder_durably(leaving / posix::kMarkerFolder));
   QUORATE_TRY(rename_durably(leaving, data / aside));
   log.warn("the folder `member` was removed, so this member starts without data, as etcd would",

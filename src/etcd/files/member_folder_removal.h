@@ -17,8 +17,8 @@
 
 namespace quorate::etcd {
 
-/// Moves the node's data aside if the `member` folder was removed. Must be called before the data directory is opened.
-/// Fails if the directory holds another service's data.
+/// Moves the node's data aside if the `member` folder was deleted, which is how etcd's tools reset a member. Must be
+/// called before the data directory is opened. Fails if the directory holds another service's data.
 [[nodiscard]] Status set_aside_if_removed(const server::MemberOptions& options, const OtherServices& others,
                                           server::EventLog& log);
 

@@ -30,7 +30,7 @@ struct OtherServices {
 /// Describes any data that does not belong to etcd's store. Empty if there is none.
 [[nodiscard]] std::string other_data_in(const std::filesystem::path& data, const OtherServices& others);
 
-/// Locks the directory itself, because a refused start must not leave a `lock` file behind.
+/// Locks the directory itself rather than a `lock` file in it, so that a node that refuses to start creates no file.
 [[nodiscard]] Result<posix::Descriptor> lock_for_moves(const std::filesystem::path& data);
 
 /// True if anything exists at `path`, even a dangling symlink.

@@ -11,12 +11,13 @@
 
 namespace quorate::etcd {
 
-/// Fails if `groups`, the groups with data in the log of `data_dir`, include an extra store. The error explains how to
-/// export the stores.
+/// `groups` are the groups with data in the log of `data_dir`. Fails if one of them is an additional key-value store
+/// from version 0.2. The error explains how to export the stores.
 [[nodiscard]] Status check_single_store(const std::string& data_dir, std::span<const GroupId> groups);
 
-/// The same check before the directory is opened, so that a refused directory stays unchanged. Blocking. It reads the
-/// whole log, so it skips directories that a version after 0.2 has already opened.
+/// Like check_single_store(), but runs before the data directory is opened, so that a refused directory stays
+/// unchanged. Blocking. Because the check must read the whole log, it is skipped if a version newer than 0.2 has
+/// already opened the directory.
 [[nodiscard]] Status check_single_store_before_upgrade(const server::MemberOptions& options);
 
 }  // namespace quorate::etcd

@@ -1,5 +1,5 @@
 #pragma once
-// The base health report of the etcd service.
+// Creates the etcd service's health report with its name, revision and recovery advice. Callers add the rest.
 
 #include <cstdint>
 #include <string>

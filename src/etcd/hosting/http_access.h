@@ -43,9 +43,9 @@ class ZnodeUiAccess final : public rpc::HttpHandler {
   const env::Clock& clock_;
 };
 
-/// Adjusts `place` if the members require client certificates but the web UI's certificate is valid only for servers.
-/// The web UI then queries other members with the peer certificate, and the local member over a unix socket in the data
-/// directory. Returns that socket, on which the member must listen.
+/// Handles the case that the members require client certificates, but the web UI's certificate is valid only for
+/// servers. It then changes `place` so that the web UI uses the peer certificate for other members, and a unix socket
+/// in the data directory for the local member. Returns that socket, on which the member must listen.
 [[nodiscard]] std::optional<server::Url> avoid_server_certificate(const server::ServiceContext& context,
                                                                   server::WebUiContext& place);
 /// Makes the socket accessible only to the process's owner, because connections to it need no certificate.

@@ -1,5 +1,6 @@
 #pragma once
-// etcd's API as a product of the server. It runs on every cluster with a log, and owns the membership.
+// Plugs etcd's API into the server (server/product.h). It runs on every cluster whose consensus protocol has a log, and
+// its consensus group stores the cluster's membership.
 
 #include <memory>
 

@@ -56,8 +56,8 @@ class EtcdService final : public server::HostedService {
   node::Node& node_;
   const EtcdOptions& options_;
   const server::WebUiFactory make_page_;
-  /// The directory that holds the saved key indexes, or null if there is none. It has its own I/O threads, so saving an
-  /// index never delays the WAL.
+  /// File access for the directory of the saved key indexes; null if there is no such directory. This file system has
+  /// its own I/O threads, so saving an index never delays the WAL.
   std::unique_ptr<env::FileSystem> index_files_;
   std::unique_ptr<history::SentMessages> sent_;
   std::unique_ptr<KvService> service_;

@@ -81,8 +81,8 @@ void Authorizer::on_state(Ticket number, const service::Response& waited) {
   finish(number, response);
 }
 
-/// Checks the permissions again, because the records may be newer than the state that allowed the backup. They are
-/// never newer than the current state.
+/// Checks the permissions again: the pinned records may include writes made after the client lost its permission. The
+/// current state is at least as new as the records, so checking against it is enough.
 void Authorizer::on_pinned(Ticket number, group::PinnedRecords records) {
   const auto call = calls_.find(number);
   if (call == calls_.end()) {
@@ -143,7 +143,8 @@ void Authorizer::on_read_index(Ticket number, const service::Response& round) {
 Ticket Authorizer::lease_time_to_live(Buffer request, const Client& client, service::ResponseCallback to) {
   const Ticket number = add({.client = client, .to = to});
   service::ResponseCallback then = service::ResponseCallback::to<&Authorizer::on_lease>(this, number);
-  // A very large key list would block the leader's loop, and would not fit into a peer message.
+  // For a lease with very many keys, ask the leader only for the TTL, and add the keys locally afterwards. The key list
+  // would block the leader's loop, and would not fit into a peer message.
   if (const std::optional<LeaseQuery> query = read_lease_query(request.view());
       query && query->keys && service_.store().is_large_lease(query->id)) {
     request = encode_lease_query({.id = query->id});
@@ -153,8 +154,8 @@ Ticket Authorizer::lease_time_to_live(Buffer request, const Client& client, serv
   return number;
 }
 
-/// Called with the leader's response for a large lease, which has no keys. This member adds the keys, and checks
-/// permissions against the same state that it reads them from.
+/// Called with the leader's LeaseTimeToLive response for a lease with many keys. That response omits the keys. This
+/// member adds them, and checks permissions against the same state that it reads them from.
 void Authorizer::on_large_lease(Ticket number, const service::Response& times) {
   if (times.outcome != service::Outcome::ok) {
     finish(number, times);

@@ -24,9 +24,10 @@ namespace quorate::etcd {
 
 class Authorizer {
  public:
-  /// The responses that a frontend builds from this member's local state.
+  /// The kinds of information that the API serves from this member's local state. Each comment says who may see it,
+  /// and when.
   enum class Subject : std::uint8_t {
-    status,                ///< any user; served once this member has caught up
+    status,                ///< any user may see it, once this member has caught up with the cluster
     members,               ///< any user; served even without a leader
     linearizable_members,  ///< any user; served after a ReadIndex
     maintenance,           ///< root only; served even without a leader
@@ -42,8 +43,8 @@ class Authorizer {
   [[nodiscard]] bool must_wait(Subject subject) const;
 
   // ---- requests; they follow the conventions of KvService
-  // Waits for a recent enough state, then responds with the result of check(). The result is valid only inside the
-  // callback.
+  // Waits until this node's state is recent enough to check permissions, then responds with the result of check(). The
+  // result is valid only inside the callback.
   Ticket authorize(Subject subject, const Client& client, service::ResponseCallback to);
   /// Authorizes a backup. Calls `pinned` with a view of the records if it is allowed, and `refused` otherwise.
   Ticket back_up(const Client& client, Callback<group::PinnedRecords> pinned, service::ResponseCallback refused);
@@ -56,7 +57,7 @@ class Authorizer {
   void abandon(Ticket ticket);
 
  private:
-  /// Tickets of this class have higher numbers than those of the service.
+  /// The Authorizer's own tickets start here, so that they never collide with those of the KvService.
   static constexpr Ticket kFirstTicket = Ticket{1} << 63U;
 
   struct Call {
@@ -66,7 +67,8 @@ class Authorizer {
     Subject subject = Subject::maintenance;
     std::function<Ticket(service::ResponseCallback)> change;  ///< starts the change once it is authorized
     Callback<group::PinnedRecords> pinned;                    ///< set for a backup
-    service::Response lease;                                  ///< the leader's response, held until it is authorized
+    /// The leader's LeaseTimeToLive response, held until the client's permissions have been checked.
+    service::Response lease;
   };
 
   [[nodiscard]] service::Response check_permissions(Subject subject, const Client& client) const;

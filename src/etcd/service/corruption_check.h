@@ -52,7 +52,8 @@ class CorruptionCheck {
   CorruptionCheck(const CorruptionCheck&) = delete;
   CorruptionCheck& operator=(const CorruptionCheck&) = delete;
 
-  /// Compares now, on any member, without raising an alarm. Used for the initial corruption check.
+  /// Compares the members' hashes now, without raising an alarm. This node need not be the leader. Used for the initial
+  /// corruption check.
   void compare_once();
 
  private:

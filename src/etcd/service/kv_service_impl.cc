@@ -306,7 +306,7 @@ service::Outcome KvServiceImpl::check_write(std::uint8_t kind, ByteView request)
   const auth::Caller caller = unpack(kind, request);
   const auto command = static_cast<CommandKind>(kind);
   const std::uint64_t cost = quota_cost(command, request);
-  // There is almost never an alarm, and in that case alarms() does not allocate.
+  // alarms() is cheap enough for every write: it allocates only if there is an alarm, which is rare.
   const service::Outcome outcome = check_alarms(context_.store->alarms(), command, /*may_grow=*/cost > 0);
   return outcome == service::Outcome::ok ? quota_.check(caller, command, request, cost) : outcome;
 }

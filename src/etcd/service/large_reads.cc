@@ -37,7 +37,8 @@ void LargeReads::step(std::uint64_t) {
     reads_.pop_front();
     service::Request* request = context_.requests.find_waiting(read.number);
     if (request == nullptr) {
-      has_worked = read.scan != nullptr;  // freeing the scan's memory counts as this slice's work
+      // The request has ended, so its scan is destroyed. Freeing that memory is enough work for this step.
+      has_worked = read.scan != nullptr;
       continue;
     }
     has_worked = serve(read, *request);

@@ -176,7 +176,8 @@ void Watchers::on_sink_ready(WatchSink& sink) {
   if (stream == streams_.end()) {
     return;
   }
-  // A single slice may fill the sink again, so the serving order decides which watchers make progress.
+  // The first watcher that is served may fill the sink again and starve the others. So watchers that replay history
+  // from before their creation go first every other time.
   const bool are_replays_first = stream->second.are_replays_first = !stream->second.are_replays_first;
   std::vector<std::tuple<bool, std::int64_t, WatcherId>> order;
   for (const WatcherId id : stream->second.watchers) {
@@ -419,7 +420,8 @@ void Watchers::release_slice(Watcher& watcher) {
   }
 }
 
-/// Frees some events of the released slices. Each call frees more than a sync step reads, so the slices cannot pile up.
+/// Incrementally frees the large slices of history that watchers no longer need. Each call frees more events than one
+/// catch-up step reads, so the slices cannot pile up.
 void Watchers::free_events() {
   if (released_.empty()) {
     return;
@@ -457,8 +459,8 @@ bool Watchers::prepare_previous(Watcher& watcher) {
   return false;
 }
 
-/// Removes the watchers of full sinks from the queue. If they stayed queued, a watcher that was just served would
-/// always remain ahead of the watchers that on_sink_ready() queues.
+/// Removes from the queue the watchers whose sink (client stream) is full. This is for fairness: if they stayed queued,
+/// a watcher that was just served would always remain ahead of the watchers that on_sink_ready() queues later.
 void Watchers::unqueue_blocked(std::size_t from) {
   const auto is_blocked = [this](WatcherId id) {
     Watcher* watcher = find(id);
@@ -608,7 +610,8 @@ std::int64_t Watchers::deliver(Watcher& watcher, Slice& slice) {
   if (!out_.empty()) {
     send(watcher, context_.store->revision());
   }
-  out_.clear();  // so that the slice is the last owner of its events, and frees them in steps
+  // Drop these references, so that the Slice is the last owner of its events and can free them incrementally.
+  out_.clear();
   return next;
 }
 

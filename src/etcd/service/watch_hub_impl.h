@@ -147,13 +147,14 @@ class Watchers final : public WatchHub {
   [[nodiscard]] std::shared_ptr<Slice> read_slice(Watcher& watcher);
   /// Reads more of a large revision. False if records are being fetched.
   [[nodiscard]] bool extend_slice(Watcher& watcher);
-  /// Prepares the next events of a large slice for a watcher with prev_kv. Returns true if all were already prepared.
+  /// For a watcher that requested prev_kv: fetches and encodes the previous values of the next events of its large
+  /// slice. Returns true if that was already done for all events.
   [[nodiscard]] bool prepare_previous(Watcher& watcher);
   /// Detaches the watcher's slice. A large slice is freed incrementally.
   void release_slice(Watcher& watcher);
   void free_events();
   void add_page(Slice& slice, store::HistoryPage page);
-  /// Serves the watchers that waited for the end of a large revision.
+  /// Serves the watchers that had to wait until a revision with many changes was fully applied.
   void serve_late();
   /// Delivers the events of the slice that are in memory. Returns the first revision that was not delivered.
   [[nodiscard]] std::int64_t deliver(Watcher& watcher, Slice& slice);
@@ -189,7 +190,8 @@ class Watchers final : public WatchHub {
   std::int64_t serving_order_ = 0;
   /// Large slices that are no longer needed, and are being freed incrementally.
   std::vector<std::shared_ptr<Slice>> released_;
-  /// The last slice of this sync_watchers() call, reused by the next watcher at the same revision.
+  /// The history events that the current sync_watchers() call read last. The next watcher reuses them if it resumes
+  /// from the same revision.
   std::shared_ptr<Slice> last_slice_;
 
   /// Used only for lookups. It is ordered by pointer, which is not deterministic, so it must never be iterated.

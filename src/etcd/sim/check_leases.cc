@@ -9,8 +9,8 @@ namespace {
 
 /// The facts about one lease that can be derived from the clients' operations.
 struct Lease {
-  Instant kept_alive{};      ///< start of the last acknowledged grant or keep-alive
-  Instant last_requested{};  ///< end of the last renewal that may have succeeded; an upper bound for the TTL's start
+  Instant kept_alive{};      ///< when the last acknowledged grant or keep-alive was invoked
+  Instant last_requested{};  ///< when the last renewal that may have succeeded ended; the TTL began no later
   bool granted = false;
   bool revoke_requested = false;  ///< a client requested a revoke whose outcome is success or unknown
   Instant revoke_invoked = Instant::max();

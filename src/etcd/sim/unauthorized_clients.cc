@@ -75,7 +75,8 @@ constexpr ByteView kForbiddenValue = "written after the lock-out";
 constexpr Duration kLongestIntrusionPause = std::chrono::milliseconds(4);
 constexpr Duration kLongestOwnerPause = std::chrono::milliseconds(10);
 
-/// The text used as key and value of a secret that is written while `locked_out` attackers are locked out.
+/// Returns the text that serves as both key and value of a secret. It includes the number of attackers that were locked
+/// out when the secret was written.
 std::string secret_text(std::size_t locked_out) { return "secret from " + std::to_string(locked_out) + " intruders"; }
 
 etcd::Client user_at(const etcd::KvService& service, std::string_view name) {

@@ -40,8 +40,8 @@ class UnauthorizedClients {
   UnauthorizedClients(const UnauthorizedClients&) = delete;
   UnauthorizedClients& operator=(const UnauthorizedClients&) = delete;
 
-  /// Starts the owner and the attackers. The two lock-outs are scheduled at random times within `period`, and happen as
-  /// soon after those times as the cluster allows.
+  /// Starts the attackers and the owner, the client that locks them out. Each of the two attackers is locked out at a
+  /// random time within `period`, or as soon after it as the cluster allows.
   void start(Duration period);
   /// Stops starting new calls.
   void stop() { is_stopped_ = true; }
@@ -87,15 +87,15 @@ class UnauthorizedClients {
   bool is_stopped_ = false;
 
   Step step_{};
-  std::uint32_t owner_waits_at_ = 0;     ///< the node that the owner is waiting for, or 0
-  std::array<Instant, 2> due_{};         ///< when the lock-outs are due
+  std::uint32_t owner_waits_at_ = 0;     ///< the node that has the admin client's pending request, or 0
+  std::array<Instant, 2> due_{};         ///< by attacker: when its access is to be revoked
   std::vector<std::int64_t> lock_outs_;  ///< by attacker: the store's revision when it was locked out
   std::uint64_t secrets_ = 0;
 
   std::map<std::uint64_t, Call> calls_;  ///< pending calls
   std::uint64_t last_call_ = 0;
-  /// For each attacker: its successful call with the highest revision. It is checked later, because the call may
-  /// complete before the owner learns the revision of the lock-out.
+  /// For each attacker: its successful call with the highest revision. It is compared with lock_outs_ later, because
+  /// the call may complete before the revision at which the attacker lost its access is known.
   std::array<std::optional<std::pair<std::int64_t, Call>>, 2> newest_;
   std::uint64_t refusals_ = 0;
 };

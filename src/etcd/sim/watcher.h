@@ -25,7 +25,8 @@ class Watcher : public etcd::WatchSink {
   void revive();
   /// Makes the client read continuously from now on, so that it receives all events.
   void read_on();
-  /// Called at the end of the run. Adds the current record to the history, marked alive if the watch is still active.
+  /// Called at the end of the run. Adds the events that the current watch has received to the history, and notes
+  /// whether that watch is still active.
   void finish();
   void on_process_ended(std::uint32_t node);
 

@@ -133,7 +133,8 @@ Status LoadedState::add_revision(ByteView key, ByteView value) {
     return fail(ErrorCode::corrupt, "a revision's key has " + std::to_string(key.size()) + " bytes");
   }
   if (at.main > meta.revision) {
-    return {};  // skip the record: its large revision was only partly written, and the command will be applied again
+    // Skip the record: it belongs to a large command that was only partly written, and will be applied again.
+    return {};
   }
   const Result<RecordView> view = read_record(value);
   if (!view) {

@@ -55,7 +55,7 @@ class LoadedState {
   /// True if a record exists at the compacted revision. False after a restore with a bumped revision, until the next
   /// compaction.
   bool has_compacted_revision = false;
-  std::optional<IndexHead> saved_index;  ///< the index that this state was built from, if any
+  std::optional<IndexHead> saved_index;  ///< the saved key index that this state was loaded from, if any
   std::uint64_t read_bytes = 0;          ///< total size of the revision records passed to add()
 
  private:

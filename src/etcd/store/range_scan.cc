@@ -92,7 +92,7 @@ bool RangeScan::choose(group::Work& work) {
       items_.push_back({&entry, sort_number(request_.sort_target, info)});
     }
   }
-  // The limit was reached, so cache the remaining count for the next page.
+  // The limit was reached. Cache the number of remaining keys, so that a request for the next page need not recount.
   if (max > 0 && items_.size() == max) {
     count_cache_.add(key_range(items_[max - 2].entry->key(), request_.range_end), revision_,
                      count_ - request_.limit + 1);

@@ -132,8 +132,8 @@ class StoreImpl final : public Store {
   Writes writes_;
   Compactor compactor_;
   IndexSaver saver_;
-  /// Set after starting from a saved index that lists obsolete versions: the store's size without those versions, minus
-  /// Mvcc::added_bytes() at startup. See size_bytes().
+  /// Set only if the saved index that was loaded still lists compacted versions, which inflate Mvcc::size_bytes().
+  /// This value plus Mvcc::added_bytes() is the store's size without those versions. See size_bytes().
   std::optional<std::uint64_t> size_before_additions_;
   HashJob hash_job_;
   Members members_;
@@ -237,8 +237,9 @@ bool StoreImpl::compact_step(std::size_t max_records) {
   hash_job_.step();
   const LogIndex index = task_ ? task_->id.index : applied_;
   const bool has_saved = saver_.end_if_done(index);
-  // A compactor pass may need a newer saved index first. In the step that ends a save, the pass starts regardless.
-  // Otherwise frequent Compact commands could trigger save after save, and nothing would be removed.
+  // The compactor may remove versions only up to the saved index's revision, so a pass waits for a new save if that
+  // index is too old. Right after a save the pass does not wait again: otherwise frequent Compact commands could
+  // trigger save after save, and nothing would be removed.
   const bool pass_needs_save =
       !has_saved && !compactor_.is_in_pass() && mvcc_.compact_revision() > saver_.removable_revision();
   if (saver_.is_due() || pass_needs_save) {
@@ -326,7 +327,8 @@ void StoreImpl::adopt_loaded() {
   saver_.restart(loaded);
   size_before_additions_.reset();
   if (loaded.saved_index && loaded.saved_index->removed < mvcc_.compact_revision()) {
-    size_before_additions_ = mvcc_.size_bytes() - obsolete_bytes_of(mvcc_) - mvcc_.added_bytes();  // may wrap around
+    // May wrap around, which is harmless because size_bytes() adds added_bytes() back.
+    size_before_additions_ = mvcc_.size_bytes() - obsolete_bytes_of(mvcc_) - mvcc_.added_bytes();
   }
   members_.adopt(loaded);
   auth_store_.adopt(loaded);

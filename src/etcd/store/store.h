@@ -97,8 +97,8 @@ class StoreObserver {
   virtual void on_reply(const RequestOrigin& request, Reply reply) = 0;
   /// All changes of one main revision, in sub-revision order. The span is valid only during the call.
   virtual void on_events(std::int64_t revision, std::span<const Event> events) = 0;
-  /// The first changes of a revision that has more than StoreOptions::max_events. The revision is not readable yet.
-  /// on_events() delivers the last changes.
+  /// A revision with more than StoreOptions::max_events changes is reported in parts. This delivers the earlier parts,
+  /// while the revision is not readable yet; on_events() delivers the last part.
   virtual void on_first_events(std::int64_t /*revision*/, std::span<const Event> /*events*/) {}
   virtual void on_lease_granted(const LeaseInfo& lease) = 0;
   virtual void on_lease_revoked(std::int64_t lease) = 0;
@@ -137,11 +137,12 @@ struct SavedIndexOptions {
   Callback<const Error&> on_failed_save{};  ///< optional error callback; it must not call back into the store
 };
 
-/// Settings of one replica. Only min_lease_ttl affects the replicated state, and only for entries written before
-/// version 1.
+/// Settings of one replica. They may differ between replicas, because they do not affect the replicated state. The
+/// exception is min_lease_ttl, for log entries written before cluster version 1.
 struct StoreOptions {
   quorate::Version version = kNewestVersion;  ///< the version that this node runs as
-  std::int64_t min_lease_ttl = 2;             ///< seconds; applies only to entries written before version 1
+  /// In seconds; applies only to log entries that were written before cluster version 1.
+  std::int64_t min_lease_ttl = 2;
   /// Memory for recent records that are kept after being written to the engine.
   std::size_t recent_bytes = 64U << 20;
   std::size_t cache_bytes = 32U << 20;                     ///< cache for records read from the engine
@@ -202,7 +203,8 @@ class Store : public group::StateMachine {
   [[nodiscard]] virtual std::vector<Alarm> alarms() const = 0;
   /// The encoded etcdserverpb.Member that each member published, by member id.
   [[nodiscard]] virtual const std::map<NodeId, Buffer>& members() const = 0;
-  /// The minimum program version that this state requires. In the first group, this is the cluster version.
+  /// The minimum Quorate version that this state requires. For the first group's store, this is the version of the
+  /// whole cluster.
   [[nodiscard]] virtual quorate::Version cluster_version() const = 0;
   /// The members' URLs from membership changes, formatted by consensus::member_urls_text(). A removed member's URLs are
   /// prefixed with a space. An empty text also means that it was removed. Members of the initial cluster may be

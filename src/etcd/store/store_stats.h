@@ -29,7 +29,8 @@ struct StoreStats {
   std::map<std::pair<CommandKind, bool>, Histogram> apply_times;
 };
 
-/// Counts applied commands until their duration is known.
+/// Commands are timed in batches. This class counts the applied commands of a batch until on_time() supplies the
+/// batch's duration.
 class ApplyCounts {
  public:
   void add(CommandKind kind, bool succeeded) {

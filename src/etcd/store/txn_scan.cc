@@ -13,9 +13,9 @@ namespace {
 using wire::RequestOp;
 
 // Protobuf tags: the number and the wire type of a field
-constexpr char kSucceeded = 0x10;      // TxnResponse
-constexpr char kResponses = 0x1A;      // TxnResponse
-constexpr char kHeader = 0x0A;         // every response has its header in this field
+constexpr char kSucceeded = 0x10;      // the protobuf tag of TxnResponse.succeeded
+constexpr char kResponses = 0x1A;      // the protobuf tag of TxnResponse.responses
+constexpr char kHeader = 0x0A;         // the protobuf tag of `header`, the same in every response
 constexpr char kRevision = 0x18;       // ResponseHeader
 constexpr char kRangeResponse = 0x0A;  // ResponseOp
 constexpr char kTxnResponse = 0x22;    // ResponseOp
@@ -27,8 +27,8 @@ void put_size(std::string& to, char tag, std::uint64_t size) {
 
 std::uint64_t with_size(std::uint64_t size) { return 1 + codec::varint_size(size) + size; }
 
-/// Encodes the start of one response in a transaction's list, up to and including its header. `size`: the size of the
-/// fields that follow.
+/// Encodes the start of one element of TxnResponse.responses, up to and including its ResponseHeader. `size` is the
+/// size of the element's remaining fields.
 std::string head_of(char response, std::int64_t revision, std::uint64_t size) {
   std::string header;
   if (revision != 0) {
@@ -128,8 +128,8 @@ group::WorkStatus TxnScan::prepare(group::Work& work, Callback<> ready) {
   return group::WorkStatus::done;
 }
 
-/// Checking a few scans is enough. The store invalidates all range scans together, and an individual scan can fail only
-/// while it is being prepared or read.
+/// Checks only the pin, the first range scan, and the scans being prepared and read. That is enough: the store
+/// invalidates all range scans together, and a scan can fail on its own only while it is being prepared or read.
 bool TxnScan::is_lost() const {
   const auto loses = [this](std::size_t range) { return range < ranges_.size() && ranges_[range]->is_lost(); };
   return (pin_ != nullptr && pin_->is_lost()) || loses(0) || loses(prepared_) || loses(range_);

@@ -21,8 +21,9 @@ class TxnScan final : public IncrementalScan {
  public:
   using BeginScan = std::function<std::shared_ptr<IncrementalScan>(Buffer request)>;
 
-  /// Reads at the view's current revision. `pin` is a scan at the compacted revision, which retains every version that
-  /// the request may read. Once `pin->is_lost()` is true, `index`, `view` and `begin_scan` must no longer be used.
+  /// Reads at the view's current revision. `pin` is an open scan at the compacted revision. It keeps compaction from
+  /// removing any version that the request may read. Once `pin->is_lost()` is true, `index`, `view` and `begin_scan`
+  /// must no longer be used.
   TxnScan(Buffer request, const KeyIndex& index, View& view, std::shared_ptr<IncrementalScan> pin,
           BeginScan begin_scan);
 
@@ -37,8 +38,9 @@ class TxnScan final : public IncrementalScan {
   /// An encoded TxnResponse, with the bodies of its range responses left out.
   struct Message {
     std::string bytes;
-    std::vector<std::size_t> ranges;  ///< for each range, the offset in `bytes` where its fields belong
-    std::uint64_t size = 0;           ///< total size, including the ranges
+    /// For each Range operation, the offset in `bytes` at which its result is to be inserted.
+    std::vector<std::size_t> ranges;
+    std::uint64_t size = 0;  ///< total size, including the ranges
   };
 
   [[nodiscard]] group::WorkStatus compare(group::Work& work, Callback<> ready);
@@ -50,7 +52,8 @@ class TxnScan final : public IncrementalScan {
   const KeyIndex& index_;
   View& view_;
   const std::int64_t revision_;
-  std::shared_ptr<IncrementalScan> pin_;  ///< null once all range scans have started
+  /// Retains the versions that the request may read; null once all range scans have started.
+  std::shared_ptr<IncrementalScan> pin_;
   const BeginScan begin_scan_;
   Comparisons comparisons_;
   bool is_compared_ = false;

@@ -153,9 +153,10 @@ bool touch_nested(const wire::TxnRequest& txn, Touched& out) {
   return true;
 }
 
-/// False if a key is put twice, or put and deleted. The order of the checks is etcd's: deletes of this level, nested
-/// transactions in order, puts of this level. So a nested delete after a nested put passes. A delete with range_end
-/// "\0" never conflicts, because it is treated as the interval up to the key "\0".
+/// False if a key is put twice, or put and deleted. The checks run in etcd's order: first this list's deletes, then its
+/// nested transactions, then its puts. As a result, a put in one nested transaction and a delete in a later one are not
+/// detected as a conflict. A delete with range_end "\0" never conflicts, because it is treated as the interval up to
+/// the key "\0".
 bool touch(wire::TxnFields list, Touched& out) {
   RequestOp op;
   for (wire::TxnFields ops = list; ops.next(op);) {

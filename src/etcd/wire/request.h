@@ -95,8 +95,8 @@ class TxnFields {
  public:
   TxnFields() = default;
   /// Iterates over the transaction's field number `wanted`. If `member` is 0, `source` is the encoded transaction.
-  /// Otherwise `source` is an enclosing message, and the transaction is the protobuf merge of all its fields with the
-  /// number `member`, from `offset` on.
+  /// Otherwise `source` is an enclosing message that holds the transaction in its field number `member`. If that field
+  /// occurs several times from `offset` on, the occurrences are merged, as protobuf requires.
   TxnFields(ByteView source, std::uint32_t member, std::size_t offset, std::uint32_t wanted);
   [[nodiscard]] bool next(CompareRequest& out);
   [[nodiscard]] bool next(RequestOp& out);

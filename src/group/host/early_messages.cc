@@ -4,7 +4,7 @@ namespace quorate::group {
 
 void EarlyMessages::keep(Instant now, NodeId from, GroupId group, ByteView bytes) {
   if (bytes.size() > kMaxBytes / 16) {
-    return;  // one large append must not displace all vote requests
+    return;  // drop it: one large append must not evict all buffered vote requests
   }
   messages_.push_back({.arrived = now, .from = from, .group = group, .bytes = Buffer::copy_of(bytes)});
   bytes_ += bytes.size();

@@ -9,8 +9,8 @@
 namespace quorate::group {
 namespace {
 
-/// The number of parked clients that each flush revisits. While the node is writing, each group's share of the log
-/// limits may shrink, so a parked client may have to discard more.
+/// A replica that cannot discard its log yet is parked: it is no longer polled. Each flush still rechecks this many
+/// parked replicas, because new writes may shrink each group's share of the log size limits and force it to discard.
 constexpr std::size_t kUnparkedPerFlush = 256;
 
 /// The time until the next batch. In the last batch, `entries` log entries changed `records` records. If many entries
@@ -128,7 +128,8 @@ void EngineWriter::write() {
     }
     client->write_progress.waits_write = client->write_progress.written < client->collectable();
     if (client->write_progress.waits_write) {
-      // The client's log is still being synced, or it has more records than one iteration may write.
+      // Try this replica again later: its log is still being synced, or it has more records than one loop iteration may
+      // write.
       to_write_.push_back(client);
     }
   }
@@ -183,7 +184,9 @@ void EngineWriter::start_flush() {
   log_bytes_at_flush_ = log_.stats().bytes_written;
   entries_since_flush_ = 0;
   flush_runs_ = true;
-  if (!anything) {  // nothing to flush; only retry discarding the logs that were kept for a lagging member
+  if (!anything) {
+    // Nothing to flush. Still call on_flushed(), which retries discarding the log entries that were kept for a lagging
+    // member.
     on_flushed(0, Status());
     return;
   }

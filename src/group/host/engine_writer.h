@@ -6,8 +6,8 @@
 // Invariants:
 // 1. A replica's records are written only up to the durable index of its log.
 // 2. Its log is discarded only up to what a completed flush contains.
-// 3. A replica without anything to write, flush or discard costs nothing. Neither does an idle range that keeps entries
-//    for a disconnected member: it is parked.
+// 3. A replica without anything to write, flush or discard costs nothing. An idle range that keeps log entries for a
+//    disconnected member also costs nothing, because the writer stops polling it until unpark().
 // Owned by the host, on the node's loop. The first failure is reported, and ends all work.
 
 #include <cstdint>
@@ -51,16 +51,19 @@ class EngineClient {
     LogIndex written;
     LogIndex flushing;  ///< the value of `written` when the running flush began
     LogIndex durable;
-    std::uint64_t additional_writes = 0;  ///< the value of additional_writes() that the writer has counted
+    std::uint64_t additional_writes = 0;  ///< additional_writes() when the EngineWriter last counted it
     bool waits_write = false;             ///< the client is queued to write records
     bool waits_flush = false;             ///< the client is queued to flush records or to discard its log
     bool may_park = false;
-    std::uint64_t parked_as = 0;  ///< the client's key in EngineWriter::parked_; 0: not parked
+    /// The client's key in EngineWriter::parked_, which holds the clients that are not polled until unpark(); 0: not
+    /// parked.
+    std::uint64_t parked_as = 0;
   } write_progress;
 };
 
 struct EngineWriterConfig {
-  Duration write_interval = std::chrono::milliseconds(10);  ///< extended while many entries change few records
+  /// The interval between writes to the record store. It grows while many entries keep changing the same few records.
+  Duration write_interval = std::chrono::milliseconds(10);
   Duration flush_interval = std::chrono::milliseconds(5000);
   /// Flush early when the log has grown by this much since the last flush.
   std::uint64_t flush_after_log_bytes = 256U << 20;
@@ -76,9 +79,9 @@ class EngineWriter {
   EngineWriter(EngineWriterConfig config, env::Clock& clock, env::Loop& loop, env::RecordStore& records,
                const wal::Log& log, TraceSink& traces, Callback<const Error&> failed);
 
-  /// Registers a client whose records up to `recovered` are in the engine. Call this before any other method for that
-  /// client. With `may_park`, the writer stops polling a client that cannot discard its log yet; the client must call
-  /// unpark() whenever it may be able to discard more.
+  /// Registers a replica (`client`) whose records up to log index `recovered` are in the storage engine. Call this
+  /// before any other method for that replica. With `may_park`, the writer parks (stops polling) a replica that cannot
+  /// discard its log yet; the replica must call unpark() whenever it may be able to discard more.
   void add(EngineClient& client, LogIndex recovered, bool may_park = false);
   /// Forgets the client. Must not be called from a method of that client.
   void remove(EngineClient& client);
@@ -114,8 +117,9 @@ class EngineWriter {
   Callback<const Error&> failed_;
   std::vector<EngineClient*> to_write_;
   std::vector<EngineClient*> to_flush_;
-  std::vector<EngineClient*> round_;               ///< scratch space, reused to avoid allocations
-  std::map<std::uint64_t, EngineClient*> parked_;  ///< in the order of parking
+  std::vector<EngineClient*> round_;  ///< scratch space, reused to avoid allocations
+  /// Clients that are not polled because they cannot discard their log yet, longest waiting first.
+  std::map<std::uint64_t, EngineClient*> parked_;
   std::uint64_t last_parked_ = 0;
   std::vector<Callback<Status>> await_next_flush_;
   std::vector<Callback<Status>> await_this_flush_;

@@ -134,7 +134,9 @@ Result<ReplicaStart> GroupRecovery::recover(const GroupConfig& config, StateMach
   const bool is_half_removed = logged_.half_removed().contains(config.group);
   const bool may_bootstrap = config.bootstrap_membership && !is_half_removed;
   if (is_half_removed && config.may_be_uninitialized) {
-    recovered = &logged_.note_lost(config.group);  // an uninitialized replica would vote, so mark its promises as lost
+    // The replica restarts uninitialized, and would then be allowed to vote. Marking its promises as lost prevents
+    // that.
+    recovered = &logged_.note_lost(config.group);
   }
   const Origin origin{
       .has_bootstrap_records =
@@ -380,8 +382,9 @@ void GroupRecovery::start_added(std::uint64_t number) {
 
 // ---- groups that only the log knows ---------------------------------------------------------------------------
 
-/// If a tombstone is damaged, a lost frame may have added the replica again. Its records may then be the last copy of
-/// the data, so they are kept.
+/// Rewrites the damaged tombstones of removed replicas, and deletes leftover records of the others. With a damaged
+/// tombstone the records are kept: a lost log frame may have added the replica again, and they may be the last copy of
+/// its data.
 Status GroupRecovery::check_tombstones() {
   for (const GroupId group : logged_.retired()) {
     wal::RecoveredGroup& found = *logged_.find(group);
@@ -398,8 +401,8 @@ Status GroupRecovery::check_tombstones() {
   return {};
 }
 
-/// A range may have to be added again at once, so if none of its records are left, its removal is finished without
-/// waiting for a flush.
+/// Resumes the group removals that a restart interrupted. For a range with no records left, the removal ends here,
+/// without waiting for a flush, because this node may need a new replica of that range immediately.
 void GroupRecovery::resume_removals() {
   for (const GroupId group : std::set(logged_.half_removed())) {
     logged_.note_removed(group);
@@ -451,7 +454,8 @@ void GroupRecovery::check_recovered(std::uint64_t) {
   if (groups_.is_stopped() || (!is_tail_open_ && !is_damage_open_ && !any_loss)) {
     return;
   }
-  // An absent group has no replica. So it cannot ask other members where its log ends, or record its losses.
+  // An absent group has data in the log, but no running replica. It cannot ask other members where its log ends, or
+  // record its losses, so the log's tail and damage stay unsettled while there is such a group.
   const bool is_any_absent = !logged_.absent().empty();
   if (is_tail_open_ && !is_any_absent && !any_uncertain) {
     is_tail_open_ = false;

@@ -6,9 +6,9 @@
 //
 // Invariants:
 // 1. A replica that waits for payloads does not start.
-// 2. The first frame of a bootstrapped or uninitialized replica is in an earlier write of the log than its first
-//    promise. So an uncertain tail cannot hold a promise of a group that is unknown to the log, or that has a
-//    tombstone.
+// 2. A bootstrapped or uninitialized replica writes its first frame to the log before it writes any promise (a term or
+//    a vote), in a separate write. So if the log's last write is damaged (an uncertain tail), it cannot have held a
+//    promise of a group that the rest of the log does not mention, or shows only as a tombstone.
 // Owned by the host, on the node's loop.
 
 #include <cstdint>
@@ -45,8 +45,8 @@ class GroupRecovery final : private PayloadRepairOwner {
   /// Like start_all(), for one group that was added later.
   void start_added(std::uint64_t number);
   void cancel_repair(GroupId group);
-  /// Deletes records that a crash has left behind for a group with a tombstone, and records the losses of damaged
-  /// tombstones.
+  /// For each group that has a tombstone in the log: deletes stale records that a crash has left behind. If disk damage
+  /// has hit the tombstone, rewrites it instead, with a note of the data that was lost.
   [[nodiscard]] Status check_tombstones();
   /// Continues the removals that the last incarnation has not finished.
   void resume_removals();
@@ -68,13 +68,14 @@ class GroupRecovery final : private PayloadRepairOwner {
   struct Records {
     LogIndex applied;  ///< the records contain everything up to this index
     Generation generation;
-    Generation highest;           ///< the highest generation of which there may be records
+    Generation highest;           ///< the engine has no records with a higher generation than this
     LogIndex persisted_commit{};  ///< see Replica::persist_commit()
   };
   /// Facts that decide whether a replica may start with a new log.
   struct Origin {
-    bool has_bootstrap_records = false;  ///< the records of GroupConfig::bootstrap_membership exist
-    bool is_fresh = false;               ///< the log has no data for the group, or only its removal or tombstone
+    /// The initial records that a parent group wrote for this group exist (see GroupConfig::bootstrap_membership).
+    bool has_bootstrap_records = false;
+    bool is_fresh = false;  ///< the log has no data for the group, or only its removal or tombstone
   };
   /// A group whose replica starts only after other nodes have sent the payloads that its log lacks.
   struct Repairing {

@@ -61,11 +61,12 @@ struct GroupConfig {
   /// uninitialized replica's state, the log begins as if after a snapshot at index 1, keeping term and vote. If the log
   /// has more, it is used as it is.
   std::optional<consensus::Membership> bootstrap_membership{};
-  /// If true, the caller guarantees that no log frame lost to disk damage belonged to this group.
+  /// If true, the caller guarantees that the group is new here: if disk damage has destroyed frames of the shared log,
+  /// none of them was this group's. Otherwise a group with no data in a damaged log is assumed to have lost its data.
   bool is_new = false;
-  /// Decides what happens if the group's log begins after the applied index of its records. If true, the replica starts
-  /// uninitialized, with Loss::tail. If false, the group is refused. An uninitialized replica has an empty
-  /// core.initial_membership. It votes, never campaigns, and gets a snapshot.
+  /// Decides what happens if entries are missing between the group's stored state and the start of its log. If true,
+  /// the replica starts uninitialized, with Loss::tail. If false, the group is refused. An uninitialized replica has an
+  /// empty core.initial_membership. It votes, never campaigns, and gets a snapshot.
   bool may_be_uninitialized = false;
 };
 
@@ -95,8 +96,9 @@ struct HostConfig {
   /// For this long after a member's link goes down, the log retains up to log_catch_up_bytes for it, so that a member
   /// that merely restarts needs no snapshot.
   Duration away_after = std::chrono::seconds(60);
-  /// True if the records were damaged and moved aside. A replica whose log has discarded entries then starts empty, and
-  /// other members send its state. If false, such a log is refused.
+  /// True if the record store was damaged and has been moved aside. A replica whose log prefix was discarded cannot
+  /// rebuild its state by replay. With this flag it starts empty and gets the state from other members; without it,
+  /// recovery fails.
   bool records_quarantined = false;
   bool force_new_cluster = false;  ///< make this node the only member of its groups; see force_new_cluster.h
   Duration scrub_interval{};       ///< interval at which log and records are scrubbed; 0: never

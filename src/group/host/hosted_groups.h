@@ -20,7 +20,7 @@ namespace quorate::group {
 
 class HostedGroups {
  public:
-  /// `replica` is set if the group has a log, else `cells`. Both point to `runtime`.
+  /// `runtime` owns the group's replica. `replica` points to it if the group has a log; otherwise `cells` does.
   struct Hosted {
     ReplicaImpl* replica = nullptr;
     CellReplicaImpl* cells = nullptr;

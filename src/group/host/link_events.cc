@@ -14,8 +14,8 @@ void LinkEvents::add(NodeId node, Incarnation incarnation, bool is_up) {
   if (behind_.empty() || is_slicing_) {
     return;
   }
-  // Each node continues at a random group, so the followers of a failed leader rarely start the same election at the
-  // same time.
+  // Notify the remaining groups starting at a random one, so that the followers of a failed leader rarely start the
+  // same election at the same time.
   const auto skipped = static_cast<std::ptrdiff_t>(node_.entropy.between(0, behind_.size() - 1));
   next_ = std::next(behind_.begin(), skipped)->first;
   node_.traces.trace({"group.link_event_in_slices", node.value(), behind_.size()});

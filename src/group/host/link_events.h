@@ -29,7 +29,7 @@ class LinkEvents {
   LinkEvents(HostContext& node, const HostedGroups& groups) : node_(node), groups_(groups) {}
 
   void add(NodeId node, Incarnation incarnation, bool is_up);
-  /// Delivers the group's pending events. Call it before each message for the group.
+  /// Delivers the link events that the group has not received yet. Call it before passing a message to the group.
   void catch_up(GroupId group);
   /// Drops the group's pending events, because it has just received the current state of the links.
   void skip(GroupId group) { behind_.erase(group); }

@@ -45,7 +45,9 @@ void LoggedGroups::note_tombstone(wal::RecoveredGroup tombstone) {
 void LoggedGroups::note_removed(GroupId group) {
   claim(group);
   if (found_.lost_frames) {
-    put({.group = group, .is_removed = true});  // keep a marker; an unknown group would count as lost
+    // Keep a marker: because the log has lost frames, a group without an entry here would be assumed to have lost its
+    // data.
+    put({.group = group, .is_removed = true});
     return;
   }
   if (const auto place = places_.extract(group)) {

@@ -1,5 +1,5 @@
 #pragma once
-// The log's data for the groups that have no replica on this node.
+// Holds the data that WAL recovery found for groups that currently have no replica on this node.
 //
 // Invariant: a group is in at most one of absent(), retired() and half_removed(), and in none while it has a replica.
 // Owned by the host's recovery, on the node's loop.
@@ -20,8 +20,8 @@ class LoggedGroups {
   [[nodiscard]] wal::RecoveredGroup* find(GroupId group);
   /// Records that all of the group's data in the log was lost to disk damage.
   wal::RecoveredGroup& note_lost(GroupId group);
-  /// Records that frames were lost before an earlier start, as shown by a range that is still being repaired. The
-  /// children of that range may have been lost with those frames.
+  /// Call it if a range is still being repaired, which shows that an earlier start found log frames missing. Ranges
+  /// that were split off from it may have been lost with those frames.
   void note_earlier_damage() { found_.lost_frames = true; }
   /// Takes the group out of absent(), retired() and half_removed(), because it has a replica now or its removal has
   /// begun.

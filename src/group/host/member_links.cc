@@ -13,7 +13,8 @@ MemberLinks::MemberLinks(const HostConfig& config, HostContext& node, const Host
   }
 }
 
-/// Former members are not removed before the mesh starts, because they may still vote in a group that is added later.
+/// Before the mesh starts, a removed member is only noted, and stays a peer for now. It may still be a voter in a group
+/// that has not been added to this host yet.
 void MemberLinks::learn(std::span<const MemberUrls> member_urls) {
   for (const MemberUrls& member : member_urls) {
     if (!member.urls.empty()) {
@@ -98,8 +99,8 @@ void MemberLinks::on_configuration_changed(GroupId group, const consensus::Confi
     if (node != mesh_config_.self) {
       remove_peer(node);
     } else if (std::ranges::none_of(committed_, [node](const auto& one) { return one.second.contains(node); })) {
-      // Report the removal only when all groups have committed it. Until then, this node's log could hold the only copy
-      // of a removal entry.
+      // Report this node's removal only when all groups have committed it. Until then the node must keep running,
+      // because its log could hold the only copy of a removal entry.
       on_removed("the cluster committed its removal");
     }
   }

@@ -35,10 +35,11 @@ namespace {
 
 /// In an encoded MembersReply, this byte comes before the quorum sizes. No encoded Configuration begins with it.
 constexpr char kSizesFollow = 's';
-/// Marks that the join status follows. Sent only to nodes that ask to be added; every version that can ask knows this
-/// byte.
+/// This byte comes before the join status. It is sent only in reply to a join request, and every version that can send
+/// such a request understands it.
 constexpr char kJoinStatusFollows = 'j';
-/// Marks that the listed URLs follow. Sent only to nodes that ask by name; every version that can ask knows this byte.
+/// This byte precedes MembersReply::listed_urls. It is sent only if the request contains the requester's name. Versions
+/// that do not know this byte never send a name.
 constexpr char kUrlsFollow = 'u';
 
 }  // namespace

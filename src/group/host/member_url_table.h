@@ -35,14 +35,15 @@ class MemberUrlTable {
 
 /// The status of a server that asks to be added. If several nodes respond, the greatest value is the most informative.
 enum class JoinStatus : std::uint8_t {
-  unknown = 0,     ///< the responding node does not add members, or its version predates this field
-  no_data = 1,     ///< this cluster has no data yet
-  member = 2,      ///< the server is a member, and has never started
-  awaited = 3,     ///< the cluster will add the server as soon as it can, or replace it if it was a member
+  unknown = 0,  ///< the responding node does not add members, or its version predates this field
+  no_data = 1,  ///< this cluster has no data yet
+  member = 2,   ///< the server is a member, and has never started
+  /// As soon as it can, the cluster will add the server, in place of its former member if there is one.
+  awaited = 3,
   not_listed = 4,  ///< the responding node's configuration does not list the server
 };
 
-/// The service's part of the response to a server without data.
+/// The response to a server that has no data and asks to join. It holds only the fields that the service supplies.
 struct JoinResponse {
   JoinStatus join_status = JoinStatus::unknown;
   std::string listed_urls{};  ///< if the server asked by name: the URLs that this node's configuration lists for it

@@ -1,9 +1,9 @@
 #pragma once
 // Builds a core's initial state from the recovered log and state machine.
 //
-// Invariant: a group whose log and records are inconsistent is rejected. The log must begin at or below the last index
-// in the records, else entries between them are missing. The records must not contain more than the log ever confirmed,
-// else the log lost confirmed entries. Pure functions, used at start.
+// Invariant: a group is rejected if its log and its stored state machine do not fit together. The log must begin at or
+// below the stored applied index; otherwise the entries in between are missing. The stored state must not be ahead of
+// the log; otherwise the log has lost entries that were durable. Pure functions, used at start.
 
 #include "consensus/contract/core.h"
 #include "wal/log.h"

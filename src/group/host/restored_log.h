@@ -29,8 +29,8 @@ inline constexpr EntryId kRestoredEntry{LogIndex(1), Term(1)};
   return ops;
 }
 
-/// The log entry for a command that comes after the backup. The new cluster commits it again. `number` counts these
-/// commands from 1.
+/// Builds the log entry for a command that is to be applied on top of the restored state. The new cluster commits it
+/// again. `number` counts these commands from 1.
 [[nodiscard]] inline wal::LogOp restored_command(std::uint64_t number, Buffer command) {
   return {.kind = wal::LogOp::Kind::put,
           .entry = {.id = {LogIndex(kRestoredEntry.index.value() + number), kRestoredEntry.term},

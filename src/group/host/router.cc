@@ -57,7 +57,8 @@ void Router::start_late(CoreDriver& replica) {
   }
 }
 
-/// All nodes are notified, because an uninitialized replica does not know the members.
+/// Tells the other nodes that this node's replica of `group` has changed. It tells all of them, because an
+/// uninitialized replica does not know the group's members.
 void Router::announce_change(GroupId group) {
   if (!is_range(group) || QUORATE_INJECTED_BUG(replica_change_not_announced)) {
     return;

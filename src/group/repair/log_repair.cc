@@ -26,7 +26,8 @@ constexpr std::uint8_t kNoteVersion = 1;
 constexpr std::uint8_t kTombstoneVersion = 2;  ///< same fields as kNoteVersion; marks a replica that has left the node
 constexpr std::string_view kPersistedCommitCell = "commit";
 
-/// The log operation that records a loss. It uses the cell with the empty key, which belongs to the runtime.
+/// Builds the log operation that records a data loss. It stores the loss in the log's key-value cell with the empty
+/// key, which is reserved for the runtime.
 LogOp note_of(const Loss& loss, std::uint8_t version = kNoteVersion) {
   codec::Writer writer;
   writer.u8(version);

@@ -2,12 +2,12 @@
 // Determines a replica's initial state when its node's log or records are damaged, and which loss it must remember.
 //
 //  what is damaged                                    what the replica starts with
-//  payloads that the records contain already     ->  the log begins after them; nothing is lost
+//  payloads of entries applied to the records    ->  the log begins after them; nothing is lost
 //  a later payload                               ->  the log ends before it: Loss::tail
-//  the group's state may have been replaced      ->  Loss::promises
-//  frames that may belong to the group           ->  an empty replica in a new generation: Loss::promises
-//  the log's end, and the records contain more   ->  an empty replica in a new generation: Loss::promises
-//  the records, and entries were discarded       ->  an empty replica in a new generation: Loss::tail
+//  frames that may hold a newer hard state       ->  Loss::promises
+//  frames that may have changed the group's log  ->  an empty replica in a new generation: Loss::promises
+//  the log, which now lacks an applied entry     ->  an empty replica in a new generation: Loss::promises
+//  the records, after the log was compacted      ->  an empty replica in a new generation: Loss::tail
 //
 // Invariants:
 // 1. A core never gets an entry that the log may have removed or replaced later.
@@ -37,8 +37,8 @@ struct LogRepair {
 /// Resets `group` so that the replica starts empty, in the generation `unused`, which must never have been used.
 void reset_to_uninitialized(wal::RecoveredGroup& group, LogRepair& repair_log, Generation unused);
 
-/// Resets `group` so that the replica starts from its bootstrap records, keeping any recorded loss. `first_state`
-/// becomes the hard state if the replica has none yet.
+/// Resets `group` so that the replica starts from the records that it was bootstrapped with. If data loss was recorded
+/// for the replica, it stays recorded. `first_state` becomes the hard state if the replica has none yet.
 void reset_to_bootstrapped(wal::RecoveredGroup& group, LogRepair& repair_log, const consensus::Membership& members,
                            Buffer first_state);
 
@@ -57,8 +57,8 @@ struct Tombstone {
 
 /// Returns the log frame that Replica::persist_commit() writes to record the commit index.
 [[nodiscard]] std::vector<wal::LogOp> persisted_commit_frame(LogIndex index);
-/// Removes from `group` the commit index that persisted_commit_frame() recorded, and returns it; none if there is none.
-/// Only for a group with a log.
+/// Extracts the commit index that persisted_commit_frame() recorded: removes it from `group` and returns it. Returns
+/// none if no index was recorded. `group` must use a protocol with a log.
 [[nodiscard]] LogIndex take_persisted_commit(wal::RecoveredGroup& group);
 
 /// Returns the log frame that records that the replica's lost data has been repaired.

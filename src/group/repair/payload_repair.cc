@@ -78,8 +78,8 @@ void PayloadRepair::send_request(NodeId node, GroupId group, const Gap& gap) {
   }
 }
 
-/// Verifies a received payload and appends the entry to the log again. As when an old record is moved, only the entry's
-/// position on disk changes.
+/// Verifies a received payload and writes its entry to the log again. The entry keeps its index and term; only its
+/// position on disk changes, as when the WAL moves an old record to a newer segment.
 void PayloadRepair::handle_response(NodeId from, GroupId group, const PayloadResponse& response) {
   const auto gap = gaps_.find(group);
   if (gap == gaps_.end()) {
@@ -117,9 +117,9 @@ bool PayloadRepair::Gap::ends_by(LogIndex index) const {
   return false;
 }
 
-/// If this log lacks the snapshot's last entry, the offer is refused: the sender is ahead, and can be elected with this
-/// replica's vote. That does not apply to protocols that accept each index separately. In those, a replica that lost
-/// data must not vote, so it accepts any snapshot that covers the missing payloads.
+/// The snapshot is refused if this replica's log lacks its last entry. The sender is then ahead: it can be elected with
+/// this replica's vote, and repair this replica as leader. In protocols that accept each index separately, a replica
+/// that lost data must not vote, so it accepts any snapshot that covers the missing payloads.
 bool PayloadRepair::on_snapshot_offered(GroupId group, EntryId id) {
   const auto gap = gaps_.find(group);
   if (gap == gaps_.end() || !gap->second.ends_by(id.index)) {
@@ -133,7 +133,8 @@ bool PayloadRepair::on_snapshot_offered(GroupId group, EntryId id) {
   return true;
 }
 
-/// The log and the records become what they would be if this replica had applied and discarded the entries itself.
+/// Uses a received snapshot in place of the missing payloads. The log and the records end up as if this replica had
+/// itself applied and discarded the entries that the snapshot covers.
 bool PayloadRepair::replace_payloads(GroupId group, const consensus::SnapshotReceived& snapshot) {
   const auto found = gaps_.find(group);
   if (found == gaps_.end() || !found->second.ends_by(snapshot.id.index)) {
@@ -183,7 +184,9 @@ void PayloadRepair::handle_not_needed(GroupId group) {
 void PayloadRepair::finish_not_needed() {
   for (auto& [group, gap] : gaps_) {
     if (owner_.receives_snapshot(group)) {
-      gap.not_needed_since.reset();  // the sender of PayloadNotNeeded may not have detected the loss of its leader yet
+      // Another node is sending a snapshot, so do not give up. The sender of PayloadNotNeeded may not have noticed yet
+      // that the group has lost its leader.
+      gap.not_needed_since.reset();
     }
   }
   const auto is_given_up = [this](const Gap& gap) {
@@ -228,8 +231,8 @@ void PayloadRepair::respond(NodeId from, GroupId group, const PayloadRequest& qu
   serve_pending_requests();
 }
 
-/// A snapshot is offered only for the last entry of a request, so that the requester first gets all payloads that are
-/// still available.
+/// This node may offer a snapshot in place of the payload that it lacks. It does so only when it reaches the last entry
+/// of the request, so that the requester first gets all payloads that are still available.
 bool PayloadRepair::respond_without_payload(const PendingRequest& pending) {
   if (pending.accepts_snapshot && owner_.must_replace_payload(pending.group, pending.entry, pending.to)) {
     if (pending.is_last) {

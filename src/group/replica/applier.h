@@ -5,8 +5,8 @@
 // 1. Nothing above committed() is applied.
 // 2. An entry that must wait is retried before any later entry. Waiting never blocks the loop.
 // 3. A loop iteration applies at most one slice, limited in entries, bytes and work: neither a long catch-up nor one
-//    large entry delays heartbeats. The replicas of a node that have a backlog share the work of one slice. Ranges take
-//    turns instead: see slice_budget.h.
+//    large entry delays heartbeats. If several replicas on a node have a backlog, they divide one slice's work budget
+//    among them. Replicas of ranges are served in rotation instead: see slice_budget.h.
 // 4. Payloads come from the log's cache. Missing ones are first read from the disk into it.
 // Owned by the replica's runtime, on the node's loop. After a wait it calls `resume`, and the runtime calls run()
 // again.

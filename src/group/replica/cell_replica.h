@@ -1,8 +1,9 @@
 #pragma once
-// One replica of a group whose protocol has no log: it decides cells (consensus/contract/cells.h).
+// One replica of a group whose protocol has no log: it decides independent write-once values, called cells
+// (consensus/contract/cells.h).
 //
 // Invariants:
-// 1. All proposals of a loop iteration reach the core as one batch, and their writes are one write.
+// 1. All proposals of a loop iteration reach the core as one batch, and are persisted in one disk write.
 // 2. When a read is served, the state machine knows every value that was chosen before the read began.
 // Owned by the host, on the node's loop.
 

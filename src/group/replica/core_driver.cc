@@ -182,7 +182,8 @@ Duration CoreDriver::wait_for_busy_peers(TimerKind kind) const {
       longest = std::max(longest, node_.mesh->busy_for(node));
     }
   }
-  // Wait only about one heartbeat interval, because the voters' election timers resume as soon as their loops do.
+  // Postpone the heartbeat by only about one interval: the voters' election timers run again as soon as their event
+  // loops are no longer busy.
   return longest / peer::kHeartbeatsPerKeepalive;
 }
 
@@ -209,9 +210,9 @@ void CoreDriver::write_log_repair() {
   }
 }
 
-/// The repair is written to the log at once, because other damaged nodes may soon rely on this replica. Later frames
-/// become durable only after this one. After a crash before that, the loss is still recorded, and is simply repaired
-/// again.
+/// Records in the log that the replica has recovered its lost data. This is written at once, because other damaged
+/// nodes may soon rely on this replica. Later frames become durable only after this one. If the node crashes earlier,
+/// the log still shows the loss, and the replica is simply repaired again.
 void CoreDriver::record_loss_repaired() {
   if (!has_loss_ || stopped_ || core_->status().loss.kind != Loss::Kind::none) {
     return;
@@ -222,8 +223,8 @@ void CoreDriver::record_loss_repaired() {
   loss_end_frame_ = node_.log.added_frames();
 }
 
-/// The repair is reported only when it is durable. Until then a crash could bring the loss back, and the old records
-/// would be needed again, even if they were moved aside.
+/// Reports the repair only once the log has durably recorded it. Before that, a crash could make the replica damaged
+/// again, and it would then still need its old records, even if they were moved aside.
 void CoreDriver::report_loss_repaired() {
   if (!loss_end_frame_ || stopped_ || node_.log.durable_frames() < *loss_end_frame_) {
     return;

@@ -4,7 +4,7 @@
 //
 // Invariants:
 // 1. The core is never reentered: inputs that arise while effects are processed wait until all effects are done.
-// 2. Effects are processed in the executor's order.
+// 2. Effects are processed in the order in which consensus::Executor releases them.
 // 3. After stop() nothing is sent, written, confirmed or served.
 // 4. Log repairs that recovery has prepared are written before everything else. The repair of lost data is recorded in
 //    the log as soon as the core reports it.
@@ -38,8 +38,8 @@ struct ReplicaStart {
   consensus::Membership membership;  ///< the membership in effect at `discarded`
   std::vector<std::pair<LogIndex, consensus::Membership>> changes;  ///< later memberships in the log, by index
   Generation last_generation;  ///< the highest generation of which the engine may have records
-  /// The operations that repair the log (group/repair/log_repair.h). They are written just before the replica's first
-  /// write, so the damaged log stays unchanged until other members respond.
+  /// The operations that repair the log (group/repair/log_repair.h). They are held back until just before the replica's
+  /// first write, so that the damaged log is not modified before other members have responded to this replica.
   std::vector<wal::LogOp> repair_log;
   /// Terms never decrease along the log: see consensus::CoreFactory::ids_identify_prefix.
   bool terms_rise = false;
@@ -72,7 +72,7 @@ class CoreDriver {
   [[nodiscard]] const consensus::Core& core() const { return *core_; }
   [[nodiscard]] GroupId group() const { return group_; }
   [[nodiscard]] bool is_started() const { return started_; }
-  /// The highest generation of which the engine may have records.
+  /// An upper bound on the generation of this group's records in the storage engine.
   [[nodiscard]] virtual Generation last_generation() const { return last_generation_; }
   /// True if the replica lost data to disk damage and has not been repaired yet, or if the log record of the repair is
   /// not durable yet.
@@ -130,8 +130,8 @@ class CoreDriver {
  private:
   void begin_input();
   void end_input();
-  /// A range has buffers for effects only during an input. It borrows them from a small pool, which stays in the CPU
-  /// cache.
+  /// A range's replica holds effect buffers only while its core processes an input. It borrows them from a small pool
+  /// that all ranges share, so that they stay in the CPU cache.
   void borrow(std::vector<consensus::Effect>& buffer);
   void give_back(std::vector<consensus::Effect>& buffer);
   void give_back_buffers();

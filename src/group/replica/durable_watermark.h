@@ -34,7 +34,7 @@ class DurableWatermark {
     }
   }
 
-  /// No unconfirmed write touches an index up to this one.
+  /// The log index just below the lowest one that any unconfirmed write changes.
   [[nodiscard]] LogIndex limit() const {
     LogIndex lowest(std::numeric_limits<std::uint64_t>::max());
     for (const Write& write : unconfirmed_) {

@@ -64,7 +64,8 @@ Outbox::Attempt Outbox::collect(const Attach& attach, LogIndex& missing) {
     const std::size_t before = entries.size();
     if (!node_.log.cached(group_, next, attach.last, limits_.max_attached_bytes - bytes, entries)) {
       missing = next;
-      // Send what is in memory first. Fetching the rest could evict it from the cache, and that could repeat forever.
+      // If some entries are in memory, send just those. Fetching the rest first could evict them from the cache, and
+      // the two parts could keep evicting each other forever.
       return entries.empty() ? Attempt::needs_disk : Attempt::finished;
     }
     for (std::size_t i = before; i < entries.size(); ++i) {

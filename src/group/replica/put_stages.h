@@ -50,7 +50,8 @@ class PutStages {
   [[nodiscard]] const std::array<Sum, kNames.size()>& sums() const { return sums_; }
   /// A histogram of the `replication` stage (append to commit), in nanoseconds.
   [[nodiscard]] const Histogram& commit_times() const { return commit_times_; }
-  /// How much time the slow stages took between two instants. A stage that has not ended counts too.
+  /// The time spent in each stage between `from` and `to`, including a stage that has not ended yet. Stages that were
+  /// shorter than StageTimeline::kMin are not counted.
   [[nodiscard]] StageTimeline::Times during(Instant from, Instant to) const;
 
  private:

@@ -57,8 +57,8 @@ class Replica {
 
   /// Persists the commit index `index` in the log. This replica must already have applied that index. The record
   /// precedes everything that is appended later. After a restart the replica immediately applies entries up to `index`,
-  /// without a leader. If damage has truncated the log, it applies the entries that remain. Until the engine has that
-  /// index durably, no snapshot replaces the replica's state, and its removal waits.
+  /// without a leader. If damage has truncated the log, it applies the entries that remain. Until the storage engine
+  /// has made the state at `index` durable, the replica is neither replaced by a snapshot nor removed.
   virtual void persist_commit(LogIndex /*index*/) {}
 
   [[nodiscard]] virtual consensus::CoreStatus status() const = 0;

@@ -17,7 +17,8 @@ namespace {
 
 /// How often proposals that wait for a follower are checked again.
 constexpr Duration kThrottleInterval = std::chrono::milliseconds(2);
-/// A replica reports local readers until a whole period of this length has passed without a local read.
+/// A replica tells its core that clients read its local state, until a whole period of this length passes without
+/// such a read.
 constexpr Duration kReadersPeriod = std::chrono::minutes(1);
 
 /// The injected bug `apply_twice_after_restart` applies the last entry again.
@@ -77,8 +78,10 @@ void ReplicaImpl::begin_with(ReplicaStart start) {
   }
 }
 
-/// A replica that has entries from a later leader can be elected with the requester's vote, so it does not need the
-/// entry. A known leader counts only if it is not the requester, which may be a deposed leader without knowing it.
+/// True if this replica does not depend on `entry`, whose payload `requester` has lost. That is so in three cases:
+///   - It has already applied that index.
+///   - It has entries from a later term, so it can be elected with the requester's vote.
+///   - It knows a leader other than the requester. The requester does not count, because it may have been deposed.
 bool ReplicaImpl::can_proceed_without(const EntryId& entry, NodeId requester) const {
   if (!started_) {
     return false;
@@ -92,9 +95,9 @@ bool ReplicaImpl::can_proceed_without(const EntryId& entry, NodeId requester) co
          (!status.leader.is_none() && status.leader != requester);
 }
 
-/// Normally the requester gives up on its lost payloads, and a leader repairs its log. But if a leader must still be
-/// elected, the requester may have to vote, and for that it needs its whole log. With two voters, every election needs
-/// both votes.
+/// Normally a replica that cannot fetch its damaged payloads starts without them, and a leader repairs its log. That
+/// fails if no leader can be elected without the requester's vote, for which it needs its whole log. So it gets a
+/// snapshot if there is no other leader now, or if it is one of at most two voters.
 bool ReplicaImpl::must_replace_payload(const EntryId& entry, NodeId requester) const {
   const Term here = term_at(entry.index);
   if (!started_ || applier_.applied() < entry.index || (!here.is_none() && here != entry.term)) {
@@ -297,8 +300,8 @@ bool ReplicaImpl::read_entries(LogIndex first, LogIndex last, std::vector<Entry>
   return true;
 }
 
-/// An uncertain tail counts as lost promises, because it may have held a vote and cannot be resolved once the replica
-/// is gone.
+/// If the log's tail is uncertain (a damaged last write that may have been acknowledged), the result is
+/// Loss::Kind::promises. That write may have held a vote, and this cannot be resolved once the replica is gone.
 Loss ReplicaImpl::loss_without_entries() const {
   const CoreStatus status = core_->status();
   return worse_of(status.loss, {.kind = status.uncertain_tail ? Loss::Kind::promises : Loss::Kind::tail,
@@ -340,7 +343,7 @@ void ReplicaImpl::end_iteration() {
 
 void ReplicaImpl::propose_batches() {
   while (!stopped_ && proposals_.has_batch()) {
-    // A membership change must come after everything that was proposed before it.
+    // Do not throttle while a membership change is waiting: all earlier proposals must be appended before it.
     if (throttle_.may_have_to_wait() && reconfigurations_.empty() && must_throttle()) {
       if (!throttle_timer_.is_armed()) {
         trace("group.writes_throttled", proposals_.bytes());
@@ -437,7 +440,9 @@ bool ReplicaImpl::discard(LogIndex durable) {
   if (stopped_) {
     return true;
   }
-  state_machine_.on_saved(durable);  // even before a repair has finished, because there may never be another flush
+  // Notify the state machine even if the replica is still waiting for log repair and has not started, because no later
+  // engine flush may come to trigger this call again.
+  state_machine_.on_saved(durable);
   if (!started_) {
     return true;
   }

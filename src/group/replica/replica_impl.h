@@ -49,8 +49,8 @@ class ReplicaImpl final : public CoreDriver,
               GroupEvents& events);
   ~ReplicaImpl() override { release_files(); }
 
-  /// Replaces the replica's initial state. Call it before start(). The records are unchanged, unless a snapshot has
-  /// replaced lost payloads.
+  /// Replaces the ReplicaStart that the constructor got, after a damaged log was repaired. Call it before start(). The
+  /// state machine keeps its records, unless the repair fetched a snapshot in place of the unreadable log entries.
   void begin_with(ReplicaStart start);
   void start() override;
   void drop_requests() override;
@@ -60,11 +60,11 @@ class ReplicaImpl final : public CoreDriver,
   void on_snapshot_message(NodeId from, const SnapshotMessage& message);
   void on_durable(WriteSeq write_seq) override;
   void on_peer_down(NodeId node, Incarnation incarnation) override;
-  /// True if this replica can make progress without the entry and without any data from `requester`; see
-  /// PayloadRepairOwner.
+  /// Node `requester` cannot read `entry` in its own log, and has asked for a copy. True if this replica can make
+  /// progress without both that entry and that node. PayloadRepairOwner lists the conditions.
   [[nodiscard]] bool can_proceed_without(const EntryId& entry, NodeId requester) const;
-  /// True if this replica has applied the entry but lacks its payload, and `requester` cannot rely on repair by a
-  /// leader.
+  /// Decides whether to send `requester` a snapshot in place of a payload that this replica lacks. True if the entry is
+  /// applied here, and `requester` cannot count on a leader to repair its log.
   [[nodiscard]] bool must_replace_payload(const EntryId& entry, NodeId requester) const;
   /// Offers a snapshot that contains `index` to a replica that waits for payloads, unless one is already being sent to
   /// it.
@@ -217,13 +217,15 @@ class ReplicaImpl final : public CoreDriver,
   };
   std::map<NodeId, Opening> openings_;  ///< the snapshots that `files_` is still preparing, by receiver
 
-  bool may_be_idle_ = false;   ///< the current input stopped a timer, or confirmed that the log is empty
-  LogIndex persisted_commit_;  ///< the highest index passed to persist_commit()
-  LogIndex reported_applied_;  ///< the index of the last Applied input given to the core
-  Term reported_term_;         ///< the term passed to the last on_term_applied
-  EntryId discarded_;          ///< the last entry that was discarded from the log
-  EntryId wanted_;             ///< the last snapshot that the core asked for
-  WriteSeq adopting_;          ///< the pending log write that installs a snapshot; none if there is none
+  /// The replica may just have become idle, because the current input stopped a timer or confirmed that the log is
+  /// empty.
+  bool may_be_idle_ = false;
+  LogIndex persisted_commit_;                             ///< the highest index passed to persist_commit()
+  LogIndex reported_applied_;                             ///< the index of the last Applied input given to the core
+  Term reported_term_;                                    ///< the term passed to the last on_term_applied
+  EntryId discarded_;                                     ///< the last entry that was discarded from the log
+  EntryId wanted_;                                        ///< the last snapshot that the core asked for
+  WriteSeq adopting_;                                     ///< the pending log write that installs a snapshot, if any
   std::vector<consensus::Reconfigure> reconfigurations_;  ///< collected in this loop iteration
   /// The leadership transfer requested in this iteration.
   std::optional<NodeId> transfer_to_;

@@ -26,8 +26,8 @@ void ReplicaImpl::on_snapshot_message(NodeId from, const SnapshotMessage& messag
                    [&](const SnapshotChunk& one) { receiver_.on_chunk(from, one); },
                    [&](const SnapshotChunkRequest& one) { sender_.on_chunk_request(from, one); },
                    [&](const SnapshotEnd& one) {
-                     // Session numbers of two nodes may collide, so the receiver and the sender each check whether the
-                     // session is theirs.
+                     // The message may end an incoming or an outgoing transfer, and the session numbers of two nodes
+                     // may collide. So receiver_ and sender_ each check whether the session is theirs.
                      receiver_.on_end(from, one);
                      sender_.on_end(from, one);
                    }},
@@ -58,8 +58,9 @@ LogIndex ReplicaImpl::discardable() const {
   return std::min(std::max(not_needed, before_last(limits_.catch_up_entries, limits_.catch_up_bytes)), target);
 }
 
-/// The leader knows the progress of each member. A non-leader knows only the minimum match index, and retains the log
-/// after it only while all members are connected.
+/// Determines which log entries other members still need. The leader knows the progress of each member. A non-leader
+/// knows only the lowest match index of all members, and retains the entries after that index only while all members
+/// are connected.
 ReplicaImpl::LogNeeds ReplicaImpl::log_needs(const CoreStatus& status) const {
   constexpr LogIndex kAll{std::numeric_limits<std::uint64_t>::max()};
   LogNeeds needs{.not_needed = kAll};
@@ -163,8 +164,9 @@ void ReplicaImpl::pin_records(Callback<PinnedRecords> to) {
   node_.loop.defer(Callback<>::to<&ReplicaImpl::serve_pins>(this));
 }
 
-/// Does nothing while a snapshot is being adopted. The written index then already belongs to the new generation, but
-/// the old records stay in effect until the frame is durable.
+/// Serves the pending pin_records() calls, except while a snapshot is being adopted. `write_progress.written` then
+/// already refers to the snapshot's records, but the old records stay in effect until the log frame that adopts the
+/// snapshot is durable.
 void ReplicaImpl::serve_pins(std::uint64_t) {
   if (!stopped_ && adopting_.is_none()) {
     pins_.serve({group_, receiver_.present()}, write_progress.written);
@@ -175,9 +177,9 @@ void ReplicaImpl::serve_pins(std::uint64_t) {
 
 void ReplicaImpl::process_effect(InstallSnapshot& effect) { wanted_ = effect.id; }
 
-/// A replica that has not started yet ignores unwanted offers and sends no refusal, because its next payload request
-/// would only trigger a new offer. It also sticks to one sender, because two senders would replace each other's
-/// transfer forever.
+/// A replica that has not started yet is waiting for lost payloads, and accepts only a snapshot that replaces them. It
+/// ignores other offers instead of refusing them, because after a refusal its next payload request would only trigger a
+/// new offer. It also sticks to one sender, because two senders would replace each other's transfer forever.
 void ReplicaImpl::on_offer(NodeId from, const SnapshotOffer& offer) {
   if (started_ || (offer.replaces_payloads && !receiver_.receives_from_other_than(from) &&
                    node_.owner.on_snapshot_offered(group_, offer.id))) {
@@ -185,7 +187,8 @@ void ReplicaImpl::on_offer(NodeId from, const SnapshotOffer& offer) {
   }
 }
 
-/// The core is not asked about a snapshot for lost payloads, because the sender is not a leader that compared the logs.
+/// Normally the core decides. A snapshot that replaces lost payloads bypasses the core, because it may come from any
+/// member, not only from a leader that has compared the logs.
 bool ReplicaImpl::wants(NodeId from, const SnapshotOffer& offer) {
   if (offer.replaces_payloads) {
     return !started_;

@@ -1,6 +1,6 @@
 #pragma once
-// The linearizable reads of one replica. All reads of a loop iteration share one Read of the core. Each is served when
-// the read index from the core has been applied here (thesis 6.4).
+// The linearizable reads of one replica. All reads of a loop iteration form one round, which shares a single ReadIndex
+// request to the core. They are served once this replica has applied the resulting read index (thesis 6.4).
 //
 // Invariants:
 // 1. Every request id given to add() is reported exactly once: served or dropped.

@@ -5,8 +5,10 @@
 namespace quorate::group {
 namespace {
 
-constexpr std::uint64_t kMarksPerNear = 256;  // marks per near_bytes; this sets the precision of a measured lag
-// A follower's lag goal falls to at most its current lag + near_bytes / 8, but never below near_bytes.
+// A follower's lag is measured with a precision of near_bytes / kMarksPerNear.
+constexpr std::uint64_t kMarksPerNear = 256;
+// Writes wait while a follower's lag exceeds its limit (Known::goal). As the follower catches up, that limit is lowered
+// to its current lag + near_bytes / kSparePart, but never below near_bytes.
 constexpr std::uint64_t kSparePart = 8;
 
 }  // namespace

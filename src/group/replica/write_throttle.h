@@ -61,7 +61,8 @@ class WriteThrottle {
     std::uint64_t total = 0;
   };
   struct Known {
-    std::uint64_t taken = 0;       ///< cumulative bytes appended, up to the follower's last entry
+    /// The follower's position in the log, as the total bytes appended up to its last entry.
+    std::uint64_t taken = 0;
     std::uint64_t goal = 0;        ///< new writes wait while the follower's lag exceeds this many bytes
     std::optional<Instant> moved;  ///< when `taken` last increased
   };
@@ -70,10 +71,11 @@ class WriteThrottle {
   [[nodiscard]] bool must_wait_for(Instant now, const Follower& follower, std::uint64_t taken);
 
   const WriteThrottleLimits& limits_;
-  std::uint64_t total_ = 0;   ///< bytes appended since the replica started; older entries are not lag
-  std::uint64_t base_ = 0;    ///< the part of total_ before the first mark
-  std::uint64_t lowest_ = 0;  ///< the lowest `taken` of a connected follower at the last check
-  Fifo<Mark> marks_;          ///< ascending; one mark for every fixed number of bytes
+  /// Bytes appended since the replica started; earlier entries do not count toward a follower's lag.
+  std::uint64_t total_ = 0;
+  std::uint64_t base_ = 0;    ///< the bytes of total_ that precede the first element of marks_
+  std::uint64_t lowest_ = 0;  ///< the lowest Known::taken among connected followers at the last check
+  Fifo<Mark> marks_;          ///< samples of (log index, total_), ascending; one per fixed number of bytes
   std::map<NodeId, Known> followers_;
   std::optional<Instant> waits_since_;
 };

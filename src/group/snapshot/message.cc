@@ -64,7 +64,8 @@ struct Encoder {
   }
 };
 
-// Each of the following functions decodes one message type, up to but excluding the added fields.
+// Each of the following functions decodes one message type, but not the trailing fields that later versions may add
+// (codec/added_fields.h).
 
 std::optional<SnapshotMessage> decode_offer(codec::Reader& reader, SnapshotOffer offer, codec::UnknownField* unknown) {
   offer.id.index = LogIndex(reader.varint());

@@ -47,8 +47,8 @@ bool SnapshotReceiver::has_slot_for(NodeId from, const SnapshotOffer& offer) {
   return false;
 }
 
-/// Called when a snapshot slot is granted. The transfer begins only if the offer is recent, because a sender that is
-/// still waiting keeps repeating its offer.
+/// Called when the limit on concurrent snapshots lets this replica receive one. The transfer begins only if the offer
+/// is recent: a waiting sender keeps repeating its offer, so an old offer means that it has given up.
 void SnapshotReceiver::on_slot(std::uint64_t) {
   const std::unique_ptr<Waiting> waiting = std::move(waiting_);
   if (node_.clock.now() - waiting->heard <= 4 * limits_.repeat_after) {
@@ -204,7 +204,9 @@ void SnapshotReceiver::settle(const SnapshotChunk& last) {
     return;
   }
   slot_.reset();
-  want(false);  // lets the sender free its slot too, so that many snapshots can share the flush
+  // Acknowledge the last chunk before the flush, so that the sender frees its transfer slot too. Other snapshots can
+  // then arrive in time to share one engine flush with this one.
+  want(false);
   node_.engine->flush_soon(durable);
 }
 

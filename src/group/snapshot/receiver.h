@@ -42,7 +42,8 @@ class SnapshotReceiverOwner {
   /// Passes a complete and durable snapshot to the core. Returns true if the core adopted it; on_adopted_durable() then
   /// follows.
   [[nodiscard]] virtual bool adopts(const consensus::SnapshotReceived& snapshot) = 0;
-  /// True if the current state must not be replaced yet: see Replica::persist_commit().
+  /// True while the storage engine has not durably stored the index passed to Replica::persist_commit(). Until then, no
+  /// snapshot may replace the current state.
   [[nodiscard]] virtual bool awaits_persisted_commit() const = 0;
 };
 
@@ -72,7 +73,7 @@ class SnapshotReceiver {
   void on_files_caught_up();
   /// Called when the log frame that adopts the snapshot is durable.
   void on_adopted_durable();
-  /// Ends the current transfer, if there is one. Must not be called after its snapshot was adopted.
+  /// Ends the current transfer, if there is one. Must not be called once the replica has switched to that snapshot.
   void cancel();
   void stop();
   /// Drops the records of every generation but the current one. Does nothing while a snapshot is arriving; in that case

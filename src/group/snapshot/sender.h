@@ -1,14 +1,15 @@
 #pragma once
 // Sends snapshots of one replica's records to followers that need entries which the log no longer has.
 //
-// A session reads a pinned view of the group's records in the engine, off the loop, chunk by chunk. For a
-// group::FileStateMachine it reads that state machine's files instead.
+// A session is one transfer to one follower. It reads a pinned view of the group's records in the engine, off the loop,
+// chunk by chunk. For a group::FileStateMachine it reads that state machine's files instead.
 // Invariants:
 // 1. At most a window of a session's chunks is in memory, and no chunk is sent before the receiver asks for it.
-// 2. Each session that the core asked for ends once, delivered or not. A session that a newer view replaces ends
-//    without a report.
+// 2. Each session that the core asked for is reported to it once, as delivered or not. The exception is a session that
+//    is replaced by one with a newer view: it ends without a report.
 // 3. The log keeps all entries after a snapshot that is being sent: see oldest().
-// 4. A range holds a snapshot slot from before its session begins until all chunks have arrived.
+// 4. A range's replica holds one of the node's limited snapshot slots (slots.h) from before its session begins until
+//    all chunks have arrived.
 // Owned by the replica's runtime, on the node's loop.
 
 #include <deque>

@@ -1,8 +1,7 @@
 #pragma once
-// The state machine of a protocol without a log: it gets the decided cells.
-//
-// At each start the core reports all earlier decisions again, from the node's log. So such a state machine needs no
-// records and no snapshots. Owned by the service, on the loop.
+// The state machine of a protocol that decides independent write-once values ("cells") instead of a replicated log.
+// At each start the core reports all earlier decisions again, from the node's write-ahead log. So such a state machine
+// needs no records and no snapshots. Owned by the service, on the loop.
 
 #include "base/bytes.h"
 

@@ -1,10 +1,10 @@
 #pragma once
-// A state machine that keeps its state in its own files, and saves it only occasionally. Its records only say which
-// saved state is current. So collect() returns the index of the last saved state, no matter how much of the log is
-// durable.
+// A state machine that keeps its state in its own files, and saves it only occasionally. It uses the record store only
+// to note which saved state is current. So collect() returns the index of the last saved state, no matter how much of
+// the log is durable.
 //
-// Invariants: those of state_machine.h, except the fourth, and
-//   1. A state is saved only at an index up to which the log is durable here.
+// The invariants of state_machine.h apply, except that the records alone are not a snapshot. In addition: 1. A state is
+// saved only at an index up to which the log is durable here.
 //   2. Its snapshot is a sequence of records that are read from files and written to files, off the loop.
 //   3. Callbacks run on the loop, never inside the call that takes them, and only while the state machine has an owner.
 // Owned by the group's service, on the loop.
@@ -53,7 +53,8 @@ class FileStateMachine : public StateMachine {
   /// Deletes the files of all generations except the current one.
   virtual void drop_other_generations() = 0;
 
-  /// Passes `opened` a saved state, which should be at `min_index` or later, or null if none is available now.
+  /// Opens a saved state, which should be at `min_index` or later, and calls `opened` with it. Calls `opened` with null
+  /// if no saved state is available now.
   virtual void open_snapshot(LogIndex min_index, Callback<std::shared_ptr<SnapshotFile>> opened) = 0;
   /// True while too many records passed to restore() are still waiting to be written to disk.
   [[nodiscard]] virtual bool is_restore_behind() const = 0;

@@ -130,7 +130,7 @@ Status restore_directory(const v1::Options& options, const std::map<v1::GroupNum
     }
     restored = *copied;
   }
-  QUORATE_TRY(open_as(options, identity, cores_of(options).protocol, restored));  // replaces the identity
+  QUORATE_TRY(open_as(options, identity, cores_of(options).protocol, restored));  // overwrites the kRestoring identity
   return {};
 }
 

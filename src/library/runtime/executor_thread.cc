@@ -9,8 +9,8 @@ namespace {
 
 thread_local const v1::detail::Executor* executor_of_this_thread = nullptr;
 
-/// Blocks signals in this scope, so that a new thread inherits the mask. Faults stay unblocked: a blocked fault would
-/// kill the process without running the program's handler.
+/// Blocks signals in this scope, so that a thread created here inherits the mask. Fault signals such as SIGSEGV stay
+/// unblocked: if blocked, they would kill the process without running the program's handler.
 class BlockedSignals {
  public:
   BlockedSignals() {

@@ -64,7 +64,7 @@ class Inbox final : public v1::detail::Executor {
 
   void open(Member& member) { member_ = &member; }
   void begin_iteration() { batches_in_iteration_ = 0; }
-  /// From now on calls fail with `last.stopped`, which must be set.
+  /// `last` is the node's final status. All later calls fail with the error in `last.stopped`, which must be set.
   void close(v1::NodeStatus last);
 
  private:

@@ -1,5 +1,6 @@
 #pragma once
-// A node's metrics in the Prometheus text format. The server's writer needs prometheus-cpp, so it is not used here.
+// A node's metrics in the Prometheus text format. The server's metrics code is not reused, because it would make the
+// library depend on prometheus-cpp.
 //
 // Called on the loop.
 

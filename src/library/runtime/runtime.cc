@@ -19,7 +19,8 @@ v1::Error thread_error(const std::system_error& refused) {
   return {v1::ErrorCode::io, std::string("cannot start a thread: ") + refused.what()};
 }
 
-/// Bootstrapping with a wrong member list creates a cluster that never forms. A corrected list must not be silently
+/// Fails if the directory was bootstrapped for a cluster that this member has not taken part in yet, and the options
+/// now describe a different one. The user has probably corrected a wrong member list, which must not be silently
 /// ignored.
 Status check_first_members(const v1::Options& options, const node::Node& node) {
   const consensus::CoreStatus cluster = node.member_sync().members().status();

@@ -41,7 +41,8 @@ Result<LogIndex> ApplyQueue::recover(Generation generation) {
   generation_ = generation;
   manifest_ = *manifest;
   if (manifest_.is_damaged) {
-    // This blocks, but only at a start after damage. An operator may have put the files back.
+    // Check the state files again, because an operator may have restored them. This blocks the loop, but happens only
+    // at a start after damage was found.
     manifest_.is_damaged = !files_.check_state({generation, manifest_.index}, manifest_.is_on_disk);
     manifest_.index = manifest_.is_damaged ? LogIndex() : manifest_.index;
   }

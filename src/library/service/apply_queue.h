@@ -1,7 +1,7 @@
 #pragma once
-// The state machine of a user's group, as its replica sees it. It enqueues committed entries for the runner, and the
-// saves that SnapshotPolicy requests. An entry counts as applied once it is in the job queue, because later reads are
-// queued after it.
+// The adapter between a replica and the user's state machine. It queues jobs for the StateMachineRunner: committed
+// entries to apply, and the saves that SnapshotPolicy requests. An entry counts as applied once it is in the job queue,
+// because later reads are queued after it.
 //
 //   not open --open_state_machine()--> loading --> running --exception or I/O error--> stopped
 //
@@ -35,7 +35,8 @@ class ApplyQueue final : public group::FileStateMachine, private RunnerEvents, p
   ApplyQueue(const service::GroupContext& context, const GroupConfig& config, const GroupEnvironment& environment,
              Calls& calls, service::RequestEngine& engine, std::function<void()> on_changed);
 
-  /// True if a state machine is being loaded, or was loaded. A state machine that failed to load has received no entry.
+  /// True if a state machine is being loaded, or was loaded. False again after a failed load: no entry was consumed, so
+  /// another state machine may be opened.
   [[nodiscard]] bool is_taken() const { return opened_ || status_.is_open; }
   void open_state_machine(v1::detail::StateMachineType type, Done<void> done);
   void run_queries(std::shared_ptr<Queries> queries);
@@ -89,7 +90,7 @@ class ApplyQueue final : public group::FileStateMachine, private RunnerEvents, p
 
   void count(std::size_t bytes);
   [[nodiscard]] bool takes_entries() const;
-  /// Calls advance() at the end of the loop iteration, if anything waits for it.
+  /// Schedules advance() for the end of the loop iteration, if apply() is blocked on an entry or `policy_` is due.
   void schedule(std::uint64_t = 0);
   void advance(std::uint64_t);
   void on_manifest_flushed(std::uint64_t, Status);
@@ -123,7 +124,7 @@ class ApplyQueue final : public group::FileStateMachine, private RunnerEvents, p
   bool is_scheduled_ = false;
 
   std::size_t queued_bytes_ = 0;                      ///< an upper bound for the bytes in the queue
-  std::size_t unreported_bytes_ = 0;                  ///< queued bytes that no progress report covers yet
+  std::size_t unreported_bytes_ = 0;                  ///< bytes queued since the last job that reports progress
   std::vector<SaveCallback> next_save_callbacks_;     ///< waiting for the next save
   std::vector<SaveCallback> current_save_callbacks_;  ///< waiting for the save in progress
   std::uint64_t copies_ = 0;

@@ -41,7 +41,7 @@ Result<std::uint64_t> BackupRestorer::begin(const std::map<v1::GroupNumber, v1::
 Status BackupRestorer::write_member_table() {
   const node::ClusterIdentity& identity = config_.node.identity;
   node::MemberTable table;
-  // A publication without a node only records the initial members.
+  // With no node id, this command publishes no member's attributes; it only stores the initial members' URLs.
   table.apply(node::MemberTable::publication(NodeId(), 0, {}, identity.member_urls()).view());
   for (const GroupId group : groups_) {
     table.apply(node::MemberTable::listing(group, identity.first_membership()).view());

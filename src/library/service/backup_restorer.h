@@ -2,8 +2,9 @@
 // Restores the empty directory of an initial member from backups. Its groups then start as if from a snapshot at log
 // index 1.
 //
-// The membership group starts the same way, with a table that lists the restored groups. Otherwise a member that is
-// added before a group is opened would be among that group's initial members, without its state.
+// The membership group starts the same way, with a table that lists the restored groups. That fixes their initial
+// members. Otherwise a member that joined before the application opened a group would become an initial member of that
+// group, although it lacks the restored state.
 // Deterministic. Owned by the caller, on its loop.
 
 #include <cstdint>
@@ -19,7 +20,7 @@ namespace quorate::library {
 
 class BackupRestorer final : private wal::LogEvents {
  public:
-  /// `config` has the identity of an initial member. All arguments outlive this object.
+  /// `config` must describe one of the new cluster's initial members. All arguments must outlive this object.
   BackupRestorer(const MemberConfig& config, env::FileSystem& files, env::Loop& loop, env::Clock& clock,
                  env::Entropy& entropy)
       : config_(config), files_(files), loop_(loop), clock_(clock), entropy_(entropy) {}

@@ -175,8 +175,9 @@ void Calls::end_attempt(Waiting& batch, bool may_be_appended) {
   batch.may_be_logged |= may_be_appended && !QUORATE_INJECTED_BUG(library_unknown_is_not_done);
 }
 
-/// True if the batch has no attempt, or if its attempt may have been lost with a leader, a link or a snapshot. While
-/// committed entries wait for the state machine, the retry is delayed, because the attempt may be among them.
+/// True if the batch must be submitted now: either no attempt to write it is in progress, or the current attempt may
+/// have been lost through a leader change, a broken link or a snapshot. The retry is delayed while committed entries
+/// are still unapplied, because the attempt may be among them.
 bool Calls::must_send_again(const Waiting& batch, Instant now) const {
   if (batch.attempt == 0) {
     return batch.is_closed && !batch.is_queued && (batch.kind == Kind::repeatable || !batch.may_be_logged);

@@ -101,7 +101,7 @@ class Calls {
   std::function<bool()> must_hold_;
   Table waiting_;
   Open open_[kKinds];
-  Fifo<Write> writes_;   ///< sorted by attempt; includes every write that the engine still has
+  Fifo<Write> writes_;   ///< sorted by attempt; includes every write still pending in the RequestEngine
   Fifo<Ticket> queued_;  ///< in job queue order
   bool is_closing_scheduled_ = false;
 };

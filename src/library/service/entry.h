@@ -13,7 +13,8 @@
 
 namespace quorate::library {
 
-/// group::CommandHeader::kind of all these entries. CommandHeader::decided is a random number.
+/// The group::CommandHeader::kind of every command in a user's group. In these commands, CommandHeader::decided is a
+/// seed for the state machine's random numbers.
 inline constexpr std::uint8_t kOperationsKind = 1;
 
 struct Operation {

@@ -129,7 +129,8 @@ void GroupServiceImpl::open_state_machine(v1::detail::StateMachineType type, Don
   } else {
     check_ = type.check;
     leader_tasks_.set_version(type.version);
-    // In a new group, the first command should already see the version that all members have.
+    // In a new group, hold commands back until the group's state machine version has been raised, so that even the
+    // first command sees the version that all members support.
     calls_.hold_commands_while([this, version = type.version] { return apply_queue_.is_unused_and_below(version); });
     apply_queue_.open_state_machine(std::move(type), std::move(done));
   }

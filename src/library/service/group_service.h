@@ -34,7 +34,7 @@ using Done = std::move_only_function<void(v1::Result<T>)>;
 
 /// The dependencies of a GroupService. The referenced objects must outlive the service.
 struct GroupEnvironment {
-  env::FileSystem& files;  ///< its blocking calls are made on all workers except the loop
+  env::FileSystem& files;  ///< its blocking calls may be made on any worker thread, but never on the loop
   env::Entropy& entropy;
   Workers& workers;
   /// Called on the loop when the leader, the members or StateMachineStatus::stopped may have changed. May be empty.
@@ -43,7 +43,7 @@ struct GroupEnvironment {
 
 struct StateMachineStatus {
   bool is_open = false;                ///< open_state_machine() has succeeded
-  std::uint64_t applied = 0;           ///< v1::Step::index
+  std::uint64_t applied = 0;           ///< the v1::Step::index of the last applied command
   std::uint32_t version = 1;           ///< v1::Step::version
   std::optional<v1::Error> stopped{};  ///< why the state machine has stopped
   std::uint64_t saves = 0;             ///< saves or commits since this start

@@ -32,7 +32,8 @@ void Joiner::send_query(std::uint64_t) {
   members_query_->send_query(addresses_, election_timeout_);
 }
 
-/// A refusal is retried too: it may come from a member that has not applied the removal of the old id yet.
+/// When joining, the query is retried even after a refusal. If this node replaces a member of the same name, the
+/// refusal may come from a peer that has not applied the removal of that member yet.
 void Joiner::on_responses() {
   v1::Result<node::ClusterIdentity> identity = read_responses();
   if (identity || as_initial_member_ || clock_.now() >= deadline_) {

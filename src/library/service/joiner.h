@@ -2,8 +2,8 @@
 // Finds the identity of a member that starts with an empty directory, by querying the other members.
 //
 // With Options::join it retries until another member has applied this member's addition. So a script may start the
-// member before adding it. Without that option it queries once, and is an initial member unless a response says
-// otherwise.
+// member before adding it. Without that option it queries once, and assumes that this is an initial member unless a
+// response says otherwise.
 // Invariant: it never accepts an id that, according to any response, has had a data directory before. The member may
 // have voted or acknowledged entries with that earlier directory.
 // Deterministic. Owned by the caller, on its loop.

@@ -81,8 +81,8 @@ void LeaderTasks::advance(std::uint64_t, Transfers::Call& transfer, service::Cal
                                            " ms");
   } else if (now >= transfer.next_attempt && !leader.is_none() &&
              (leader == context_.self || engine_.can_query(leader))) {
-    // The leader accepts no commands during an attempt, which lasts one election timeout. So pause for as long between
-    // attempts.
+    // The leader accepts no commands during a transfer attempt, which lasts one election timeout. So leave another
+    // election timeout between attempts, in which commands can proceed.
     transfer.was_requested = true;
     transfer.next_attempt = now + 2 * context_.config.election_timeout;
     leader == context_.self ? context_.replica->transfer_leadership(transfer.target)

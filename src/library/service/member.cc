@@ -90,8 +90,8 @@ v1::NodeStatus Member::status() const {
   v1::NodeStatus status{.name = node_.options().published.name,
                         .is_ready = node_.is_ready() && !node_.member_sync().lacks_votes() && !stopped_,
                         .stopped = stopped_};
-  // A replica that waits for its first snapshot knows no voters. From that we can only conclude that this member has no
-  // vote in that group.
+  // While the local replica waits for its first snapshot, its voter list is empty. In that case, report this node as a
+  // non-voter of the group, and assume that the other nodes are voters.
   const auto votes_in_all_groups = [&](NodeId node) {
     return cluster.is_voter(node) &&
            std::ranges::all_of(node_.member_group()->listed_groups(), [&](const auto& listed) {
@@ -99,7 +99,7 @@ v1::NodeStatus Member::status() const {
              return group.voters.empty() ? node != node_.identity().self : group.is_voter(node);
            });
   };
-  // A member that has just joined knows the others only from their responses.
+  // Just after joining, this member has no membership yet, so list the members whose URLs it learned from its peers.
   for (const consensus::MemberUrls& one : cluster.voters.empty() ? node_.host().member_urls() : members.urls()) {
     v1::Member member = member_at(one.urls);
     status.members.push_back({std::move(member.name), std::move(member.address), votes_in_all_groups(one.node),
@@ -138,7 +138,8 @@ void Member::on_notice(const node::Notice& notice) {
 
 /// True if a peer's refusal shows that this member has lost its data directory. The member must then stop, or members
 /// with new directories could form a second cluster. The matched texts come from net/peer/handshake.cc. The second
-/// condition covers a member that has always been alone by its own records, although its cluster has another member.
+/// condition covers a member whose data says that it has always been the only member, although a peer of the same
+/// cluster connects to it.
 bool Member::shows_lost_directory(std::string_view refusal) const {
   const std::string self = hex(node_.identity().self.value());
   const service::ClusterMembers& members = node_.member_sync().members();

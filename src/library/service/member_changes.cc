@@ -92,7 +92,7 @@ void MemberChanges::on_confirmed(std::uint64_t ticket, const service::Response& 
   const service::ClusterMembers& members = node_.member_sync().members();
   if (response.outcome != service::Outcome::ok) {
     try_again(*change, failure_reason(response));
-  } else if (!members.published_name(node_.identity().self)) {  // until then the table may lack the initial members
+  } else if (!members.published_name(node_.identity().self)) {  // the member table may be incomplete until then
     try_again(*change, "the cluster does not know yet that this member runs");
   } else if (change->member.address.empty()) {
     try_to_remove(*change);
@@ -197,8 +197,8 @@ void MemberChanges::try_again(Change& change, const std::string& reason) {
   }
 }
 
-/// A change does not time out here. Its current attempt ends by the same deadline, and try_again() then fails the
-/// change with the specific reason.
+/// The sweep ignores a change's timeout. The change's current attempt has the same deadline, and when the attempt ends,
+/// try_again() fails the change with a more specific reason.
 void MemberChanges::on_sweep(std::uint64_t, Change& change, service::CallStatus status) {
   if (status == service::CallStatus::rejected) {
     changes_.pass(change.ticket, v1::Error{v1::ErrorCode::not_done,

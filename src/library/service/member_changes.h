@@ -1,13 +1,13 @@
 #pragma once
 // Adds and removes members by name. A script may call it right after a start, repeatedly, and on several members.
 //
-// Each attempt is a read round, a check of the committed members, and if necessary a request to the leader. A temporary
-// refusal is retried until the call's deadline.
+// Each attempt does a ReadIndex, checks the committed membership, and if necessary sends a request to the leader. A
+// temporary refusal is retried until the call's deadline.
 // Invariants:
 //   1. A removal concerns the member that had the name at the first check, never a later member with that name.
 //   2. A removal succeeds only when every group has a majority without that member. So it may then be shut down.
-//   3. A change waits for earlier calls on this member that have the same name, or are of the other kind (addition or
-//      removal).
+//   3. A call waits for earlier calls on this member that concern the same name. An addition also waits for all earlier
+//      removals, and a removal for all earlier additions.
 // Owned by the member, on the loop. Destroy it before the node.
 
 #include <cstddef>
@@ -65,7 +65,7 @@ class MemberChanges {
   Table changes_;
   std::map<std::uint64_t, Done<void>> stop_checks_;
   std::uint64_t last_id_ = 0;
-  bool is_removed_ = false;  ///< see shut_down()
+  bool is_removed_ = false;  ///< this member was removed from the cluster; set by shut_down()
 };
 
 }  // namespace quorate::library

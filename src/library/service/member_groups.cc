@@ -52,8 +52,8 @@ Status MemberGroups::start_listed() {
   return {};
 }
 
-/// Blocks removals while a new group may be starting. The leader checks a removal only against the replicas that it
-/// already runs, so a group listed just before the removal could depend on the removed member.
+/// Blocks removals while a new group may be starting. The leader's safety check sees only the groups whose replicas it
+/// already runs. It would miss a group that was just registered, and that group may need the removed member.
 std::optional<std::string> MemberGroups::needs(NodeId /*member*/) const {
   const node::MemberGroup& members = *node_.member_group();
   if (members.may_list_more() || replicas_ < members.listed_groups().size()) {
@@ -149,8 +149,8 @@ std::uint64_t MemberGroups::backlog(v1::GroupNumber number) const {
   return replica.committed().value() - replica.applied().value();
 }
 
-/// Warns if a state machine lags. The log then keeps growing, because it retains all unapplied entries and the other
-/// members are not throttled.
+/// Warns if a state machine is far behind its log. The log then keeps growing, because it must retain all unapplied
+/// entries, and the other members do not slow down for this one.
 void MemberGroups::report_backlogs(std::uint64_t) {
   constexpr std::uint64_t kManyEntries = 10'000;
   constexpr int kElectionTimeoutsBetweenWarnings = 60;

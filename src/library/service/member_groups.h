@@ -49,7 +49,7 @@ class MemberGroups final : public node::Service {
   [[nodiscard]] StateMachineStatus state_machine_status(v1::GroupNumber number) const;
   /// The number of committed log entries that wait for space in the job queue, or for a state machine.
   [[nodiscard]] std::uint64_t backlog(v1::GroupNumber number) const;
-  /// The status of the group's replica; a default value while the group is not listed yet.
+  /// The status of the group's replica; a default value if this member has no replica of the group yet.
   [[nodiscard]] consensus::CoreStatus core_status(v1::GroupNumber number) const;
 
   // node::Service
@@ -67,10 +67,12 @@ class MemberGroups final : public node::Service {
   };
   using HeldCalls = service::PendingCalls<HeldCall, v1::Result<GroupService*>, Done<GroupService*>>;
   struct Group {
-    std::unique_ptr<GroupService> service;             ///< null until the group is listed
-    std::optional<v1::detail::StateMachineType> type;  ///< set while the state machine waits for the listing
-    bool is_opened = false;                            ///< the user has called open_group()
-    bool has_state_machine = false;                    ///< the service's open_state_machine() has succeeded
+    /// Null until the group has been added to the cluster's replicated list of groups (node/member_table.h).
+    std::unique_ptr<GroupService> service;
+    /// Set while opening the state machine waits for the group to be added to that list.
+    std::optional<v1::detail::StateMachineType> type;
+    bool is_opened = false;          ///< the user has called open_group()
+    bool has_state_machine = false;  ///< the service's open_state_machine() has succeeded
     bool is_being_listed = false;
     std::optional<v1::Error> failure;  ///< why the state machine could not be opened
     bool has_reported_stop = false;

@@ -90,7 +90,9 @@ void set_times(const v1::Options& options, node::NodeOptions& node) {
   node.service.request_timeout = options.timeout;
   node.service.steady_link_after = election;
   node.host.mesh.reconnect_max = election;
-  node.host.engine_flush_interval = heartbeat;  // records change rarely, and a restart should find a new group
+  // Flush soon, so that a newly created group is found in the records after a restart. Records change rarely, so this
+  // costs little.
+  node.host.engine_flush_interval = heartbeat;
 }
 
 /// The size limits of peer links are constants, so that they match on all members even if the options differ.
@@ -198,7 +200,7 @@ MemberConfig member_config(const v1::Options& options, node::ClusterIdentity ide
   node.advice_after_removal = "empty the directory, call Node::add_member, and open it with Options::join";
   node.core.campaigns_at_once = node.identity.bootstrapped && node.identity.members.front().id == node.identity.self;
   node.host.mesh.instance = instance;
-  node.host.mesh.cluster_version = 1;  // no program with the library is older
+  node.host.mesh.cluster_version = 1;  // the library did not exist before version 1
   node.host.mesh.listen_addresses = {options.listen.empty() ? own_member(options).address : options.listen};
   set_times(options, node);
   set_sizes(options, node);

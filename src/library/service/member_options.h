@@ -23,7 +23,7 @@ namespace quorate::library {
 [[nodiscard]] std::string urls_of(const v1::Member& member);
 [[nodiscard]] v1::Member member_at(std::string_view urls);
 
-// Each error names the field and its limit. `field`: the option's name for the user.
+// These functions validate options. An error names the invalid option and its limit. `field` is the name to show.
 [[nodiscard]] Status check_member(const v1::Member& member, const std::string& field);
 [[nodiscard]] Status check_group_number(v1::GroupNumber number);
 [[nodiscard]] Status check_options(const v1::Options& options);

@@ -95,7 +95,8 @@ void Snapshots::on_saved(std::shared_ptr<const SavedState> state) {
   }
 }
 
-/// Only the loop creates new references to a copy. So a copy that is unreferenced now stays unused.
+/// Deletes the copies of an on-disk state machine that no reader uses. Checking use_count() is safe, because only the
+/// loop's thread creates new references.
 void Snapshots::on_copy_timer(std::uint64_t) {
   std::erase_if(copies_, [this](const std::shared_ptr<const SavedState>& state) {
     if (state.use_count() > 1) {
@@ -213,7 +214,7 @@ std::pair<Generation, Manifest> Snapshots::take_received() {
   return {received->generation, received->manifest};
 }
 
-/// The removal runs on the transfer worker, so that it finishes before any new snapshot is written.
+/// The removal runs on the worker that also writes received snapshots, so it finishes before any new one is written.
 void Snapshots::remove_stale_snapshots(Generation present) {
   if (std::exchange(may_have_stale_snapshots_, false)) {
     workers_.post(Worker::transfer, [this, present] {

@@ -2,7 +2,7 @@
 // Sends and receives a group's snapshots, and writes its backups.
 //
 // Invariants:
-//   1. The loop touches no file. Snapshots use the transfer worker, and backups the saving worker.
+//   1. The loop does no file I/O. It runs on the transfer worker for snapshots, and on the saving worker for backups.
 //   2. The amount of received data that is not yet written to disk is bounded.
 //   3. A copy of an on-disk state machine is shared by all readers while it is recent enough. It is removed when it has
 //      been unused for a while.
@@ -32,10 +32,10 @@ class StateSource {
   virtual ~StateSource() = default;
   /// The last saved state. Only `name` and `is_on_disk` are set.
   [[nodiscard]] virtual SavedState last_saved() const = 0;
-  /// True if many log entries follow the last saved state, and a new state can be saved. The leader would delay its
-  /// writes for a receiver that begins so far behind.
+  /// True if many log entries follow the last saved state, and a new state can be saved. Such an old state should not
+  /// be sent as a snapshot: the receiver would start so far behind that the leader would throttle writes for it.
   [[nodiscard]] virtual bool is_last_saved_old() const = 0;
-  /// Saves a state with all entries that are in the job queue now.
+  /// Saves the state machine's state, after it has applied all entries that are in the job queue now.
   virtual void save_soon(SaveCallback on_saved_state) = 0;
 };
 

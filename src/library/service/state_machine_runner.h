@@ -2,9 +2,10 @@
 // Runs the user's state machine and its sessions: loads them, applies entries to them, and saves them.
 //
 // Invariants:
-//   1. Each operation of the log is applied once. An on-disk state machine may be ahead of its manifest; it skips those
-//      entries.
-//   2. On disk, the metadata is durable before the state machine commits. So one state file always matches committed().
+//   1. Each operation of the log is applied once. An on-disk state machine may already contain entries beyond the index
+//      in its manifest; those are skipped.
+//   2. Before an on-disk state machine commits, a state file with the matching metadata is made durable. So after a
+//      crash there is always a state file for the index that committed() returns.
 //   3. After an exception or an I/O error the state machine is destroyed, and all further jobs do nothing.
 // Owned by the group's service. Its functions run on the apply worker, and its events on the loop.
 
@@ -77,7 +78,8 @@ class StateMachineRunner {
   RunnerEvents& events_;
   v1::detail::StateMachineType type_;
   bool is_stopped_ = true;
-  StateMachinePtr state_machine_;  ///< shared with the writer of a frozen state, which may point into it
+  /// Shared with the job that saves a frozen state, because that state may point into the state machine.
+  StateMachinePtr state_machine_;
   Metadata metadata_;
   StateName reached_;                  ///< the last log entry that the state machine's state includes
   std::uint64_t committed_index_ = 0;  ///< for an on-disk state machine: the argument of the last commit()

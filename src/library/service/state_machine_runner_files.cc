@@ -22,7 +22,8 @@ void prepare_stream(std::ios& stream) {
   stream.precision(std::numeric_limits<double>::max_digits10);
 }
 
-/// An I/O error takes precedence, because it may be the cause of an exception.
+/// Runs the user's `save` on the file. If it throws and the file has an I/O error, the I/O error is returned, because
+/// it may have caused the exception.
 Status write_state_machine(BlockWriter& file, const std::function<void(std::ostream&)>& write) {
   std::ostream out(&file);
   prepare_stream(out);
@@ -106,8 +107,8 @@ Status StateMachineRunner::load_in_memory(StateName from, std::uint64_t& size_by
   return called;
 }
 
-/// Uses the newest state file that matches the state machine's last commit. Several match if only sessions changed
-/// between them.
+/// Opens an on-disk state machine, with the newest state file whose index equals the state machine's last commit.
+/// Several files can match, because a file is also saved when only client sessions have changed.
 Status StateMachineRunner::open_on_disk(StateName from) {
   const std::filesystem::path directory = files_.state_machine_directory(from.generation);
   if (std::error_code reason; from.index.is_none()) {
@@ -189,7 +190,8 @@ Status StateMachineRunner::save_in_memory(std::shared_ptr<SavedState> state) {
 }
 
 Status StateMachineRunner::commit_on_disk(std::shared_ptr<SavedState> state, const std::filesystem::path& copy) {
-  // A state machine that is still ahead of the replayed log has a newer state file already.
+  // Skip the commit while log replay has not caught up with the on-disk state machine, because a newer state file
+  // exists already.
   if (state->name.index >= reached_.index) {
     std::string metadata = encode_metadata(metadata_);
     const Result<std::unique_ptr<BlockWriter>> file = files_.begin_state(state->name.generation);

@@ -1,5 +1,6 @@
 #pragma once
-// The servers of a run of the library, their faults, and the checks of their cores.
+// The simulated servers of one test run of the library. This class injects their faults and checks their consensus
+// cores.
 //
 // It also acts as the supervisor: a process or a group that has stopped for a simulated reason is started again. Any
 // other stop is a violation.

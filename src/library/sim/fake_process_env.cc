@@ -35,10 +35,12 @@ Function& required(const char* name) {
   return *function;
 }
 
-/// Null until the program's constructors run. An allocator may ask for the time earlier, and dlsym() may allocate.
+/// The real clock_gettime(); null until static initialization. It is not looked up on first use, because that use may
+/// come from inside an allocator, and dlsym() may itself allocate.
 auto* const g_real_clock = hidden<int(clockid_t, timespec*)>("clock_gettime");
 
-/// A clock moves by up to a second between two calls, so durations differ too.
+/// Each call advances the fake clocks by a random time of up to a second. So simulated processes disagree not only on
+/// the time, but also on the durations that they measure.
 int read_clock(clockid_t clock, timespec* now) {
   if (t_process_env == nullptr) {
     return g_real_clock != nullptr ? g_real_clock(clock, now)
@@ -138,7 +140,8 @@ void srandom(unsigned seed) noexcept {
 }  // extern "C"
 
 #ifdef __GLIBCXX__
-// std::random_device reads from the CPU. So this replaces its private function, unless libstdc++ is linked statically.
+// std::random_device gets its numbers from a CPU instruction, which cannot be intercepted. So the code below replaces
+// libstdc++'s private _M_getval() instead. This has no effect if libstdc++ is linked statically.
 #define QUORATE_RANDOM_DEVICE "_ZNSt13random_device9_M_getvalEv"
 [[gnu::weak]] unsigned read_random_device(void* device) asm(QUORATE_RANDOM_DEVICE);
 unsigned read_random_device(void* device) {

@@ -3,8 +3,8 @@
 // bytes of the object that `apply` keeps changing, and that `load` never sets.
 //
 // A numeric field that is saved is never reported: whenever its value differs from a new object's, `load` sets it.
-// Bytes that differ between two new objects are ignored, because they are addresses or were never initialized. And a
-// few changes are not enough, because a container's capacity also changes a few times.
+// Bytes that differ between two new objects are ignored, because they are addresses or were never initialized. Bytes
+// that change only a few times are ignored too, because a container's capacity behaves that way.
 // One instance for each state machine class in a run.
 
 #include <cstddef>
@@ -18,21 +18,24 @@ namespace quorate::library::simulated {
 
 class FieldCheck {
  public:
-  /// Padding may hold anything. So an object with padding is compared in units of 8 bytes, each of which contains part
-  /// of a field.
+  /// Padding bytes may hold anything, so they must not be compared on their own. An object with padding is therefore
+  /// compared in units of 8 bytes, since every such unit contains at least part of a real field.
   FieldCheck(std::size_t object_bytes, bool has_padding);
 
   /// The bytes that are checked; only a prefix of a large object.
   [[nodiscard]] std::string bytes_of(const void* object) const;
-  /// `fresh` and `loaded` are the bytes of a new object before and after `load`. The object must have been created
-  /// while the object of the previous call still existed.
+  /// `fresh` and `loaded` are the bytes of a new state machine object before and after `load`. It must have been
+  /// created while the object of the previous call still existed, so that the pointers in the two objects differ.
   void on_loaded(std::string_view fresh, std::string_view loaded);
-  /// Call it after on_loaded() for the state `after`. Returns a description of the field, if one is found.
+  /// `before` and `after` are the object's bytes before and after `apply`. First call on_loaded() for an object loaded
+  /// from the state `after`. Returns a description of a field that is not saved, if one is found.
   [[nodiscard]] std::optional<std::string> on_applied(std::string_view before, std::string_view after);
 
  private:
   struct Unit {
-    bool is_cleared = false;  ///< not a suspect: `load` has set these bytes, or they differ between new objects
+    /// True if these bytes are ruled out as an unsaved field: the user's `load` has set them, or they differ between
+    /// two newly constructed state machines.
+    bool is_cleared = false;
     std::uint32_t changes = 0;
   };
 

@@ -51,7 +51,8 @@ class History {
   // ---- replicas. `who` names the replica in messages; `ordinal` counts the command just applied
   void on_applied(const std::string& who, std::uint64_t ordinal, const v1::Step& step, CommandId id,
                   const std::string& reply);
-  /// True if replicas should report their state at this ordinal. Large states are not compared at every ordinal.
+  /// True if replicas should report their state after applying `ordinal` commands. Large states are not compared after
+  /// every command.
   [[nodiscard]] bool wants_state(std::uint64_t ordinal) const { return ordinal == 0 || at(ordinal).wants_state; }
   /// `kind` is the index of the state machine class.
   void on_state(const std::string& who, std::size_t kind, std::uint64_t ordinal, std::string state);

@@ -83,7 +83,7 @@ std::string InstrumentedStateMachine::apply(const v1::Step& step, std::string_vi
     history.on_applied(who_, ordinal_ + 1, step, number_before(command), reply);
   }
   ++ordinal_;
-  if (thrown) {  // reported only now, when the history knows the command
+  if (thrown) {  // the exception from apply() was held back until the command was recorded in the history
     checker_.call(*host_, "apply()", ordinal_, [&] { std::rethrow_exception(thrown); });
   }
   if (!history.has_failed() && history.wants_state(ordinal_)) {

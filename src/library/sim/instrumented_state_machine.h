@@ -2,8 +2,9 @@
 // The user's state machine as the simulator runs it. It reports each command and state to the history, and runs the
 // user's functions in the fake environment of its process. Their exceptions are violations.
 //
-// A saved state begins with the ordinal. An on-disk state machine finds its ordinal by the index of its last commit.
-// Owned by the library's service, or by the checker if it is a twin.
+// A saved state begins with the ordinal, the number of commands applied so far. An on-disk state machine derives its
+// ordinal from the index of its last commit. Owned by the library's service, or by the checker if it is a twin: an
+// extra instance that loads a replica's saved state for comparison.
 
 #include <cstddef>
 #include <cstdint>
@@ -38,7 +39,7 @@ class InstrumentedStateMachine final : public v1::detail::AnyStateMachine {
  public:
   InstrumentedStateMachine(StateMachineChecker& checker, std::shared_ptr<ProcessState> host, const v1::Path& directory);
 
-  /// A query gets the InstrumentedStateMachine, not the user's object.
+  /// Returns this wrapper, so query functions receive it instead of the user's state machine.
   [[nodiscard]] const void* object() const override { return this; }
   std::string apply(const v1::Step& step, std::string_view command) override;
   std::optional<std::string> digest() override { return std::nullopt; }

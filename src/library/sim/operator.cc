@@ -27,7 +27,7 @@ void Operator::change_members() {
 void Operator::add_member() {
   const NodeId id = cluster_.next_id();
   std::vector<NodeId> members;
-  std::size_t kind = 0;  // a new member must not be older than the others
+  std::size_t kind = 0;  // the new member runs the newest state machine version in use
   for (const Server* server : cluster_.servers()) {
     members.push_back(server->id());
     kind = std::max(kind, server->kind);

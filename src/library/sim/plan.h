@@ -29,7 +29,7 @@ struct Plan {
   bool has_short_sessions = false;  ///< sessions may expire during the run
   bool opens_late = false;          ///< a member may run for a while before it opens the group
   bool begins_late = false;         ///< the group is opened late, so its initial members may differ from the cluster's
-  bool interrupts_jobs = false;     ///< a process may end between two disk operations of a job
+  bool interrupts_jobs = false;     ///< a process may crash between two disk operations of a worker thread's job
   bool has_exceptions = false;      ///< a state machine may throw once, as if it were out of memory
   bool ends_with_restore = false;   ///< at the end the cluster is lost, and a new one begins with the last backup
   /// Log2 of the minimum block and chunk size. Lower it only for small states; otherwise snapshots take too long.

@@ -18,7 +18,7 @@ namespace {
 // In election timeouts.
 constexpr int kTimeWithFaults = 25;
 constexpr int kTimeWithFaultsAfterRestore = 8;
-constexpr int kTimeToRecover = 400;  // a large state needs many small chunks
+constexpr int kTimeToRecover = 400;  // long, because a large state is transferred in many small chunks
 
 /// A real directory that is removed with this object. In memory if possible, because on-disk state machines sync often.
 class Scratch {

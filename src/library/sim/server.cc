@@ -135,7 +135,7 @@ void Server::open_group(std::uint64_t) {
   };
   auto host = std::make_shared<ProcessState>(
       ProcessState{name(), running_kind_, FakeProcessEnv(number(), random_.split("surroundings")), throws});
-  // A failure shows in stop_reason().
+  // The callback ignores the result, because stop_reason() reports any failure.
   member_->groups().open_group(kGroup, cluster_.checker().type_for(std::move(host)), [](const v1::Result<void>&) {});
   has_group_ = true;
 }
@@ -191,7 +191,7 @@ void Server::close() {
   if (has_files) {
     fs::copy(state_machine_root_, at_crash, fs::copy_options::recursive | fs::copy_options::copy_symlinks);
   }
-  // A crashed process runs no destructors. So the destructors that run here must not reach a client or change a file.
+  // A real crash runs no destructors, but this simulated one must. So keep them from calling clients or changing files.
   cluster_.on_process_ended(*this);
   directory_.disk->changes_left = 0;
   workers_.end();

@@ -22,7 +22,7 @@ namespace quorate::library::simulated {
 
 class Cluster;
 
-/// The name and the address of that server.
+/// The name and the address of `server`.
 [[nodiscard]] v1::Member member_of(NodeId server);
 
 class Server final : public sim::Server, private MemberOwner {
@@ -51,7 +51,7 @@ class Server final : public sim::Server, private MemberOwner {
   /// Why the process or its group has stopped, unless it was closed.
   [[nodiscard]] std::optional<std::string> stop_reason() const;
 
-  std::size_t kind = 0;  ///< the state machine class for its next start
+  std::size_t kind = 0;  ///< index of the state machine class that this server uses at its next start
 
  private:
   [[nodiscard]] Status open() override;

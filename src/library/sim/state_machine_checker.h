@@ -29,7 +29,8 @@ class StateMachineChecker {
   StateMachineChecker(const std::vector<v1::detail::Subject>& kinds, const v1::Simulation& options, History& history,
                       sim::Random random);
 
-  /// A type that creates InstrumentedStateMachines. Its `check` refuses the command with number 0.
+  /// Returns a StateMachineType that creates InstrumentedStateMachines. Its `check` function rejects a command whose id
+  /// is 0.
   [[nodiscard]] v1::detail::StateMachineType type_for(std::shared_ptr<ProcessState> host);
   [[nodiscard]] const std::vector<v1::detail::Subject>& kinds() const { return kinds_; }
   [[nodiscard]] History& history() const { return history_; }
@@ -43,7 +44,8 @@ class StateMachineChecker {
                 std::string_view command, const std::string& reply);
   /// Creates a state machine of the class `kind`, and loads `saved` into it.
   std::unique_ptr<InstrumentedStateMachine> load_twin(std::size_t kind, const std::string& saved);
-  /// Call after the history was rolled back. Replays the remaining history into a fresh model.
+  /// Call it after commands were removed from the end of the history. Recreates the reference model, and applies the
+  /// remaining commands to it.
   void start_over();
 
  private:
@@ -53,7 +55,7 @@ class StateMachineChecker {
   sim::Random random_;
   std::function<std::string(v1::Step, std::string_view)> model_;
   std::vector<std::pair<v1::Step, std::string>> given_to_model_;
-  std::vector<FieldCheck> fields_;  ///< by kind
+  std::vector<FieldCheck> fields_;  ///< one for each state machine class, indexed by its `kind`
   std::unique_ptr<InstrumentedStateMachine> twin_;
 };
 

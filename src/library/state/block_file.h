@@ -54,7 +54,7 @@ class BlockWriter final : public std::streambuf {
 
   FileAppender file_;
   const std::atomic<bool>& is_cancelled_;
-  std::string block_;  ///< space for the header, then the stream's buffer
+  std::string block_;  ///< the current block: room for its header, followed by the streambuf's put area
   std::uint32_t sum_ = 0;
   Status status_;
 };

@@ -92,7 +92,7 @@ Status RecordFile::write(env::RecordBatch batch) {
     }
   }
   records_.apply(batch);
-  records_.set_flushed(records_.applied());  // nothing is ever undone
+  records_.set_flushed(records_.applied());  // this store never rolls back a batch, so `records_` needs no undo data
   return failure_;
 }
 

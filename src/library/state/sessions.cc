@@ -5,7 +5,7 @@
 namespace quorate::library {
 namespace {
 
-/// An empty reply takes memory too.
+/// The memory charged for a cached reply. It includes a fixed overhead, because even an empty reply takes memory.
 std::uint64_t cost_of_reply(const std::string& reply) { return reply.size() + 8; }
 
 }  // namespace

@@ -5,8 +5,8 @@
 //   1. The table depends only on the log. So the limits below are part of the format: they must be equal on all
 //      members.
 //   2. A sequence number counts as new only if the session has never applied a command with that number.
-//   3. Above a limit, the session that would expire first is evicted. But sessions with large replies are evicted
-//      first, so that one of them cannot evict all others.
+//   3. If there are too many sessions, the one that would expire first is evicted. If the replies use too much memory,
+//      sessions with large replies are evicted first, so that one such session cannot displace all others.
 // Times are log timestamps, in milliseconds. Owned by the apply worker.
 
 #include <cstddef>
@@ -27,7 +27,8 @@ class Sessions {
   static constexpr std::uint64_t kWindow = 64;
   static constexpr std::size_t kMaxSessions = 65'536;
   static constexpr std::uint64_t kMaxReplyBytes = 64U << 20;  ///< for all sessions together
-  static constexpr std::uint64_t kLargeBytes = 1U << 20;      ///< a session with more reply bytes is large
+  /// When kMaxReplyBytes is exceeded, sessions whose stored replies exceed this size are closed first.
+  static constexpr std::uint64_t kLargeBytes = 1U << 20;
 
   struct Known {
     enum class Kind : std::uint8_t { is_new, completed, no_session, forgotten };
@@ -52,7 +53,7 @@ class Sessions {
   struct Session {
     std::uint64_t timeout_ms = 0;
     std::uint64_t expires_ms = 0;
-    std::map<std::uint64_t, std::string> replies{};  ///< by number
+    std::map<std::uint64_t, std::string> replies{};  ///< by the command's sequence number
     std::uint64_t reply_bytes = 0;
   };
 

@@ -47,7 +47,7 @@ Status SnapshotReader::open() {
   if (reason) {
     return file_error("list", state_->copy, reason);
   }
-  std::ranges::sort(keys_, std::greater());  // so directories come before their content
+  std::ranges::sort(keys_, std::greater());  // keys are taken from the back, so a directory precedes its content
   return {};
 }
 

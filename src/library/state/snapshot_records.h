@@ -6,8 +6,8 @@
 //   key "f" + path   a chunk of one of its files; the chunks of a file are consecutive
 //
 // Invariants:
-//   1. The reader checks the state file's checksums, so its damage does not spread.
-//   2. The writer creates files only in its own generation, whatever paths the records have.
+//   1. The reader checks the state file's checksums, so a damaged file is not copied to other members or backups.
+//   2. The writer creates files only inside the generation that it is writing, even if a record has a malicious path.
 // The calls block. One thread at a time.
 
 #include <cstddef>
@@ -29,8 +29,9 @@ struct SavedState {
   std::uint64_t command_index = 0;  ///< Metadata::index
   std::uint64_t size_bytes = 0;     ///< size of the state file
   bool is_on_disk = false;
-  /// These two are set only for an on-disk state machine, and only if a copy was requested. `copy` is the directory
-  /// that copy_to() has filled. `metadata` is the content of the state file, which may be removed long before the copy.
+  /// The next two fields are set only for an on-disk state machine, and only if a copy of its data was requested.
+  /// `copy` is the directory that copy_to() has filled. `metadata` is the content of the state file, kept in memory
+  /// because the copy may outlive that file.
   std::filesystem::path copy{};
   std::string metadata{};
 };
@@ -41,7 +42,7 @@ class SnapshotReader {
   SnapshotReader(GroupFiles& files, std::shared_ptr<const SavedState> state)
       : files_(files), state_(std::move(state)) {}
 
-  /// Opens the files. After that, a state file may be removed.
+  /// Opens the files. After that, reading still works if the state file is deleted.
   [[nodiscard]] Status open();
   /// The next records, about `max_bytes` of them. The last page may be empty.
   [[nodiscard]] Result<env::RecordPage> read_page(std::size_t max_bytes);

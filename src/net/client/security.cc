@@ -83,7 +83,8 @@ Result<std::shared_ptr<SSL>> secure_socket(int descriptor, const Security& secur
   const std::unique_ptr<SSL_CTX, decltype(&SSL_CTX_free)> context(SSL_CTX_new(TLS_client_method()), &SSL_CTX_free);
   SSL_CTX_set_min_proto_version(context.get(), TLS1_2_VERSION);
   QUORATE_TRY(use_files(*context, security));
-  // Without renegotiation, the verify callback uses `host` only during this call.
+  // The verify callback keeps a pointer to `host`. Disable renegotiation, so that the callback cannot run after this
+  // function has returned.
   SSL_CTX_set_options(context.get(), SSL_OP_NO_RENEGOTIATION);
   if (!security.skip_verify) {
     SSL_CTX_set_cert_verify_callback(context.get(), verify_server, const_cast<std::string*>(&host));

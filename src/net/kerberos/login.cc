@@ -182,8 +182,9 @@ Result<std::optional<std::string>> Login::offer_layers() {
   return output.text();
 }
 
-/// The client's response has the same form as the offer, followed by an authorization id. That id is ignored, as in
-/// ZooKeeper: a client is always the principal of its ticket.
+/// Handles the client's choice of a SASL security layer. The token has the same four bytes as the server's offer of
+/// layers, followed by an authorization id. That id is ignored, as in ZooKeeper: a client is always the principal of
+/// its ticket.
 Status Login::handle_choice(ByteView token) {
   const Gssapi& api = *key_->api_;
   OM_uint32 minor = 0;

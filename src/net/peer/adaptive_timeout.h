@@ -30,7 +30,8 @@ class RecentMaximum {
 
 class AdaptiveTimeout {
  public:
-  /// The windows for delays and for wrong suspicions, as multiples of the silence limit.
+  /// How long measured delays and wrong suspicions are remembered (RecentMaximum's window), as multiples of
+  /// `silence_limit`.
   static constexpr int kDelayWindow = 30;
   static constexpr int kMistakeWindow = 600;
 

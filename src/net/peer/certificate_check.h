@@ -3,7 +3,8 @@
 //
 // Invariants:
 // 1. A certificate authenticates a member if it is valid for the host of one of that member's URLs.
-// 2. A certificate with an allowed name authenticates any member, unless it clearly belongs to a different one.
+// 2. A certificate with a name from the operator's allow list authenticates any member, unless it clearly belongs to a
+//    different one.
 // 3. A certificate without an allowed name is always refused if it has no hosts or is for clients only.
 // The connecting side needs no such check, because TLS has verified the certificate against the address that it dialed.
 // Pure. The reasons are in docs/internals/decisions/certificates-of-members.md.

@@ -6,7 +6,8 @@
 namespace quorate::peer {
 namespace {
 
-/// With TLS 1.3 a stream is open before the peer has verified our certificate. That check may involve DNS lookups.
+/// The minimum timeout for the peer's first response over TLS. With TLS 1.3 our side is open before the peer has
+/// verified our certificate, and that check may involve slow DNS lookups.
 constexpr Duration kCertificateCheckLimit = std::chrono::seconds(30);
 
 constexpr std::string_view kSpeaksHttp =

@@ -65,7 +65,8 @@ class Connection final : public env::StreamEvents {
   /// The peer's certificate, or null if this connection has no certificate to check.
   [[nodiscard]] const env::MemberCertificate* certificate() const { return stream_->member_certificate(); }
 
-  /// True while the stream is opening and enforces its own timeouts. The owner must then wait for the outcome.
+  /// True while the stream is still being opened and applies its own timeouts to that. The owner must then wait until
+  /// the stream opens or fails, instead of timing it out.
   [[nodiscard]] bool is_opening_within_limits() const { return !is_open_ && stream_->limits_opening(); }
   /// How long the peer may take to respond to the first frame. `usual`: the timeout without TLS.
   [[nodiscard]] Duration response_timeout(Duration usual) const;

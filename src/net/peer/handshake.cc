@@ -14,7 +14,9 @@ namespace {
 
 constexpr std::string_view kHelloMagic = "quorpeer";
 constexpr std::size_t kMaxRefusalText = 256;
-constexpr std::uint8_t kOffersLink = '\n';             // a newline, so that an HTTP server responds immediately
+// The hello's last byte if Hello::offers_link is set. It is a newline so that an HTTP server, if reached by mistake,
+// responds immediately.
+constexpr std::uint8_t kOffersLink = '\n';
 constexpr std::string_view kDefaultProtocol = "raft";  // the only protocol of the versions that do not send this field
 
 std::string versions(std::uint16_t oldest, std::uint16_t newest) {

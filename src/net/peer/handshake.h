@@ -57,9 +57,9 @@ enum class RefusalCode : std::uint8_t {
   same_node = 5,      ///< the peer has this node's id
   /// A newer instance of the same node was accepted before, or a different process with the same incarnation number.
   older_incarnation = 6,
-  older_attempt = 7,     ///< a newer connection from the same instance exists; no operator action is needed
-  wrong_side = 8,        ///< the node with the greater id connected, but the other node prefers its own connection
-  removed = 9,           ///< the peer was permanently removed from the cluster
+  older_attempt = 7,  ///< a newer connection from the same instance exists; no operator action is needed
+  wrong_side = 8,     ///< the connecting node has the greater id, and must wait for the other node to connect instead
+  removed = 9,        ///< the peer was permanently removed from the cluster
   wrong_consensus = 10,  ///< the peer's groups run a different consensus protocol
   wrong_quorums = 11,    ///< the peer's groups have different quorum sizes
   other_data_dir = 12,   ///< the same node was accepted before with a different data directory

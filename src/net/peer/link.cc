@@ -194,8 +194,9 @@ std::optional<Refusal> Link::validate_newer(const Hello& hello) const {
   return std::nullopt;
 }
 
-/// If two hellos cross, only one may be accepted: otherwise each node would close its own connection. But this node's
-/// own hello may have been sent to a stale address. So this node refuses only every second crossing hello.
+/// If both nodes connect at once, only one of the two hellos may be accepted: otherwise each node would close its own
+/// connection. So the node that should connect first refuses the peer's hello. It does so only every second time,
+/// because its own hello may have gone to a stale address, and the link would then never come up.
 std::optional<Refusal> Link::validate_direction(const Hello& hello) {
   if (!connects_first()) {
     return std::nullopt;
@@ -208,15 +209,17 @@ std::optional<Refusal> Link::validate_direction(const Hello& hello) {
                                               hex(context_.config.self.value()) + " to connect"};
 }
 
-/// A hello with a different data directory id does not count, because validate_incarnation() refuses it anyway.
+/// True if the hello comes from a second process that claims to be the connected peer. Returns false if that process
+/// has a different data directory id, because validate_incarnation() refuses it anyway.
 bool Link::is_contested_by(const Hello& hello) const {
   const bool has_process = state_ == State::recording || state_ == State::accepted || state_ == State::up;
   return has_process && hello.instance != peer_instance_ && hello.instance.data_dir_id == peer_instance_.data_dir_id &&
          !QUORATE_INJECTED_BUG(newcomer_expels_member);
 }
 
-/// After this node starts, a copy of the peer may connect before the real peer does. The node with the smaller id needs
-/// no check: it connects immediately, and its own hello wins (validate_direction()).
+/// After this node starts, a duplicate of the peer, running on a copy of its data directory, may connect before the
+/// real peer does. So this node first tries the peer's known address. That is unnecessary if this node has the smaller
+/// id: it then connects to that address immediately, and its own connection takes precedence (validate_direction()).
 bool Link::tries_address_before(const Hello& hello) {
   const ProcessInstance* known = context_.known_incarnations.find(peer_.node);
   if (has_tried_address_ || connects_first() || known == nullptr || *known == hello.instance ||
@@ -230,9 +233,9 @@ bool Link::tries_address_before(const Hello& hello) {
   return true;
 }
 
-/// Merely receiving bytes does not prove that the connected process is alive: it may have sent them before it exited
-/// and was restarted. Only the echo of a timestamp sent after the new hello shows that two processes are running at the
-/// same time.
+/// Checks whether the connected process is still alive, after another process has sent a hello with the same node id.
+/// Merely receiving bytes proves nothing: the process may have sent them before it exited and was restarted. Only its
+/// echo of a timestamp sent after the new hello shows that two processes are running at the same time.
 void Link::challenge() {
   challenged_at_ = context_.clock.now();
   trace("peer.challenged");
@@ -330,8 +333,8 @@ void Link::come_up() {
   context_.events.on_peer_up(peer_.node, peer_instance_.incarnation);
 }
 
-/// The keepalive is a heartbeat, so the peer responds to it, and this node does not see a silent peer when its loop
-/// resumes.
+/// Sets the frame that another thread sends while this node's loop is blocked. The frame is a heartbeat, so that the
+/// peer responds to it. Otherwise the peer would appear to have been silent when the loop resumes.
 void Link::start_keepalive() {
   const MeshConfig& config = context_.config;
   const Buffer body = encode_heartbeat({.is_keepalive = true});
@@ -566,8 +569,8 @@ void Link::on_timer(std::uint64_t /*token*/) {
     return;
   }
   const Instant now = context_.clock.now();
-  // Compare with the deadline, not with `now`: the loop has read its sockets since the deadline, but may have been busy
-  // for a long time after that.
+  // Measure the silence up to the timer's deadline, not up to `now`. All frames that arrived by the deadline have been
+  // read, but later ones may still be waiting in the socket if the loop was busy.
   if (timer_.deadline() - last_heard_ >= context_.config.silence_limit) {
     go_down("silent for " + milliseconds_text(now - last_heard_), false);
     return;
@@ -582,8 +585,8 @@ void Link::on_timer(std::uint64_t /*token*/) {
 }
 
 /// There are two cases in which a silent peer is not suspected:
-/// - This node was itself paused. Its timer fires every heartbeat interval, so it measures the pause as a delay, and
-///   the timeout grows by more than the pause.
+/// - This node was itself paused. It notices that, because its timer should fire every heartbeat interval, and it
+///   extends the timeout by more than the length of the pause.
 /// - This node hears from no other peer either. It is probably partitioned itself, and could not be elected anyway.
 Instant Link::check_silence(Instant now) {
   const MeshConfig& config = context_.config;

@@ -97,7 +97,7 @@ class Link final : public ConnectionOwner {
   [[nodiscard]] bool has_responded_since(Instant time) const { return is_up() && last_acknowledged_ >= time; }
   /// Takes over an accepted connection whose hello was accepted.
   void adopt(std::unique_ptr<Connection> connection, const Hello& hello);
-  /// Continues the handshake once the peer's instance is durably recorded.
+  /// Continues the handshake once this node has durably recorded the peer's incarnation (known_incarnations.h).
   void on_incarnation_recorded();
   /// Reports that this node and the peer are incompatible. Repeats the report only if the text changes or the link was
   /// up in between.
@@ -124,10 +124,11 @@ class Link final : public ConnectionOwner {
   void connect(std::uint64_t token);
   void handle_handshake(const Frame& frame);
   void handle_refusal(const Frame& frame);
-  /// Refuses a peer that is older than the instance recorded here, or runs as a version older than the cluster version.
+  /// Refuses a peer whose incarnation is older than the last one that this node recorded for it, or whose version is
+  /// below the cluster version.
   [[nodiscard]] std::optional<Refusal> validate_known_peer(const Hello& hello) const;
   void handle_accepted(Frame& frame);
-  /// Records the peer's instance, and continues only when it is durable.
+  /// Writes the peer's ProcessInstance to disk. The handshake continues only when that write is durable.
   void record_instance(const Hello& hello);
   void handle_established(Frame& frame);
   void deliver(Frame& frame);

@@ -313,7 +313,8 @@ bool NodeMesh::refuses_certificate(Arrival& arrival, const Frame& frame) {
     refusal = validate_join_urls(*certificate, joining_urls(frame.body.view()), context_.events.member_names());
   }
   if (refusal) {
-    // An unauthenticated peer must not change the status of a working link.
+    // If the link is up, pass an empty Hello, so that an unauthenticated peer cannot get its refusal recorded as an
+    // error of that working link.
     refuse(arrival, link != nullptr && !link->is_up() ? hello : Hello(), *refusal);
   }
   return refusal.has_value();

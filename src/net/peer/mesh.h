@@ -163,8 +163,8 @@ class Mesh {
   [[nodiscard]] virtual bool is_up(NodeId node) const = 0;
   /// When the link came up; none: it is down.
   [[nodiscard]] virtual std::optional<Instant> up_since(NodeId node) const = 0;
-  /// How much longer the peer is considered busy if no further frame arrives. Zero unless its last frame was a
-  /// keepalive.
+  /// A keepalive frame means that the peer is alive but busy. Returns how much longer the peer counts as busy if no
+  /// further frame arrives; zero unless its last frame was a keepalive.
   [[nodiscard]] virtual Duration busy_for(NodeId /*node*/) const { return {}; }
   [[nodiscard]] virtual bool has_busy_peer() const { return false; }
   [[nodiscard]] virtual std::vector<LinkStatus> links() const = 0;

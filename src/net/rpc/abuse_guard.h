@@ -4,11 +4,11 @@
 // The limits depend on what the server sent, because well-behaved clients react to it:
 //   - Clients respond to our frames with PING and SETTINGS, to measure the bandwidth. So each frame of a response
 //     allows one control frame.
-//   - Clients cancel calls that we did not complete in time. A call that waited for kFreeCancelAfter may always be
-//     cancelled, because the limit of concurrent calls bounds their number. Each completed call allows one reset.
+//   - Clients cancel calls that we did not complete in time. Cancelling a call that has waited for kFreeCancelAfter is
+//     always allowed, because the limit on concurrent calls bounds that rate. Each completed call allows one reset.
 //   - After the process or its loop was suspended, all calls that clients cancelled meanwhile arrive at once.
 //
-// Invariant: every check costs a few additions. A client over the limit gets ENHANCE_YOUR_CALM, and its connection is
+// Invariant: every check takes constant time. A client over the limit gets ENHANCE_YOUR_CALM, and its connection is
 // closed. Resets count if the client sends them or provokes them by bad frames (CVE-2023-44487, CVE-2025-8671). Pings
 // follow gRPC's keepalive policy: a ping within the minimum interval, which is longer without active calls, is a
 // strike, and three strikes end the connection.
@@ -58,7 +58,7 @@ class AbuseGuard {
 
  private:
   static constexpr Duration kFreeCancelAfter = std::chrono::milliseconds(100);
-  /// The assumed number of open calls of a busy client, all with short timeouts.
+  /// How many concurrent calls on_stall() assumes that a busy client may cancel in each kFreeCancelAfter.
   static constexpr double kCallsAtATime = 256;
   static constexpr int kMaxStrikes = 2;
 

@@ -110,7 +110,7 @@ class SniffingConnection final : public Connection {
   Handler& handler_;
   HttpHandler& http_;
   Output& output_;
-  std::string first_bytes_;  ///< kept until the protocol is known; less than the preface and one read
+  std::string first_bytes_;  ///< kept until the protocol is known; at most the HTTP/2 preface plus one read
   std::unique_ptr<Http1Session> http1_;
   std::unique_ptr<Http2Session> http2_;
   std::optional<Instant> created_at_;

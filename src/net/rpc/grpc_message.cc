@@ -75,7 +75,8 @@ MessageReader::Event MessageReader::decompress(ByteView& input, std::size_t max_
   if (partial_.size() > max_bytes) {
     return Event::decompressed_too_large;
   }
-  // The gzip checksum comes last, so zlib has no pending output once all input is consumed.
+  // If all input is consumed and the stream is not complete, it is truncated. zlib cannot be holding back output at
+  // that point, because the gzip checksum comes last.
   if (!is_gzip || (compressed_bytes_ == length_ && !decompressor_->is_complete())) {
     return Event::bad_gzip;
   }

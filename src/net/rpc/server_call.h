@@ -104,12 +104,14 @@ class ServerCall final : public Call {
   bool is_resumed_ = false;           ///< delivery was resumed: the next flush delivers the messages in held_
   bool is_counted_ = false;           ///< Http2Session::served_calls_ includes this call
   std::string held_;                  ///< bytes held for later delivery; they count against the flow-control windows
-  std::size_t lent_bytes_ = 0;        ///< the part of held_ that counts only against the stream's window
+  /// Bytes of held_ that were already returned to the connection's flow-control window, but still count against the
+  /// stream's window.
+  std::size_t lent_bytes_ = 0;
   /// Request bytes that the handler may keep indefinitely: the request of a long-lived call, or the large compressed
   /// messages of a stream.
   std::size_t kept_bytes_ = 0;
-  std::size_t passed_bytes_ =
-      0;  ///< The size of a unary request once it was delivered, unless it is counted in kept_bytes_.
+  /// The size of a unary request after it was passed to the handler; 0 if it is counted in kept_bytes_ instead.
+  std::size_t passed_bytes_ = 0;
   std::size_t decompressed_bytes_ = 0;  ///< the decompressed request size of a short-lived call
 
   // ---- response

@@ -3,7 +3,7 @@
 // is over the limit.
 //
 // Invariants:
-//   1. In t seconds at most burst + rate x t events pass, plus those that earn() and allow() added.
+//   1. In t seconds at most burst + rate x t events pass, plus one for each token added by earn() or allow().
 //   2. It needs no timer.
 // A value type, owned by one connection.
 

@@ -167,7 +167,8 @@ class ChainSearch {
   std::vector<X509*> path_;  ///< begins with the peer's leaf certificate
   int tries_left_ = kMaxIssuersTried;
   int verdict_;  ///< why no chain was found so far
-  /// `verdict_` concerns an issuer whose signature is valid; later signature failures do not replace it.
+  /// True once an issuer with a valid signature was found. Its error in `verdict_` is then kept, because it says more
+  /// than the signature failures of other candidates.
   bool has_signer_ = false;
 };
 

@@ -21,7 +21,7 @@ namespace quorate::tls {
 /// error in `chain`. See also Settings::common_name_is_host.
 [[nodiscard]] bool verify_chain(X509_STORE_CTX& chain, bool common_name_is_host);
 
-/// The reason for a result of SSL_get_verify_result(), and what to do if that is not obvious.
+/// Explains a result of SSL_get_verify_result() in words, with advice if the fix is not obvious.
 [[nodiscard]] std::string explain_verify_result(long verdict);
 
 }  // namespace quorate::tls

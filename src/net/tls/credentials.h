@@ -2,7 +2,8 @@
 // The certificates, keys, CAs and revocation lists of one side (client or peer) of a node, as OpenSSL contexts.
 //
 // Invariants:
-//   1. A connection uses the files as they are when its handshake begins. etcd reloads CAs only on restart.
+//   1. A connection uses the files as they are when its handshake begins. This differs from etcd, which reloads CAs
+//      only on restart.
 //   2. If changed files are unusable, the previous ones stay in use, and the error is returned once.
 //   3. A change invalidates all session tickets, so every client is checked against the new files.
 // This class does file I/O, so after load() only the handshake thread uses it.
@@ -18,7 +19,7 @@
 
 namespace quorate::tls {
 
-/// One loaded version of the files. Sessions keep it as long as they need it.
+/// The certificate, key, CA and CRL files as loaded at one time. TLS sessions keep it alive as long as they need it.
 struct LoadedFiles {
   Settings settings;
   std::vector<RevocationList> revoked;
@@ -31,7 +32,7 @@ class Credentials {
   /// Reads all files, and fails if one cannot be used or if settings contradict each other.
   [[nodiscard]] static Result<std::unique_ptr<Credentials>> load(Settings settings);
 
-  /// Reads the files again if one has changed. After an error the earlier files stay in use (invariant 2).
+  /// Reads the files again if one has changed. After an error the previously loaded ones stay in use.
   [[nodiscard]] Status refresh();
 
   [[nodiscard]] std::shared_ptr<const LoadedFiles> for_server() const { return files_; }

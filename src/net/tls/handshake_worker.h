@@ -23,7 +23,7 @@ namespace quorate::tls {
 struct Reports {
   /// A client was refused. `remote`: its address without the port.
   std::function<void(std::string_view remote, std::string_view reason)> rejected;
-  /// Changed files are unusable; the previous ones stay in use.
+  /// Called when the certificate or key files have changed but cannot be loaded. The previous ones stay in use.
   std::function<void(std::string_view reason)> bad_files;
 };
 
@@ -38,7 +38,7 @@ class HandshakeOwner {
   ~HandshakeOwner() = default;
 };
 
-/// One handshake. Its session exists after the first step, unless the files cannot be used.
+/// One TLS handshake. Its first step creates the TLS session, unless the certificate or key files are unusable.
 class Handshake {
  public:
   Handshake(HandshakeOwner& owner, std::string peer_host, bool is_server)

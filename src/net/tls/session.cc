@@ -190,8 +190,8 @@ Status Session::verify_peer(X509_STORE_CTX& chain) const {
              : fail(ErrorCode::invalid, "the server's certificate is not valid for " + peer_host_);
 }
 
-/// A resumed session skips the certificate check, except for the validity period. Nothing else can have changed,
-/// because a change of the files makes the ticket invalid.
+/// For a resumed session, checks only that the client's certificate has not expired. The other checks would give the
+/// same result as before, because a change of the TLS files invalidates all session tickets.
 Status Session::check_resumed() const {
   const X509* const certificate = SSL_get0_peer_certificate(ssl_.get());
   const bool has_expired = is_server_ && is_resumed() && certificate != nullptr &&

@@ -74,7 +74,7 @@ std::string TlsStream::take_received() {
 void TlsStream::await_response() { timer_.arm(context_.clock.now() + kResponseTimeout); }
 
 void TlsStream::on_step(Session::Progress progress, std::string output) {
-  if (!output.empty()) {  // no output: the peer's message is incomplete, so its timer is not restarted
+  if (!output.empty()) {  // no output means that the peer's message is incomplete, so the timeout for it keeps running
     await_response();
     send_to_inner(std::move(output));
   }

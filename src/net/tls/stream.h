@@ -119,7 +119,9 @@ class TlsStream final : public env::Stream, public env::StreamEvents, private Ha
   std::unique_ptr<Session> session_;
   std::vector<Buffer> waiting_;  ///< chunks passed to send() before the stream was open
   env::Timer timer_{context_.loop, Callback<>::to<&TlsStream::on_timer>(this)};
-  bool* destroyed_ = nullptr;  ///< the destructor sets this flag, so that callers of event handlers can detect it
+  /// Points to a flag that the destructor sets, so that a method can tell whether an event handler has destroyed the
+  /// stream.
+  bool* destroyed_ = nullptr;
   std::unique_ptr<env::Stream> inner_;
 };
 

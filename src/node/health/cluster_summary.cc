@@ -24,8 +24,8 @@ const RefusalCause* refusal_on(const PeerReport& peer) {
   return peer.is_linked ? nullptr : find_refusal_cause(peer.link_error);
 }
 
-/// True if `node` has no data and a majority refuses its links. If a refused node does have data, the others may be the
-/// ones that were reinitialized.
+/// True if `node` has no data and a majority refuses its links. A refused node that has data is not blamed, because it
+/// may be the other nodes that were reinitialized.
 bool is_new_and_refused_by_majority(const NodeReport& node) {
   const auto refusals = std::ranges::count_if(node.peers, [](const auto& peer) { return refusal_on(peer) != nullptr; });
   return node.services.front().commit.is_none() && std::cmp_greater(2 * refusals, node.peers.size() + 1);
@@ -68,7 +68,8 @@ ClusterSummary::ClusterSummary(std::vector<NodeReport> reports) : reports_(std::
   std::ranges::stable_sort(reports_, std::ranges::greater(),
                            [](const NodeReport& node) { return knowledge(node, node.services.front()); });
   find_refusals();
-  // Members that have lost their data may have elected a leader among themselves. That leader does not count.
+  // Put the reports of refused members last. They may have lost their data and elected a leader among themselves, and
+  // that leader must not be taken for the cluster's.
   std::ranges::stable_partition(reports_, [this](const NodeReport& node) { return !refusals_.contains(node.self); });
   find_services();
   for (ServiceSummary& service : services_) {
@@ -79,8 +80,8 @@ ClusterSummary::ClusterSummary(std::vector<NodeReport> reports) : reports_(std::
   members_.erase(std::unique(members_.begin(), members_.end()), members_.end());
 }
 
-/// Both sides of a link have the same error. If the error names no node, the side with the more up-to-date view is
-/// assumed to be right.
+/// Finds the members whose links are refused, and why. Both ends of a refused link report the same error. If that error
+/// does not name the node at fault, the end with the less up-to-date view of the cluster is blamed.
 void ClusterSummary::find_refusals() {
   for (const NodeReport& node : reports_) {
     if (refusals_.contains(node.self)) {

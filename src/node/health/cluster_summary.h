@@ -31,7 +31,7 @@ struct ServiceSummary {
   [[nodiscard]] bool is_available() const {
     return report->is_hosted && (report->needs_leader ? !report->leader.is_none() : has_quorum);
   }
-  /// reachable_text() for this service.
+  /// Returns a text such as "1 of 3 members reachable, 2 needed" for this service.
   [[nodiscard]] std::string count_text() const;
 };
 
@@ -44,12 +44,12 @@ class ClusterSummary {
   /// The members' reports, sorted so that the first has the most up-to-date view of the membership.
   [[nodiscard]] const std::vector<NodeReport>& reports() const { return reports_; }
   [[nodiscard]] const std::vector<ServiceSummary>& services() const { return services_; }
-  /// The members of any service, ordered by name.
+  /// All nodes that are a member of at least one service, ordered by name.
   [[nodiscard]] const std::vector<NodeId>& members() const { return members_; }
 
   /// The member's own report; null if it has not reported.
   [[nodiscard]] const NodeReport* report_of(NodeId member) const;
-  /// The member's entry in the best-informed report that lists it, or null.
+  /// The entry for `member` in the peer list of the most up-to-date node that lists it. Null if no node does.
   [[nodiscard]] const PeerReport* peer_of(NodeId member) const;
   /// The reason why the other members refuse links from `member`; null if they do not.
   [[nodiscard]] const RefusalCause* refusal_of(NodeId member) const;

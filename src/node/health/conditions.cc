@@ -19,8 +19,8 @@ bool can_decide(const NodeReport& report, const Finding& finding) {
   return peer != nullptr && peer->is_linked && (service == report.services.end() || service->leader == report.self);
 }
 
-/// How long the problem has lasted when it is first reported. The Trends class reports some problems only after a
-/// delay.
+/// How long a problem has already lasted when its finding first appears. Not always zero, because Trends reports some
+/// problems only after a delay.
 Duration age_at_first_sight(const Finding& finding) {
   if (finding.kind == "member_behind") {
     return Trends::kBehind;

@@ -13,7 +13,7 @@ struct RefusalCause {
   /// True if the first node that the error names is at fault. If false, the error only says that the two sides differ.
   bool names_member;
   std::string_view kind;
-  std::string_view headline;  ///< completes "member n3 ..."
+  std::string_view headline;  ///< the text that follows the member's name in the finding's headline
   std::string_view advice;
 };
 

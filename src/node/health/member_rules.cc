@@ -64,8 +64,9 @@ Finding explain_absence(const ClusterSummary& summary, NodeId member) {
       finding.impact += ". It follows a different leader, and serves clients the wrong data";
       finding.advice = "stop it now. Then " + finding.advice;
     }
-    finding.urgency = Urgency::now;  // the problem needs an operator, and the member's clients are refused
-  } else if (peer != nullptr && !peer->has_started && first.is_available()) {  // else has_started may be stale
+    finding.urgency = Urgency::now;  // only an operator can fix this, and meanwhile the member is of no use to clients
+  } else if (peer != nullptr && !peer->has_started && first.is_available()) {
+    // `has_started` is trusted only while the service is available; otherwise it may be stale.
     finding.kind = "never_started";
     finding.headline = "member " + name + " has never started, or never reached the others" + cause_of(peer);
     finding.advice =
@@ -153,9 +154,10 @@ void evaluate_clocks(const ClusterSummary& summary, std::vector<Finding>& findin
   }
 }
 
-/// The finding has no `resolved_message`: it is only for `doctor`, and must not keep a rollout waiting.
+/// Reports a member that restarts often. The finding is only for `quorate doctor`, and must not hold up a rolling
+/// restart, so it has no `resolved_message`.
 void evaluate_restarts(const ClusterSummary& summary, NodeId member, std::vector<Finding>& findings) {
-  constexpr std::uint64_t kManyRestarts = 5;  // a certificate rotation needs three
+  constexpr std::uint64_t kManyRestarts = 5;  // above the three restarts that a certificate rotation needs
   std::uint64_t restarts = 0;
   for (const NodeReport& node : summary.reports()) {
     const PeerReport* peer = node.find_peer(member);

@@ -181,7 +181,8 @@ std::optional<Duration> NodeReport::election_timeout() const {
   return longest;
 }
 
-/// Also matches by group, because a node whose binary lacks the service does not know the service's name.
+/// Matches by name or by first group. A node whose binary lacks a service still has its group, but does not know its
+/// name.
 const ServiceReport* NodeReport::find_service(const ServiceReport& other) const {
   const auto found = std::ranges::find_if(services, [&other](const ServiceReport& own) {
     return own.name == other.name || own.first_group == other.first_group;

@@ -26,7 +26,7 @@ struct PeerReport {
   bool has_started = true;
   bool is_linked = true;
   std::string link_error{};  ///< why it is not linked: "refused", "wrong cluster: ..."
-  /// The peer's wall clock minus ours. Trends clears the offset unless it is large and persistent.
+  /// The peer's wall clock minus ours. Trends::complete() unsets it unless it is large and persistent.
   std::optional<Duration> clock_offset{};
   /// The peer is suspected after being silent for this long. Older versions do not report it.
   std::optional<Duration> timeout{};

@@ -24,12 +24,12 @@ namespace quorate::health {
 /// Whether a node can serve the clients of one service.
 struct ServiceCheck {
   std::string service;
-  std::string failure;  ///< why the node cannot serve them; empty if the check passes
+  std::string failure;  ///< why the node cannot serve the service's clients; empty if the check passes
 
   friend bool operator==(const ServiceCheck&, const ServiceCheck&) = default;
 };
-/// One check for each service that the node runs. A reached limit does not fail a check: the clients would move to the
-/// other members, which would then reach their limits too.
+/// Returns one readiness check for each service that the node runs. Reaching a resource limit does not fail a check,
+/// because the clients would move to the other members, which would then reach their limits too.
 [[nodiscard]] std::vector<ServiceCheck> check_services(const NodeReport& report);
 
 }  // namespace quorate::health

@@ -151,7 +151,8 @@ void evaluate_policies(const ClusterSummary& summary, const ServiceSummary& serv
   }
 }
 
-/// Adds a finding and returns true if the members run the service with different setups.
+/// Adds a finding and returns true if the members differ in settings of the service that must be the same everywhere
+/// (ServiceReport::setup).
 bool evaluate_setups(const ClusterSummary& summary, const ServiceSummary& service, std::vector<Finding>& findings) {
   const std::string all = describe_differences(summary, service, &ServiceReport::setup);
   if (all.empty()) {
@@ -187,8 +188,8 @@ void evaluate_progress(const ClusterSummary& summary, const ServiceSummary& serv
   }
 }
 
-/// A member is expected to be without a leader while it starts, is cut off or waits for repair. Other rules report
-/// those cases.
+/// Reports members that know no leader although the service has one. Skips members that are starting, cut off from the
+/// leader or waiting for repair, because other rules report those.
 void evaluate_followers(const ClusterSummary& summary, const ServiceSummary& service, std::vector<Finding>& findings) {
   for (const NodeReport& node : summary.reports()) {
     const ServiceReport* its = node.find_service(*service.report);
@@ -270,7 +271,8 @@ void evaluate_service(const ClusterSummary& summary, const ServiceSummary& servi
   if (!service.report->is_hosted) {
     findings.push_back(explain_unused_data(summary, *service.report));
   } else if (!service.is_available() && summary.is_up(summary.reports().front().self)) {
-    // Only if the reporting member is up. A member that the others refuse cannot know whether the service works.
+    // Report an outage only if the reporting member itself counts as up. If the others reject its connections, it
+    // cannot know whether the service works.
     findings.push_back(explain_outage(summary, service));
   }
   if (!evaluate_setups(summary, service, findings)) {

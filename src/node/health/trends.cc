@@ -31,8 +31,8 @@ void Trends::complete(Instant now, NodeReport& report) {
   report.disk.is_slow = slow_sync_ && now - *slow_sync_ < kSlowDiskMemory;
 }
 
-/// Measures how long a member is behind, not by how many entries. So it finds both a slow member and one that has
-/// stopped.
+/// Marks the members that are behind. Lag is measured in time rather than in entries, which detects both a slow member
+/// and one that has stopped.
 void Trends::complete_progress(Instant now, NodeReport& report) {
   const auto before = std::exchange(targets_, {});
   for (ServiceReport& service : report.services) {
@@ -64,7 +64,8 @@ void Trends::complete_clocks(Instant now, NodeReport& report) {
   }
 }
 
-/// Each start raises the incarnation by one. So even processes that exited before they connected are counted.
+/// Fills in how often each peer has restarted recently, from the growth of its incarnation number. Each start raises
+/// that number by one, so even processes that exited before they connected are counted.
 void Trends::complete_restarts(Instant now, NodeReport& report) {
   std::erase_if(incarnations_, [&report](const auto& one) { return report.find_peer(one.first) == nullptr; });
   for (PeerReport& peer : report.peers) {

@@ -19,8 +19,9 @@ namespace quorate::health {
 
 class Trends {
  public:
-  static constexpr Duration kBehind = std::chrono::seconds(15);      ///< time allowed for receiving committed entries
-  static constexpr Duration kClockOffset = std::chrono::seconds(1);  ///< the same limit as in etcd
+  /// A member counts as behind if it still lacks an entry that was committed this long ago.
+  static constexpr Duration kBehind = std::chrono::seconds(15);
+  static constexpr Duration kClockOffset = std::chrono::seconds(1);       ///< the same limit as in etcd
   static constexpr Duration kClockGracePeriod = std::chrono::seconds(3);  ///< one late heartbeat looks like an offset
   static constexpr Duration kSlowDiskMemory = std::chrono::minutes(1);
   static constexpr Duration kRestartMemory = std::chrono::minutes(10);

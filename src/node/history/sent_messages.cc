@@ -62,7 +62,7 @@ void SentMessages::keep(const consensus::Send& message) {
   }
   last->second = now;
   std::string text = describe_(message.message.view());
-  if (message.attach) {  // as in the simulator's texts, but without the content of the entries
+  if (message.attach) {  // append the last attached entry as index@term, as the simulator does
     text +=
         ": " + std::to_string(message.attach->last.value()) + "@" + std::to_string(message.attach->last_term.value());
   }

@@ -24,7 +24,7 @@
 namespace quorate::history {
 
 struct SentMessage {
-  std::uint64_t number = 0;  ///< counts all sent messages, including those that were not kept
+  std::uint64_t number = 0;  ///< its sequence number among all sent messages, including those that were not kept
   std::int64_t unix_ms = 0;
   NodeId to;
   std::string text;  ///< the message as the protocol describes it
@@ -64,7 +64,7 @@ class SentMessages {
   bool is_watched_ = false;
   Instant requested_;  ///< the time of the last watch()
   std::uint64_t count_ = 0;
-  std::map<NodeId, Instant> kept_;  ///< when the last message to each member was kept
+  std::map<NodeId, Instant> kept_;  ///< when a message to each member was last recorded; limits the sampling rate
   std::deque<SentMessage> messages_;
 };
 

@@ -14,7 +14,8 @@ class PeerProbes::Probe : public env::StreamEvents {
   void on_bytes(Buffer) override {}
   void on_drained() override {}
   void on_closed(env::CloseReason reason, std::string_view detail) override {
-    if (!opened_) {  // a later close is not an error: the peer closes the connection because it gets no hello
+    // A close after the connection has opened is not an error: a probe sends no hello, so the peer hangs up.
+    if (!opened_) {
       found_ = reason == env::CloseReason::refused ? "refused" : detail;
     }
   }

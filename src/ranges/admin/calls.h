@@ -4,8 +4,8 @@
 //
 // Invariants:
 //   1. A call that changes something, or reads values, needs root.
-//   2. Each call ends within a few seconds. The command line tool retries calls, so the node keeps no state for them
-//      except one upload.
+//   2. Each call ends within a few seconds. The command line tool retries calls, so the node keeps no state between
+//      calls, except the pieces of one chunked upload (LoadPiece).
 // Owned by the hosted service, on the loop. Destroy it before the key space is closed.
 
 #include <chrono>
@@ -43,7 +43,8 @@ class AdminCalls {
 
   struct State {
     std::vector<Ticket> tickets{};
-    std::size_t outstanding = 0;  ///< for a load call: the number of writes that are still pending
+    /// For a call that loads pairs into the key space: the number of writes that are still pending.
+    std::size_t outstanding = 0;
     Result<std::string> response{};
     Descriptor range{};               ///< the range of a page, with user keys as bounds
     std::vector<mvcc::Lock> locks{};  ///< the locks that blocked the call
@@ -87,9 +88,9 @@ class AdminCalls {
   [[nodiscard]] static mvcc::Prewrite as_transaction(const Put& put, mvcc::Timestamp start_ts);
   void on_timestamp(std::uint64_t number, const Result<mvcc::Timestamp>& ts);
   void on_page(std::uint64_t number, const Reply& reply);
-  /// Collects the locks among the errors, and sets the response if there are errors.
+  /// Adds the locks that the errors of `reply` report to `call.locks`. Any other error sets `call.response` to `busy`.
   static void take_errors(Waiting& call, const mvcc::Reply& reply);
-  /// Ends the call with its `response`, after an attempt to resolve its `locks`.
+  /// Tries to resolve the locks that the call ran into (Waiting::locks), and then ends it with Waiting::response.
   void resolve_and_finish(std::uint64_t number);
   void on_resolved(std::uint64_t number, const Result<bool>& are_gone);
 

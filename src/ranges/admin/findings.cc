@@ -157,8 +157,8 @@ std::vector<Finding> diagnose_ranges(const RangeStatistics& statistics, const Pl
   for (const NodeTotals& totals : statistics.nodes) {
     diagnose_node(totals, has_room, findings);
   }
-  // Name the key space, because findings with identical texts are deduplicated. Only a dead node is the same finding in
-  // both key spaces.
+  // Add the key space to the text, or a finding would be dropped as a duplicate of the raw key space's finding. A dead
+  // node is the exception: it is one problem, and should be reported once.
   for (Finding& finding : findings) {
     if (kind == KeySpaceKind::transactional && finding.kind != "node_dead") {
       finding.headline += " in the transactional key space";

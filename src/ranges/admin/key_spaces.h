@@ -1,5 +1,6 @@
 #pragma once
-// The two key spaces as operators know them: their names, and the bounds of their ranges as the user's keys.
+// How the raw and the transactional key space are shown to operators: their names, and the conversion between range
+// bounds and user keys.
 //
 // Pure functions.
 
@@ -19,7 +20,7 @@ inline constexpr std::array kKeySpaceKinds = {KeySpaceKind::raw, KeySpaceKind::t
 [[nodiscard]] constexpr std::string_view label_of(KeySpaceKind kind) {
   return kind == KeySpaceKind::raw ? "raw" : "txn";
 }
-/// The name used in messages.
+/// The name used in texts for people, such as error messages.
 [[nodiscard]] constexpr std::string_view adjective_of(KeySpaceKind kind) {
   return kind == KeySpaceKind::raw ? "raw" : "transactional";
 }

@@ -39,7 +39,8 @@ std::string age_text(std::uint64_t time_ms) {
                           : std::to_string(seconds / 3600) + " h";
 }
 
-/// Key i is the fraction i / parts, written with enough digits that the parts differ by less than 1 %.
+/// Returns the keys that split the keys with `prefix` into `parts` equal intervals. Key i is `prefix` followed by the
+/// digits of the fraction i / parts, with enough digits that the intervals differ by less than 1 %.
 std::vector<std::string> even_keys(ByteView prefix, std::uint32_t parts, Alphabet alphabet) {
   const std::uint64_t base = alphabet == Alphabet::digits ? 10 : 256;
   const std::uint64_t zero = alphabet == Alphabet::digits ? '0' : 0;

@@ -15,7 +15,7 @@ constexpr std::uint64_t kMaxColumns = 400;
 constexpr std::size_t kMaxListedSteps = 12;
 constexpr std::size_t kShownKeyBytes = 48;
 
-/// The replicas of one node in one column.
+/// One cell of the range map: counts one node's replicas among the ranges of one column.
 struct MapCell {
   std::uint64_t voters = 0;
   std::uint64_t leaders = 0;

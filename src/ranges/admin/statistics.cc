@@ -59,7 +59,8 @@ Condition condition_of(const RangeView& range, std::span<const NodeView> nodes, 
   }
   // A voter that waits for a snapshot keeps the leader from stepping down, but cannot help to commit entries.
   up -= has_leader ? pending : 0;
-  // During a joint change, half of all voters can be a majority of both sets.
+  // During a joint change, `voters` is the union of the old and the new voters. Half of that union can still be a
+  // majority of each set.
   if (2 * up <= descriptor.voters.size() && !(descriptor.is_joint && has_leader && up > 1)) {
     return Condition::no_majority;
   }
@@ -108,10 +109,10 @@ RangeStatistics compute_statistics(std::span<const NodeView> nodes, std::span<co
     note(statistics.lost_child,
          !descriptor.end.empty() && (is_last || descriptor.end < (&range + 1)->descriptor->start));
     note(statistics.no_leader, condition == Condition::no_leader);
-    note(statistics.under_replicated,
-         condition == Condition::under_replicated ||
-             // Report such a range as under-replicated too, because that list has no grace period.
-             (condition == Condition::no_majority && !range.pending.empty()));
+    note(statistics.under_replicated, condition == Condition::under_replicated ||
+                                          // A range that lacks a majority and has lagging voters is listed here too,
+                                          // because only this list is reported at once, without a grace period.
+                                          (condition == Condition::no_majority && !range.pending.empty()));
     note(statistics.not_isolated,
          condition == Condition::ok && (count_places(some, &NodeView::zone) < std::min(zones, some.size()) ||
                                         count_places(some, &NodeView::host) < std::min(hosts, some.size())));

@@ -58,7 +58,8 @@ struct RangeStatistics {
   std::uint64_t size_bytes = 0;  ///< total size of all ranges, not counting replication
   std::vector<RangeId> no_majority{};
   std::vector<RangeId> no_leader{};
-  std::vector<RangeId> lost_child{};  ///< the keys after the range have no entry in the range table
+  /// Ranges that are followed by a gap in the range table, such as a split child that was never reported.
+  std::vector<RangeId> lost_child{};
   std::vector<RangeId> under_replicated{};
   std::vector<RangeId> not_isolated{};  ///< two voters share a zone or a host, although that could be avoided
   std::vector<RangeId> too_large{};     ///< larger than four times the maximum range size
@@ -74,7 +75,7 @@ class GracePeriodFilter {
   explicit GracePeriodFilter(Duration grace_period) : grace_period_(grace_period) {}
 
   [[nodiscard]] RangeStatistics filter(RangeStatistics statistics, Instant now);
-  /// True if the last call has hidden a range.
+  /// True if the last filter() call hid a range's problem because its grace period had not ended.
   [[nodiscard]] bool is_waiting() const { return is_waiting_; }
 
  private:

@@ -16,7 +16,7 @@ namespace quorate::ranges {
 
 /// Any user may make this call. Response: TransactionsReport.
 inline constexpr std::string_view kReportCall = "report";
-// These need root. After ErrorCode::busy they may be retried.
+// The following calls require root permissions. They may be retried after ErrorCode::busy.
 inline constexpr std::string_view kTimestampCall = "timestamp";  ///< request: a timestamp; response: a greater one
 /// Request: ServiceSafePointCommand; response: see Transactions::set_service_safe_point().
 inline constexpr std::string_view kServiceSafePointCall = "hold";
@@ -47,8 +47,8 @@ struct TransactionsReport {
   std::uint64_t retention_ms = 0;
   std::vector<ServiceSafePoint> service_safe_points{};  ///< excluding expired ones
   std::uint64_t ranges_with_old_locks = 0;              ///< among the ranges that the node leads
-  std::vector<OldLock> old_locks{};                     ///< one lock each for a few of these ranges, oldest first
-  std::uint64_t lead_ms = 0;  ///< see Transactions::timestamp_lead(); only for the findings, so it is not sent
+  std::vector<OldLock> old_locks{};                     ///< a few examples, at most one per range, oldest first
+  std::uint64_t lead_ms = 0;  ///< see Transactions::timestamp_lead(); not sent; used only to compute health findings
 
   /// The milliseconds from `ts` until now; 0 if `ts` is in the future.
   [[nodiscard]] std::uint64_t age_ms_of(mvcc::Timestamp ts) const {

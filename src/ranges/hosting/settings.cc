@@ -48,9 +48,9 @@ std::string authorities_in(const std::string& file) {
   return in ? std::string(std::istreambuf_iterator<char>(in), {}) : file;
 }
 
-/// Describes how the client URLs admit a client that the TiKV ports would reject; empty if they do not. etcd's
-/// authentication does not count: while no user exists, anyone can become root. A unix socket is protected by file
-/// permissions.
+/// Checks whether the client URLs would admit a client that the TiKV ports reject. Returns the reason, or an empty
+/// string if not. etcd's authentication is not counted as protection, because anyone can become root while no user
+/// exists. Unix sockets are skipped, because file permissions protect them.
 std::string weakness_of(const server::ClientOptions& clients, const tls::Settings& tikv) {
   const tls::Settings& own = clients.tls.settings;
   std::vector<server::Url> urls = clients.listen_urls;
@@ -71,8 +71,8 @@ std::string weakness_of(const server::ClientOptions& clients, const tls::Setting
              : "--client-cert-allowed-cn admits names that --tikv-cert-allowed-cn lacks";
 }
 
-/// Several nodes may share a machine, so etcd's fixed default ports do not work. The peer URL is enough: the node
-/// listens on it, and uses the port below it for clients, like etcd's 2379 and 2380. Defaults only ever listen on
+/// Derives the missing URLs from the peer URL, because etcd's fixed default ports do not work if several nodes share a
+/// machine. The client port is the peer port minus one, like etcd's 2379 and 2380. A derived listen URL is always on
 /// loopback.
 void complete_ports(server::ServerOptions& server) {
   std::vector<server::Url>& advertised = server.member.advertise_peer_urls;
@@ -117,8 +117,8 @@ Status complete_key_space(RangesSettings& settings, server::ServerOptions& serve
 
   options.address = advertised.address();
   options.cores = protocols::find("raft")->cores;
-  // Scales with --range-max-bytes, but never above the default: requests to a range block while a merge copies its
-  // keys.
+  // The size limit for merges scales with --range-max-bytes, but never exceeds its default, because requests to a range
+  // block while a merge copies its keys.
   const PlacementOptions usual;
   options.placement.merge_max_bytes = std::min(
       usual.merge_max_bytes, options.placement.range_max_bytes / (usual.range_max_bytes / usual.merge_max_bytes));

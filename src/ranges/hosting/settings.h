@@ -1,5 +1,5 @@
 #pragma once
-// The flags of the two key spaces, and the options that they set.
+// The command-line flags of the raw and the transactional key space, and the options that they set.
 
 #include <optional>
 #include <string_view>

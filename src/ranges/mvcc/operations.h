@@ -23,8 +23,10 @@ namespace quorate::ranges::mvcc {
 /// A read sees the versions that were committed at or before `ts`. Below the range's safe point it fails with
 /// BelowSafePoint. A put or erase lock blocks the read if its transaction may commit at or before `ts`.
 struct Snapshot {
-  Timestamp ts = 0;                    ///< with kLatest, a primary lock does not block the read
-  std::vector<Timestamp> resolved{};   ///< transactions that are rolled back or commit after `ts`: locks are ignored
+  /// The read timestamp; if it is kLatest, a lock on a transaction's primary key does not block the read.
+  Timestamp ts = 0;
+  /// The read ignores the locks of these transactions, which are rolled back or will commit after `ts`.
+  std::vector<Timestamp> resolved{};
   std::vector<Timestamp> committed{};  ///< transactions that committed at or before `ts`: their locks count as versions
 };
 
@@ -67,8 +69,8 @@ struct Mutation {
   enum class Kind : std::uint8_t { put = 0, erase = 1, lock = 2, insert = 3, check_absent = 4 };
   /// Which commits of other transactions conflict. Matters only in a pessimistic transaction.
   enum class Check : std::uint8_t {
-    unlocked = 0,     ///< commits after Prewrite::for_update_ts (SKIP_PESSIMISTIC_CHECK)
-    locked = 1,       ///< none, because the key has the transaction's pessimistic lock (DO_PESSIMISTIC_CHECK)
+    unlocked = 0,     ///< any commit after Prewrite::for_update_ts is a conflict (TiKV: SKIP_PESSIMISTIC_CHECK)
+    locked = 1,       ///< no commit conflicts: the transaction has a pessimistic lock on the key (DO_PESSIMISTIC_CHECK)
     since_start = 2,  ///< commits after start_ts (DO_CONSTRAINT_CHECK)
   };
   Kind kind = Kind::put;
@@ -82,7 +84,7 @@ struct Mutation {
 /// Locks the keys, which must be distinct. Errors: one or more Locked, or one of WriteConflict, AlreadyExists,
 /// AssertionFailed, PessimisticLockNotFound and BelowSafePoint. Reply::commit_ts is set if the keys are committed, now
 /// or earlier.
-/// A restore writes each page as a one-phase commit.
+/// Restoring a backup also uses this operation: each page of the backup is a one-phase commit.
 struct Prewrite {
   std::vector<Mutation> mutations{};
   Buffer primary{};
@@ -91,9 +93,10 @@ struct Prewrite {
   std::uint64_t txn_size = 0;
   Timestamp for_update_ts = 0;  ///< 0: the transaction is optimistic
   Timestamp min_commit_ts = 0;  ///< 0: readers cannot push the commit timestamp forward
-  /// If not 0, requests a one-phase commit. The range raises the timestamp above `for_update_ts`, and to the
-  /// `min_commit_ts` of the request and of the transaction's locks. It falls back to only locking the keys if the
-  /// result exceeds `max_commit_ts`, or if an earlier attempt of the request has locked them.
+  /// If not 0, requests a one-phase commit at this timestamp or later. The actual commit timestamp is also above
+  /// `for_update_ts`, and at least the `min_commit_ts` of the request and of the transaction's locks. If that would
+  /// exceed `max_commit_ts`, or if an earlier attempt has already prewritten the keys, they are only locked, as in a
+  /// two-phase commit.
   Timestamp commit_ts = 0;
   Timestamp max_commit_ts = 0;  ///< 0: no limit
 };
@@ -186,9 +189,9 @@ struct RaiseSafePoints {
   Timestamp txn_safe_point = 0;
   Timestamp safe_point = 0;
 };
-/// A read: one step of a GC pass over the range. Reply::removal is the write for that step. All requests of a pass have
-/// the same Request::version. Fails with ReplyCode::mismatch unless `safe_point` equals the range's, so send
-/// RaiseSafePoints first.
+/// Finds the garbage for one step of a GC pass over the range, without changing anything. Reply::removal is the request
+/// that erases it. All requests of a pass have the same Request::version. Fails with ReplyCode::mismatch unless
+/// `safe_point` equals the range's safe point, so send RaiseSafePoints first.
 struct FindGarbage {
   Timestamp safe_point = 0;
   Buffer from{};              ///< empty in the first step, then RemoveGarbage::next
@@ -199,9 +202,11 @@ struct FindGarbage {
 struct RemoveGarbage {
   Timestamp safe_point = 0;
   std::vector<Buffer> records{};  ///< record keys, not user keys
-  Buffer next{};                  ///< empty: the pass ends with this step, which updates GcState::oldest_garbage
-  Timestamp oldest_kept = 0;      ///< GcState::oldest_garbage of the records that the pass has seen and kept
-  std::uint64_t bytes = 0;        ///< size of `records` and their values, for the range's size estimate
+  /// The key where the next step begins; empty in the last step of the pass, which updates GcState::oldest_garbage.
+  Buffer next{};
+  /// The lowest safe point at which a record that this pass has kept so far can be removed; 0: there is no such record.
+  Timestamp oldest_kept = 0;
+  std::uint64_t bytes = 0;  ///< size of `records` and their values, for the range's size estimate
 };
 
 /// The order is part of the format: add new operations at the end.

@@ -88,7 +88,8 @@ Timestamp one_phase_commit_ts(const Prewrite& prewrite, Workspace& workspace) {
   Timestamp commit_ts = std::max({prewrite.commit_ts, prewrite.min_commit_ts, prewrite.for_update_ts + 1});
   for (const Workspace::Key& state : workspace.keys()) {
     if (is_prewritten(state, prewrite.start_ts)) {
-      // The client may have seen the reply to the earlier attempt, and may be committing with its own timestamp.
+      // An earlier attempt has already locked the key, so do not commit in one phase: the client may have seen that
+      // attempt's reply, and may be committing with its own timestamp.
       return 0;
     }
     if (const std::optional<Lock>& lock = state.head.lock; state.head.is_locked_by(prewrite.start_ts)) {

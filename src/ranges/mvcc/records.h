@@ -57,12 +57,12 @@ struct Head {
   Value pending{};            ///< the value that the lock will write
   Version present{};          ///< the current version; empty if the key is erased
   Outcome last{};             ///< the last commit, including erasures and lock-only commits
-  Timestamp replaced_ts = 0;  ///< when the newest old version was replaced
+  Timestamp replaced_ts = 0;  ///< commit timestamp of the last write that replaced or erased a version
   Timestamp decided_ts = 0;   ///< upper bound on the start timestamps of outcome records
 
   [[nodiscard]] bool exists() const { return present.commit_ts != 0; }
   [[nodiscard]] bool is_locked_by(Timestamp start_ts) const { return lock && lock->start_ts == start_ts; }
-  /// True if the head need not be stored.
+  /// True if this record holds no information, so it need not be stored.
   [[nodiscard]] bool is_empty() const { return !lock && last.commit_ts == 0 && decided_ts == 0; }
   /// Returns a copy of the lock with its key and primary filled in, for a reply. `key` is the plain user key.
   [[nodiscard]] Lock lock_on(ByteView key) const;

@@ -2,7 +2,7 @@
 // The replies of a range to transactional operations, in addition to the reply code.
 //
 // An operation that fails has ReplyCode::mismatch and at least one error. A read that encounters locks has
-// ReplyCode::done: those rows are marked, and each has a Locked error, in the same order.
+// ReplyCode::done: the locked rows are marked, and the reply has one Locked error for each, in row order.
 // Plain value types. Layout: docs/internals/formats/ranges.md.
 
 #include <cstddef>

@@ -3,7 +3,8 @@
 //
 // Invariants:
 //   1. The result depends only on the operation, the loaded records and the GcState. No rule reads a clock.
-//   2. A transaction ends on a key at most once. While its outcome is kept, a repeated request finds it.
+//   2. A transaction commits or rolls back each key at most once. A repeated request gets the same outcome, as long as
+//      that outcome is stored.
 //   3. If GC may have removed an outcome, no rule guesses it.
 // Pure functions.
 

@@ -15,8 +15,8 @@ bool may_commit_before(ByteView encoded, const Head& head, const Snapshot& snaps
       std::ranges::binary_search(snapshot.resolved, lock.start_ts)) {
     return false;
   }
-  // While its primary is locked, a transaction is not committed. So a read of the primary key at kLatest can be ordered
-  // before the transaction.
+  // A read at kLatest may ignore a lock on the transaction's primary key: while that key is locked, the transaction has
+  // not committed, so the read can be ordered before it.
   return snapshot.ts != kLatest ||
          (encoded != encode_key(head.primary) && !QUORATE_INJECTED_BUG(latest_read_ignores_locks));
 }

@@ -23,7 +23,8 @@ struct Visibility {
   Version version{};  ///< for Kind::version. If read from a lock, it has no commit timestamp
 };
 
-/// `encoded` is the head's key. The lists of `snapshot` must be sorted.
+/// `encoded` is the encoded user key that `head` belongs to. `snapshot.resolved` and `snapshot.committed` must be
+/// sorted.
 [[nodiscard]] Visibility visibility_of(ByteView encoded, const Head& head, const Snapshot& snapshot);
 
 }  // namespace quorate::ranges::mvcc

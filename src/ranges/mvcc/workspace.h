@@ -38,7 +38,7 @@ class Workspace {
     std::optional<Timestamp> outcome{};
     Buffer value{};  ///< the current value, if the operation returns values
 
-    Buffer record{};          ///< the head as it was loaded
+    Buffer record{};          ///< the encoded `head`, as it was loaded
     Timestamp locked_by = 0;  ///< start timestamp of the lock when it was loaded
     bool is_changed = false;
   };
@@ -50,7 +50,7 @@ class Workspace {
   [[nodiscard]] ByteView wanted() const { return wanted_; }
   /// Supplies the record for wanted(); nullopt if it does not exist.
   void load(std::optional<Buffer> record);
-  /// The keys of the heads to load after the current record.
+  /// The keys of up to `max` head records (records.h) that will be needed after wanted().
   [[nodiscard]] std::vector<ByteView> wanted_later(std::size_t max) const;
   [[nodiscard]] bool is_too_large() const { return loaded_bytes_ > kMaxLoadedBytes; }
 

@@ -19,8 +19,8 @@ struct Offer {
 };
 
 struct Exchange {
-  Range* given = nullptr;  ///< null: no exchange is worth its cost
-  Range* taken = nullptr;  ///< may be null
+  Range* given = nullptr;  ///< the range that one node gives to the other; null if no exchange is worth its cost
+  Range* taken = nullptr;  ///< the range that is taken in return; null if there is none
 };
 
 /// Chooses the exchange that best narrows `gap`, the difference between the two nodes' amounts. An exchange must shift

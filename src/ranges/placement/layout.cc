@@ -142,7 +142,7 @@ void Layout::count(const Step& step, Range& range, Range* source) {
         }
       }
       if (!std::ranges::binary_search(step.voters, range.view->leader)) {
-        count_leader(range.leader, range, -1);  // the next leader is not known yet
+        count_leader(range.leader, range, -1);  // the leader moves out; its successor is not known yet
       }
       break;
     case Step::Kind::lead:

@@ -1,9 +1,10 @@
 #pragma once
-// The projected state of the cluster after all steps finish: both the steps in progress and those planned so far.
+// The projected state of the cluster after all steps (replica moves, leadership transfers, merges) finish: both the
+// steps in progress and those planned so far.
 //
 // Invariants:
 //   1. A node's totals include the effect of every step.
-//   2. A range with a step is not free, so it gets no second one. Its own fields show the state before that step.
+//   2. A range gets at most one step (see `is_free`). Its own fields show the state before that step.
 // An instance serves one call of plan(), and points into its arguments.
 
 #include <cstddef>
@@ -45,8 +46,8 @@ struct Range {
   Node* leader = nullptr;  ///< null if the leader is unknown or not up
   std::size_t voters_up = 0;
   std::size_t copies_up = 0;  ///< voters that are up and caught up (not in RangeView::pending)
-  /// True if the range has a leader, a majority that is up, no step, and no joint configuration (which ends
-  /// automatically).
+  /// True if a placement step may start: the range has a leader, a majority of its voters is up, no other step is in
+  /// progress, and it is not in a joint configuration.
   bool is_free = false;
 
   [[nodiscard]] const Descriptor& descriptor() const { return *view->descriptor; }
@@ -85,7 +86,8 @@ class Layout {
   [[nodiscard]] std::span<Range> ranges() { return ranges_; }
   /// Null if the node is not in the cluster.
   [[nodiscard]] Node* find(NodeId id);
-  /// False while many leaders are unknown. The totals of sizes, leaders and load are then too small.
+  /// False while many ranges have no known leader. The nodes' totals of sizes, leaders and load are then
+  /// underestimates.
   [[nodiscard]] bool knows_leaders() const { return knows_leaders_; }
 
   [[nodiscard]] bool may_move() const { return moves_ < options_.moves_per_node * nodes_.size(); }
@@ -121,7 +123,7 @@ class Layout {
   std::vector<Node*> voters_;  ///< the voters of all ranges, in one allocation
   std::vector<Range> ranges_;
   bool knows_leaders_ = true;
-  std::size_t moves_ = 0;  ///< these three count the steps in progress or planned
+  std::size_t moves_ = 0;  ///< moves in progress or planned; `transfers_` and `merges_` count likewise
   std::size_t transfers_ = 0;
   std::size_t merges_ = 0;
   std::vector<Step> steps_;

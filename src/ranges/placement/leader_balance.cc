@@ -13,9 +13,10 @@ namespace {
 
 /// Two nodes may differ by this percentage of the mean number of leaders.
 constexpr std::int64_t kLeaderTolerancePercent = 3;
-/// A hot node gives load only to a node that has at most this percentage of its load.
+/// Load is moved only to a node whose load is at most this percentage of the hot node's.
 constexpr std::int64_t kColderPercent = 75;
-/// An exchange must shift at least this percentage of PlacementOptions::hot_load.
+/// Leaderships are exchanged between two nodes only if that moves more than this percentage of
+/// PlacementOptions::hot_load.
 constexpr std::int64_t kMinShiftPercent = 1;
 
 class LeaderBalance {
@@ -47,7 +48,8 @@ class LeaderBalance {
   }
 
  private:
-  /// The ranges that `from` leads, and in which `to` votes. Some may no longer be free.
+  /// The ranges that `from` leads and in which `to` is a voter. Some may have been given a step since, so check
+  /// Range::is_free.
   [[nodiscard]] std::vector<Range*>& between(const Node& from, const Node& to) {
     return transferable_[from.index * layout_.nodes().size() + to.index];
   }
@@ -100,7 +102,8 @@ class LeaderBalance {
     return false;
   }
 
-  /// A free range whose load is near `ideal_load`. This balances the load along with the counts.
+  /// Picks a range that can take a placement step (`is_free`) and whose load is near `ideal_load`. Transferring its
+  /// leadership evens out the load as well as the leader counts.
   static Range& range_with_load(const std::vector<Range*>& ranges, std::int64_t ideal_load) {
     const auto cost = [ideal_load](const Range& range) {
       return std::pair(std::abs(range.view->load - ideal_load), range.tie_breaker());

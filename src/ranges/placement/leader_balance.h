@@ -6,7 +6,8 @@
 
 namespace quorate::ranges::placement {
 
-/// A transfer is quick, so a draining node loses its leaders long before its replicas.
+/// Plans leadership transfers away from draining nodes. These are quick, so they finish long before the replicas have
+/// moved.
 void drain_leaders(Layout& layout);
 
 void balance_leaders(Layout& layout);

@@ -7,7 +7,8 @@
 namespace quorate::ranges::placement {
 namespace {
 
-/// The merged range must stay well below the split size, and a hot range must not be paused for a merge.
+/// True if `right` is small and cold enough to be merged into its neighbour `left`. The result must stay well below the
+/// split size. `left` must not be hot, because a merge pauses it.
 bool should_merge(const Range& left, const Range& right, const PlacementOptions& options) {
   return right.view->is_cold && right.view->size_bytes <= options.merge_max_bytes && left.is_idle() &&
          right.is_idle() && left.view->size_bytes + right.view->size_bytes <= options.range_max_bytes / 2 &&

@@ -15,10 +15,10 @@ namespace {
 bool depends_on(const Range& range, const Node& node) {
   const Descriptor& descriptor = range.descriptor();
   if (!range.has_voter(node)) {
-    // A learner may be a voter already, in a joint change that is not committed.
+    // The descriptor may be behind: an uncommitted joint change may already have promoted this learner to a voter.
     return descriptor.has_member(node.view->id) && !node.is_dead();
   }
-  // The range can depend on `node` even while it is down: the node may just be restarting.
+  // The range can depend on `node` even while that node is down, because it may just be restarting.
   const std::size_t others_up = range.copies_up - (node.is_up() && !range.view->is_pending(node.view->id) ? 1 : 0);
   return descriptor.is_joint || others_up < majority_of(descriptor.voters.size());
 }

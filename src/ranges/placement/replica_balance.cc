@@ -75,7 +75,8 @@ class ReplicaBalance {
     return all / std::ssize(layout_.usable());
   }
 
-  /// The lowest crowding that the usable nodes allow. A host is in only one zone, so a greedy choice finds it.
+  /// The lowest crowding_of() score (replicas sharing zones or hosts) that a range can reach on the usable nodes. A
+  /// greedy choice finds it, because each host is in only one zone.
   [[nodiscard]] int min_crowding() const {
     std::vector<Node*> others(layout_.usable().begin(), layout_.usable().end());
     std::vector<Node*> chosen;
@@ -86,7 +87,8 @@ class ReplicaBalance {
     return crowding_of(chosen);
   }
 
-  /// How the range's crowding changes if `to` replaces `from`.
+  /// Positive if the range's voters share more zones and hosts after `to` replaces `from`; negative if they share
+  /// fewer.
   static int change_of_crowding(const Range& range, const Node& from, const Node& to) {
     return locality_overlap(to, range.voters, &from) - locality_overlap(from, range.voters);
   }
@@ -94,7 +96,7 @@ class ReplicaBalance {
     return range.is_free && !range.has_voter(to) && change_of_crowding(range, from, to) <= 0;
   }
 
-  /// False if zone isolation forbids moving any replica from `from` into `zone`. This saves a search for each node in
+  /// False if zone isolation forbids moving any replica from `from` into `zone`. The caller can then skip all nodes of
   /// that zone.
   bool may_enter_zone(const Node& from, std::size_t zone) {
     const auto [known, is_new] = may_enter_zone_.try_emplace({from.index, zone}, true);
@@ -154,8 +156,8 @@ class ReplicaBalance {
     }
   }
 
-  /// Picks a range whose size balances the sizes along with the counts. Prefers a follower replica, which moves without
-  /// a leadership transfer.
+  /// Moves one replica to even out the two nodes' replica counts. Picks a range whose size also evens out their stored
+  /// bytes. Prefers a follower replica, which moves without a leadership transfer.
   bool move_for_count(Node& from, Node& to) {
     const std::int64_t ideal_bytes = (from.size_bytes - to.size_bytes) / (from.replicas - to.replicas);
     const auto cost = [&](const Range& range) {

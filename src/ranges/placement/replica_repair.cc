@@ -93,8 +93,9 @@ class VoterChoice {
     });
   }
 
-  /// The best node for a new replica. Zone and host isolation comes first: the range waits for a busy node rather than
-  /// move twice. An existing learner is preferred, because it may already have the data.
+  /// Returns the best node for a new replica. Spreading replicas over zones and hosts matters most: if the best-placed
+  /// node is busy, the range waits for it rather than moving twice. Among otherwise equal nodes an existing learner is
+  /// preferred, because it may already have the data.
   [[nodiscard]] Node* best_newcomer() const {
     const auto cost = [this](const Node& node) {
       return std::tuple(locality_overlap(node, voters_), !layout_.may_receive(node),

@@ -31,21 +31,21 @@ struct ReportDescriptors {
 struct AllocateIds {
   std::uint64_t count = 0;
 };
-/// Assigns the keys from `start` onward to an additional new range on another node.
+/// Part of a ReplaceRange: the lost range's keys from `start` onward go to a separate new range, on `node`.
 struct Replacement {
   std::string start{};
   NodeId node{};
 };
-/// Assigns the keys of `lost` to a new range on one node, unless the range table has a later descriptor. The result is
-/// the id of the new range.
+/// Replaces the range `lost` with a new range whose only replica is on `survivor`. Does nothing if the range table has
+/// a later descriptor than `lost`. The result is the id of the new range.
 struct ReplaceRange {
   Descriptor lost{};
   NodeId survivor{};
   std::vector<Replacement> further{};  ///< ascending
 };
-/// Assigns the keys between `left` and the next entry to a new range on one node, unless the range table has a later
-/// descriptor than `left`. Used for a child that was lost before it was reported. The result is the id of the new
-/// range.
+/// Creates a range on one node for the keys between `left` and the next entry of the range table. Unsafe recovery needs
+/// this if a range was split off and then lost before the table learned of it. Does nothing if the table has a later
+/// descriptor than `left`. The result is the id of the new range.
 struct FillGap {
   Descriptor left{};
   NodeId node{};

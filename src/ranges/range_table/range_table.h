@@ -39,8 +39,8 @@ struct RangeEntry {
   /// True if the range was not created by a split: it is the first range, or replaces a range that lost its majority.
   /// The voters of such a range create their replicas themselves. Cleared when the descriptor changes.
   bool is_bootstrapped = false;
-  /// Set if unsafe recovery created this range: the id of the lost range. The only voter initializes the new range from
-  /// its newest local copies of the keys.
+  /// If unsafe recovery created this range, the id of the lost range that it replaces. The new range starts with a
+  /// single voter, which initializes it from its newest local copies of the keys.
   RangeId replaced_range{};
 };
 
@@ -71,7 +71,8 @@ struct RangeTable {
   [[nodiscard]] bool has_gap_after(const Descriptor& range) const {
     return !range.end.empty() && find(range.end) == find(range.id);
   }
-  /// True if `descriptor` is later than its entry, or describes a range that the table has never seen.
+  /// True if `descriptor` is newer than the table's entry for that range, or describes a range that the table has never
+  /// seen.
   [[nodiscard]] bool lacks(const Descriptor& descriptor) const {
     const RangeEntry* entry = find(descriptor.id);
     return entry == nullptr ? !gone.contains(descriptor.id) : descriptor.is_later_than(entry->descriptor);

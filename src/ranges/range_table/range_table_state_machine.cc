@@ -20,7 +20,8 @@ constexpr char kNodeRecord = 'n';
 constexpr char kRangeRecord = 'r';
 constexpr char kTransactionsRecord = 't';
 
-/// Added to a replacement's version, so that it exceeds the version of any unreported split of the lost range.
+/// Added to the version of a range that replaces a lost one. The lost range may have split without telling the range
+/// table, and the new version must exceed the versions of those parts.
 constexpr std::uint64_t kVersionsOfLostRange = 1U << 20;
 
 std::string encode_entry(const RangeEntry& entry) {
@@ -128,8 +129,8 @@ void RangeTableStateMachine::set_node(NodeEntry node) {
   observer_.on_nodes_changed();
 }
 
-/// A range's first key never changes, so the range is gone if and only if a later descriptor of another range covers
-/// that key.
+/// Updates the table with the reported descriptor `range`. A range's first key never changes, so a range has ceased to
+/// exist if and only if a later descriptor of another range covers that key.
 void RangeTableStateMachine::report(Descriptor range) {
   const RangeTable& range_table = live_.range_table;
   if (!range_table.lacks(range) &&
@@ -164,7 +165,8 @@ RangeId RangeTableStateMachine::replace(const ReplaceRange& command) {
                             command.lost.id, command.further);
 }
 
-/// The id of the lost child is unknown, so an unused id stands in for it.
+/// The gap belonged to a split child that was lost before it was reported. Its id is unknown, so a newly allocated id
+/// is recorded as that of the replaced range.
 RangeId RangeTableStateMachine::fill_gap(const FillGap& command) {
   const Descriptor& left = command.left;
   const RangeEntry* entry = live_.range_table.find(left.id);
@@ -175,7 +177,8 @@ RangeId RangeTableStateMachine::fill_gap(const FillGap& command) {
                             command.further);
 }
 
-/// The new ranges end where the next entry begins. So they also get the keys of children that were never reported.
+/// The replacement extends to the start of the next range in the table. So it also gets the keys of any ranges that
+/// were split off the lost range, but never reported to the table.
 RangeId RangeTableStateMachine::create_replacement(Descriptor replacement, RangeId lost,
                                                    const std::vector<Replacement>& further) {
   const auto& entries = live_.range_table.ranges;

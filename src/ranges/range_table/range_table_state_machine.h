@@ -37,7 +37,7 @@ class RangeTableStateMachine final : public group::StateMachine {
       : records_(records), observer_(observer), group_(group), ids_(ids) {}
 
   [[nodiscard]] const RangeTable& table() const { return live_.range_table; }
-  /// True if the range is gone, and this node will still know that after a crash.
+  /// True if the range no longer exists, and this node has stored that fact durably.
   [[nodiscard]] bool is_durably_gone(RangeId range) const {
     return live_.range_table.gone.contains(range) && !live_.newly_gone.contains(range);
   }

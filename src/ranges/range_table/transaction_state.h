@@ -40,8 +40,9 @@ struct ServiceSafePoint {
   std::uint64_t expires_ms = 0;
 };
 
-/// Extends the timestamp window if this incarnation of the node holds it, and otherwise starts a new window for the
-/// node after the current one. Ignored if `time_ms` is before Window::time_ms.
+/// Reserves timestamps for `node`. If this incarnation of the node holds the current window, the window is extended.
+/// Otherwise the node gets a new window, which begins after the current window. Ignored if `time_ms` is before
+/// Window::time_ms.
 struct ReserveWindow {
   NodeId node{};
   Incarnation incarnation{};

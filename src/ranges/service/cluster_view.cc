@@ -30,8 +30,9 @@ void ClusterView::note(const LocalRange& range) {
   if (range.replica == nullptr || !range.state().is_uninitialized()) {
     uninitialized_.erase(range.id);
   } else if (uninitialized_.insert(range.id).second && uninitialized_.size() == 1) {
-    timer_.arm_no_later_than(
-        context_.now());  // announce this before the replica can help elect a leader that reports the range as healthy
+    // Tell the other nodes at once that this node has an uninitialized replica. They must know it before that replica
+    // can help elect a leader that reports the range as healthy.
+    timer_.arm_no_later_than(context_.now());
   }
 }
 

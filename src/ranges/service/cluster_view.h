@@ -36,7 +36,7 @@ class ClusterView {
   // ---- receiving
   void on_node_heartbeat(NodeId from, const NodeHeartbeat& heartbeat);
   void on_resync_request(NodeId from);
-  /// See RangeTableEvents.
+  /// Called when the range's entry in the range table has changed or was removed.
   void on_entry_changed(RangeId range);
 
   // ---- see KeySpace
@@ -51,7 +51,8 @@ class ClusterView {
   [[nodiscard]] NodeView::Health health_of(NodeId node) const;
   /// See RangeEvents.
   [[nodiscard]] bool has_committed(RangeId range) const;
-  /// The number of ranges in which this node is a voter but lacks the data: its replica is uninitialized or pending.
+  /// The number of ranges in which this node is a voter but lacks the data: its replica is uninitialized, or the leader
+  /// reports it as lagging (policy/pending_voters.h).
   [[nodiscard]] std::size_t count_lacking_here() const;
 
  private:
@@ -81,7 +82,7 @@ class ClusterView {
   std::map<RangeId, RangeHeartbeat> led_;  ///< the ranges that this node leads
   std::set<RangeId> unsent_;
   std::set<RangeId> uninitialized_;  ///< this node's uninitialized replicas
-  std::set<RangeId> pending_here_;   ///< ranges whose last leader reported this node as pending
+  std::set<RangeId> pending_here_;   ///< ranges whose leader last reported this node's replica as not caught up
   std::vector<Step> steps_;
   bool are_steps_unsent_ = false;
   bool is_serving_ = false;

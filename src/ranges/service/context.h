@@ -64,7 +64,7 @@ struct Context {
   const Duration request_timeout;
   const env::Clock& clock;
   env::Loop& loop;
-  service::CallRegistry pending_calls;  ///< the call tables of all components, including the extension
+  service::CallRegistry pending_calls;  ///< the pending calls of all components, and of the Extension (extension.h)
   Extension* extension = nullptr;       ///< may be null
   KeySpaceCounts counts;
   std::uint64_t changes = 0;  ///< see KeySpace::changes()

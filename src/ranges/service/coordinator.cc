@@ -10,7 +10,8 @@ namespace {
 
 constexpr int kTicksPerElectionTimeout = 20;
 constexpr int kIdleTicksPerElectionTimeout = 4;
-/// The pause after a plan, per range. It limits planning to a small share of the loop's time.
+/// After computing a placement plan, wait this long times the number of ranges before the next one. That limits
+/// planning to a small share of the loop's time.
 constexpr Duration kPauseForARange = std::chrono::microseconds(20);
 
 // In election timeouts:
@@ -73,8 +74,8 @@ void Coordinator::tick(std::uint64_t) {
   }
 }
 
-/// A member that has started but is not in the range table may run an older version. Bootstrap waits for such a member:
-/// it must not get replicas, and could not follow the voter changes that the key space makes.
+/// Creates the first range, but not while a member that has started is missing from the range table. Such a member may
+/// run an older version, which must not get replicas and could not follow the key space's voter changes.
 void Coordinator::bootstrap_first_range() {
   const service::ClusterMembers& members = context_.node.member_sync().members();
   const consensus::Membership membership = members.status().membership;

@@ -22,7 +22,8 @@ class Coordinator {
   Coordinator(Context& context, RangeTableService& range_table, ClusterView& cluster);
 
   void start() { timer_.arm_no_later_than(context_.now()); }
-  /// Adopts an operator's step, replacing any planned step for that range. An earlier admin command takes precedence.
+  /// Tracks a step that an operator's command has requested. It replaces an automatically planned step for the same
+  /// range, but is ignored if an earlier operator's step for that range is still in progress.
   void adopt(Step step);
 
  private:
@@ -48,7 +49,7 @@ class Coordinator {
   ClusterView& cluster_;
   std::map<RangeId, ActiveStep> in_progress_;
   std::optional<Instant> leads_since_;
-  std::uint64_t planned_changes_ = 0;  ///< Context::changes at the last plan
+  std::uint64_t planned_changes_ = 0;  ///< the value of Context::changes when placement last ran
   Instant next_plan_;
   bool is_bootstrapping_ = false;
   env::Timer timer_;

@@ -1,9 +1,10 @@
 #pragma once
 // Reports new descriptors to the range table, and retries until the table has them.
 //
-// A leader reports at once. Followers also report, after a delay, because a split child that exists on only one node
-// has no leader until the range table makes the other nodes add their replicas. A follower first waits until its
-// records are durable, because the other nodes will rely on them.
+// A leader reports at once. Followers also report, after a delay. This is needed if a split has created its child on
+// only one node: the child cannot elect a leader until the other nodes add their replicas, and they do that once the
+// range table lists it. A follower first waits until its records are durable, because the other nodes will rely on
+// them.
 // Owned by the key space, on the loop.
 
 #include <cstdint>

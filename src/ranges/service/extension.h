@@ -1,5 +1,6 @@
 #pragma once
-// A layer above a key space that needs more than requests: access to the range table's group, and replica events.
+// The interface for a layer that is built on a key space, such as transactions. Besides submitting requests, such a
+// layer gets access to the range table's group, and is notified of replica events.
 //
 // It lives as long as its key space, on the loop. Its call tables must be registered in Context::pending_calls, so that
 // the key space abandons their calls, waits for them, and shuts them down.
@@ -14,7 +15,7 @@ class Extension {
   virtual ~Extension() = default;
   /// Receives the requests that KeySpace::route() has delivered to this node, and passes them on to KeySpace::submit().
   virtual Ticket submit(Request request, Instant deadline, ReplyCallback to) = 0;
-  /// See ExtensionMessage.
+  /// Receives the bytes of an ExtensionMessage that the extension on node `from` has sent.
   virtual void on_message(NodeId from, const Buffer& message) = 0;
   /// Called once this node has registered in the range table, and has applied all table entries from before it started.
   virtual void on_registered() = 0;

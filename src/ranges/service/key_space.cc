@@ -115,7 +115,7 @@ struct KeySpace::Parts final : RangeEvents, RangeTableEvents {
   void on_registered(std::uint64_t, const service::Response& response) {
     is_registering = false;
     if (is_registered) {
-      return;  // this response is for the report that the node has joined
+      return;  // this was the later register_node() call that only sets `has_joined`
     }
     is_registered = response.outcome == service::Outcome::ok;
     if (is_registered) {
@@ -138,8 +138,8 @@ struct KeySpace::Parts final : RangeEvents, RangeTableEvents {
     if (is_registered && has_ranges && context.options.chooses_voters) {
       voters->tick(cluster.nodes());
     }
-    // Eventually report ready even without a first range: in a rolling restart that enables ranges, the next member is
-    // restarted with the new flag only after this node is ready.
+    // After a timeout, report ready even if no range exists yet. Otherwise a rolling restart that enables ranges would
+    // be stuck: the other members get the new flag only after this node is ready.
     const bool waits_for_others =
         !has_ranges && (is_registered || range_table.leader().is_none()) && context.now() >= waits_for_ranges_until;
     if (ready && ((is_registered && has_ranges) || waits_for_others)) {

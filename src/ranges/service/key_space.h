@@ -35,7 +35,7 @@ struct SplitCommand {
   std::vector<std::string> keys{};
   bool is_manual = true;  ///< see Descriptor
 };
-/// Succeeds when the range table shows that the step is done.
+/// Executes one placement Step on an operator's request. Succeeds when the range table shows that the step is done.
 struct StepCommand {
   Step step{};
 };
@@ -45,8 +45,9 @@ struct DrainCommand {
   bool is_draining = true;
 };
 /// Replaces a range that cannot elect a leader any more: too many voters are among `lost`, were removed from the
-/// cluster, or lack its data. If the range has a leader, the command applies to its unreported child, if any. The new
-/// ranges get the newest copy of each key on any node. The command waits until the left neighbour has a leader.
+/// cluster, or lack its data. If `range` does have a leader, the command instead replaces the child that split off from
+/// it but never reached the range table, if there is one. The new ranges get the newest copy of each key on any node.
+/// The command waits until the left neighbour has a leader.
 struct RecoverCommand {
   RangeId range{};
   std::vector<NodeId> lost{};  ///< nodes that the operator promises never to restart; none may be up

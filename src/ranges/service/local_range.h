@@ -16,7 +16,8 @@ namespace quorate::ranges {
 
 class LocalRange;
 
-/// The events of all replicas of a node. They come from inside a replica or a state machine.
+/// Receives the events of all range replicas on a node. The methods are called synchronously, while a replica or a
+/// state machine is on the call stack.
 class RangeEvents {
  public:
   virtual ~RangeEvents() = default;
@@ -24,7 +25,7 @@ class RangeEvents {
   virtual void on_dropped(Ticket ticket, consensus::Dropped::Outcome outcome) = 0;
   virtual void on_read_ready(LocalRange& range, Ticket ticket) = 0;
   virtual void on_leader_changed(LocalRange& range) = 0;
-  /// See RangeObserver.
+  /// Called when the range's descriptor or merge state has changed, or a snapshot has replaced its state.
   virtual void on_changed(LocalRange& range) = 0;
   [[nodiscard]] virtual bool on_split_child(LocalRange& parent, const Descriptor& child, LogIndex index) = 0;
   [[nodiscard]] virtual bool may_split(LocalRange& parent, const Split& split, Callback<> ready) = 0;
@@ -33,8 +34,8 @@ class RangeEvents {
   virtual void on_leaving(LocalRange& range) = 0;
   /// True if a connected node reports that it leads the range.
   [[nodiscard]] virtual bool has_leader(RangeId range) const = 0;
-  /// True if a leader of the range has reported that it has committed an entry. This implies that a majority of its
-  /// voters have all its keys.
+  /// True if a leader of the range has reported a committed entry after the range's creation. A majority of the voters
+  /// then have the keys that the range was created with.
   [[nodiscard]] virtual bool has_committed(RangeId range) const = 0;
 };
 
@@ -52,7 +53,7 @@ class LocalRange final : public group::GroupEvents, private RangeObserver {
   Term term;
   NodeId leader;  ///< none: unknown
   bool is_leader = false;
-  bool may_be_parent = false;  ///< a split of this replica may have created a child, possibly before a restart
+  bool may_be_parent = false;  ///< this replica may have split off a new range, possibly before a restart
   /// The last log index when the repair of a damaged log finished; unset during the repair. Splits up to this index may
   /// already have been applied once, before the damage.
   std::optional<LogIndex> repaired_at = LogIndex();
@@ -64,7 +65,7 @@ class LocalRange final : public group::GroupEvents, private RangeObserver {
   bool waits_for_children = false;
   /// Applying is paused at a split that would erase keys that unsafe recovery has yet to copy.
   bool waits_for_replacement = false;
-  bool is_counted_without_leader = false;  ///< see KeySpaceCounts
+  bool is_counted_without_leader = false;  ///< this range is included in KeySpaceCounts::without_leader
   std::vector<Ticket> held;                ///< requests that wait for a leader; some may have completed
 
  private:

@@ -14,8 +14,8 @@ constexpr std::size_t kReconciliationsPerSlice = 64;
 constexpr int kReconciliationsPerElectionTimeout = 10;
 
 /// A replica with a split that is not durable yet must not be removed. The host would delay the removal until the split
-/// is saved, and keep the replica running. The range could make the replica a voter again meanwhile, but a removal
-/// cannot be cancelled.
+/// is saved, and keep the replica running. Meanwhile the range could make the replica a voter again, and the pending
+/// removal, which cannot be cancelled, would then delete a voter.
 bool has_unsaved_split(const LocalRange& range) {
   return range.may_be_parent && !range.state_machine.is_descriptor_saved() &&
          !QUORATE_INJECTED_BUG(removal_decided_early);
@@ -92,7 +92,8 @@ void LocalRanges::index_start(const LocalRange& range) {
 
 // ---- adding -------------------------------------------------------------------------------------------------
 
-/// The records determine the replica's initial state: newly created, uninitialized, or resumed.
+/// Adds a local replica. Its data in the record store determines whether it starts as newly created, starts
+/// uninitialized, or resumes.
 Status LocalRanges::add(const NewReplica& new_replica) {
   auto range = std::make_unique<LocalRange>(new_replica.range, context_.node.environment().records, events_);
   group::GroupConfig config{.group = group_of(new_replica.range),
@@ -103,7 +104,8 @@ Status LocalRanges::add(const NewReplica& new_replica) {
   config.core.initial_membership = {};
   config.core.quorum_sizes = {};
   config.core.may_quiesce = true;
-  // A split gives its children the voters of the descriptor. These must be the voters that committed the split.
+  // The ranges that a split creates inherit the voters in the descriptor. Joint consensus ensures that a majority of
+  // those voters has the split in its log.
   config.core.always_joint = !QUORATE_INJECTED_BUG(split_committed_by_new_voters);
   config.core.campaigns_at_once = new_replica.campaigns;
   if (const Result<LogIndex> applied = range->state_machine.recover(group::kFirstGeneration); applied == LogIndex(1)) {
@@ -137,8 +139,9 @@ void LocalRanges::add_or_stop(const NewReplica& new_replica) {
   }
 }
 
-/// The child's log may become durable before its records. After a crash the parent must then create the child again,
-/// without waiting for a leader, which might send a snapshot instead.
+/// Creates the child of a split, and persists the parent's commit index for it. A crash may keep the child's log but
+/// lose its records. The parent must then apply the split again on its own: if it waited for a leader, it might get a
+/// snapshot that skips the split.
 bool LocalRanges::create_child(LocalRange& parent, const Descriptor& child, LogIndex index) {
   if (parent.replica == nullptr && !context_.node.host().has_group(group_of(parent.id))) {
     return false;
@@ -148,7 +151,9 @@ bool LocalRanges::create_child(LocalRange& parent, const Descriptor& child, LogI
     return QUORATE_INJECTED_BUG(child_created_twice);
   }
   if (range_table_.gone.contains(child.id) && !remains_.contains(child.id)) {
-    return false;  // the child may have existed here before: a range that is gone leaves no tombstone
+    // Do not create a child that the range table lists as gone. This node may have hosted and removed it already, and
+    // cannot tell, because no tombstone is kept for a gone range.
+    return false;
   }
   group::Replica& replica = context_.node.host().replica(group_of(parent.id));
   if (!QUORATE_INJECTED_BUG(split_not_secured)) {
@@ -159,8 +164,9 @@ bool LocalRanges::create_child(LocalRange& parent, const Descriptor& child, LogI
   if (new_children_.empty()) {
     context_.loop.defer(Callback<>::to<&LocalRanges::start_new_children>(this));
   }
-  // Corruption may have destroyed the log of an earlier instance of the child. So the child counts as new only if the
-  // parent cannot have applied this split before: the parent's log repair may finish before the split is replayed.
+  // The child may have existed here before, and have lost its log to corruption. So it counts as new only if the parent
+  // cannot have applied this split before. It is not enough that the parent's log is intact now: its repair may have
+  // finished before the split is replayed.
   const bool is_new =
       replica.status().loss.kind == consensus::Loss::Kind::none &&
       ((parent.repaired_at && index > *parent.repaired_at) || QUORATE_INJECTED_BUG(repaired_parent_creates_new_child));
@@ -309,7 +315,8 @@ bool LocalRanges::reconcile(RangeId range) {
   }
   context_.trace(remains == remains_.end() || has_log ? "ranges.added_uninitialized" : "ranges.replica_returned",
                  range);
-  // Even a learner may have been a voter earlier, and corruption may have destroyed its tombstone.
+  // Never mark the replica as new, not even a learner: it may have been a voter earlier, and disk corruption may have
+  // destroyed the tombstone with its votes.
   add_or_stop(
       {.range = range, .is_new = QUORATE_INJECTED_BUG(learner_counts_as_new) && !listed.has_voter(context_.self)});
   return true;
@@ -326,18 +333,19 @@ bool LocalRanges::has_left(const LocalRange& range, const Descriptor& listed) co
          (status.commit < listed.members_index || !status.membership.is_voter(context_.self));
 }
 
-/// True if the log continues past the `listed` membership and includes this node as a member. Either this is the tail
-/// of a deposed leader's log, or the range has added the node again. After a crash of all voters the two cases cannot
-/// be told apart, and a majority may need this log. So the replica stays until a leader proceeds without it.
+/// True if the range may have added this node again after the membership in `listed`: the replica's log continues past
+/// that membership, and has this node as a member. These entries may also be just the uncommitted tail of a deposed
+/// leader. After a crash of all voters the two cases cannot be told apart, and a majority may need this log. So the
+/// replica stays until a leader proceeds without it.
 bool LocalRanges::may_have_returned(const LocalRange& range, const Descriptor& listed) const {
   const consensus::CoreStatus status = range.replica->status();
   return status.last > listed.members_index && status.membership.contains(context_.self) &&
          !(range.leader.is_none() && events_.has_leader(range.id)) && !QUORATE_INJECTED_BUG(returned_voter_removed);
 }
 
-/// True if a split of a local replica may still create `range`. Starting a replica uninitialized discards the range's
-/// log, so if a log exists, all replicas are searched for an ancestor. Without a log, a wrong result only costs a
-/// snapshot.
+/// True if a split of a local replica may still create `range`. After a wrong "false", the replica starts
+/// uninitialized, which discards any log that this node has for the range. So if there is such a log, all replicas are
+/// searched for an ancestor. Otherwise only one is checked, because a mistake costs only a snapshot.
 bool LocalRanges::may_come_from_local_split(const Descriptor& range) const {
   const auto is_ancestor = [&](const LocalRange& other) {
     const Descriptor& older = other.descriptor();
@@ -360,8 +368,9 @@ bool LocalRanges::may_come_from_local_split(const Descriptor& range) const {
   return range.members_index == LogIndex(1) && left != nullptr && is_ancestor(*left);
 }
 
-/// True while some replica is still replaying its log. Meanwhile, a log without records is kept even if its range has
-/// left this node: a replayed split may recreate that range, which may then create a child that is still on this node.
+/// True while some replica is still replaying its log. Until that ends, the log of a range without records is kept,
+/// even if the range has moved off this node. A replayed split may recreate that range, and its log may contain another
+/// split, whose child does belong on this node.
 bool LocalRanges::is_any_replaying() {
   std::erase_if(replaying_, [this](const auto& one) {
     const auto range = replicas_.find(one.first);
@@ -382,7 +391,8 @@ bool LocalRanges::may_install_snapshot(LocalRange& range, const Descriptor& late
   return may_give_up(range, &later);
 }
 
-/// True if the replica's data may be discarded, because no child of a missed split still needs it (invariant 5).
+/// True if the replica's data may be discarded. If the replica has missed a split, it still holds the keys of the new
+/// ranges, and must keep them while those ranges need them (invariant 5 in local_ranges.h).
 /// `later` is the range's descriptor after the missed entries; null if the range is gone.
 bool LocalRanges::may_give_up(LocalRange& range, const Descriptor* later) {
   const Descriptor& own = range.descriptor();
@@ -390,7 +400,8 @@ bool LocalRanges::may_give_up(LocalRange& range, const Descriptor* later) {
       (range.replica != nullptr && QUORATE_INJECTED_BUG(parent_given_up_early))) {
     return true;
   }
-  // Entries that are not applied yet may have merged further keys into the range. Their ranges have later versions.
+  // Unapplied log entries may contain merges that extend the range. So the loop below also checks the ranges after its
+  // end, as long as their versions are later than this replica's.
   const bool may_have_merged = range.replica != nullptr && range.replica->status().last > range.state_machine.applied();
   range.waits_for_children = true;
   for (ByteView key = later == nullptr ? own.start : later->end;;) {
@@ -420,9 +431,9 @@ bool LocalRanges::may_give_up(LocalRange& range, const Descriptor* later) {
   return true;
 }
 
-/// True if `child` may still need this node's copy of its keys in the parent. The copy is not needed if the child is
-/// saved here, or has a leader and has committed an entry (such as a membership change). A child without a leader may
-/// have lost its other copies.
+/// True if this node must keep its replica of a split's parent, because `child` may still need the keys in it. They are
+/// not needed if the child's replica is durable on this node, or if the child has a leader and has committed an entry
+/// (such as a membership change). The leader is required because a child without one may have lost its other copies.
 bool LocalRanges::needs_parents_copy(const Descriptor& child) const {
   const LocalRange* local = find(child.id);
   const bool has_committed = child.members_index > LogIndex(1) || events_.has_committed(child.id);
@@ -437,11 +448,12 @@ bool LocalRanges::blocks_split(RangeId child) const {
          needs_parents_copy(entry->descriptor);
 }
 
-/// True if this node has yet to copy keys of `range` into a replacement range.
+/// True if unsafe recovery has replaced some keys of `range` with a new range that this node has yet to create from
+/// its copy.
 bool LocalRanges::has_pending_replacement(const Descriptor& range) const {
   auto at = range_table_.ranges.upper_bound(range.start);
   if (at != range_table_.ranges.begin() && std::prev(at)->second.descriptor.contains(range.start)) {
-    --at;  // after merges, a replacement may begin before `range`
+    --at;  // `range` may have been merged since, so the entry that covers its start key may begin earlier
   }
   for (; at != range_table_.ranges.end() && (range.end.empty() || at->first < range.end); ++at) {
     const Descriptor& replacement = at->second.descriptor;

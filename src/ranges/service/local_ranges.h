@@ -3,18 +3,18 @@
 // a replica.
 //
 // Invariants:
-//   1. It acts on the range table only after this incarnation has written to it, so it never acts on an older table
-//      than an earlier incarnation did.
-//   2. A replica is removed only because of a membership later than its own, or because its range is gone. Unless the
-//      range is gone, a tombstone keeps its promises.
+//   1. The range table is used only after this incarnation has written to it, so the table is never older than the one
+//      that an earlier incarnation used.
+//   2. A replica is removed only because of a membership later than its own, or because its range is gone (merged away
+//      or replaced). Unless the range is gone, a tombstone keeps the replica's term and vote.
 //   3. A replica is not added uninitialized while a local split may still create it.
 //   4. A gone range leaves no tombstone, so it is removed only when the range table has durably recorded that it is
 //      gone. Otherwise a crash could bring it back without its log: unsealed, and ready to accept writes.
 //   5. A replica that has missed a split has the keys of the children, in its records or its log. It is neither
 //      replaced by a snapshot nor removed until each child has its own copy here, or on a majority of its voters.
 //   6. An uninitialized replica never prevents a split from creating the child: it is removed first.
-//   7. A split does not create a gone child, and erases its keys. The split waits while a replacement range may need
-//      them.
+//   7. If a child is already gone when its split is applied, the child is not created, and its keys are erased. The
+//      split waits while a replacement range may need these keys.
 // Owned by the key space, on the loop.
 
 #include <cstdint>
@@ -68,7 +68,8 @@ class LocalRanges {
     bool is_new = false;  ///< see group::GroupConfig
     bool campaigns = false;
   };
-  /// A split that waits for the removal of its children's uninitialized replicas, or for a replacement range.
+  /// A delayed split. It waits until this node's uninitialized replicas of the child ranges are removed, or until a
+  /// replacement range from unsafe recovery no longer needs the parent's keys.
   struct WaitingSplit {
     RangeIds children;
     Callback<> ready;
@@ -104,7 +105,8 @@ class LocalRanges {
   std::unordered_map<RangeId, std::unique_ptr<LocalRange>> replicas_;
   std::map<std::string, RangeId, std::less<>> by_start_;  ///< if two replicas share a start key, the newer one
   std::map<RangeId, Remains> remains_;
-  /// Children whose records are written. They start at the end of this loop iteration.
+  /// Ranges created by a split, whose initial records are already written. Their replicas start at the end of this loop
+  /// iteration.
   std::vector<NewReplica> new_children_;
   std::set<RangeId> bootstrapping_;  ///< ranges whose initial records are being flushed
   std::set<RangeId> removing_;

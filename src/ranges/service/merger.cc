@@ -18,13 +18,14 @@ Merger::Merger(Context& context, const RangeTable& range_table, RequestHandler& 
   timer_.arm_no_later_than(context_.now());
 }
 
-/// If the source is gone because this merge completed, the target is no longer reserved, and the release has no effect.
+/// Seals the source range. If the source no longer exists, releases the target's reservation instead. That is harmless
+/// if the source is gone because this merge completed: the target is then no longer reserved.
 void Merger::begin(std::uint64_t) {
   if (range_table_.gone.contains(merge_.source)) {
     write(Release{merge_});
     return;
   }
-  // The source may have grown a little since placement chose it.
+  // Allow twice the size limit, because the source range may have grown since it was chosen for the merge.
   const Seal seal{merge_, 2 * context_.options.placement.merge_max_bytes};
   call_ = router_.route({merge_.source, merge_.source_version, seal}, Instant::max(),
                         ReplyCallback::to<&Merger::on_sealed>(this));
@@ -64,7 +65,8 @@ void Merger::write(Operation operation) {
                                      Instant::max(), ReplyCallback::to<&Merger::on_written>(this)));
 }
 
-/// The last write ends the reservation. The owner then destroys this object.
+/// Success needs no action: the merge's last write clears the target's merge state, and the owner then destroys this
+/// object.
 void Merger::on_written(std::uint64_t, const Reply& reply) {
   if (reply.code != ReplyCode::done) {
     restart_merge();

@@ -1,9 +1,9 @@
 #pragma once
-// Drives one merge, on the leader of its reserved target: seals the source, and sends its records through the target's
-// log.
+// Drives the merge of a source range into a target range. It runs on the target's leader, after the target was reserved
+// for the merge. It seals the source against writes, and copies its records through the target's log.
 //
 // Every request is idempotent, and the target's state records the progress, so a new leader restarts from the seal. The
-// target is released only given proof that the seal can never succeed.
+// target's reservation is cancelled only if it is certain that the seal can never succeed.
 // Owned by the StepExecutor, on the loop.
 
 #include <cstdint>
@@ -15,7 +15,7 @@ namespace quorate::ranges {
 
 class Merger {
  public:
-  /// `target` is reserved, and outlives this object.
+  /// `target` must already be reserved for the merge (see Reserve), and must outlive this object.
   Merger(Context& context, const RangeTable& range_table, RequestHandler& requests, RequestRouter& router,
          const LocalRange& target);
   ~Merger() { abandon_all(); }

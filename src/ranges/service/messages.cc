@@ -131,7 +131,8 @@ std::optional<Message> decode_key_space_message(const Buffer& bytes) {
   std::uint64_t first = 0;
   std::uint64_t second = 0;
   ByteView nested = fields.substr(0, 0);
-  // Absent in older versions, which used the kinds of CopiesRequest and CopiesResponse for other messages.
+  // Older versions do not send this field. They used the kind numbers of CopiesRequest and CopiesResponse for other
+  // messages.
   std::uint64_t query_number = 0;
   ByteView end;
   if (!codec::read_fields<1, 2, 3, 4, 5>(fields, first, second, nested, query_number, end)) {

@@ -37,7 +37,7 @@ struct NodeHeartbeat {
   std::vector<RangeHeartbeat> ranges{};
   std::optional<std::vector<Step>> steps{};  ///< from the range table's leader: all steps in progress
 };
-/// Asks the receiver to resend all ranges that it leads, because the sender has missed a heartbeat.
+/// The sender has missed one of the receiver's heartbeats, and asks it to report again all the ranges that it leads.
 struct ResyncRequest {};
 /// Sent by the range table's leader to tell a range's leader to execute a step.
 struct ExecuteStep {

@@ -31,8 +31,9 @@ struct KeySpaceOptions {
   std::uint32_t split_load = 3000;  ///< requests a second at which a range splits; 0: never
   /// A node's replicas are replaced after it is unreachable for this long.
   Duration dead_after = std::chrono::minutes(5);
-  Duration cold_after = std::chrono::minutes(1);     ///< a range with little load for this long may merge
-  Duration measure_after = std::chrono::seconds(5);  ///< a range that has changed a little is measured after this pause
+  Duration cold_after = std::chrono::minutes(1);  ///< a range with little load for this long may merge
+  /// After moderate changes, a range's size is measured once its writes have paused for this long.
+  Duration measure_after = std::chrono::seconds(5);
   std::size_t page_bytes = RangeReader::kPageBytes;  ///< page size of dumps and merges
   /// Called before a replica is added, so that the simulator can watch its state machine and its core.
   std::function<void(RangeStateMachine&, group::GroupConfig&)> on_replica{};

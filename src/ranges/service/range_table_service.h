@@ -68,7 +68,7 @@ class RangeTableService final : public service::ReplicatedService,
   void on_transactions_changed() override { events_.on_range_table_changed(); }
   void on_replaced() override;
 
-  // group::GroupEvents: the engine gets all but the key space's messages
+  // group::GroupEvents: all events go to the request engine, except messages for the key space
   void on_service_message(NodeId from, Buffer message) override;
   void on_role_changed(const consensus::RoleChanged& change) override { engine_.on_role_changed(change); }
   void on_dropped(RequestId id, consensus::Dropped::Outcome outcome) override { engine_.on_dropped(id, outcome); }

@@ -23,9 +23,9 @@ bool Readiness::is_new() const {
   return own != range_table_.nodes.end() && own->second.is_new;
 }
 
-/// Counts the ranges that still need repair. This includes a range with a voter that is merely down: the voter's disk
-/// may have been wiped before the operator removes it. A dead or missing voter counts only if another node can take
-/// over its replica.
+/// Counts the ranges that still need repair. A voter that is merely down counts as lost, because its disk may have been
+/// wiped before the operator removes it. But a range is not counted for having too few voters if no other node could
+/// take over the missing replica.
 std::size_t Readiness::count_unrepaired() const {
   const std::vector<NodeView> nodes = cluster_.nodes();
   const auto usable = std::ranges::count_if(

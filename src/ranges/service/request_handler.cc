@@ -50,7 +50,8 @@ RequestHandler::Waiting* RequestHandler::find(Ticket ticket, Stage stage) {
 
 void RequestHandler::place(Waiting& waiting) {
   const Request& request = waiting.request;
-  // The replicas of a replaced range stay for a while. Writes that they accepted would not reach the replacement.
+  // If unsafe recovery has replaced the range, ignore its old replica, which stays for a while. Any writes that it
+  // accepted would be missing from the new range.
   LocalRange* range = range_table_.replaced.contains(request.range) ? nullptr : ranges_.find(request.range);
   if (range == nullptr || !range->is_leader) {
     place_without_leading(waiting, range);
@@ -189,8 +190,9 @@ void RequestHandler::finish(Waiting& waiting, Reply reply) {
       reply.ranges.push_back(*right->descriptor);
     }
   }
-  // It is safe to reply `busy` to a write that returns values: such a write has either changed nothing, or has taken
-  // pessimistic locks, which a retry may take again.
+  // If too many reply bytes are undelivered, a write's reply that carries values is replaced with `busy`. The client
+  // can safely retry: such a write has either changed nothing, or has taken pessimistic locks, which a retry may take
+  // again.
   const bool has_values = (reply.code == ReplyCode::mismatch && !reply.pairs.empty()) ||
                           (waiting.stage == Stage::proposed && !reply.transactional().rows.empty());
   if (has_values && undelivered_bytes() > kMaxUndeliveredBytes) {

@@ -102,7 +102,8 @@ Instant StepExecutor::advance_merge(const LocalRange& range) {
   if (!state.is_sealed()) {
     return Instant::max();
   }
-  // The merge target is lost and a seal cannot be undone, so replace this sealed range too.
+  // If unsafe recovery has replaced the merge's target, the merge can never finish. This range cannot be unsealed, so
+  // replace it too.
   if (range_table.replaced.contains(state.merge->target)) {
     range_table_.propose(ReplaceRange{state.descriptor, context_.self},
                          service::ResponseCallback::to<&StepExecutor::ignore_response>(this));

@@ -24,7 +24,7 @@ class StepExecutor {
   /// Drops the range's steps. Call it when this node no longer leads the range.
   void cancel(RangeId range);
 
-  /// Advance the range's move or merge, if any. Both return when they should be called again, or Instant::max().
+  /// Advance the range's move or merge, if any. Both return the time at which to call them again, or Instant::max().
   [[nodiscard]] Instant advance_move(const LocalRange& range);
   [[nodiscard]] Instant advance_merge(const LocalRange& range);
 

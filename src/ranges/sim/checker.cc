@@ -424,8 +424,8 @@ std::vector<const RangeState*> Checker::present() const {
   return states;
 }
 
-/// A lost range may have absorbed its neighbour, unknown to the survivors. Its replacement then leaves a gap until that
-/// neighbour is replaced too.
+/// Gaps between ranges are allowed after an unsafe recovery. A lost range may have absorbed its neighbour without the
+/// survivors knowing it. Its replacement then leaves a gap until that neighbour is replaced too.
 std::string Checker::check_cover() const {
   const bool may_have_gaps = std::ranges::any_of(ranges_, [](const auto& one) { return one.second.is_replaced; });
   const Descriptor* left = nullptr;

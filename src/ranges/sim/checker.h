@@ -64,7 +64,7 @@ class Checker {
   void on_survivor(LogIndex applied, const RangeState& state, std::span<const Logged> unapplied);
 
   [[nodiscard]] bool knows(RangeId range) const { return ranges_.contains(range); }
-  /// The latest states of the ranges that are neither merged away nor replaced, by their first keys.
+  /// The latest states of the ranges that are neither merged away nor replaced, sorted by start key.
   [[nodiscard]] std::vector<const RangeState*> present() const;
 
  private:
@@ -74,7 +74,7 @@ class Checker {
     Request request;
     Moment at = 0;
     WallTime earliest{};
-    std::optional<ReplyCode> applied{};  ///< only `done` or `mismatch`
+    std::optional<ReplyCode> applied{};  ///< set once the request was applied with the result `done` or `mismatch`
     std::vector<Pair> former{};          ///< the previous pairs, as returned when it was applied
     bool is_refused = false;
   };
@@ -82,13 +82,14 @@ class Checker {
   struct Point {
     std::optional<std::uint64_t> state;  ///< state hash; unset for a new range until a replica reports it
     ReplyCode code = ReplyCode::done;
-    Moment keys = 0;  ///< after this entry, the range's keys must equal the history at this moment
-    /// In a transactional range: the hashes of the reply, and of the records that the first replica has shown.
+    Moment keys = 0;  ///< the point in the KeyHistory that the range's keys must match after this entry
+    /// Only for a transactional range: a hash of the reply, and a hash of the range's records. The first replica that
+    /// reports a value sets it, and the others must match.
     std::uint64_t reply = 0;
     std::optional<std::uint64_t> records{};
     std::int64_t time_ms = 0;  ///< the command's timestamp
   };
-  /// The period in which one version of a range has served.
+  /// The period during which one version of a range served requests.
   struct Service {
     Descriptor descriptor;
     Moment from = 0;

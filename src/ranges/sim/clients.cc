@@ -77,7 +77,7 @@ Operation Clients::draw_operation(std::uint64_t key, const Descriptor& range) {
   if (choice < (mode_ == Mode::hot ? 60 : 35)) {
     return draw_read(key, range);
   }
-  // The checker needs all writes to differ, so each erasure includes a unique key that never exists.
+  // The checker needs all writes to differ, so each erase request also names a unique key that is never written.
   const std::string unique = "#" + std::to_string(++numbers_);
   if (!random_.chance(mode_ == Mode::emptying ? 9 : mode_ == Mode::filling ? 0 : 2, 10)) {
     if (choice >= 85) {

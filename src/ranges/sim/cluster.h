@@ -1,5 +1,6 @@
 #pragma once
-// The servers of a run of ranges, and the checks that watch them. It counts what the ranges do (`sim.` trace points).
+// The simulated servers in a simulation of ranges, and the checks that watch them. Also counts range events, as `sim.`
+// trace points.
 //
 // Owned by the run.
 
@@ -42,7 +43,7 @@ class Cluster final : public sim::FleetOf<Server> {
   [[nodiscard]] bool has_spare_replicas() const override;
   /// The checker, with its clock bounds updated to now.
   [[nodiscard]] Checker& checker(KeySpaceKind kind = KeySpaceKind::raw);
-  /// Checker::present() of all key spaces.
+  /// The latest states of the ranges that still exist, in all key spaces. See Checker::present().
   [[nodiscard]] std::vector<const RangeState*> present() const;
   /// True if each key space has a range.
   [[nodiscard]] bool has_first_ranges() const;
@@ -66,7 +67,8 @@ class Cluster final : public sim::FleetOf<Server> {
  private:
   struct Watcher;
 
-  /// Schedules the copy check (RG-6) to run after the current event. If `range` is none, checks all ranges.
+  /// After the current event, checks that a majority of the range's voters have its keys (invariant RG-6). If `range`
+  /// is none, checks all ranges.
   void check_copies_soon(RangeId range);
   void check_copies(std::uint64_t);
   void on_ended(sim::Server& server) override;

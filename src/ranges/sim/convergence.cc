@@ -72,8 +72,8 @@ std::string wrong_range_table(const Server& server, const KeySpace& key_space, c
   return steps.empty() ? "" : "placement goes on: " + text_of(steps.front().range) + " because " + steps.front().reason;
 }
 
-/// True if an old replica is kept as a second copy, because the recovered range with its keys has only one voter, as
-/// when all other nodes are draining.
+/// True if this obsolete replica is deliberately kept as a second copy of its keys, because the range that replaced it
+/// in a recovery has only one voter. That happens, for example, when all other nodes are draining.
 bool is_second_copy(const Cluster& cluster, const Server& server, RangeId range) {
   const RangeStateMachine* const state_machine = server.state_machine_of(range);
   const auto is_alone = [&](const auto& entry) {

@@ -1,6 +1,7 @@
 #pragma once
-// RG-6: a majority of a range's committed voters have its keys. A disk has them if its replica has the range's applied
-// entries. Before a child has committed an entry, a replica of its parent that has the split in its log counts too.
+// Checks RG-6: a majority of a range's committed voters have a copy of the range on disk. A voter has a copy if its
+// replica has all entries that the range has applied. Until a range created by a split has committed an entry, a
+// replica of its parent also counts as a copy, if it has the split in its log.
 //
 // A server that is down counts, and so does one that a fault has damaged: only data that a node discards voluntarily
 // can break the rule.
@@ -22,7 +23,8 @@ class CopyCheck {
   explicit CopyCheck(const sim::FleetOf<Server>& fleet) : fleet_(fleet) {}
 
   void on_command_applied(const AppliedCommand& applied);
-  /// Returns the violation, or an empty text if the rule holds. Call it only between simulator events.
+  /// Checks that a majority of the range's voters have its keys (RG-6). Returns the violation, or an empty string. Call
+  /// it only between simulator events.
   [[nodiscard]] std::string check(const Descriptor& range);
 
  private:

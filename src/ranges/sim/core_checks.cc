@@ -51,7 +51,8 @@ void CoreChecks::on_core_start(const sim::ReplicaId& replica, const consensus::P
   replicas_[replica].written.clear();
   replicas_[replica].is_starting = true;
   for (const auto& invariant : invariants_) {
-    invariant->on_durable(replica, WriteSeq());  // a replica that returns restarts its write sequence numbers
+    // Reset the durable write sequence number, because a restarted replica numbers its writes from the beginning.
+    invariant->on_durable(replica, WriteSeq());
   }
 }
 

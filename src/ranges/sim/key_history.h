@@ -1,8 +1,8 @@
 #pragma once
 // The values of all keys of a run, over time. Time counts in steps: each write that takes effect is one step.
 //
-// Expiry is checked against a lower and an upper clock bound, because the nodes' clocks differ and jump. Between the
-// bounds, the key may or may not exist. Owned by the checker.
+// Expiry is checked against a lower and an upper clock bound, because the nodes' clocks differ and jump. A key whose
+// expiry time lies between the bounds may or may not exist. Owned by the checker.
 
 #include <cstddef>
 #include <cstdint>
@@ -39,7 +39,7 @@ class KeyHistory {
   /// An empty `to` means no end, here and below.
   void erase(ByteView from, ByteView to);
 
-  /// True if a lookup of `keys` at that moment may find exactly `pairs`.
+  /// True if `pairs` is a legal result of looking up `keys` at the moment `at`.
   [[nodiscard]] bool fits(Moment at, Clocks clocks, std::span<const Buffer> keys, std::span<const Pair> pairs) const;
   [[nodiscard]] bool fits(Moment at, Clocks clocks, const Scan& scan, std::span<const Pair> pairs) const;
   /// True if `digest` is the interval's checksum at that moment, or if it is uncertain which keys have expired.

@@ -276,7 +276,7 @@ void Operator::remove_server(Server& leaving) {
     return is_removed;
   });
   // The removed server may remain a voter in another group a little longer, until it learns of its removal and exits.
-  // If its successor is lost it would wait forever, so the operator stops the server after some time.
+  // If the server that should replace it is lost, it would never exit, so the operator stops it after some time.
   const Instant switch_off_at = cluster_.now() + kElectionTimeoutsForAChange / 2 * cluster_.election_timeout();
   for (const KeySpaceOptions& options : cluster_.key_space_options()) {
     retry("see " + text_of(leaving.id()) + " leave the directory", [&](Server& server) {

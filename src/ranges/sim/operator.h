@@ -1,8 +1,8 @@
 #pragma once
-// The operator of a run of ranges. It issues admin commands at random moments, and does not wait for them: split,
-// merge, move, lead, drain. In some runs it also changes the servers, one at a time.
+// The simulated human operator of a cluster with ranges. It issues admin commands (split, merge, move, lead, drain) at
+// random moments, and does not wait for them. In some runs it also adds and removes servers, one at a time.
 //
-// Its functions let virtual time pass until they are done. A change that does not end is a violation.
+// Its functions run the simulation until they are done. A change that never completes is a violation.
 // Owned by the run.
 
 #include <cstdint>

@@ -31,17 +31,17 @@ PhaseTimes times_of(const sim::RunSettings& settings) {
   return settings.services == sim::Services::ranges ? PhaseTimes{25, 4, 4} : PhaseTimes{16, 1, 1};
 }
 
-/// The kind of a run. There are several kinds because some faults cannot be combined. For example, a log whose end is
-/// uncertain needs responses from all voters.
+/// The kind of a run. There are several kinds because some faults cannot be combined. For example, a replica that may
+/// have lost the end of its log needs responses from all voters, so no server may be lost in the same run.
 enum class Kind : std::uint8_t {
-  fixed_servers,     ///< disks write their sectors in any order
+  fixed_servers,     ///< no membership changes; disks may write their sectors in any order
   changing_servers,  ///< servers are added, removed and lost
   damaged_disks,
   lost_majority,
-  missed_split,  ///< no random faults, and hardly any log is kept
+  missed_split,  ///< voters are made to miss a split; no random faults, and hardly any log is kept
 };
 
-/// Transactions make no promise after a lost majority, so their runs lack that kind.
+/// Runs with transactions never get Kind::lost_majority, because transactions guarantee nothing after such a loss.
 Kind kind_of(const sim::RunSettings& settings) {
   if (settings.services == sim::Services::ranges && sim::Random(settings.seed).split("missed split").chance(1, 12)) {
     return Kind::missed_split;

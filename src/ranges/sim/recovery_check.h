@@ -1,6 +1,6 @@
 #pragma once
-// The keys that the surviving servers have when a recovery begins, in their records or in their logs. The rule:
-//   RG-7 a recovered range has each key at least as new as any survivor had it.
+// Remembers the values in the surviving servers' records and logs when an unsafe recovery begins, to check this rule:
+//   RG-7 in a recovered range, each key's value is at least as new as that of any survivor.
 // Owned by the checker.
 
 #include <span>

@@ -16,8 +16,8 @@ class Workload {
   virtual void on_process_ended(const Server& server) = 0;
   /// Describes a pending request; empty if there is none.
   [[nodiscard]] virtual std::string any_open_request() const = 0;
-  /// Called repeatedly after the last fault. Describes leftovers of the clients that the cluster must still remove;
-  /// empty if there is nothing.
+  /// Called repeatedly after the last fault. Describes anything that the clients left behind, such as locks, and that
+  /// the cluster has not removed yet; empty if there is nothing.
   [[nodiscard]] virtual std::string clean_up() { return {}; }
   /// Forgets an unfinished backup. Call it while no request is open.
   virtual void begin_backup() = 0;

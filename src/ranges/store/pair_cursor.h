@@ -20,7 +20,7 @@ struct PairFilter {
   std::optional<WallTime> now{};  ///< skip pairs that have expired at this time
   std::uint64_t limit = UINT64_MAX;
   bool is_backward = false;
-  bool keys_only = false;  ///< truncate each value to its expiry time
+  bool keys_only = false;  ///< drop the user's value from each record, keeping only the stored expiry time
   bool fills_cache = true;
   bool may_jump = false;
 };

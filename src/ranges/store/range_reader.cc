@@ -17,9 +17,10 @@ namespace {
 
 constexpr std::size_t kClientPageBytes = 64U << 10;
 constexpr std::size_t kMaxInlineBytes = 4U << 20;
-/// Small, because the garbage of one page is removed without yielding.
+/// The page size of GC scans. It is small, because all garbage found in one page is removed without yielding.
 constexpr std::size_t kGarbagePageBytes = 256U << 10;
-/// Separates the view ids of nodes that start at the same time. Odd, so that no bit of the node id is lost.
+/// The node id times this number is added to a node's first view id, so that nodes that start at the same time use
+/// different ids. It is odd, so that the multiplication loses no bit of the node id.
 constexpr std::uint64_t kDistanceOfNodes = (1ULL << 32) + 1;
 constexpr std::size_t kMaxHeldBytes = 128U << 20;
 /// Limits concurrent page reads to bound memory: a page holds at least one pair, which may be megabytes, and its actual
@@ -188,7 +189,7 @@ void RangeReader::read(const RangeStateMachine& state_machine, Request request, 
 
 bool RangeReader::read_inline(Read& read) {
   constexpr std::size_t kBytesOfARecord = 128;  // finding a record costs as much as copying this many bytes
-  // Extra cost of an unfinished read: it may have skipped many records.
+  // Extra cost, in bytes, of a read that stopped before its end, because it may have skipped over many records.
   constexpr std::size_t kBytesOfAMiss = 16U << 10;
   if (inline_timer_.is_armed()) {
     return false;
@@ -227,7 +228,7 @@ bool RangeReader::begin(const RangeStateMachine& state_machine, Read& read) {
 
 void RangeReader::read_next_page(std::uint64_t number, Read& read) {
   const Operation& operation = read.request.operation;
-  // A checksum is computed on the loop, so a Checksum request also uses small pages.
+  // Short reads use small pages. So does Checksum, because hashing a large page would block the loop.
   const bool is_small = is_short_read(read.request) || std::holds_alternative<Checksum>(operation);
   const bool is_pass = read.request.transactional<mvcc::FindGarbage>() != nullptr;
   const std::size_t page_bytes = std::min(page_bytes_, is_small  ? kClientPageBytes

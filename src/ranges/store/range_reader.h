@@ -35,7 +35,8 @@ class RangeReader {
   void read(const RangeStateMachine& state_machine, Request request, Callback<Reply&&> done);
   /// Scans the whole range, off the loop. Calls `done` exactly once, in a later loop iteration.
   void measure(const RangeStateMachine& state_machine, std::uint64_t part_bytes, Callback<Result<Measurement>> done);
-  /// Call before `state_machine` is destroyed. Drops the views of its dumps. Reads in progress continue.
+  /// Call before `state_machine` is destroyed. Releases the storage snapshots that its Dump requests have pinned.
+  /// Reads in progress continue.
   void forget(const RangeStateMachine& state_machine);
 
  private:

@@ -37,7 +37,7 @@ class RangeRecords {
   void erase_range(ByteView from, ByteView to);
   void put_descriptor(const RangeState& state);
 
-  /// The number of changes so far. Serves as the `mark` of collect().
+  /// The number of changes so far. Pass it to collect() later, to collect exactly the changes made up to now.
   [[nodiscard]] std::uint64_t changes() const { return collected_ + unwritten_.size(); }
   /// Moves the changes before `mark` to `batch`, which must be submitted to the store before the next read. Returns
   /// their bytes.
@@ -74,9 +74,10 @@ class RangeRecords {
   Buffer space_;
   KeySpaceKind key_space_ = KeySpaceKind::raw;
   Fifo<Op> unwritten_;
-  std::uint64_t collected_ = 0;  ///< the number of the first change in `unwritten_`
+  /// How many changes were collected; also the sequence number of the first change in `unwritten_`.
+  std::uint64_t collected_ = 0;
 
-  mutable std::uint64_t indexed_ = 0;  ///< the index covers the changes before this number
+  mutable std::uint64_t indexed_ = 0;  ///< `last_changes_` includes the changes numbered below this
   /// Maps a record key to the number of its last put or erasure, unless a later erase_range() covers the key. The map
   /// key points into the bytes of that change.
   mutable std::map<ByteView, std::uint64_t> last_changes_;

@@ -110,7 +110,7 @@ std::optional<Reply> RangeState::refusal_of(const Request& request) const {
     return Reply{.code = ReplyCode::no_replica};
   }
   if (std::holds_alternative<Seal>(request.operation)) {
-    return std::nullopt;  // Seal does its own checks, to tell the sender whether it can ever succeed
+    return std::nullopt;  // WriteApplier checks a Seal itself, to distinguish temporary from permanent failures
   }
   const bool is_export = std::holds_alternative<Export>(request.operation);
   if (is_export && !is_sealed()) {

@@ -21,9 +21,10 @@ struct RangeEstimates {
   std::uint64_t changed_bytes = 0;
   /// The earliest expiry of a key as Unix time, rounded up; that key may no longer exist. 0 if no key expires.
   std::int64_t next_expiry_s = 0;
-  /// Like `next_expiry_s`, for the keys that were put since the last measurement. A scan in progress may miss them.
+  /// Like `next_expiry_s`, but only for the keys that were put since the last scan's result was applied. Tracked
+  /// separately because a scan that is already running may not see those keys.
   std::int64_t recent_expiry_s = 0;
-  std::uint64_t pair_bytes = 0;    ///< moving average of put sizes; the estimate for an erased pair
+  std::uint64_t pair_bytes = 0;    ///< moving average of put sizes; used as the estimated size of a pair that is erased
   std::uint64_t measurements = 0;  ///< number of measurements applied
   mvcc::GcState gc_state{};        ///< only in a transactional range
 };

@@ -54,9 +54,10 @@ std::unexpected<Error> bad_records(ErrorCode code, RangeId range, const std::str
 struct RangeStateMachine::Reading {
   group::CommandHeader header;
   Request request;
-  std::vector<Buffer> values{};                ///< the record values read so far
-  std::optional<mvcc::Workspace> workspace{};  ///< replaces `values` for a transactional write; points into `request`
-  std::size_t prefetched = 0;                  ///< approximate number of records prefetched ahead
+  std::vector<Buffer> values{};  ///< the record values read so far
+  /// Used instead of `values` for a transactional write; points into `request`.
+  std::optional<mvcc::Workspace> workspace{};
+  std::size_t prefetched = 0;  ///< approximate number of records prefetched ahead
 };
 
 /// The state as loaded from the records.
@@ -80,7 +81,9 @@ void RangeStateMachine::bootstrap(const Descriptor& range, const Inheritance* pa
     static_cast<RangeEstimates&>(first) = pairs->estimates;
     first.changed_bytes += first.size_bytes;
     if (first.gc_state.locks != 0) {
-      first.gc_state.newest_lock = mvcc::kLatest;  // a stale replica may have locks below the safe point
+      // The pairs may come from a stale replica, with locks below the safe point. kLatest stops GcState from assuming
+      // that no such lock exists.
+      first.gc_state.newest_lock = mvcc::kLatest;
     }
   }
   first.descriptor = range;
@@ -178,7 +181,8 @@ group::WorkStatus RangeStateMachine::continue_loading(LogIndex index, group::Wor
   return group::WorkStatus::done;
 }
 
-/// A follower serves no reads, so its cache is cold: prefetch the heads that the command needs.
+/// Prefetches the MVCC head record (mvcc/records.h) of each key in a transactional command. A follower serves no reads,
+/// so these records are usually not in its cache.
 void RangeStateMachine::look_ahead(const Buffer& command) {
   if (kind_of(range_) == KeySpaceKind::raw) {
     return;

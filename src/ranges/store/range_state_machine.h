@@ -37,8 +37,9 @@ class RangeObserver {
   virtual void on_command_applied(const group::RequestOrigin& origin, Reply reply) = 0;
   /// Called when the descriptor or the merge state has changed, or a snapshot has replaced the state.
   virtual void on_changed() = 0;
-  /// Called by collect() for each child of the split at `index`. If it returns true, the batch creates the child. If
-  /// false, this node already has a replica of the child, and the batch erases the child's keys.
+  /// Called by collect() for each new range of the split at `index`. If it returns true, the write batch moves the
+  /// child's keys to the child. If false, this node already has a replica of the child, so the batch only erases those
+  /// keys from the parent.
   [[nodiscard]] virtual bool on_split_child(const Descriptor& child, LogIndex index) = 0;
   /// Called before a split is applied. Returns false if the node cannot create the children yet; the observer then
   /// calls `ready` when the split should be retried.
@@ -50,7 +51,7 @@ class RangeObserver {
 
 class RangeStateMachine;
 
-/// Observes every state of a state machine, for the simulator's checks. Called before the observer.
+/// A hook for the simulator's checks. It is told of every change of a state machine, before the RangeObserver is.
 class RangeWatcher {
  public:
   virtual ~RangeWatcher() = default;
@@ -77,9 +78,10 @@ class RangeStateMachine final : public group::StateMachine {
   [[nodiscard]] const RangeRecords& records() const { return records_; }
   /// True if the record store has received all applied changes.
   [[nodiscard]] bool is_collected() const { return collected_.index == applied_; }
-  /// True if the range's initial state or a snapshot, and the current descriptor, are durable in the record store.
+  /// True if the replica is initialized, and its state is durable in the record store at least up to the last change of
+  /// its descriptor.
   [[nodiscard]] bool is_descriptor_saved() const { return !state_.is_uninitialized() && saved_ >= descriptor_index_; }
-  /// True if a split that is applied but not yet collected has a child that contains `key`.
+  /// True if `key` belongs to the child of a split that is applied, but that collect() has not written out yet.
   [[nodiscard]] bool has_pending_child_for(ByteView key) const;
 
   /// The initial pairs of a range that unsafe recovery creates.
@@ -113,7 +115,7 @@ class RangeStateMachine final : public group::StateMachine {
   void hash_into(Hasher& hasher) const override;
 
  private:
-  /// An applied entry whose changes are not collected yet.
+  /// An applied entry whose changes collect() has not passed to the record store yet.
   struct Uncollected {
     records::Applied after{};
     std::uint64_t mark = 0;  ///< RangeRecords::changes() after the entry was applied
@@ -127,7 +129,7 @@ class RangeStateMachine final : public group::StateMachine {
   /// `read` is null if the request depends on no record.
   void apply_request(LogIndex index, const group::CommandHeader& header, const Request& request, Reading* read,
                      group::Work& work);
-  /// Records the entry at `applied_` for collect().
+  /// Remembers the entry that was just applied, so that collect() later passes its changes to the record store.
   void note_entry(bool has_changed_descriptor, std::vector<RangeState> children);
   [[nodiscard]] Status load(Loaded& into, records::Kind kind, ByteView value) const;
   void adopt(Loaded loaded);
@@ -142,7 +144,7 @@ class RangeStateMachine final : public group::StateMachine {
   LogIndex applied_;
   records::Applied collected_;  ///< the state last passed to the record store
   LogIndex saved_;              ///< the state is durable in the record store up to this index
-  LogIndex descriptor_index_;   ///< the descriptor and the merge have not changed after this index
+  LogIndex descriptor_index_;   ///< the descriptor and the merge state have not changed after this log index
   std::uint64_t additional_writes_ = 0;
   std::unique_ptr<Reading> reading_;  ///< the command that is waiting for records from disk; not applied yet
   std::unique_ptr<Loaded> restored_;  ///< the snapshot being received

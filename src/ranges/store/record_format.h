@@ -1,9 +1,9 @@
 #pragma once
 // The keys and values of a range's records. Layout: docs/internals/formats/ranges.md.
 //
-// The records of pairs are ordered by the user's key, so each interval of keys is one interval of records.
-// A transactional range stores the records of mvcc/records.h as pairs that never expire. It keeps them in three such
-// intervals, so that a scan of heads or locks does not step over old versions.
+// Key-value pairs are stored in the order of the user's key, so an interval of keys is one contiguous run of records.
+// A transactional range stores the records of mvcc/records.h as pairs that never expire. It keeps current versions,
+// old versions and locks in three separate runs, so that a scan of current versions or locks never visits old versions.
 // Pure functions.
 
 #include <algorithm>
@@ -38,7 +38,7 @@ enum class Kind : std::uint8_t { descriptor = 1, applied = 2, pair = 3, history 
 inline constexpr std::size_t kPrefixBytes = group::kSpaceBytes + 1;
 
 [[nodiscard]] std::string key_of(const Buffer& space, Kind kind, ByteView user_key = {});
-/// The records of the pairs with from <= key < to. An empty `to` means no end.
+/// Selects the records of this kind whose user key is in [from, to). An empty `to` means no upper bound.
 [[nodiscard]] env::Selection::Interval interval_of(const Buffer& space, Kind kind, ByteView from, ByteView to);
 
 /// Calls `use` for each record of a page, with its key without the prefix, and its value.
@@ -57,8 +57,8 @@ struct Value {
   [[nodiscard]] bool is_expired(WallTime now) const { return expiry_ms != 0 && expiry_ms <= now.unix_ms; }
   /// The expiry time in Unix seconds, rounded up.
   [[nodiscard]] std::int64_t expiry_s() const { return (expiry_ms + 999) / 1000; }
-  /// The remaining TTL, for Pair::ttl_s in a reply. Returns 1 for a value that has expired since a dump's view was
-  /// taken.
+  /// The remaining TTL, for Pair::ttl_s in a reply. Returns 1 if the value has already expired, which can happen in a
+  /// dump, because a dump reads an earlier state.
   [[nodiscard]] std::uint64_t seconds_left(WallTime now) const {
     return expiry_ms == 0 ? 0
                           : static_cast<std::uint64_t>(std::max<std::int64_t>(expiry_ms - now.unix_ms, 1) + 999) / 1000;

@@ -11,7 +11,8 @@
 namespace quorate::ranges {
 namespace {
 
-/// Larger than kMaxWriteBytes, because an almost full page of an Export may end with a pair of the maximum size.
+/// The size limit of an Absorb request, which carries one page of a merge's source range. It exceeds kMaxWriteBytes
+/// because an almost full page may end with a key-value pair of the maximum size.
 constexpr std::size_t kMaxAbsorbBytes = kMaxWriteBytes + (2U << 20);
 
 std::size_t bytes_of_keys(const std::vector<Buffer>& keys) {

@@ -36,7 +36,7 @@ struct Pair {
 
 // ---- reads. In an interval, `to` is exclusive, and empty means the end of the range. `from` must be in the range.
 
-/// Returns the keys that exist in Reply::pairs, in the order of the request.
+/// Reads the keys. Reply::pairs has the existing ones with their values, in the order of the request.
 struct Get {
   std::vector<Buffer> keys{};
 };
@@ -70,7 +70,7 @@ struct Put {
 struct Erase {
   std::vector<Buffer> keys{};
 };
-/// The whole interval must be in the range.
+/// Erases the keys in [from, to). That interval must lie within the bounds of the range that gets the request.
 struct EraseRange {
   Buffer from{};
   Buffer to{};
@@ -104,7 +104,8 @@ struct Measured {
 };
 
 /// One attempt to merge a source range into the target, its left neighbour (docs/internals/decisions/ranges.md).
-/// A refused seal may raise the version of a reserved range. So Seal checks only `source_version`, and a range that is
+/// Merge commands relax the usual check of Request::version, because a range increments its version when it refuses a
+/// Seal, even while it is reserved as the target of another merge. Seal checks only `source_version`. A range that is
 /// reserved for this merge accepts Reserve, Absorb and Release with any Request::version.
 struct Merge {
   RangeId target{};
@@ -121,8 +122,9 @@ struct Reserve {
   Merge merge{};
 };
 /// Freezes the source range of a merge. After ReplyCode::done (also returned on a retry), the source never changes
-/// again and serves only Export. ReplyCode::mismatch means that this seal can never succeed. To guarantee that, a
-/// source that has the right version, but is reserved or may exceed `max_bytes`, increments its version.
+/// again and serves only Export. ReplyCode::mismatch means that this seal can never succeed. If the source refuses
+/// because it is reserved for another merge or may exceed `max_bytes`, it increments its version, so that a delayed
+/// duplicate of the seal fails too.
 struct Seal {
   Merge merge{};
   std::uint64_t max_bytes = 0;

@@ -13,7 +13,7 @@
 namespace quorate::ranges {
 namespace {
 
-/// The base of both cursors: iteration, the limit, and lookups that may block.
+/// The base class of VersionCursor and LockCursor. It handles iteration, the row limit, and lookups that may block.
 class RowCursor : public env::RecordCursor {
  public:
   RowCursor(CursorPair cursors, std::uint64_t limit) : cursors_(std::move(cursors)), left_(limit) {}

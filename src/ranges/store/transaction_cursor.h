@@ -16,8 +16,9 @@
 
 namespace quorate::ranges {
 
-/// Each value of these cursors begins with a varint. If it is kLockedRow, the key is locked and its head follows.
-/// Otherwise it is the commit timestamp of the value that follows. The cursors' keys are the keys of the head records.
+/// Each value that the cursors in this file return begins with a varint. If the varint is kLockedRow, the key is locked
+/// and its encoded mvcc::Head follows. Otherwise the varint is the commit timestamp of the value that follows. The
+/// cursors' keys are those of the Head records.
 inline constexpr mvcc::Timestamp kLockedRow = mvcc::kLatest;
 
 struct CursorPair {
@@ -25,10 +26,12 @@ struct CursorPair {
   std::unique_ptr<env::RecordCursor> lookup;  ///< must support jump_to()
 };
 
-/// The first `limit` keys that exist or are locked. Iterates over heads, and looks up old versions and large values.
+/// Opens a cursor over the first `limit` keys that exist or are locked. It iterates over the keys' head records
+/// (mvcc/records.h). Older versions and large values are separate records, which it looks up when needed.
 [[nodiscard]] std::unique_ptr<env::RecordCursor> open_versions(CursorPair cursors, mvcc::Snapshot snapshot,
                                                                std::uint64_t limit, bool keys_only);
-/// The locks that match `scan`. Iterates over lock records, and looks up their heads.
+/// Returns a cursor over the locks that match `scan`. It iterates over the lock records, and reads each lock from its
+/// key's mvcc::Head record.
 [[nodiscard]] std::unique_ptr<env::RecordCursor> open_locks(CursorPair cursors, const mvcc::ScanLocks& scan);
 
 }  // namespace quorate::ranges

@@ -1,5 +1,6 @@
 #pragma once
-// The reads of transactions, for the RangeReader: which cursor each needs, and how its pages become the reply.
+// Helpers with which the RangeReader serves transactional reads: they open the right cursor for a read, and add the
+// cursor's pages to the reply.
 //
 // Pure functions, on the loop.
 
@@ -18,7 +19,8 @@ namespace quorate::ranges {
 [[nodiscard]] std::unique_ptr<env::RecordCursor> open_transaction_read(const mvcc::Operation& read,
                                                                        const RangeState& state,
                                                                        const RangeRecords& records);
-/// True if a client is waiting for the read. Other reads fetch one large page, on the thread for long scans.
+/// True for a read on behalf of a client. All other reads return a single large page, which is read on the thread for
+/// long scans.
 [[nodiscard]] bool is_for_client(const mvcc::Operation& read);
 /// Adds a page that was read from the cursor of open_transaction_read() to the reply. Returns the approximate number of
 /// bytes added.

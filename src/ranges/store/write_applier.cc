@@ -106,7 +106,8 @@ Reply WriteApplier::apply(const Measured& measured) {
     return state_.reply_with(ReplyCode::mismatch);
   }
   if (has_absorbed()) {
-    return state_.reply_with(ReplyCode::busy);  // the estimates include pairs that the scan did not see
+    // A merge in progress has added pairs to the size estimates, and the measuring scan did not see those pairs.
+    return state_.reply_with(ReplyCode::busy);
   }
   ++state_.measurements;
   state_.size_bytes = measured.size_bytes + growth_since(measured.estimated_bytes, state_.size_bytes);
@@ -159,7 +160,8 @@ void WriteApplier::make(const mvcc::Change& change) {
     records_.erase(change.key);
   }
   state_.size_bytes = growth_since(change.former_bytes, state_.size_bytes + bytes);
-  // Count growth as a change, to trigger a measurement: only a measurement finds split keys.
+  // Add the growth to `changed_bytes`, so that a growing range is eventually rescanned. Only that scan finds the keys
+  // at which to split it.
   state_.changed_bytes += growth_since(change.former_bytes, bytes);
 }
 
@@ -172,7 +174,9 @@ Reply WriteApplier::apply(const Split& split) {
     return state_.reply_with(ReplyCode::busy);
   }
   range.version += split.keys.size();
-  state_.changed_bytes += state_.size_bytes;  // widen the error bound: all pairs may end up in one part
+  // `changed_bytes` bounds the error of the size estimate. The next line assumes equal parts, but all pairs may end up
+  // in one.
+  state_.changed_bytes += state_.size_bytes;
   state_.size_bytes /= split.keys.size() + 1;
   for (std::size_t i = 0; i < split.keys.size(); ++i) {
     RangeState& child = children_.emplace_back(state_);
@@ -184,8 +188,8 @@ Reply WriteApplier::apply(const Split& split) {
     child.gc_state.txn_safe_point =
         QUORATE_INJECTED_BUG(child_forgets_txn_safe_point) ? 0 : child.gc_state.txn_safe_point;
   }
-  // The state machine moves the children's records before this erasure, which therefore affects only children that the
-  // split does not create on this node.
+  // Erase the children's keys from the parent. Children that this split creates on this node lose nothing, because the
+  // state machine moves their records out first.
   records_.erase_range(split.keys.front().view(), range.end);
   range.end = split.keys.front().view();
   has_changed_descriptor_ = true;
@@ -221,7 +225,8 @@ Reply WriteApplier::apply(const Seal& seal) {
     return state_.reply_with(state_.merge == merge ? ReplyCode::done : ReplyCode::mismatch);
   }
   if (range.version < merge.source_version) {
-    return state_.reply_with(ReplyCode::version_mismatch);  // not a mismatch: the range may still reach that version
+    // ReplyCode::mismatch would mean that this Seal can never succeed, but the range may still reach that version.
+    return state_.reply_with(ReplyCode::version_mismatch);
   }
   if (range.version > merge.source_version || merge.source != range.id || merge.source_start != range.start ||
       merge.source_end != range.end) {
@@ -229,7 +234,8 @@ Reply WriteApplier::apply(const Seal& seal) {
   }
   has_changed_descriptor_ = true;
   if (state_.is_reserved() || state_.size_bytes + state_.changed_bytes > seal.max_bytes) {
-    // The target will release its reservation. A late copy of this seal must then fail too.
+    // After this refusal the target range cancels the merge. Increment the version, so that a delayed duplicate of this
+    // Seal fails too.
     range.version += QUORATE_INJECTED_BUG(refused_seal_keeps_version) ? 0U : 1U;
     return state_.reply_with(ReplyCode::mismatch);
   }

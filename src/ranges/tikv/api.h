@@ -27,7 +27,7 @@ namespace quorate::ranges::tikv {
 /// Returns the server limits `general`, adjusted to the needs of TiKV's clients.
 [[nodiscard]] rpc::ServerLimits port_limits(rpc::ServerLimits general);
 
-// Each method is of one of these kinds.
+// Marker types that say how a gRPC method is handled.
 struct BatchCall {};
 struct TimestampCall {};
 struct DestroyCall {};

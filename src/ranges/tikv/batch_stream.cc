@@ -196,7 +196,8 @@ class BatchStreams::BatchStream final : public rpc::CallOwner, public CommandDis
   const std::uint64_t number_;
   rpc::Call& call_;
 
-  // The next response: `parts_`, then `small_`, then the ids. A large response is a separate part, and is not copied.
+  // The next batch response is the concatenation of `parts_`, `small_` and `ids_`. Small command responses are copied
+  // into `small_`; a large one becomes its own element of `parts_`, to avoid the copy.
   std::vector<Buffer> parts_;
   std::size_t parts_bytes_ = 0;
   std::string small_;

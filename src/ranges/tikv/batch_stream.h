@@ -44,7 +44,7 @@ class BatchStreams {
   std::map<std::uint64_t, std::unique_ptr<BatchStream>> streams_;
   std::uint64_t last_stream_ = 0;
   std::vector<std::uint64_t> to_flush_;  ///< not empty while flush() is deferred
-  std::vector<std::uint64_t> ids_;       ///< ids of the message being read; a member to reuse its allocation
+  std::vector<std::uint64_t> ids_;       ///< request IDs of the message being read; kept here to avoid reallocating
 };
 
 }  // namespace quorate::ranges::tikv

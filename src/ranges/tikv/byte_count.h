@@ -25,11 +25,12 @@ class ByteCount {
   std::shared_ptr<std::atomic<std::size_t>> bytes_ = std::make_shared<std::atomic<std::size_t>>(0);
 };
 
-/// Counts the large responses that each connection has not sent yet. Backpressure on a connection only blocks new
-/// calls, and each call in progress may still produce a response of many megabytes.
+/// Counts, per connection, the large responses that are still waiting to be sent. The connection's own backpressure
+/// does not bound them: it only blocks new calls, and each call in progress may still produce a response of many
+/// megabytes.
 class UnreadResponses {
  public:
-  /// Smaller responses are not counted: the number of commands in progress limits them.
+  /// Smaller responses are not counted, because the limit on commands in progress already bounds their total size.
   static constexpr std::size_t kLargeBytes = 4U << 10;
   static constexpr std::size_t kMaxBytes = 64U << 20;
 

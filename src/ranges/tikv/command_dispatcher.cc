@@ -138,8 +138,9 @@ void CommandDispatcher::handle_result(Slot& slot, const Reply& reply) {
   }
 }
 
-/// Every transactional write can be retried. But if the retries of a commit fail too, the client must know that the
-/// first attempt may have succeeded. client-go remembers that only after a gRPC error, so the whole stream has to end.
+/// Handles a write whose outcome is unknown. A client may retry any transactional write. But if the retries of a commit
+/// fail too, the client must remember that the first attempt may have succeeded. client-go does so only after a gRPC
+/// error, so for a commit the whole stream is ended with one.
 void CommandDispatcher::handle_unknown(Slot& slot) {
   unavailable_.insert(slot.range);
   const std::string text = "quorate: range " + std::to_string(slot.range.value()) +
@@ -230,7 +231,8 @@ void CommandDispatcher::fail(Slot& slot, rpc::Code code, std::string_view text) 
   std::optional<std::string> response;
   if (const RawCommand* const raw = std::get_if<RawCommand>(&slot.command->kind)) {
     response = encode_failure(*raw, text);
-    // A command that can commit gets a KeyError only if it is invalid, since an earlier attempt may have committed.
+    // A KeyError tells the client that the command definitely failed. So a command that can commit a transaction gets
+    // one only if the request is invalid; after any other failure, an earlier attempt may have committed.
   } else if (!slot.can_commit || code == rpc::Code::invalid_argument) {
     response = encode_failure(std::get<TxnCommand>(slot.command->kind), text);
   }

@@ -2,9 +2,10 @@
 // The commands in progress on a node, whether unary or from a stream.
 //
 // Invariants:
-//   1. A region error means that the command had no effect, because clients retry after it. A raw write with an unknown
-//      outcome gets an error in its own response. A gRPC error is not an option: client-go retries the write after it.
-//      For a command that can commit a transaction it is the reverse: see handle_unknown().
+//   1. Clients retry after a region error, so one is sent only if the command had no effect or is safe to repeat. If
+//      the outcome of a raw write is unknown, the error goes into the write's response message; after a gRPC error,
+//      client-go would retry the write. If the outcome of a commit is unknown, it gets a gRPC error instead: see
+//      handle_unknown().
 //   2. A command that hits a merge or a full queue is retried here, for about two seconds.
 //   3. The memory of requests is bounded per node, and the memory of unread responses per connection.
 //   4. Waiting allocates nothing, because the slots are reused.
@@ -32,7 +33,7 @@ struct CommandCounts {
   std::array<std::uint64_t, kCommandCount> commands{};
   std::map<std::string_view, std::uint64_t> region_errors{{"epoch_not_match", 0}, {"not_leader", 0}};
   std::uint64_t failures = 0;
-  Histogram times{kFineLatencyBounds};  ///< sampled while many commands are in progress
+  Histogram times{kFineLatencyBounds};  ///< command latencies; under load only a sample is measured
 };
 
 class CommandDispatcher {
@@ -95,7 +96,7 @@ class CommandDispatcher {
     int pauses = 0;
     std::uint32_t timed_for = 0;  ///< sample weight of this command's latency; 0: `began` is not set
     Instant began;
-    Ticket ticket = 0;  ///< 0 while the timer is armed
+    Ticket ticket = 0;  ///< the pending request to the key space; 0 while waiting for `timer` to retry
     env::Timer timer;
   };
 
@@ -125,7 +126,8 @@ class CommandDispatcher {
   std::list<Slot> free_;
   std::size_t pending_ = 0;
   std::size_t weight_ = 0;  ///< total weight of the pending commands
-  /// Ranges for which a command has timed out. While they lack a majority, further commands do not wait.
+  /// Ranges for which a command has timed out. While such a range lacks a majority, further commands for it are refused
+  /// at once instead of waiting for their own timeout.
   std::set<RangeId> unavailable_;
   std::uint32_t since_sample_ = 0;
   CommandCounts counts_;

@@ -14,11 +14,11 @@
 namespace quorate::ranges::tikv {
 namespace {
 
-/// Clients time out calls to PD after two or three seconds.
+/// How long a PD call may wait for the range table. Must be shorter than the clients' timeout of two or three seconds.
 constexpr Duration kWaitForRangeTable = std::chrono::seconds(1);
 constexpr Duration kRetryAfter = std::chrono::milliseconds(5);
 constexpr Duration kSplitTimeout = std::chrono::seconds(60);
-constexpr std::int64_t kMaxServiceSafePointTtlS = 100LL * 365 * 24 * 3600;  // TiDB asks for 2^63 - 1
+constexpr std::int64_t kMaxServiceSafePointTtlS = 100LL * 365 * 24 * 3600;  // capped, since TiDB asks for 2^63 - 1
 
 bool is_split(PdCall kind) { return kind == PdCall::split_regions || kind == PdCall::store_split; }
 

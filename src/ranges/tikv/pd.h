@@ -55,7 +55,8 @@ class Pd {
   };
 
   [[nodiscard]] std::optional<Refusal> check(PdCall kind, ByteView message) const;
-  /// True if the call was completed, which is always the case if `is_last` is set.
+  /// Responds to the call and returns true, or returns false if a later attempt may give a better response. On the last
+  /// attempt (`is_last`) it always responds.
   bool try_respond(PdCall kind, rpc::Call& call, ByteView message, bool is_last);
   Waiting& keep(PdCall kind, rpc::Call& call, Buffer message);
   void retry_later(Waiting& waiting);

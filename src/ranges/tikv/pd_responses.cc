@@ -126,8 +126,8 @@ std::string PdResponses::respond_to_update(PdCall kind, ByteView message, mvcc::
   return header_ + FieldWriter().bytes(2, lowest.name).number(3, ttl_s).number(4, lowest.at).take();
 }
 
-/// Returns the GC safe point as an etcd RangeResponse, whose header starts with the same field as PD's. client-go
-/// rejects its own reads below this timestamp.
+/// Returns the GC safe point encoded as an etcd RangeResponse. client-go reads it, and refuses to read below it. PD's
+/// response header can be reused here, because it starts with the same field as etcd's.
 std::string PdResponses::saved_safe_point() const {
   const std::string value = std::to_string(context_.ranges.transaction_state().safe_point);
   const std::string pair = FieldWriter().bytes(1, kSavedSafePointKey).bytes(5, value).take();
@@ -186,7 +186,8 @@ std::optional<std::string> PdResponses::previous_region(ByteView key, bool is_la
   if (after == entries.begin()) {
     return header_;
   }
-  // This node's replicas may know of splits of that entry that are not in the range table yet.
+  // Start at the preceding entry of the range table, and walk forward: local replicas may know that its range has
+  // split, although the table does not show that yet.
   view = context_.ranges.locate(std::prev(after)->first);
   while (view && !view->descriptor->end.empty() && view->descriptor->end < start) {
     view = context_.ranges.locate(view->descriptor->end);
@@ -201,7 +202,7 @@ std::optional<std::string> PdResponses::region_by_id(RangeId id, bool is_last) c
                 is_last || range_table.gone.contains(id));
 }
 
-/// The regions have no gaps. If the list is truncated, the client continues from its end.
+/// Responds to ScanRegions with contiguous regions. If the list is truncated, the client continues from its end.
 std::optional<std::string> PdResponses::scan_regions(ByteView message, bool is_last) const {
   ByteView key, end;
   std::int32_t limit = 0;

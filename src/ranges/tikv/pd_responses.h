@@ -1,9 +1,9 @@
 #pragma once
-// PD's responses (pdpb.proto), from this node's range table.
+// Builds the responses of the PD API (pdpb.proto) from this node's range table.
 //
-// A region's leader may be stale; the store then redirects the client.
+// The leader reported for a region may be out of date; that store then redirects the client.
 // Invariants:
-//   1. A region always has a leader among its voters. The Rust client fails otherwise.
+//   1. A response always names one of a region's voters as its leader. The Rust client fails otherwise.
 //   2. No response contains the address of a node that is not a member.
 // Owned by Pd, on the loop.
 
@@ -55,8 +55,8 @@ struct Refusal {
 /// The encoded ResponseHeader, which is the first field of every PD response.
 [[nodiscard]] std::string pd_header(ClusterId cluster);
 
-/// The keys of a split request, as range bounds: sorted, and without the empty key. In a transactional key space, PD's
-/// keys arrive encoded, and a store's keys arrive plain.
+/// Returns the keys of a split request as range bounds: sorted, and without the empty key. In a transactional key
+/// space, a request to PD carries keys that are already encoded, while a request to a store carries plain user keys.
 [[nodiscard]] std::vector<std::string> split_keys_of(PdCall kind, ByteView message, KeySpaceKind key_space);
 
 class PdResponses {
@@ -65,8 +65,8 @@ class PdResponses {
 
   PdResponses(const Context& context, PdMember self);
 
-  /// Builds the response to `message`, which must be well-formed. Returns nullopt if a later attempt may give a better
-  /// response, unless `is_last` is set.
+  /// Builds the response to `message`, which must be well-formed. Returns nullopt if the caller should retry, because
+  /// something such as the range or the leader is not known yet. With `is_last`, it responds with what is known.
   [[nodiscard]] std::optional<std::string> respond(PdCall kind, ByteView message, bool is_last) const;
   /// Builds the response to an update of the GC safe point or a service safe point from the key space's result.
   [[nodiscard]] std::string respond_to_update(PdCall kind, ByteView message, mvcc::Timestamp response) const;

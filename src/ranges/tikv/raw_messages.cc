@@ -93,7 +93,7 @@ class RawReader : RequestReader {
     bool expects_nothing = false, erases = false;
     std::uint64_t ttl_s = 0;
     read<2, 3, 4, 5, 6, 7, 8>(key, value, expects_nothing, expected, family_, ttl_s, erases);
-    // Only newer schemas have this field; ignoring it would write an empty value.
+    // Newer kvproto versions can request a delete here. Ignoring that flag would write an empty value instead.
     refuse_if(erases, "quorate: compare-and-delete is not implemented");
     return {{shared(key), shared(value), ttl_s}, expects_nothing ? std::nullopt : std::optional(shared(expected))};
   }

@@ -1,8 +1,8 @@
 #pragma once
 // Base class of the decoders of raw and transactional requests. Each request has its kvrpcpb.Context in field 1.
 //
-// Invariant: a list is rejected as soon as it exceeds ranges::kMaxKeys. A key takes two bytes on the wire, and many
-// more in memory.
+// Invariant: a list is rejected as soon as it exceeds ranges::kMaxKeys. This bounds memory: a key may take only two
+// bytes on the wire, but many more once decoded.
 // An instance decodes one request.
 
 #include <cstddef>
@@ -71,7 +71,7 @@ class RequestReader {
     decoded_.keys += count;
     return count;
   }
-  /// The key in field 2, as a list.
+  /// Reads the request's single key (protobuf field 2), and returns it as a list of one element.
   [[nodiscard]] std::vector<Buffer> one_key();
   [[nodiscard]] std::vector<Buffer> all_keys(std::uint32_t number);
   /// A repeated field of numbers in `part`.

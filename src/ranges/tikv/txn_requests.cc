@@ -69,7 +69,8 @@ class TxnReader : RequestReader {
 
   // ---- reads
 
-  /// A snapshot read also satisfies "read committed". Only leaders serve reads, so it satisfies a stale read too.
+  /// Serves every supported isolation level as a snapshot read, which is at least as strong as "read committed". A
+  /// request for a stale read needs no special handling either, because only leaders serve reads.
   mvcc::Snapshot snapshot(mvcc::Timestamp ts) {
     constexpr std::uint64_t kReadCommitted = 1;
     std::uint64_t isolation = 0;
@@ -203,10 +204,10 @@ class TxnReader : RequestReader {
     return wanted;
   }
 
-  /// For a pessimistic lock the reply may be "no outcome yet". The Rust client takes that for a rollback, and rolls
-  /// back the transaction's other keys. So for that client the primary must really be rolled back.
-  /// That client also fails on TxnNotFound, and never requests the rollback of a missing primary, so the server rolls
-  /// it back after the usual TTL.
+  /// Works around two problems of the Rust client. First, with `is_for_pessimistic_lock` the reply may be "no outcome
+  /// yet". The client mistakes that for a rollback, and rolls back the transaction's other keys. So the flag is
+  /// cleared, and the primary is really rolled back. Second, the client fails on TxnNotFound, and never requests the
+  /// rollback of a missing primary. So the server rolls it back after the usual TTL.
   mvcc::CheckTxnStatus check_status() {
     constexpr std::uint64_t kUsualTtlMs = 3000;
     ByteView primary;
@@ -264,7 +265,7 @@ class TxnReader : RequestReader {
                                                wanted.checks_existence, wanted.only_if_exists, is_fair);
     refuse_if(is_forced || is_fair, "quorate: fair locking (force, WakeUpModeForceLock) is not implemented");
     wanted.primary = shared(primary);
-    constexpr std::int64_t kLongestMs = 3'600'000;  // the node's own limit is lower
+    constexpr std::int64_t kLongestMs = 3'600'000;  // only a cap on the input; the node applies a shorter limit later
     decoded_.lock_wait =
         std::chrono::milliseconds(wait_ms == 0 ? kLongestMs : std::clamp<std::int64_t>(wait_ms, 0, kLongestMs));
     for_each(2, [&](ByteView one) {

@@ -1,5 +1,6 @@
 #pragma once
-// Decodes TxnKV requests (kvrpcpb.proto) into range operations. Their keys are plain. Pure functions.
+// Decodes TxnKV requests (kvrpcpb.proto) into range operations. The operations carry unencoded user keys.
+// Pure functions.
 //
 // Invariant: a field that changes the meaning of a request is honoured, or the request is refused. Hints are ignored.
 
@@ -8,7 +9,7 @@
 
 namespace quorate::ranges::tikv {
 
-/// Identifies the client, because clients interpret the same response differently.
+/// Describes which kind of client sent the request, because client libraries interpret the same response differently.
 struct Caller {
   bool is_unary = false;
   bool is_client_go = true;

@@ -28,8 +28,8 @@ std::string key_error(std::uint32_t field, ByteView content) { return FieldWrite
 std::string key_error(std::uint32_t field, FieldWriter& details) { return key_error(field, details.take()); }
 std::string abort_error(std::string_view text) { return key_error(3, text); }
 
-/// Makes a kvrpcpb.KeyError. Applications search the texts for TiKV's names: JuiceFS retries a transaction after
-/// "TxnLockNotFound".
+/// Makes a kvrpcpb.KeyError. The error texts must contain TiKV's error names, because applications match on them. For
+/// example, JuiceFS retries a transaction if the text contains "TxnLockNotFound".
 struct KeyErrorWriter {
   std::string operator()(const mvcc::Locked& error) const { return key_error(1, encode_lock(error.lock)); }
   std::string operator()(const mvcc::LockNotFound& error) const { return key_error(2, text("TxnLockNotFound", error)); }
@@ -160,8 +160,8 @@ std::string encode_result(TxnCommand command, const mvcc::Reply& reply, bool can
       reply.rows.empty() ? out.flag(4, true)
                          : out.number_if_set(7, reply.rows.front().commit_ts).bytes(3, reply.rows.front().value.view());
       break;
-    // An earlier request may have committed the keys. client-go aborts its process if it gets one_pc_commit_ts without
-    // having requested a one-phase commit.
+    // Set one_pc_commit_ts only if this request asked for a one-phase commit, because client-go otherwise aborts its
+    // process. `reply.commit_ts` can be set regardless, if an earlier request has committed the keys.
     case TxnCommand::prewrite: out.number_if_set(4, can_commit ? reply.commit_ts : 0); break;
     case TxnCommand::commit:
     case TxnCommand::cleanup: out.number_if_set(3, reply.commit_ts); break;

@@ -3,7 +3,8 @@
 // wrong clock must not push them into the future.
 //
 // The peer links measure the offsets of the other clocks. After this node's clock jumps, the offsets are briefly wrong.
-// The last comparison is therefore extrapolated with the monotonic clock until every link has measured again.
+// Until every link has measured again, the guard therefore uses the result from before the jump, advanced by the
+// monotonic clock.
 // A plain value type.
 
 #include <algorithm>
@@ -47,13 +48,15 @@ class ClockSkewGuard {
   [[nodiscard]] WallTime time(Instant now, WallTime wall) const {
     return medians_ && own_ms_ > medians_->lower_ms + kToleranceMs ? WallTime{ms_of(now) + medians_->lower_ms} : wall;
   }
-  /// How far `unix_ms` is ahead of most clocks; 0 if it is not, or they are unknown.
+  /// How far `unix_ms` is ahead of the median of the nodes' clocks. Returns 0 if it is not ahead, or if the clocks have
+  /// not been compared yet.
   [[nodiscard]] std::int64_t lead_ms(Instant now, std::int64_t unix_ms) const {
     return medians_ ? std::max<std::int64_t>(unix_ms - ms_of(now) - medians_->upper_ms, 0) : 0;
   }
 
  private:
-  /// Like `own_ms_`: a wall clock minus the monotonic clock.
+  /// The lower and upper median of all nodes' wall clocks. Like `own_ms_`, each is stored as an offset from this node's
+  /// monotonic clock.
   struct Medians {
     std::int64_t lower_ms = 0;
     std::int64_t upper_ms = 0;

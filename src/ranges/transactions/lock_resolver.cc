@@ -51,8 +51,9 @@ void LockResolver::on_timestamp(std::uint64_t ticket, const Result<mvcc::Timesta
   }
 }
 
-/// A pessimistic lock has no value, so its primary is checked only to spare a live transaction. The lock's primary
-/// field may be stale, and that key may now hold a secondary lock, which must not be rolled back.
+/// Resolves the call's next lock. A pessimistic lock has no value to commit, so its primary key is checked only to
+/// avoid aborting a live transaction. That check sets `verifies_primary`: the lock may name an outdated primary key,
+/// which may now hold a secondary lock that must not be rolled back.
 void LockResolver::proceed(Calls::Call& call) {
   if (call.locks.empty()) {
     calls_.finish(call, !call.has_left_some);

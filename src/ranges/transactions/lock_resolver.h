@@ -18,8 +18,8 @@ class LockResolver {
  public:
   using To = Callback<const Result<bool>&>;
   enum class Ends : std::uint8_t {
-    expired,  ///< a live transaction keeps its locks
-    all,      ///< for locks below the transaction safe point
+    expired,  ///< roll back only expired transactions; live ones keep their locks
+    all,      ///< roll back live transactions too; used for locks below the transaction safe point
   };
 
   LockResolver(TransactionContext& shared, TimestampOracle& oracle) : shared_(shared), oracle_(oracle) {}

@@ -5,8 +5,8 @@
 namespace quorate::ranges {
 namespace {
 
-/// Even for a lock that looks expired, a request waits for TransactionOptions::lock_wait divided by this value, because
-/// heartbeats renew only the TTL of the primary lock.
+/// A request waits for TransactionOptions::lock_wait divided by this value even if the lock looks expired. The lock's
+/// transaction may still be alive, because heartbeats renew only the TTL of its primary lock.
 constexpr int kPartOfWaitForExpiredLock = 10;
 
 const mvcc::Lock* lock_in_the_way(const Reply& reply) {
@@ -185,7 +185,8 @@ void LockWaitManager::on_range_changed(const LocalRange& range) {
 
 // ---- deadlocks ----------------------------------------------------------------------------------------------
 
-/// Drops the graph when leadership is lost, because EndWait messages then go to the next leader.
+/// Drops the wait-for graph if this node no longer leads the range table. Its edges would go stale, because the EndWait
+/// messages that remove them now go to the next leader.
 void LockWaitManager::on_range_table_changed() {
   if (!shared_.range_table.is_leader()) {
     graph_ = {};

@@ -37,7 +37,8 @@ Ticket OnePhaseCommitter::submit(Request request, Instant deadline, ReplyCallbac
   return ticket;
 }
 
-/// A scan of a range that is not in `led_` need not be recorded: the next commit there fetches a new timestamp.
+/// Records a read, so that later commits get a higher timestamp. A scan of a range that is not in `led_` need not be
+/// recorded, because the first one-phase commit in that range fetches a new timestamp anyway.
 void OnePhaseCommitter::note(RangeId range, const ReadSet& read) {
   if (!read.interval) {
     latches_.note(read);

@@ -2,10 +2,11 @@
 // Chooses the timestamps of one-phase commits, and keeps reads from overtaking them. All requests pass through it.
 //
 // Invariants:
-//   1. A commit's timestamp is above every read of its keys that any leader has begun. To cover the reads of earlier
-//      leaders and of a merged range, the first commit in each term and version of a range fetches a new timestamp.
-//   2. It is at most one above a timestamp that was issued, or that the committing client supplied. A read's timestamp
-//      is never used, so a reader cannot push a commit into the future.
+//   1. A commit's timestamp is above that of every read of its keys that any leader has begun. This node does not know
+//      the reads of earlier leaders, or of a range that was merged in. So the first commit after a range's term or
+//      version has changed fetches a new timestamp from the oracle.
+//   2. A commit's timestamp is at most one above a timestamp that was issued, or that the committing client supplied. A
+//      read's timestamp is never used, so a reader cannot push a commit into the future.
 //   3. A commit is proposed only in the term for which its timestamp was chosen.
 //   4. A later read at or above the commit timestamp waits until the commit is applied, or that term is over.
 // Owned by Transactions, on the loop.
@@ -27,13 +28,14 @@ class OnePhaseCommitter {
 
   /// Like KeySpace::submit(). The request must hold an mvcc::Operation.
   Ticket submit(Request request, Instant deadline, ReplyCallback to);
-  /// See Extension.
+  /// See Extension::on_range_changed().
   void on_range_changed(const LocalRange& range);
 
  private:
   struct Held {
     Request request{};
-    Latches::Id last = 0;     ///< Latches::last() when the request's read was recorded
+    /// The newest latch when the request's read was recorded; later latches do not block the read.
+    Latches::Id last = 0;
     Latches::Id blocker = 0;  ///< the latch that the request is waiting for
     bool is_submitted = false;
   };
@@ -42,10 +44,12 @@ class OnePhaseCommitter {
   struct LedRange {
     Term term{};
     std::uint64_t version = 0;
-    bool knows_all_reads = false;  ///< a timestamp fetched in this term and version covers all earlier reads
-    mvcc::Timestamp scan_ts = 0;   ///< the highest read timestamp of any scan of the range
+    /// True once a new timestamp was fetched in this term and range version. That timestamp is above those of all
+    /// earlier reads.
+    bool knows_all_reads = false;
+    mvcc::Timestamp scan_ts = 0;  ///< the highest read timestamp of any scan of the range
   };
-  /// The commit that holds a latch. It may outlive its call.
+  /// A one-phase commit in progress, which holds a latch on its keys. The client's request may end before it does.
   struct Committing {
     Ticket ticket = 0;
     RangeId range{};

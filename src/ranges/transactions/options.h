@@ -12,10 +12,11 @@ namespace quorate::ranges {
 struct TransactionOptions {
   /// Old versions are kept for this long, unless a client sets the safe point. 0: only clients move the safe point.
   Duration retention = std::chrono::minutes(10);
-  /// After a client has raised the safe point, the retention is suspended for this long. JuiceFS raises it every 3
-  /// hours.
+  /// After a client has raised the safe point, `retention` does not advance it for this long. The default suits
+  /// JuiceFS, which raises the safe point every 3 hours.
   Duration client_safe_point_lasts = std::chrono::hours(7);
-  /// The retention moves the safe point in steps of this size. 0: half of the retention, and at most 10 minutes.
+  /// When the safe point follows `retention`, it advances in steps of this size. 0: half of `retention`, but at most 10
+  /// minutes.
   Duration safe_point_step{};
   /// One write to the range table reserves this much time for timestamps. A new leader skips the unused part of the
   /// window.

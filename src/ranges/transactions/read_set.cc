@@ -20,7 +20,8 @@ ReadSet read_set_of(const mvcc::Operation& operation) {
                      read.ts = QUORATE_INJECTED_BUG(one_phase_ignores_scans) ? 0 : unless_latest(one.snapshot.ts);
                      read.interval = ReadSet::Interval{one.from.view(), one.to.view()};
                    },
-                   // Counts as a read: if a pessimistic lock is lost, the prewrite checks only for later commits.
+                   // Counts as a read at `for_update_ts`. If the lock is lost, the prewrite detects only the commits
+                   // after that timestamp, so a one-phase commit must not get an earlier one.
                    [&](const mvcc::PessimisticLock& one) { read = {one.for_update_ts, mvcc::keys_of(operation)}; },
                    [&](const mvcc::Prewrite& one) {
                      for (const mvcc::Mutation& mutation : one.mutations) {

@@ -18,13 +18,13 @@ struct ReadSet {
     ByteView from{};
     ByteView to{};  ///< exclusive; empty means the end of the range
   };
-  mvcc::Timestamp ts = 0;  ///< 0: the operation has no read to protect
+  mvcc::Timestamp ts = 0;  ///< the read timestamp; 0: the operation reads nothing that restricts later commits
   std::vector<ByteView> keys{};
   std::optional<Interval> interval{};
 };
 [[nodiscard]] ReadSet read_set_of(const mvcc::Operation& operation);
 
-/// The highest timestamp that the operation reads at or may store. A `min_commit_ts` counts as the timestamp before it.
+/// The highest timestamp that the operation reads at or may store. For a `min_commit_ts`, this uses min_commit_ts - 1.
 [[nodiscard]] mvcc::Timestamp highest_timestamp_of(const mvcc::Operation& operation);
 
 /// The keys whose locks the operation may release. Empty for an EraseRange, so waiters then wait until their timeout.

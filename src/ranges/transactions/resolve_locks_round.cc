@@ -10,7 +10,7 @@ namespace quorate::ranges {
 namespace {
 
 constexpr std::size_t kMaxVisits = 16;
-constexpr int kVisitsPerElectionTimeout = 5;  // max retry rate for failed intervals
+constexpr int kVisitsPerElectionTimeout = 5;  // limits how often key intervals are retried after a failure
 
 }  // namespace
 

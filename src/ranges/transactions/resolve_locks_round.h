@@ -42,7 +42,7 @@ class ResolveLocksRound {
     std::uint64_t version = 0;
     Buffer next{};  ///< the plain key at which the next page of locks begins
     bool is_last_page = false;
-    Ticket inner = 0;  ///< the outstanding call of this visit
+    Ticket inner = 0;  ///< the pending request to the range or to the lock resolver
   };
 
   void on_timer(std::uint64_t);

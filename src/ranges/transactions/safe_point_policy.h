@@ -1,8 +1,8 @@
 #pragma once
 // Computes the next safe point from the clients' requests, the retention and the service safe points.
 //
-// The retention applies unless a client has raised the safe point recently. It stops at the end of the last timestamp
-// window, so an idle cluster writes nothing.
+// The safe point trails the clock by the retention period, unless a client has raised it recently. The clock never
+// moves it past the last timestamp that the oracle has reserved, so an idle cluster writes nothing.
 // A pure function.
 
 #include <cstdint>
@@ -13,9 +13,11 @@
 namespace quorate::ranges {
 
 struct SafePointPlan {
-  mvcc::Timestamp target = 0;                            ///< the target, ignoring service safe points
-  const ServiceSafePoint* service_safe_point = nullptr;  ///< the lowest one, if it holds back `target`
-  mvcc::Timestamp txn_safe_point = 0;                    ///< the new transaction safe point; 0: no change
+  /// Where the safe point should move if no service safe point held it back.
+  mvcc::Timestamp target = 0;
+  /// The lowest service safe point, if it holds back `target`; otherwise null.
+  const ServiceSafePoint* service_safe_point = nullptr;
+  mvcc::Timestamp txn_safe_point = 0;  ///< the new transaction safe point; 0: no change
   bool is_left_to_client = false;
 };
 

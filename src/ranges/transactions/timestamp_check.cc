@@ -59,17 +59,19 @@ Ticket TimestampCheck::submit(Request request, Instant deadline, ReplyCallback t
   return ticket;
 }
 
-/// True if the operation's timestamps can be accepted without asking the oracle. A CheckTxnStatus pushes the commit
-/// timestamp of another client's transaction, so for it being inside the current window is not enough.
+/// True if the operation's timestamps can be accepted without asking the oracle: they are known to be issued, or lie
+/// before the end of the oracle's reserved window. The latter is not enough for a CheckTxnStatus, because its timestamp
+/// pushes up the commit timestamp of another client's transaction.
 bool TimestampCheck::is_surely_reached(const mvcc::Operation& operation) const {
   const mvcc::Timestamp ts = highest_timestamp_of(operation);
   return ts <= oracle_.highest() || (mvcc::physical_ms_of(ts) < shared_.state().window.end_ms &&
                                      !std::holds_alternative<mvcc::CheckTxnStatus>(operation));
 }
 
-/// Reads are checked here, because a range without garbage would still serve them, and clients should not depend on
-/// that. New locks are left to the range's own check, because the range knows whether an earlier attempt has committed.
-/// The exception is a range whose transaction safe point is stale, as after unsafe recovery.
+/// A read below the safe point is rejected here, because a range that has no garbage to collect would still serve it,
+/// and clients should not come to depend on that. A request for new locks is normally left to the range's own check,
+/// because only the range knows whether an earlier attempt has committed. It is rejected here only if the range's
+/// transaction safe point is stale, as after unsafe recovery.
 mvcc::Timestamp TimestampCheck::too_old_timestamp_of(const Request& request) const {
   const mvcc::Timestamp safe_point = shared_.state().safe_point;
   if (const mvcc::Timestamp ts = snapshot_of(request); ts != 0) {

@@ -2,8 +2,9 @@
 // The first stage of each request. It rejects timestamps in the future and below the safe point. It turns a ResolveLock
 // or a PessimisticRollback without keys into pages of ScanLocks and of writes with keys.
 //
-// A timestamp within the range table's window passes without a message, although it may not have been issued yet. A
-// wrong timestamp is therefore at most one window ahead. Any other timestamp is compared with a newly fetched one.
+// The range table stores the window of timestamps that the oracle has reserved. A timestamp in that window is accepted
+// without asking the oracle, although it may not have been issued yet. So a bogus timestamp that is accepted is at most
+// one window ahead. A later timestamp is compared with a freshly fetched one.
 // Owned by Transactions, on the loop.
 
 #include <cstdint>

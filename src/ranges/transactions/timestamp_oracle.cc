@@ -10,10 +10,11 @@
 namespace quorate::ranges {
 namespace {
 
-/// After the last call, the window is kept extended for this many window lengths. client-go requests a timestamp every
-/// 2 s.
+/// The oracle keeps extending its reserved window of timestamps for this many window lengths after the last request, so
+/// that the next request need not wait. client-go requests a timestamp every 2 s.
 constexpr int kWindowsKeptReady = 5;
-/// If no window was reserved for this many window lengths, no client is in a transaction, and the time may jump.
+/// If no timestamp window was reserved for this many window lengths, the oracle assumes that no transaction is open,
+/// and allows the cluster's time to jump.
 constexpr int kWindowsUntilIdle = 60;
 constexpr int kOracleRequestsPerElectionTimeout = 4;
 
@@ -149,8 +150,8 @@ std::optional<mvcc::Timestamp> TimestampOracle::take(const PendingRequest& reque
   if (!holds_window() || !knows_other_clocks()) {
     return std::nullopt;
   }
-  // If a write takes longer than a window, each window has already expired when it is committed. Use it anyway for the
-  // calls that waited for it.
+  // If committing a timestamp window to the log takes longer than the window lasts, every window has expired by the
+  // time it is committed. So the calls that waited for a window use it even if it has expired.
   const std::uint64_t now_ms = has_waited_for_window ? std::min(time_ms(), window.end_ms - 1) : time_ms();
   mvcc::Timestamp first = std::max({highest_ + 1, requested.floor + 1, shared_.state().txn_safe_point,
                                     mvcc::timestamp_at(std::max(now_ms, window.begin_ms))});
@@ -248,7 +249,8 @@ Duration TimestampOracle::lead() const {
                               : Duration();
 }
 
-/// The time is not trusted until the node is registered, because log replay may apply arbitrarily old windows.
+/// Sets the cluster's time. Until this node is registered in the range table, the time is marked as untrusted, because
+/// it may come from an arbitrarily old timestamp window that log replay has just applied.
 void TimestampOracle::set_time(Duration time) {
   clock_.set(time, context_.now(), is_registered_ ? kWindowsUntilIdle * shared_.options.window : Duration());
 }

@@ -5,7 +5,8 @@
 //
 // Invariants:
 //   1. A call is served only after a ReadIndex round of the range table that began after the call arrived.
-//   2. It is then served only from a window that this incarnation holds in that state, or in a later one.
+//   2. The call is served only from a window that this incarnation holds according to the range table, as of that
+//      ReadIndex or later.
 // So no other node has issued a higher timestamp before the call arrived, regardless of clock skew.
 // Owned by Transactions, on the loop.
 
@@ -28,11 +29,11 @@ class TimestampOracle {
   /// See Transactions::timestamps() and timestamp_above().
   Ticket request_timestamps(std::uint32_t count, mvcc::Timestamp floor, Instant deadline, TimestampTo to);
 
-  /// The cluster's time, estimated without a message.
+  /// The cluster's time, estimated locally without asking another node.
   [[nodiscard]] std::uint64_t time_ms() const;
   /// How far timestamps are ahead of most nodes' wall clocks.
   [[nodiscard]] Duration lead() const;
-  /// The highest timestamp that has passed through this node. All later ones are above it.
+  /// The highest timestamp that this node has issued or received. Any timestamp requested from now on is higher.
   [[nodiscard]] mvcc::Timestamp highest() const { return highest_; }
 
   void on_request(NodeId from, const TimestampRequest& request_timestamps);
@@ -77,7 +78,7 @@ class TimestampOracle {
   std::deque<Ticket> confirmed_;  ///< calls whose ReadIndex round is done; some may have completed
   ClusterClock clock_;
   mutable ClockSkewGuard skew_guard_{context_.now(), context_.clock.wall(), 2 * context_.election_timeout};
-  Window seen_;    ///< the range table's window as of the last update of `clock_` from it
+  Window seen_;    ///< the reserved timestamp window as last read from the range table, to detect changes
   NodeId leader_;  ///< the range table's leader when the calls were last dispatched
   mvcc::Timestamp highest_ = 0;
   Instant needed_until_;  ///< the leader keeps extending the window until this time

@@ -21,7 +21,7 @@ struct TransactionContext : ExtensionContext {
   bool send(NodeId to, const TransactionMessage& message) const {
     return range_table.send(to, ExtensionMessage{encode_transaction_message(message)});
   }
-  /// A page begins with the last key of the previous page, so it must hold at least two locks.
+  /// At least 2: a page of a lock scan repeats the last key of the previous page, so pages of 1 would never advance.
   [[nodiscard]] std::uint32_t locks_per_page() const { return std::max(options.locks_per_page, 2U); }
   /// True while the node is stopping. No new background work starts then.
   [[nodiscard]] bool is_ending() const { return context.pending_calls.is_stopped() || context.is_stopping; }

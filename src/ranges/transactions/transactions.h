@@ -30,18 +30,18 @@ using TimestampTo = Callback<const Result<mvcc::Timestamp>&>;
 
 /// Why the safe point is not advancing.
 enum class GcBlocker : std::uint8_t {
-  none,    ///< not blocked: the safe point follows the retention, or the cluster is idle
+  none,    ///< not blocked: the safe point trails the clock by the retention period, or the cluster is idle
   client,  ///< a client controls the safe point, or must do so because the retention is 0
   service_safe_point,
   range,  ///< a range has not applied the transaction safe point, or its old locks cannot be resolved
 };
 
 struct SafePointStatus {
-  /// The cluster's time, estimated without a message. Must not be used as a transaction's timestamp. 0 if the cluster
-  /// has not issued any timestamp yet.
+  /// The cluster's time, estimated locally without asking another node. Must not be used as a transaction's timestamp.
+  /// 0 if the cluster has not issued any timestamp yet.
   mvcc::Timestamp now = 0;
   GcBlocker gc_blocker = GcBlocker::none;
-  Duration overdue{};    ///< how far the safe point lags beyond the retention and its step; 0 if it does not
+  Duration overdue{};    ///< how far `gc_blocker` has delayed the safe point beyond its normal lag; 0 if it has not
   std::string reason{};  ///< For operators: names the service safe point or the range. Empty for GcBlocker::none.
 };
 
@@ -53,18 +53,18 @@ struct OldLock {
 
 /// Counters since this node started, and gauges.
 struct TransactionCounts {
-  std::uint64_t timestamps = 0;        ///< issued while this node held the window
+  std::uint64_t timestamps = 0;        ///< timestamps that this node has issued
   std::uint64_t timestamp_rounds = 0;  ///< ReadIndex rounds for timestamps
   std::uint64_t windows = 0;           ///< timestamp windows reserved
   std::uint64_t one_phase_commits = 0;
-  std::uint64_t one_phase_rounds = 0;     ///< one-phase commits that needed a new timestamp
+  std::uint64_t one_phase_rounds = 0;     ///< one-phase commits that had to request a timestamp from the oracle
   std::uint64_t one_phase_fallbacks = 0;  ///< one-phase commits that fell back to an ordinary prewrite
   std::uint64_t lock_waiters = 0;         ///< gauge: requests that are now waiting for a lock
   std::uint64_t lock_waits = 0;
   std::uint64_t lock_wait_timeouts = 0;
   std::uint64_t deadlocks = 0;       ///< reported to clients of this node
   std::uint64_t resolved_locks = 0;  ///< locks that this node resolved for GC or for resolve()
-  std::uint64_t safe_points = 0;     ///< safe point advances while this node led the range table
+  std::uint64_t safe_points = 0;     ///< how often the safe point advanced while this node led the range table
   std::uint64_t removals = 0;        ///< GC batches that this node proposed
 };
 
@@ -95,12 +95,14 @@ class Transactions {
   /// expired is rolled back. The result is true if all locks are resolved. If false, some transaction is still alive;
   /// retry the read after a pause.
   Ticket resolve(std::vector<mvcc::Lock> locks, Instant deadline, Callback<const Result<bool>&> to);
-  /// PD's UpdateGCSafePoint; works on any node. The safe point follows soon, as far as the service safe points allow.
-  /// The result is the highest safe point requested or reached. ErrorCode::invalid if `safe_point` is in the future.
+  /// Implements PD's UpdateGCSafePoint; works on any node. The GC safe point advances to `safe_point` asynchronously,
+  /// as far as the service safe points allow. The result is the highest safe point requested or reached. Fails with
+  /// ErrorCode::invalid if `safe_point` is in the future.
   Ticket raise_safe_point(mvcc::Timestamp safe_point, Instant deadline, TimestampTo to);
-  /// PD's UpdateServiceGCSafePoint; works on any node. For `ttl`, the safe point does not pass `at`, so reads at `at`
-  /// succeed. Replaces the service safe point with the same name; a `ttl` of 0 removes it. The result is `at`, or the
-  /// transaction safe point if that is greater, in which case nothing has changed. state() then reflects the result.
+  /// PD's UpdateServiceGCSafePoint; works on any node. Keeps the GC safe point at or below `at` for the duration `ttl`,
+  /// so that reads at `at` succeed. Replaces the service safe point with the same name; a `ttl` of 0 removes it. The
+  /// result is `at`, or the transaction safe point if that is greater, in which case nothing has changed. state() then
+  /// reflects the result.
   Ticket set_service_safe_point(std::string name, mvcc::Timestamp at, Duration ttl, Instant deadline, TimestampTo to);
 
   // ---- this node's view
@@ -113,7 +115,8 @@ class Transactions {
   [[nodiscard]] NodeId timestamp_leader() const;
   /// How far timestamps are ahead of most nodes' wall clocks.
   [[nodiscard]] Duration timestamp_lead() const;
-  /// The old locks in the ranges that this node leads, sorted by range. Refreshed four times per `old_lock_after`.
+  /// One lock older than `old_lock_after` from each range that this node leads and that has one, sorted by range. The
+  /// list is refreshed four times in each such period.
   [[nodiscard]] std::vector<OldLock> old_locks() const;
   [[nodiscard]] TransactionCounts counts() const;
 

@@ -1,7 +1,8 @@
 #pragma once
 // The description of a command, from which its help, man page and shell completions are generated.
 //
-// Plain data. A command declares its flags only when it runs, so `quorate` queries it with a hidden first argument.
+// Plain data. A command declares its flags only when it runs. So to get its completions or man page, `quorate` runs the
+// command with a hidden first argument (see is_usage_query()).
 
 #include <span>
 #include <string>

@@ -50,8 +50,8 @@ Status apply_setting(const Setting& setting, std::span<const Flag> flags, Parsed
 
 bool is_help_flag(std::string_view name) { return name == "help" || name == "h" || name == "help-all"; }
 
-/// Maps the alias --protocol to --consensus. The alias has no environment variable, because scripts use ETCD_PROTOCOL
-/// for "https".
+/// Maps the alias --protocol to --consensus. The alias has no environment variable, because existing scripts set
+/// ETCD_PROTOCOL for another purpose, to values such as "https".
 std::string_view usual_word(std::string_view name) { return name == "protocol" ? "consensus" : name; }
 
 /// Parses "--name=value", "--name value", "-name value" and flags without a value.

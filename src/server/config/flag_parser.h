@@ -29,10 +29,13 @@ struct ParsedFlags {
   bool help_all = false;
 
   // Notes for the operator. Each list becomes at most one warning.
-  std::vector<std::string> without_effect;     ///< "--flag=value (what replaces it)"
-  std::vector<std::string> unknown_variables;  ///< names of variables that have the prefix but match no flag
-  std::vector<std::string> unknown_keys;       ///< keys in the configuration file, each with an optional suggestion
-  std::vector<std::string> overridden;         ///< flags and variables that are ignored because of the file
+
+  /// Flags that are accepted but have no effect, each formatted as "--flag=value (what replaces it)".
+  std::vector<std::string> without_effect;
+  /// Environment variables that have the program's prefix but match no flag.
+  std::vector<std::string> unknown_variables;
+  std::vector<std::string> unknown_keys;  ///< keys in the configuration file, each with an optional suggestion
+  std::vector<std::string> overridden;    ///< flags and variables that are ignored because of the file
 };
 
 /// Calls the setters of `flags`. `arguments` excludes the program name and the subcommand.

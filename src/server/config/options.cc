@@ -93,7 +93,7 @@ Status check_cluster(const MemberOptions& options) {
   return {};
 }
 
-/// --join is ignored once the member has data, so a systemd unit can keep the flag.
+/// Completes the options for --join. The flag is ignored once the member has data, so it can stay in a systemd unit.
 Status complete_join(MemberOptions& member) {
   if (member.has_restored_data) {
     member.join.clear();

@@ -90,7 +90,9 @@ struct ClientOptions {
 struct ReplicationOptions {
   std::uint32_t heartbeat_ms = 100;
   std::uint32_t election_ms = 1000;
-  bool is_election_timeout_given = false;  ///< if false, `election_ms` is only the upper bound of the timeout
+  /// True if the operator has set `election_ms`. If not, and pre-vote is on, a silent leader may be suspected before
+  /// `election_ms` has passed.
+  bool is_election_timeout_given = false;
   bool pre_vote = true;
   bool strict_reconfiguration = true;
   std::uint32_t max_inflight_appends = 64;
@@ -100,8 +102,9 @@ struct ReplicationOptions {
   std::chrono::nanoseconds scrub_interval = std::chrono::hours(24);  ///< 0: never
   std::uint64_t snapshot_bytes_per_second = 0;  ///< total rate limit for outgoing snapshots; 0: no limit
   std::uint64_t log_segment_bytes = 64U << 20;
-  std::string engine = "rocksdb";           ///< or "memory", where only the log is durable; for tests
-  bool has_scattered_writes = false;        ///< see EngineOptions; a product sets it
+  std::string engine = "rocksdb";  ///< or "memory", where only the log is durable; for tests
+  /// See EngineOptions::has_scattered_writes; set by a server::Product, not by a flag.
+  bool has_scattered_writes = false;
   Version run_as_version = kNewestVersion;  ///< older only in upgrade tests
 };
 

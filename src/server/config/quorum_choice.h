@@ -17,9 +17,10 @@ namespace quorate::server {
 [[nodiscard]] Result<quorum::PhaseSizes> sizes_of_new_cluster(const MemberOptions& options,
                                                               const consensus::Protocol& protocol, std::size_t voters);
 
-/// Checks the flags against the `stored` sizes of an existing cluster. An omitted flag always matches. `whose` starts
-/// the error message: "data directory 'd' belongs to a cluster". ErrorCode::invalid: see sizes_of_new_cluster().
-/// ErrorCode::foreign: the flags or the protocol do not match.
+/// Checks the quorum flags against the `stored` sizes of an existing cluster. An omitted flag always matches. `whose`
+/// is the beginning of the error message, such as "data directory 'd' belongs to a cluster". Fails with
+/// ErrorCode::foreign if the flags or the protocol do not match the stored sizes, and with ErrorCode::invalid as
+/// described at sizes_of_new_cluster().
 [[nodiscard]] Status check_stored_sizes(const MemberOptions& options, const consensus::Protocol& protocol,
                                         quorum::PhaseSizes stored, const std::string& whose);
 

@@ -4,8 +4,8 @@
 // Invariants:
 //   1. The directory appears atomically, by a rename.
 //   2. Existing files are never overwritten.
-//   3. Members with the same MemberPlan::restored start with the same log, which begins after a single entry that no
-//      member stores. They reject peers that started from a different state or from an empty one.
+//   3. Members with the same MemberPlan::restored start with the same log: an empty one, as if its single entry had
+//      been compacted away. They reject peers that started from a different state or from an empty one.
 // Used by commands; blocking.
 
 #include <cstdint>

@@ -41,7 +41,7 @@ bool is_unused(const std::string& data_dir) {
   const std::string log = data_dir + "/log";
   std::error_code error;
   if (std::filesystem::is_symlink(log, error) && !std::filesystem::exists(log + "/owner", error)) {
-    return false;  // the disk with the log may not be mounted
+    return false;  // assume that it is used: the log may be on a disk that is not mounted right now
   }
   std::filesystem::directory_iterator at(log, error);
   bool is_empty = !error;

@@ -116,7 +116,7 @@ class WalDirectory {
       return error ? Status(std::unexpected(posix::system_error("remove '" + link_.string() + "'", error.value())))
                    : Status();
     }
-    QUORATE_TRY(write_owner(link_, data_dir_id_));  // so that the WAL is recognized after the move
+    QUORATE_TRY(write_owner(link_, data_dir_id_));  // so that the WAL is recognized after the operator has moved it
     const fs::path free = fs::exists(wanted, error) ? wanted / "log" : wanted;
     return fail(ErrorCode::invalid, "data directory '" + data_.string() +
                                         "' has its log in its log/ subdirectory, not in --wal-dir=" + wanted.string() +

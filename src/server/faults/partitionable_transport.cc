@@ -17,7 +17,8 @@ class PartitionableTransport::Stream final : public env::Stream, public env::Str
     }
   }
   [[nodiscard]] std::size_t unsent_bytes() const override { return below->unsent_bytes(); }
-  /// Keepalives bypass the partition. They are complete frames, and are sent only during a long loop iteration.
+  /// Keepalives bypass the simulated partition. This is harmless: each is a complete frame, so it cannot corrupt the
+  /// stream, and they are sent only during a long loop iteration.
   void set_keepalive(const env::Keepalive& keepalive) override { below->set_keepalive(keepalive); }
   void set_reading(bool reads) override { below->set_reading(reads); }
   [[nodiscard]] std::string_view peer_common_name() const override { return below->peer_common_name(); }

@@ -31,7 +31,8 @@ bool allows(const std::vector<std::string>& list, std::string_view item) {
   return std::ranges::any_of(list, [item](const std::string& each) { return each == "*" || each == item; });
 }
 
-/// True if the request has no Origin header, or this server's origin, which WebSocket libraries send.
+/// True if the request has no Origin header, or if that header names this server itself. WebSocket client libraries
+/// send the latter.
 bool is_from_own_origin(const rpc::HttpRequest& request) {
   const std::string_view origin = request.header("origin");
   const std::size_t scheme_end = origin.find("://");

@@ -186,8 +186,8 @@ void ClientListener::needs_flush(ClientConnection& connection) {
   }
 }
 
-/// If `gives_way` is set, defers itself once more, so that this iteration's peer messages are sent first. Otherwise a
-/// client could get its response and read from a follower before the commit notification is sent.
+/// If `gives_way` is nonzero, the flush is deferred once more, so that this iteration's peer messages are sent first.
+/// Otherwise a client could get its response and read from a follower before the commit notification is sent.
 void ClientListener::flush_connections(std::uint64_t gives_way) {
   if (gives_way != 0) {
     loop_.defer(Callback<>::to<&ClientListener::flush_connections>(this, 0));

@@ -36,8 +36,8 @@ Result<tls::Settings> with_own_certificate(const TlsOptions& options, const std:
   return settings;
 }
 
-/// Adapts `settings` for peer links. If they skip verifying a peer's address, they also skip verifying which member the
-/// peer is.
+/// Adapts `settings` for peer links. If the check of a peer's address against its certificate is disabled, so is the
+/// check that the certificate belongs to the member that the peer claims to be.
 tls::Settings for_peers(tls::Settings settings) {
   settings.identifies_members = settings.check_client_address;
   if (settings.member_exceptions.empty()) {

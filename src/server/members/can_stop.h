@@ -11,7 +11,8 @@
 
 namespace quorate::server {
 
-/// The request is the member id in hexadecimal. The response is the blocker, or empty if there is none.
+/// The request is the member id in hexadecimal. The response is the reason why that member cannot safely stop, or
+/// empty if it can.
 inline constexpr std::string_view kCanStopCall = "node/can-stop";
 
 [[nodiscard]] service::OperatorCall can_stop_call(node::Node& node);

@@ -97,7 +97,7 @@ Result<ClusterIdentity> request_join(const MemberOptions& options, const PeerOpt
       if (fits) {
         return reported->identity;
       }
-      last = fits.error();  // another member may already know a recent change
+      last = fits.error();  // this member may have missed a recent change, so try the next one
     }
     if (!cluster) {
       last = {ErrorCode::io, "no member in --initial-cluster is reachable: " + silent +
@@ -159,7 +159,8 @@ Result<ClusterIdentity> find_identity(const ServerOptions& server, const consens
       return join_or_bootstrap(server, protocol, identity_of(**stored, options), log);
     }
     if (!is_new) {
-      // An earlier start without --initial-cluster-state=existing may have prepared a new cluster that was never used.
+      // The stored identity may come from an earlier start without --initial-cluster-state=existing, which prepared a
+      // new cluster that was never used. So try to join the existing cluster instead.
       Result<ClusterIdentity> joined = request_join(options, server.peers, protocol, log);
       if (joined || joined.error().code != ErrorCode::io) {
         return joined;
@@ -170,7 +171,8 @@ Result<ClusterIdentity> find_identity(const ServerOptions& server, const consens
   }
   QUORATE_TRY(check_stored_sizes(options, protocol, (*stored)->who.quorum_sizes,
                                  "data directory '" + options.data_dir + "' belongs to a cluster"));
-  // The first directory format does not store the members. Only initial members created such directories.
+  // A data directory in the oldest format does not store the member list, so it is taken from the flags. That is safe,
+  // because only a cluster's initial members created such directories.
   if ((*stored)->origin.members.empty() || (is_new && !is_used)) {
     Result<ClusterIdentity> identity = identify(options);
     if (identity) {

@@ -106,7 +106,8 @@ class SelfJoin {
     if (identity->self.is_none()) {
       return fail(ErrorCode::busy, "the members have not learned of the new member yet");
     }
-    // Members also report an uncommitted addition, which a new leader may still drop. A later change commits it.
+    // The members may have reported this node's addition before it was committed, and a new leader could still drop it.
+    // So send an update with the same URLs: once that commits, so has the addition.
     QUORATE_TRY(change("/etcdserverpb.Cluster/MemberUpdate",
                        with_own_urls(codec::FieldWriter().number(1, identity->self.value()), 2)));
     return identity;
@@ -145,8 +146,8 @@ class SelfJoin {
     return call(path, request, kAdditionTimeoutMs, [](const std::string&) { return true; });
   }
 
-  /// Fetches the cluster's identity from the peer ports. This runs before any change, so a node that cannot reach them
-  /// leaves no member behind.
+  /// Fetches the cluster's identity from the members' peer ports. This runs before the node asks to be added, so that a
+  /// node that cannot reach those ports does not leave an unusable member in the cluster.
   [[nodiscard]] Result<ClusterIdentity> fetch_identity() {
     std::vector<DescribedMember> members;
     QUORATE_TRY(
@@ -154,7 +155,7 @@ class SelfJoin {
           members = read_described_members(response);
           return !members.empty();
         }));
-    // Never downgrade: calls carry a password.
+    // Never fall back from https to http, because the calls may carry a password.
     const std::string_view scheme = security_.insecure_transport ? "http" : "https";
     std::vector<std::string> addresses;
     for (const DescribedMember& member : members) {
@@ -163,7 +164,8 @@ class SelfJoin {
       }
       QUORATE_TRY(check_is_other(member));
       addresses.push_back(group::address_of({member.id, member.peer_urls.front()}));
-      for (const std::string& url : member.client_urls) {  // add fallback endpoints: a learner refuses some calls
+      // Add this member's URLs as fallbacks: the given endpoint may be a learner, which refuses some calls.
+      for (const std::string& url : member.client_urls) {
         if (url.starts_with(scheme) && std::ranges::find(endpoints_, url) == endpoints_.end()) {
           endpoints_.push_back(url);
         }
@@ -185,8 +187,8 @@ class SelfJoin {
                     ", or remove that member if it has lost its data: quorate member remove " + member.name);
   }
 
-  /// Queries the peer ports, and prefers a response that lists this node as a member. Only `described` says whether
-  /// that member has ever started.
+  /// Queries the peer ports, and prefers a response that lists this node as a member. These responses do not say
+  /// whether that member has ever started, so this is looked up in `described`.
   [[nodiscard]] Result<ClusterIdentity> query_peers(const std::vector<std::string>& addresses,
                                                     const std::vector<DescribedMember>& described) const {
     Result<ClusterIdentity> best = fail(ErrorCode::io, "no member has started");

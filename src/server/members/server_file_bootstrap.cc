@@ -53,7 +53,7 @@ Result<node::BootstrapResult> query_other_servers(const ServerOptions& own, Node
                             });
   for (const Url& url : own.peers.listen_urls) {
     const bool has_certificate =
-        !url.is_secure() || own.peers.tls.settings.has_certificate();  // auto-TLS generates its certificate later
+        !url.is_secure() || own.peers.tls.settings.has_certificate();  // false with auto-TLS: no certificate exists yet
     if (has_certificate && removed.is_none()) {
       QUORATE_TRY((*tls)->listen(url.transport_address(), bootstrap));
     }

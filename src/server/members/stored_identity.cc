@@ -14,8 +14,8 @@ const MemberIdentity* find_member(const ClusterIdentity& identity, std::string_v
   return found == identity.members.end() ? nullptr : &*found;
 }
 
-/// Detects that two members' data directories were swapped, which would make both unreachable. The directory's URLs and
-/// the URLs of --name then belong to different members of this cluster.
+/// Detects that two members' data directories were swapped, which would make both unreachable. Fails if the directory
+/// belongs to one member of the cluster, but --name names another.
 Status check_owner(const MemberOptions& options, const ClusterIdentity& stored) {
   const MemberIdentity* const owner = stored.find(stored.self);
   const MemberIdentity* const wanted = find_member(stored, options.name);
@@ -52,8 +52,9 @@ bool names_only_itself(const MemberOptions& options) {
   return std::ranges::all_of(options.initial_cluster, [&](const auto& one) { return one.name == options.name; });
 }
 
-/// Detects that the data directories of two clusters were swapped. Skipped with a zoo.cfg: there a server is identified
-/// by the number stored with its data, and all host names may change.
+/// Fails if the stored cluster has no member in common with --initial-cluster, which suggests that the data directory
+/// belongs to another cluster. Skipped with a zoo.cfg, because there a server is identified by the id stored with its
+/// data, and all host names may change.
 Status check_common_members(const MemberOptions& options, const ClusterIdentity& stored) {
   const bool has_common = std::ranges::any_of(stored.members, [](const auto& member) { return !member.name.empty(); });
   if (has_common || names_only_itself(options) || options.server_file) {

@@ -23,8 +23,10 @@ struct ServiceLoad {
   std::string protocol;
   std::uint64_t requests = 0;
   std::uint64_t errors = 0;
-  Counters own{};                                     ///< per-member values, which the web UI sums: "connections"
-  Counters shared{};                                  ///< cluster-wide values, reported by every member: "sessions"
+  /// Per-member values, such as "connections"; the web UI sums them.
+  Counters own{};
+  /// Cluster-wide values, such as "sessions"; every member reports them.
+  Counters shared{};
   std::map<std::int64_t, std::uint64_t> latencies{};  ///< request counts by latency upper bound, in microseconds
   std::int64_t latency_sum_us = 0;
 

@@ -33,7 +33,7 @@ ApiDispatcher::ApiDispatcher(std::function<ApiResponse(const ApiRequest&)> handl
     : handler_(std::move(handler)), loop_(loop) {}
 
 void ApiDispatcher::dispatch(ApiRequest api_request, Done done) {
-  // Logins are not cached, because their id would contain the password. Writes must run every time.
+  // Logins are not cached, because the cache key (`id`) would contain the password. Writes must run every time.
   const bool is_shared = api_request.name != "login" && !api_request.is_change;
   const std::string id = is_shared ? std::to_string(completed_once_) + ' ' + id_of(api_request)
                                    : std::string(kOnce) + std::to_string(++unshared_count_);

@@ -40,7 +40,8 @@ struct MemberChange {
   };
 
   Kind kind = Kind::add;
-  NodeId node;                     ///< not for `set` and `follow`; none in an addition: the service chooses an id
+  /// The member to change; unused for `set` and `follow`. When adding a member, none lets the service choose the id.
+  NodeId node;
   std::uint32_t max_learners = 0;  ///< when adding a learner: the maximum number of learners; 0: no limit
   std::string urls;                ///< comma-separated
   std::vector<NodeId> voters;      ///< only for `set` and `follow`, ascending
@@ -63,7 +64,8 @@ struct MemberChange {
 /// critical field that this binary does not know; in the last case, `unknown` identifies the field.
 [[nodiscard]] std::optional<MemberChange> decode_member_change(ByteView bytes, codec::UnknownField* unknown = nullptr);
 
-/// The body of a successful response: the changed member, or none for `set` and `follow`.
+/// The body of a successful response: the id of the changed member. The id is none for changes of the kinds `set` and
+/// `follow`.
 [[nodiscard]] Buffer encode_member_response(NodeId node);
 [[nodiscard]] NodeId read_member_response(ByteView body);
 

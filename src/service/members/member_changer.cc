@@ -88,7 +88,8 @@ void MemberChanger::route(Request& request) {
 
 void MemberChanger::wait(Request& request) {
   if (context_.config.follows_members) {
-    // Fail instead of waiting: the followed group could change its members meanwhile. The sender will retry.
+    // This group mirrors the members of another group, which could change while the request waits. So fail it now; the
+    // sender will retry.
     fail(request, Outcome::no_leader);
     return;
   }
@@ -118,12 +119,14 @@ void MemberChanger::settle_forwarded() {
   }
 }
 
-/// A new member is also missing from its own membership while it catches up. That does not count as having left.
+/// True if this node was removed. A newly added node is also absent from `members` until it has caught up, so the
+/// result is false until then.
 bool MemberChanger::has_left(const consensus::Membership& members) const {
   return !members.contains(context_.self) && context_.catch_up.is_done();
 }
 
-/// The changes that wait for a barrier read have succeeded, but a removed node cannot complete that read.
+/// If this node was removed, completes the membership changes that have succeeded and only wait for their final
+/// ReadIndex. A removed node would never get a response to that ReadIndex.
 void MemberChanger::settle_confirming() {
   if (!has_left(*committed_)) {
     return;
@@ -335,7 +338,8 @@ bool MemberChanger::on_dropped(RequestId request_id, consensus::Dropped::Outcome
   return true;
 }
 
-/// An appended change may still be committed by another leader. This node then learns of it like every other member.
+/// After losing leadership, this node keeps waiting for a requested change that it has already appended, because the
+/// next leader may still commit it. Any other requested change is queued for a retry.
 void MemberChanger::on_role_changed() {
   if (!context_.leadership.is_leader() && !active_.request_id.is_none() &&
       (active_.appended.is_none() || active_.ticket == 0)) {
@@ -357,7 +361,7 @@ void MemberChanger::succeed(Request& request) {
     return;
   }
   if (has_left(context_.replica->status().membership)) {
-    on_confirmed(request);  // this node removed itself, so no read round can succeed any more
+    on_confirmed(request);  // skip the usual final ReadIndex: it cannot succeed on a node that has been removed
     return;
   }
   reads_.add(request);
@@ -389,8 +393,8 @@ void MemberChanger::respond_to_finished() {
   });
 }
 
-/// Another group may never complete the same change, for example if a voter does not host that group. So after a
-/// timeout it is enough that the current, connected members form a quorum of that group.
+/// True if the node's other groups have adopted the cluster's membership. A group may never manage that, for example if
+/// a new voter does not host it. So after a timeout it is enough that the connected cluster members form its quorum.
 bool MemberChanger::have_groups_followed(Instant since) const {
   if (!context_.config.strict_reconfiguration || QUORATE_INJECTED_BUG(members_change_for_one_group)) {
     return true;

@@ -1,6 +1,7 @@
 #pragma once
 // Changes of the group's membership. The leader plans and appends them, one at a time. The node that received the
-// client's request responds.
+// client's request responds. The diagram shows a request's stages: on the left at a node that forwards it, on the right
+// at the leader. The barrier is a wait for a read round.
 //
 //             forwarded                leads: planned         appended       committed, not joint
 //   waiting ------------> forwarded    waiting --------> proposed ------> proposed ------> completed (another node's)
@@ -12,9 +13,9 @@
 //      appended.
 //   2. Success means: the change is committed, the joint configuration is left, and the responding node has applied it.
 //      If voters have left, no group that follows this one needs them any more.
-//   3. At most one change of this node is in the core.
-//   4. An added voter gets its vote when it has caught up, under any leader. The membership's URLs record that it is to
-//      be promoted.
+//   3. This node has at most one change pending in its consensus core.
+//   4. A new voter joins as a learner, and is promoted when it has caught up. Any later leader can do that, because the
+//      pending promotion is recorded with the member's URLs in the membership.
 //   5. The leader checks a client's permissions each time it plans the change, against a state that includes all
 //      committed entries.
 // Owned by the group's service, on the loop.
@@ -81,7 +82,7 @@ class MemberChanger {
   /// succeed any more.
   void settle_confirming();
   [[nodiscard]] bool has_left(const consensus::Membership& members) const;
-  /// Completes the requests whose changes the node's other groups have also made.
+  /// Responds to each membership change request once the node's other groups have made the same change.
   void respond_to_finished();
   [[nodiscard]] bool have_groups_followed(Instant since) const;
   [[nodiscard]] std::vector<FollowingGroup> following() const;

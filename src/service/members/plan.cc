@@ -63,7 +63,8 @@ Outcome check_fit(std::size_t voters, const MemberView& view) {
   return view.quorum_sizes.fit(voters) ? Outcome::ok : Outcome::quorums_do_not_fit;
 }
 
-/// Checks an addition: if one more voter joins `voters` and has not started, the started ones must still be a quorum.
+/// Checks that one more voter may be added to `voters`: the voters that have started must form a quorum of the enlarged
+/// set.
 /// Their reachability does not matter (M-13 in docs/internals/scenarios.md). A single-member cluster may always add a
 /// second member.
 Outcome check_started(const MemberView& view, const std::vector<NodeId>& voters, bool newcomer_has_started) {
@@ -112,8 +113,8 @@ bool is_in_sync(NodeId node, const MemberView& view) {
   return found != view.progress.end() && found->match.value() * 10 >= view.commit.value() * 9;
 }
 
-/// True if a service spreads its data over the members. Learners then store data too, and are not future voters. A new
-/// learner may be needed precisely because a voter is dead.
+/// True if a service spreads its data over the members. Learners then store data too, and are not future voters. So the
+/// usual checks for adding a learner are skipped: a new one may be needed precisely because a voter is dead.
 bool has_work_for_learners(const MemberView& view) { return view.needs && view.needs(NodeId()); }
 
 Outcome plan_addition(const MemberChange& change, const MemberView& view, Membership& target) {
@@ -199,8 +200,8 @@ Outcome plan_set(const MemberChange& change, const MemberView& view, Membership&
 
 bool has(const std::vector<NodeId>& nodes, NodeId node) { return std::ranges::binary_search(nodes, node); }
 
-/// With a successor the number of voters is unchanged, so a crash cannot leave the group with one voter too many or too
-/// few.
+/// Plans to make a voter a learner. If `change.successor` is set, that node becomes a voter in the same change, so a
+/// crash cannot leave the group with one voter too many or too few.
 Outcome plan_demotion(const MemberChange& change, const MemberView& view, Membership& target) {
   if (!view.membership.contains(change.node)) {
     return Outcome::member_not_found;
@@ -219,7 +220,7 @@ Outcome plan_demotion(const MemberChange& change, const MemberView& view, Member
   return voters.empty() ? Outcome::not_enough_started : plan_set({.kind = Kind::set, .voters = voters}, view, target);
 }
 
-/// The members of the followed group that have no vote in `membership`.
+/// Returns the nodes in `voters` and `learners` that are not voters of `membership`.
 std::vector<NodeId> others(const Membership& membership, const std::vector<NodeId>& voters,
                            const std::vector<NodeId>& learners) {
   std::vector<NodeId> nodes;
@@ -233,9 +234,9 @@ std::vector<NodeId> others(const Membership& membership, const std::vector<NodeI
   return nodes;
 }
 
-/// Plans a `follow` change for a weighted group. A new member that has caught up takes the place and the weight of a
-/// voter that has left. Until then the old voter keeps its vote, even if it has long been unreachable: the operator has
-/// chosen which servers can decide.
+/// Plans a `follow` change, which mirrors another group's membership, for a group with weighted voters. A new member
+/// that has caught up takes the place and the weight of a voter that has left. Until then the old voter keeps its vote,
+/// even if it has long been unreachable, because dropping it would change the quorums that the operator chose.
 Outcome plan_following_with_weights(const MemberChange& change, const MemberView& view, Membership& target) {
   const Membership& now = view.membership;
   target = now;
@@ -271,9 +272,9 @@ Outcome plan_following_with_weights(const MemberChange& change, const MemberView
 }
 
 /// Adopts the members of another group. A new member begins as a learner. When all future voters have caught up, they
-/// get their votes, and the removed members leave in the same step. Until then a removed member keeps its vote unless
-/// it has long been unreachable, because its successor may never come. A voter that is only demoted to learner keeps
-/// its vote until then, even if it is unreachable.
+/// get their votes, and the removed members leave in the same step. Until then a removed member keeps its vote,
+/// because its successor may never come; it loses the vote early only if it has long been unreachable. A voter that is
+/// only demoted to learner keeps its vote until that step, even if it is unreachable.
 Outcome plan_following(const MemberChange& change, const MemberView& view, Membership& target) {
   if (!view.membership.weights.empty()) {
     return plan_following_with_weights(change, view, target);
@@ -327,8 +328,10 @@ Outcome plan_target(const MemberChange& change, const MemberView& view, Membersh
   return Outcome::failed;
 }
 
-/// A removed voter may be shut down immediately. So `group` must have a quorum without that voter, or be able to remove
-/// the voter first. In the second case the response waits for that removal (member_changer.h).
+/// True if `group`, whose members follow the cluster's, stays available when the cluster changes to `target`. The
+/// operator may shut down a removed voter as soon as the change returns. So `group` must have a quorum without that
+/// voter, or be able to remove the voter first. In the second case the response waits for that removal
+/// (member_changer.h).
 bool is_safe_for(const FollowingGroup& group, const Membership& target, const MemberView& view) {
   if (group.status.leader.is_none()) {
     return false;
@@ -440,8 +443,8 @@ MemberPlan plan_member_change(const MemberChange& change, const MemberView& view
     member.will_vote |= change.kind == Kind::add || has(present_and_future_voters(view), change.replaced);
   }
   for (auto& [node, member] : member_urls) {
-    // `will_vote` stays set in the change that promotes the learner. Nodes learn the URLs before that change is in
-    // force, and clients may send requests to the member meanwhile.
+    // `will_vote` marks a learner that is to become a voter. It stays set in the change that promotes the learner,
+    // because nodes see the flag before that change is in force, and clients may send requests to the member meanwhile.
     member.will_vote &= std::ranges::binary_search(plan.target.learners, node) ||
                         std::ranges::binary_search(view.membership.learners, node);
     member.will_vote &= change.kind != Kind::demote || node != change.node;

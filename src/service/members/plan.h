@@ -39,7 +39,8 @@ struct MemberView {
 
 struct MemberPlan {
   Outcome refusal = Outcome::ok;
-  /// The change was refused only because it is unsafe for a following group. That group may be ready in a moment.
+  /// True if the change was refused only because it is unsafe for another group that mirrors this group's membership. A
+  /// retry may succeed in a moment.
   bool is_unsafe_for_other_group = false;
   consensus::Membership target;
   std::vector<consensus::MemberUrls> member_urls;  ///< the URLs of all members before or after the change, ascending
@@ -60,9 +61,9 @@ struct MemberPlan {
 /// True if `committed` shows that the change was made, by any node. False if it does not, or cannot show it (`update`).
 [[nodiscard]] bool has_happened(const MemberChange& change, const consensus::Membership& committed);
 
-/// Returns a remaining voter that can take over as leader of a following group, if its leader `self` was removed from
-/// the cluster. The group may still be waiting for new members, which may not know how to reach `self`. None if `self`
-/// was not removed, or if no other voter can lead.
+/// For a group that mirrors the cluster's membership, and whose leader `self` was removed from the cluster: returns a
+/// remaining voter to transfer leadership to. `self` should not keep leading, because the group may be waiting for new
+/// members that do not know how to reach it. None if `self` was not removed, or if no other voter can lead.
 [[nodiscard]] NodeId successor_of(NodeId self, const MemberChange& change, const MemberView& view);
 
 [[nodiscard]] MemberPlan plan_member_change(const MemberChange& change, const MemberView& view);

@@ -21,7 +21,8 @@ class ArrivalTable {
     std::uint32_t packet = 0;
     std::uint32_t row = 0;  ///< the StepTable row of the step that delivers this packet
   };
-  /// The messages that change the replica or cause a response. Valid until the next call.
+  /// Returns the messages in `inbox` whose delivery would change `replica` or make it respond. Valid until the next
+  /// call.
   [[nodiscard]] std::span<const Arrival> of(std::uint32_t replica, std::uint32_t inbox);
 
  private:

@@ -40,7 +40,8 @@ struct Bounds {
   bool begins_with_change = false;
   /// The cores may quiesce. They are told at startup that all links are up.
   bool may_quiesce = false;
-  /// A crash removes the replica and adds it again: it has the same incarnation, its term and its vote, but no log.
+  /// If true, the crash action instead models a replica that is removed from its node and added again. It keeps its
+  /// incarnation, term and vote, but loses its log.
   bool returns_uninitialized = false;
   Budget budget;
   std::size_t campaigners = kMaxNodes;  ///< only the first `campaigners` nodes have election timeouts
@@ -70,8 +71,8 @@ struct Model {
 };
 
 /// Looks up the named bounds, and returns none if this protocol has no bounds of that name. Protocols with and without
-/// a log have different bounds. If a protocol accepts each slot separately, `medium` has only one proposal. With the
-/// no-op and the membership change, that gives three entries.
+/// a log have different bounds. For a protocol that accepts each log slot separately, `medium` is reduced to one
+/// proposal. Its log still gets three entries: the leader's no-op, the membership change and that proposal.
 [[nodiscard]] std::optional<Bounds> bounds_named(std::string_view name, const consensus::CoreFactory& protocol);
 /// Lists the names of the bounds for help and error messages, as in "small, medium or reads".
 [[nodiscard]] std::string names_of_bounds(bool keeps_log);

@@ -49,9 +49,10 @@ class CombinedSteps {
   Tables& tables_;
   State state_;
   std::uint8_t node_ = 0;
-  std::vector<InvisibleState> invisible_;  ///< states of this node; the first is its state in `state_`
+  /// The states that `node_` can reach by invisible steps, starting with its state in `state_`.
+  std::vector<InvisibleState> invisible_;
   std::size_t at_ = 0;
-  std::vector<Action> actions_;  ///< the actions of invisible_[at_]
+  std::vector<Action> actions_;  ///< the actions that are enabled in the state invisible_[at_]
   std::size_t action_ = 0;       ///< the next index in actions_
   State end_;
   std::string violation_;

@@ -60,8 +60,8 @@ std::uint64_t unsynced_state(const Replica& replica) {
   return last == replica.unconfirmed.rend() ? 0 : static_cast<std::uint64_t>(last - replica.unconfirmed.rbegin()) + 1;
 }
 
-/// Computes Replica::rank. Terms and incarnations have the highest weight, followed by the log, so that an event weighs
-/// more than the events that it can cause.
+/// Computes Replica::rank. Terms and incarnations have the highest weight, followed by the log, so that an event, such
+/// as an election, raises the rank more than the events that it can cause, such as appends and commits.
 std::uint32_t rank_of(const Replica& replica, const CoreStatus& status, std::uint64_t round) {
   const std::uint64_t role = replica.role == Role::leader ? 4U : replica.role == Role::candidate ? 1U : 0U;
   const std::uint64_t rank = 8 * (round + replica.incarnation.value()) + 4 * status.last.value() +
@@ -150,7 +150,8 @@ void Replica::seal(std::uint64_t round) {
   core->hash_into(hasher);
   durable.hash_into(hasher);
   if (disk_hangs) {
-    // The next crash drops all unsynced writes and the messages that wait for them. So their order is not hashed.
+    // The disk hangs until the next crash, which drops all unsynced writes and the messages that wait for them. So
+    // their order cannot matter, and is not hashed.
     written.hash_into(hasher);
     hasher.add(unsynced_state(*this));
   } else {

@@ -54,7 +54,7 @@ struct Replica {
   std::uint32_t rank = 0;
 
   [[nodiscard]] Replica copy() const;
-  /// Computes `hash`, `role` and `rank`. `round`: how many times nodes have competed for leadership.
+  /// Computes the derived fields `hash`, `role` and `rank`. `round` is the number of election rounds so far.
   void seal(std::uint64_t round);
   [[nodiscard]] bool is_armed(consensus::TimerKind kind) const {
     return (timers >> static_cast<unsigned>(kind) & 1U) != 0;

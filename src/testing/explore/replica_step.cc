@@ -28,7 +28,8 @@ CoreConfig config_of(const Model& model, NodeId id, Incarnation incarnation) {
   // any moment, so more cases are explored.
   config.pre_vote = false;
   config.check_quorum = false;
-  // Later messages carry the commit index. A separate commit notification needs a timer, which the budget limits.
+  // Sending a separate commit notification needs a timer, so disable it if the search's budget allows no heartbeat
+  // timers. Followers then learn the commit index from later messages.
   config.commit_notice_delay = model.bounds.budget.heartbeats > 0 ? config.heartbeat_interval : Duration::max();
   config.may_quiesce = model.bounds.may_quiesce;
   config.max_entries_per_message = model.bounds.entries_per_message;
@@ -55,8 +56,8 @@ std::string check_sends(const Replica& replica, const std::vector<Effect>& emitt
   return "";
 }
 
-/// Checks the quiescence invariant: while all links are up, a replica may be without a timer only if it knows of no
-/// pending work in its group.
+/// Checks the quiescence invariant: while all links are up, a replica may stop its election or heartbeat timer only if
+/// it knows of no pending work in its group.
 std::string check_quiescence(const Replica& replica) {
   const CoreStatus status = replica.core->status();
   if (replica.is_armed(status.role == Role::leader ? TimerKind::heartbeat : TimerKind::election)) {
@@ -125,8 +126,8 @@ class Step {
     give(Persisted{write.write_seq});
   }
 
-  /// The first timeout may only make the node stop trusting its leader, which no other node can see. So the timer fires
-  /// up to three times, until the term or role changes.
+  /// Fires the election timer up to three times, until the term or role changes. One timeout may be too few: it might
+  /// merely make the node stop trusting its leader, which no other node can observe.
   void expire_election_timer() {
     say("its election timer runs out");
     const CoreStatus before = replica_.core->status();

@@ -4,8 +4,8 @@
 // Invariants:
 //   1. Equal replicas with equal inputs have equal results, so results can be cached.
 //   2. The disk confirms writes in order, and a crash keeps a prefix of the unconfirmed ones.
-//   3. If the search is reduced, a write is durable immediately unless the disk hangs. To other nodes a late write
-//      looks like late messages, and only a crash can show the difference.
+//   3. With state-space reduction (`reduced` in bounds.h), a write is durable immediately unless the disk hangs. No
+//      behaviour is lost: to other nodes a slow write looks like delayed messages, and only a crash tells them apart.
 // Pure functions.
 
 #include <string>

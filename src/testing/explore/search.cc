@@ -63,8 +63,8 @@ class Search {
     std::size_t events = 0;
   };
 
-  /// True if no state in the frontier can lead to a shorter counterexample. In the search by rank the first violation
-  /// is enough.
+  /// True if a violation was found and the search can stop. With Order::by_rank, any violation is enough. Otherwise
+  /// the search continues while a state in the frontier could lead to a shorter counterexample.
   [[nodiscard]] bool is_found(std::size_t lowest_rank) const {
     return found_ && (order_ == Order::by_rank || found_->events <= lowest_rank + 1);
   }

@@ -3,8 +3,9 @@
 //
 // The search has up to three parts:
 // 1. A short breadth-first search, by number of events. It finds most bugs quickly, with a shortest history.
-// 2. A full search that expands the states with the lowest rank (Replica::rank) first. A state with more messages
-// covers one with fewer, so most states are known to be covered before they are expanded.
+// 2. A full search that expands the states with the lowest rank (Replica::rank) first. A state is skipped if it is
+//    covered: another state differs from it only by having more messages in flight, and so can do all that it can. In
+//    this order, most states are known to be covered before they would be expanded.
 // 3. If the full search finds a violation, another breadth-first search finds a shortest history.
 //
 // Invariants:

@@ -123,15 +123,16 @@ std::string checker(Tables& tables, std::uint32_t number, const Action& action, 
   }
   const std::size_t decided_before = tables.histories.at(state.history).decided.size();
   broken = enter_into_history(tables, row, action, replicas, state);
-  // Cache the result, unless the step was the first to decide an entry. Checking such a step also depends on the other
-  // nodes' disks.
+  // Cache the result, unless the step was the first to decide an entry. The check of such a step also reads the other
+  // nodes' disks, which are not part of the cache key.
   if (broken.empty() && tables.histories.at(state.history).decided.size() == decided_before) {
     tables.history_after.at(hasher.value()) = state.history;
   }
   return broken;
 }
 
-/// Adds the messages of the step of `row`. Returns true if another node may receive a new message.
+/// Adds the messages that the step in row `row` of the StepTable sends to their receivers' inboxes. Returns true if any
+/// inbox changed.
 bool send(Tables& tables, std::uint32_t row, State& state) {
   const unsigned receivers = tables.steps.row(row).receivers;
   bool is_new = false;

@@ -42,7 +42,7 @@ struct Tables {
   InboxTable inbox;
   ArrivalTable arrivals;
   HistoryTable histories;
-  /// Caches the history that follows a (history, step row) pair, where the result depends on nothing else.
+  /// Maps a history and a step to the history after that step. Caches only steps whose result depends on nothing else.
   NumberMap history_after;
 };
 
@@ -72,7 +72,7 @@ struct Outcome {
   Change change = Change::none;
   std::string violation;  ///< empty if there is none
 };
-/// Applies `action` to `state`, and reports whether the step is visible.
+/// Applies `action` to `state`, and reports whether other nodes or invariants can observe the step.
 [[nodiscard]] Outcome apply_action(Tables& tables, const Action& action, State& state);
 
 }  // namespace quorate::explore

@@ -25,14 +25,15 @@ class StepTable {
 
   /// A stored step.
   struct Row {
-    std::uint32_t next = 0;        ///< the number of the replica after the step
-    std::uint32_t first_sent = 0;  ///< see sent()
+    std::uint32_t next = 0;        ///< the id of the replica's state after the step
+    std::uint32_t first_sent = 0;  ///< index in `sent_` of the first packet that the step sent
     std::uint32_t sent_count = 0;
     std::uint32_t observations = 0;  ///< see observations()
     std::uint8_t receivers = 0;      ///< bit mask of the nodes that the step sends to, by node index
     bool log_changed = false;        ///< the durable content changed, or something was written
   };
-  /// The step that first produced a replica or packet. `replica` is none for a first incarnation.
+  /// The step that first produced a replica state or a packet. `replica` is the state before that step; none for a
+  /// node's first start.
   struct Origin {
     std::uint32_t replica = NumberMap::kNone;
     StepInput input;
@@ -44,7 +45,7 @@ class StepTable {
   /// number n - 1 is the first incarnation of node n.
   [[nodiscard]] std::uint32_t step(std::uint32_t replica, const StepInput& input);
   [[nodiscard]] const Row& row(std::uint32_t number) const { return rows_[number]; }
-  /// Numbers of packets, in the order in which they were sent. Valid until the next step.
+  /// The ids of the packets that the step of `row` sent, in sending order. Valid until the next step.
   [[nodiscard]] std::span<const std::uint32_t> sent(const Row& row) const {
     return std::span(sent_).subspan(row.first_sent, row.sent_count);
   }

@@ -37,7 +37,7 @@ const Permutation& Symmetry::normalise(State& state) {
     RenameCache& cache = caches_[i];
     rename_replicas(cache, state, other_);
     if (other_.replicas > best_.replicas) {
-      continue;  // cannot be the representative; the replicas alone decide most comparisons
+      continue;  // this renaming cannot give the smallest state, so skip renaming the history and the inbox
     }
     rename_rest(cache, state, other_);
     if (std::tie(other_.replicas, other_.history, other_.inbox) <
@@ -77,7 +77,7 @@ std::uint32_t Symmetry::replica(RenameCache& cache, std::uint32_t number) {
   const StepTable::Origin origin = tables_.steps.origin_of_replica(number);
   std::uint32_t twin = 0;
   if (origin.replica == kNone) {
-    // The first incarnation of node n is replica n - 1.
+    // An initial replica: its number is its node's index, so rename it like that index.
     twin = static_cast<std::uint32_t>(cache.names.of_index(number));
   } else {
     const std::uint32_t before = replica(cache, origin.replica);

@@ -2,9 +2,9 @@
 // Symmetry reduction: states that differ only in the names of their nodes are equivalent, and only one representative
 // is kept.
 //
-// To rename a replica, the search replays its steps, renamed, on a renamed first incarnation. The real core thus
-// produces the renamed replica, and nothing needs to know the content of cores or messages. StepTable's origins give
-// the steps.
+// To compute a replica's state under a renaming, the search starts from the initial state of the renamed node, and
+// replays the replica's steps (recorded in the StepTable) with the node names permuted. The real core thus produces the
+// renamed replica, and nothing needs to know the content of cores or messages.
 // Each renamed replica is computed once.
 //
 // Invariants:

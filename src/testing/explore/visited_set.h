@@ -25,7 +25,7 @@ class VisitedSet {
   /// How the search first reached a state.
   struct Origin {
     std::uint32_t parent = 0;
-    std::uint16_t step = 0;    ///< number of the combined step in the parent state
+    std::uint16_t step = 0;    ///< which of the parent state's combined steps (combined_steps.h) led here
     std::uint16_t events = 0;  ///< the number of events since the beginning
   };
   struct Options {
@@ -36,7 +36,8 @@ class VisitedSet {
 
   VisitedSet(const InboxTable& inbox, Options options) : inbox_(inbox), options_(options), links_(options.nodes + 2) {}
 
-  /// Returns the state's number, or none if a stored state covers it. Removes the states that it covers.
+  /// Stores `state`, removes the stored states that it covers (see the top of this file), and returns its number.
+  /// Returns none if a stored state covers it.
   [[nodiscard]] std::uint32_t insert(const State& state, const Origin& origin);
   [[nodiscard]] bool is_kept(std::uint32_t number) const { return !is_evicted_[number]; }
   [[nodiscard]] const Origin& origin(std::uint32_t number) const { return *origins_[number]; }
@@ -44,8 +45,9 @@ class VisitedSet {
   [[nodiscard]] std::uint64_t size() const { return origins_.size(); }
 
  private:
-  /// States that differ only in their messages form a linked list. A link has the message set of each node, the state's
-  /// number, and the next link.
+  /// True if the stored state `link` makes it unnecessary to explore `state`. Stored states that differ only in their
+  /// messages form a linked list. Each `link` holds the message set of each node, the state's number, and the next
+  /// link.
   [[nodiscard]] bool covers(const std::uint32_t* link, const State& state, std::size_t events) const;
   [[nodiscard]] bool is_covered_by(const std::uint32_t* link, const State& state, std::size_t events) const;
 

@@ -132,7 +132,7 @@ class TestFiles final : public env::FileSystem {
     step();
     return {};
   }
-  /// Takes the same steps as the real implementation, so that a crash may come between them.
+  /// Makes the same sequence of file operations as the real implementation, so that tests can crash between them.
   void prepare_async(std::string path, std::uint64_t size, Callback<Status> done) override {
     work_.push_back([this, path = std::move(path), size, done] { done(prepare(path, size)); });
   }

@@ -60,7 +60,7 @@ class LockClient final : private zookeeper::ZnodeClient {
   std::int64_t zxid_ = 0;
   zookeeper::ZnodeConnection* connection_ = nullptr;
   bool is_connected_ = false;
-  /// A read of the lock znode is in flight; only one is allowed, so it is never deleted twice.
+  /// A read of the lock znode is in flight. Only one is allowed, because two could each trigger a delete of the lock.
   bool is_looking_ = false;
 };
 

@@ -69,7 +69,8 @@ class Playground : private scenarios::InvariantChecker {
   /// - compact N (a snapshot replaces the committed part of N's log)
   /// - add [COUNT] (new members, in one change), remove N (permanently): see member_changes.h
   /// - go (takes over from a scenario), wait MICROSECONDS (until that virtual time), steady (see timing.h)
-  /// - two switches: adversary (see adversary.h), serial (entries leave a node only after the time of its own sync)
+  /// - two switches: adversary (see adversary.h), serial (a node delays sending entries by the time of its own disk
+  ///   sync)
   void act(const std::string& action);
 
   [[nodiscard]] const Step& last_step() const { return step_; }
@@ -164,7 +165,9 @@ class Playground : private scenarios::InvariantChecker {
   std::string comment_;  ///< the scenario's text before the next step
   std::vector<Event> events_;
   std::map<std::uint64_t, Flight> flights_;
-  std::uint64_t first_id_ = 0;  ///< added to message ids, because each new cluster of a scenario counts from 1
+  /// Offset that keeps message ids unique: a scenario may replace its cluster, and each cluster numbers its messages
+  /// from 1.
+  std::uint64_t first_id_ = 0;
   /// Latest arrival time per link, to keep its messages in order.
   std::map<std::pair<NodeId, NodeId>, Duration> last_due_;
   Links slow_;

@@ -8,7 +8,8 @@
 namespace quorate::play {
 namespace {
 
-constexpr Duration kStillAfter = std::chrono::seconds(15);  // exceeds every timeout that can change a scene
+/// step() gives up if the displayed state has not changed for this long. Longer than any timeout that could change it.
+constexpr Duration kStillAfter = std::chrono::seconds(15);
 constexpr Duration kResolution = std::chrono::microseconds(500);
 
 }  // namespace
@@ -26,7 +27,7 @@ bool ServicePlay::step() {
     if (next > begin + kStillAfter || world().has_failed()) {
       return false;
     }
-    // Describing a scene costs more than running an event, so events that are close together in time share one step.
+    // Calling scene() costs more than running an event, so run all events within kResolution before calling it again.
     world().run_for(next - world().now() + kResolution);
   } while (scene() == before);
   at_ += world().now() - begin;

@@ -10,7 +10,7 @@ namespace {
 
 using std::chrono::milliseconds;
 
-/// A candidate run counts as passing only after this many variants have passed.
+/// A smaller run may pass just by chance, so it is rejected only after this many variants of it have passed too.
 constexpr std::uint64_t kVariants = 6;
 /// The run is shortened in steps of at least this size. Finer steps would not make it easier to read.
 constexpr std::int64_t kStepMilliseconds = 5;

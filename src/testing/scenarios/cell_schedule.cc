@@ -154,8 +154,8 @@ void CellSchedule::restart(NodeId node) {
   if (cluster_.is_alive(node)) {
     return;
   }
-  // Sometimes a replica is told that the end of its log is uncertain although nothing is missing. This never happens
-  // while a node is damaged.
+  // Sometimes start the replica with a false report that the end of its log may be lost. Skip this fault while any node
+  // has really lost data.
   const bool is_anybody_damaged = std::ranges::any_of(
       cluster_.node_ids(), [this](NodeId each) { return cluster_.loss_of(each).kind != Loss::Kind::none; });
   if (!is_anybody_damaged && random_.uniform(12) == 0) {

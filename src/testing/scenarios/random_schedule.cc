@@ -286,8 +286,8 @@ void RandomSchedule::act_on_links_and_incarnations(std::uint64_t choice, NodeId 
   }
 }
 
-/// Tells `node` that its link to `other` is down. If the replicas may quiesce, they rely on link events, so the link
-/// usually comes back up at once.
+/// Tells `node` that its link to `other` is down. Replicas that may quiesce rely on link events, so with such replicas
+/// this usually reports the link as up again at once.
 void RandomSchedule::lose_link(NodeId node, NodeId other) {
   cluster_.step(node, consensus::PeerDown{other, cluster_.incarnation_of(other)});
   if (may_quiesce_ && random_.uniform(4) != 0) {

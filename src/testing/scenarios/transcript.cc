@@ -99,7 +99,8 @@ void Transcript::make_nodes(const Tokens& tokens) {
   end();
   cluster_ = std::make_unique<Cluster>(cluster_->protocol());
   Cluster::Options options;
-  options.core.version = kNextVersion - 1;  // keeps the output the same in a build with the next version
+  // Pin the version, so that transcripts are the same in a QUORATE_NEXT_VERSION build.
+  options.core.version = kNextVersion - 1;
   std::set<NodeId> absent;
   const std::uint64_t count = to_number(tokens.at(1));
   for (std::size_t i = 2; i < tokens.size(); ++i) {

@@ -136,8 +136,9 @@ class Node {
   /// Holds the saved indexes. It is kept when the directory or the records are replaced, so that stores also encounter
   /// index files that do not match their records.
   Disk index_disk_;
-  std::unique_ptr<NodeDirectory> impostor_;  ///< null: the current incarnation, if any, uses the node's own directory
-  std::uint32_t incarnations_ = 0;           ///< incremented at every start and end, including those of impostors
+  /// The directory that an impostor (see above) runs on; null if there is none.
+  std::unique_ptr<NodeDirectory> impostor_;
+  std::uint32_t incarnations_ = 0;  ///< incremented at every start and end, including those of impostors
   peer::ProcessInstance last_instance_;
   NodeSettings own_settings_;  ///< the settings of the last started incarnation
   std::unique_ptr<Process> process_;

@@ -5,9 +5,9 @@
 namespace quorate::sim {
 namespace {
 
-/// Draws the version that the nodes are upgraded from. A build with the next version tests only the upgrade from the
-/// version before it; other builds draw any earlier version. `random` is passed by value, so that the rest of the run
-/// is the same in both builds.
+/// Draws the version that the nodes are upgraded from. A build that includes the test-only kNextVersion always uses the
+/// version before that one; a normal build draws any earlier version. `random` is passed by value, so that the rest of
+/// the run is the same in both builds.
 Version draw_old_version(Random random) {
   return kNewestVersion == kNextVersion
              ? kNewestVersion - 1
@@ -62,7 +62,8 @@ void NodeMix::mix_flags(NodeSettings& settings) {
     settings.core.max_entries_per_message = random_.between(1, 64);
   }
   settings.service.max_txn_ops = random_.chance(1, 8) ? 1 : 128;
-  if (random_.chance(1, 4)) {  // rare, because the run must wait until all leases have expired
+  // Raise the minimum TTL only rarely, because the run must wait until all leases have expired.
+  if (random_.chance(1, 4)) {
     settings.service.min_lease_ttl += 1;
   }
   settings.store.min_lease_ttl = settings.service.min_lease_ttl;

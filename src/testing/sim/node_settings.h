@@ -25,7 +25,7 @@ struct MixSettings {
   friend bool operator==(const MixSettings&, const MixSettings&) = default;
 };
 
-/// Settings that all nodes of a run share, except for those that are mixed.
+/// The settings of the nodes of a run. They are the same on all nodes, except where `mix` lets them differ.
 struct NodeSettings {
   std::uint32_t node_count = 3;
   std::uint32_t group_count = 3;

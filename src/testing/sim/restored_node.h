@@ -1,8 +1,8 @@
 #pragma once
-// A node's disk and records as `quorate snapshot restore` leaves them: the backup's records, and a log that begins
-// after one entry.
+// Sets up a simulated node's disk and records as `quorate snapshot restore` would: the backup's records, and an empty
+// log that continues after the one entry that stands for the whole backup.
 //
-// Must be used before the node's first start. Fails if the file is damaged or lacks a part of the state.
+// Must be used before the node's first start. Fails if the backup is damaged or lacks a part of the state.
 
 #include <cstdint>
 #include <string_view>

@@ -71,7 +71,7 @@ void check_saved_index(env::RecordStore& records, Disk& disk, GroupId group, etc
     const auto with = etcd::store::Store::make(group, records, {.saved_index = {.files = &disk}}, observer);
     const auto without = etcd::store::Store::make(group, records, {}, observer);
     if (!without->recover(generation)) {
-      continue;  // the node itself handles this recovery error if it needs this generation
+      continue;  // the records are unusable even without the index, so there is nothing to compare
     }
     const bool is_recovered = with->recover(generation).has_value();
     QUORATE_ASSERT(is_recovered && hash_of_store(*with) == hash_of_store(*without),

@@ -27,14 +27,16 @@ bool Disk::was_written_last(const Extent& extent) const {
   std::size_t spared = 0;
   return std::ranges::any_of(last_written_, [&](const Written& written) {
     const bool is_near = written.extent.file->directory == extent.file->directory;
-    const bool is_head = written.extent.to <= kHeadBytes;  // the header of a prepared segment; no log ends there
+    // Writing the header of a preallocated segment does not append to the log, so it does not count as a last write.
+    const bool is_head = written.extent.to <= kHeadBytes;
     return is_near && !is_head && ++spared <= kSparedWrites && written.extent.overlaps(extent);
   });
 }
 
 /// Flips a bit in a nonzero byte. Zero bytes are skipped, because they may never have been written.
 bool Disk::flip_bit(std::uint64_t place) {
-  // Returns the eligible byte with the given number. If there is none, returns the number of eligible bytes.
+  // A byte may be flipped if it is durable, nonzero and not part of the last write. `find` returns the `number`-th such
+  // byte. If there are too few, the second element of its result is their count.
   const auto find = [this](std::uint64_t number) {
     std::uint64_t seen = 0;
     for (const auto& [path, content] : current_) {

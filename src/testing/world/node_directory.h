@@ -34,7 +34,7 @@ struct NodeDirectory {
   }
 
   std::unique_ptr<Disk> disk;
-  std::unique_ptr<env::MemoryRecords> records;  ///< the engine's records, as a crash would leave them
+  std::unique_ptr<env::MemoryRecords> records;  ///< the storage engine's records, kept across restarts
   std::uint64_t data_dir_id;
   Incarnation incarnation;  ///< the last incarnation that used this directory
   bool records_quarantined = false;

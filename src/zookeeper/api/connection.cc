@@ -18,8 +18,9 @@ constexpr std::size_t kReplyHeaderBytes = 16;   // ReplyHeader
 constexpr std::size_t kMaxConnectBytes = 1024;  // a ConnectRequest has 45 bytes
 constexpr std::size_t kPasswordBytes = 16;
 constexpr std::size_t kCopyBelow = 2048;  // copying a smaller response is cheaper than sending it as a separate chunk
-constexpr std::size_t kMaxReservedBytes = 4096;     // most buffer space to reserve for pending responses
-constexpr std::size_t kShortTextBytes = 64U << 10;  // longer responses to four-letter words count as long texts
+constexpr std::size_t kMaxReservedBytes = 4096;  // most buffer space to reserve for pending responses
+// A response to a four-letter word that is longer than this counts toward FrontEnd::long_text_bytes_.
+constexpr std::size_t kShortTextBytes = 64U << 10;
 // Above either of these two limits, the server stops reading from the client's socket.
 constexpr std::size_t kMaxInFlightBytes = 16U << 20;
 constexpr std::size_t kMaxUnsentBytesToRead = 4U << 20;
@@ -35,7 +36,8 @@ constexpr std::int32_t kEventXid = -1;
 constexpr std::int32_t kPingXid = -2;
 constexpr std::int32_t kSyncConnected = 3;  // the state in a WatcherEvent
 
-/// These requests bypass the request throttle. Otherwise a session could expire, or outlive its client.
+/// True for pings and session closes, which bypass the request throttle. A delayed ping could let a live session
+/// expire, and a delayed close would keep a session open after its client has gone.
 bool is_about_session(std::int32_t operation) {
   return operation == kPing || operation == std::to_underlying(tree::Operation::close_session);
 }

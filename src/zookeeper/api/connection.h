@@ -62,7 +62,7 @@ class Connection final : public rpc::Connection, private ZnodeClient {
 
  private:
   enum class State : std::uint8_t { fresh, connecting, open, listing, closing };
-  /// A four-letter word whose Listing is still being collected.
+  /// A four-letter command in progress, whose list of watches or ephemeral nodes is still being collected.
   struct ListedWord {
     std::string word;
     Listing listing;
@@ -148,10 +148,13 @@ class Connection final : public rpc::Connection, private ZnodeClient {
   const std::uint64_t number_;
   State state_ = State::fresh;
   bool is_reading_ = true;
-  bool is_calling_ = false;        ///< inside receive() or flush(), where a flush follows anyway
-  bool is_draining_ = false;       ///< shut_down() was called; close when no request is in flight
-  bool knows_read_only_ = true;    ///< false for 3.3 and older clients, whose ConnectResponse has one field fewer
-  bool lets_client_read_ = false;  ///< a closing connection waits until the client closes, or until kLinger has passed
+  /// True inside receive() or flush(); no flush needs to be requested then, because one follows anyway.
+  bool is_calling_ = false;
+  bool is_draining_ = false;     ///< shut_down() was called; close when no request is in flight
+  bool knows_read_only_ = true;  ///< false for 3.3 and older clients, whose ConnectResponse has one field fewer
+  /// If true, a closing connection stays open so that the client can read the last responses: until the client closes
+  /// it, or kLinger has passed.
+  bool lets_client_read_ = false;
   /// Close without sending the rest: too much output is unsent, or a long response was invalidated.
   bool drops_output_ = false;
   bool has_timed_out_ = false;  ///< the server is closing the connection because the client is silent
@@ -162,7 +165,7 @@ class Connection final : public rpc::Connection, private ZnodeClient {
   Duration throttled_for_{};          ///< how long the requests in input_ have waited for the request throttle
   std::size_t counted_bytes_ = 0;     ///< this connection's share of FrontEnd::held_bytes_
   std::size_t counted_requests_ = 0;  ///< this connection's share of FrontEnd::outstanding_requests_
-  tree::JuteWriter small_;            ///< the tail of the output, after `chunks_`
+  tree::JuteWriter small_;            ///< collects small pieces of output, which are sent after `chunks_`
   std::vector<Buffer> chunks_;
   std::size_t unwritten_bytes_ = 0;
   LongResponses long_responses_{output_, front_end_.slices_};  ///< written before the output in `chunks_`

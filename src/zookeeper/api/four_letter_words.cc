@@ -204,7 +204,8 @@ struct Word {
 };
 
 constexpr Word kWords[] = {
-    // Helm charts use this response as a readiness check before they move on to the next server.
+    // Helm charts use `ruok` as a readiness check during a rolling restart. So it does not say "imok" while this server
+    // still lacks a vote that it should have.
     {"ruok", [](const ServerReport& server) -> std::string { return server.tree.lacks_votes ? "" : "imok"; }, false},
     {"isro",
      [](const ServerReport& server) -> std::string {

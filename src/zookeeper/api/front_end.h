@@ -66,7 +66,7 @@ struct FrontEndConfig {
   /// The accepted names for the auth scheme `ensemble`. A client that asks for another name is disconnected. Empty: any
   /// name is accepted. Not set: the scheme is not supported.
   std::optional<std::vector<std::string>> ensemble_names;
-  bool knows_key_scheme = false;  ///< see is_multiple_of_key()
+  bool knows_key_scheme = false;  ///< enables ZooKeeper's sample auth scheme `key`; see is_multiple_of_key()
   /// Called when a connection is closed for misbehavior. Malicious clients can trigger this often.
   std::function<void(const BrokenConnection&)> on_broken_connection;
   std::function<void(std::string_view client, std::string_view reason)> on_failed_login;
@@ -111,7 +111,8 @@ class FrontEnd {
   friend class Connection;
   struct Address {
     std::size_t connections = 0;
-    bool is_reported = false;  ///< a connection was refused, and the address is still at the limit
+    /// A refused connection has been reported; cleared when the address drops below its connection limit.
+    bool is_reported = false;
   };
 
   /// Counts a new connection from `address`. Returns false if the address already has too many connections.

@@ -30,7 +30,8 @@ struct Listing {
   /// Keyed by session id, with an entry for every session that was found. In the *_by_session forms, the value lists
   /// the session's paths, as lines "\tpath" or as the items of a JSON array.
   std::map<std::int64_t, std::string> by_session{};
-  std::string by_path{};  ///< each path followed by "\tsession" lines, or the fields of a JSON object
+  /// The output grouped by path: as text, each path followed by "\tsession" lines; as JSON, the fields of an object.
+  std::string by_path{};
   std::size_t entries = 0;
   std::size_t paths = 0;
 };

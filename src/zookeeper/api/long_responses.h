@@ -37,8 +37,8 @@ class LongResponses {
   void add(std::vector<Buffer> before, const ZnodeResponse& response);
   /// Builds and sends a slice. Requires may_make_slice(). Returns the size of the frame if this was its last slice.
   [[nodiscard]] std::optional<std::size_t> make_slice();
-  /// Requests another flush for the time when this connection may build its next slice. Call it at the end of each
-  /// flush.
+  /// Arranges for the connection to be flushed again as soon as it is allowed to build the next slice of a long
+  /// response. Call it at the end of each flush.
   void request_slice();
   [[nodiscard]] bool may_make_slice() const { return slot_.is_first(); }
 

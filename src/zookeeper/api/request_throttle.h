@@ -19,7 +19,8 @@ struct RequestThrottleConfig {
   std::chrono::milliseconds wait_time{0};
 };
 
-/// A connection is identified by its output. `outstanding` is the number of pending requests of all clients.
+/// In all methods, a connection is represented by its rpc::Output, and `outstanding` is the number of pending requests
+/// of all clients.
 class RequestThrottle {
  public:
   explicit RequestThrottle(std::size_t max_requests) : max_requests_(max_requests) {}

@@ -222,7 +222,8 @@ class ZookeeperConfig {
       return {};
     }
     if (!own_id && settings_.contains("clientPort")) {
-      server.clients.reset();  // without myid, ZooKeeper does not treat the line as its own
+      // Without a myid file, ZooKeeper uses clientPort and ignores the client address in the server.N line.
+      server.clients.reset();
     }
     QUORATE_TRY(take_peer_type(true));
     options_.zookeeper.own_id = server.id;
@@ -230,8 +231,8 @@ class ZookeeperConfig {
     QUORATE_TRY(use_servers({server}, server));
     if (!std::ranges::all_of(options_.server.peers.listen_urls, can_listen_at)) {
       settings_[key] = "";
-      options_.server.peers.listen_urls = {
-          any_local_port()};  // the member keeps its name and advertised address for a later start
+      // Only the listen address is replaced. The member keeps its name and advertised address for a later start.
+      options_.server.peers.listen_urls = {any_local_port()};
     }
     return {};
   }
@@ -511,8 +512,9 @@ Result<std::string> read_java_flags(const std::string& config_file) {
   }
   const auto all = [](ShellVariables& flags) { return flags["SERVER_JVMFLAGS"] + " " + flags["JVMFLAGS"]; };
   if (!is_understood) {
-    // The scripts are too complex to interpret. If the environment shows that the user has already sourced them, use it
-    // unchanged: applying only the simple scripts again could overwrite the flags that the others set.
+    // At least one script is too complex to interpret. If the environment shows that the user has already sourced the
+    // scripts, use the environment unchanged. Applying just the simple scripts on top could overwrite flags that the
+    // complex ones set.
     if (!has_flags || !std::ranges::includes(parse_java_flags(all(before)), parse_java_flags(all(variables)))) {
       return fail(ErrorCode::invalid,
                   "scripts next to zoo.cfg have ZooKeeper settings but are more than assignments, and JVMFLAGS does "

@@ -8,7 +8,7 @@
 
 namespace quorate::zookeeper {
 
-/// Moves these settings from `settings` into `options`.
+/// Removes the TLS, SASL and super user settings from `settings`, and applies them to `options`.
 [[nodiscard]] Status apply_zookeeper_security(Properties& settings, const ZookeeperOptions& options);
 
 }  // namespace quorate::zookeeper

@@ -17,7 +17,8 @@ namespace quorate::zookeeper {
 struct ZookeeperSettings {
   std::optional<server::Url> listen;         ///< host and port of the plaintext client port; unset: disabled
   std::optional<server::Url> secure_listen;  ///< like `listen`, for the client port with TLS
-  tls::Settings tls;  ///< for secure_listen; if it has no certificate, the settings of the server's client port apply
+  /// The TLS settings of secure_listen. If they name no certificate, those of the server's main client port are used.
+  tls::Settings tls;
   std::optional<server::Url> admin_listen;  ///< where ZooKeeper's admin server listens
   /// The tree's consensus protocol. If empty, it is that of the existing tree, or else the default.
   std::string consensus;
@@ -45,7 +46,7 @@ struct ZookeeperSettings {
   bool removes_kerberos_realm = false;        ///< `kerberos.removeRealmFromPrincipal`
   std::string kerberos_rules = "DEFAULT";     ///< `security.auth_to_local`
   std::vector<std::string> required_schemes;  ///< `enforce.auth.schemes`: clients must authenticate with one of these
-  /// True if an `authProvider.N` setting enables the `ensemble` auth scheme. The next field is the same for `key`.
+  /// Whether an `authProvider.N` setting enables the auth schemes `ensemble` and `key`, respectively.
   bool has_ensemble_provider = false;
   bool has_key_provider = false;
   std::vector<std::string> ensemble_names;  ///< `ensembleAuthName`

@@ -34,7 +34,8 @@ Status read_number(const std::string& key, const std::string& value, std::string
              : bad_setting(key, value, "must be a number, at most " + std::to_string(max));
 }
 
-/// True if the quorums of these voters are exactly the majorities. `weights` are those of the nodes 1, 2, ...
+/// True if the weights make no difference: a set of voters is a weighted quorum exactly if it is a simple majority. The
+/// voters must have the node ids 1, 2, ...
 bool mean_majorities(std::vector<quorum::VoterWeight> weights) {
   if (weights.size() > kMaxTried) {
     return false;

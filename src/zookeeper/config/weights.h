@@ -10,9 +10,9 @@
 
 namespace quorate::zookeeper {
 
-/// Removes the lines from `settings`, and sets the servers' groups and weights. These stay 0 if the lines are
-/// equivalent to majority quorums. A server with weight 0 loses its vote, because it counts toward no quorum in
-/// ZooKeeper either.
+/// Removes the `group.N` and `weight.N` lines from `settings`, and sets the servers' groups and weights. These stay 0
+/// if the lines are equivalent to majority quorums. A server with weight 0 loses its vote, because it counts toward no
+/// quorum in ZooKeeper either.
 [[nodiscard]] Status take_weights(Properties& settings, std::span<ZookeeperServer> servers);
 
 }  // namespace quorate::zookeeper

@@ -36,7 +36,7 @@ constexpr std::string_view kZookeeperVersion = "3.9.5-quorate, built on 2026-02-
 ZnodeConfig znode_config_of(const server::ServiceContext& context, const ZookeeperSettings& settings,
                             const service::GroupContext& place) {
   ZnodeConfig config;
-  config.max_deferred_saves = 32;  // the store's write batches are 10 to 50 ms apart
+  config.max_deferred_saves = 32;  // saves are 10 to 50 ms apart, so this defers a change by 0.3 to 1.6 s at most
   static_cast<service::ServiceConfig&>(config) = place.config;
   // Space for the identities that each write carries; see zookeeper/api/connection_authentication.cc.
   constexpr std::size_t kIdentities = 64U << 10;

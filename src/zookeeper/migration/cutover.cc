@@ -77,7 +77,7 @@ class Cutover {
     return alone;
   }
 
-  /// Sends the final command, `take`. Fails if a member has aborted the cutover since `stop`.
+  /// Replaces the "stop" command with the final command, "take". Fails if a member has aborted the cutover meanwhile.
   [[nodiscard]] Status take() { return link_.replace(kRoot, "stop " + number_, "take " + number_); }
   /// Aborts the cutover. Opens a new connection, because the server used so far may be down.
   [[nodiscard]] Status resume(std::vector<std::string> servers) const {

@@ -14,7 +14,8 @@ constexpr Duration kBetweenLeaders = std::chrono::milliseconds(300);
 // How long to wait for responses to requests already relayed to an old server.
 constexpr Duration kResponseTimeout = std::chrono::seconds(2);
 constexpr Duration kCommandTimeout = std::chrono::seconds(10);  // how long to wait for the command that follows "stop"
-constexpr Duration kLeaderTimeout = std::chrono::seconds(20);   // the leader pings twice per tick
+// How long ZooKeeper's leader may be silent; it normally pings twice per tickTime.
+constexpr Duration kLeaderTimeout = std::chrono::seconds(20);
 constexpr Duration kCheckInterval = std::chrono::milliseconds(5);
 
 std::string data_of(const tree::Tree& tree, std::string_view path) {
@@ -27,7 +28,7 @@ std::int64_t observer_id(std::string_view name) {
   return 1000 + static_cast<std::int64_t>(std::hash<std::string_view>()(name) % 1'000'000'000);
 }
 
-/// Fails early on a state that the import would reject after the cutover.
+/// Checks that the ensemble's data can be imported, so that a problem is found before the cutover rather than after it.
 Status check_movable(const files::ServerState& state) {
   if (data_of(state.tree, kRoot).starts_with("take ")) {
     return fail(ErrorCode::invalid, "the cutover of this ensemble has already happened. If it has not, delete " +

@@ -2,11 +2,11 @@
 // A new member during a live migration. Until the cutover, it follows the old ensemble and relays clients to it.
 //
 // The members and the operator's CLI coordinate through znodes in the old ensemble, because they all see changes in the
-// same order. The znode kRoot holds the operator's latest command, and each member responds in a child named after it:
+// same order. The znode kRoot holds the operator's latest command. Each member responds in its own child of kRoot:
 //
 //   count N   members respond "counted N ..." with their connection counts for the old servers
 //   stop N    members hold back new requests, drain pending ones, disconnect from the servers, and respond "stopped N"
-//   take N    the last transaction. Every member ends with the same tree, and no client write follows it.
+//   take N    commits the cutover. No client write follows this transaction, so all members end with the same tree.
 //   go N      the cutover was aborted: members resume relaying requests
 //
 // A member aborts the cutover if no command follows "stop N" within a few seconds. "take N" is therefore a conditional
@@ -58,7 +58,7 @@ class Migrator final : private files::LearnerEvents {
   void on_ended(const std::string& reason) override;
 
   void connect(std::uint64_t);
-  /// Acts on the command in kRoot if it has changed.
+  /// Reads the operator's latest command from the znode kRoot, and acts on it if it has changed.
   void poll_command();
   void wait_for_responses(std::uint64_t);
   /// Aborts the cutover. Called if no command has followed "stop" in time.

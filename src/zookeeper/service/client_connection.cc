@@ -85,8 +85,8 @@ ClientConnection::Kind ClientConnection::kind_of(std::int32_t operation) const {
     return Kind::write;
   }
   if (operation == std::to_underlying(Operation::reconfigure)) {
-    return node_.tree.config().members != nullptr ? Kind::reconfiguration
-                                                  : Kind::write;  // the store rejects it, which consumes a zxid
+    // If `reconfig` is disabled, it is submitted as a write. The store then rejects it, which consumes a zxid.
+    return node_.tree.config().members != nullptr ? Kind::reconfiguration : Kind::write;
   }
   const bool is_linearizable = node_.tree.config().linearizable_reads && tree::is_read(operation);
   return is_linearizable || operation == std::to_underlying(Operation::sync) ? Kind::sync : Kind::local;
@@ -238,7 +238,8 @@ void ClientConnection::on_write_done(std::optional<AppliedWrite> applied) {
   count_in_log(-1);
   const bool ends_session = done.operation == std::to_underlying(Operation::close_session);
   if (ends_session) {
-    confirmed_ = node_.tree.now();  // the session has ended, so there is no reason to hold responses back
+    // Responses are held back while the session's renewal is overdue. The session has ended now, so release them.
+    confirmed_ = node_.tree.now();
     release_held();
   }
   respond(done.xid, reply.zxid, done.error == ErrorCode::ok ? reply.error : done.error, std::move(reply.body));
@@ -420,7 +421,9 @@ void ClientConnection::end(DisconnectReason reason) {
 
 void ClientConnection::close() {
   if (client_ != nullptr) {
-    send_collected();  // a client may end its session and close the socket at once
+    // Submit the pending writes first: a client may send closeSession and close its socket without waiting for the
+    // response.
+    send_collected();
     leave();
   }
 }

@@ -158,7 +158,7 @@ class ClientConnection final : public ZnodeConnection {
   std::uint64_t last_sequence_ = 0;
   std::size_t syncs_ = 0;    ///< number of pending requests for which holds_back() is true
   std::size_t unsent_ = 0;   ///< number of writes that are not sent yet
-  std::size_t in_log_ = 0;   ///< number of writes in flight, including the collected ones
+  std::size_t in_log_ = 0;   ///< number of writes in flight, including those in collected_
   bool is_waiting_ = false;  ///< the first pending request is a read, delayed by must_wait()
   bool is_running_ = false;
 
@@ -166,7 +166,7 @@ class ClientConnection final : public ZnodeConnection {
   Instant requested_;  ///< when the last session renewal was requested
   Instant confirmed_;  ///< when the last successful session renewal was requested
   Ticket renewal_ = 0;
-  bool is_renewal_due_ = false;  ///< renew_if_due() will be called
+  bool is_renewal_due_ = false;  ///< queued in the renewal timer, which will call renew_if_due()
   std::deque<Held> held_;
   std::size_t held_bytes_ = 0;
 };

@@ -68,7 +68,7 @@ std::size_t ClientWrites::batch_size(std::span<ClientRequest* const> writes) con
   for (; size < writes.size() && may_share_entry(first.operation); ++size) {
     const ClientRequest& next = *writes[size];
     bytes += kFieldBytes + next.body.size();
-    // Resent writes may have gaps in their sequence numbers.
+    // A batch needs consecutive sequence numbers, and resent writes may have gaps.
     const bool follows = next.sequence == first.sequence + size;
     if (!follows || !may_share_entry(next.operation) || next.identities != first.identities || bytes > max_bytes) {
       break;

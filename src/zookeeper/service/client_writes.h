@@ -49,7 +49,7 @@ class ClientWrites {
  private:
   struct Sent {
     Ticket ticket = 0;
-    std::uint64_t connection = 0;  ///< 0: all its writes have completed
+    std::uint64_t connection = 0;  ///< the client connection; 0 once all writes of this command have completed
   };
 
   /// How many of `writes`, starting with the first, can share a command. At least one.

@@ -14,7 +14,8 @@ namespace quorate::zookeeper {
 namespace {
 
 constexpr Duration kCompareInterval = std::chrono::milliseconds(300);
-constexpr Duration kFirstInterval = std::chrono::milliseconds(20);  // the interval until /zookeeper/config is complete
+/// Used instead of kCompareInterval at startup, while /zookeeper/config is still incomplete.
+constexpr Duration kFirstInterval = std::chrono::milliseconds(20);
 /// After this time, clients are served even if /zookeeper/config is incomplete. A hung member must not lock them out.
 constexpr Duration kLongestWait = std::chrono::seconds(3);
 constexpr Duration kConfigWriteTimeout = std::chrono::seconds(2);

@@ -42,7 +42,8 @@ class ConfigNode {
  private:
   void compare_after(Duration time) { timer_.arm(context_.clock.now() + time); }
   [[nodiscard]] Ensemble written() const;
-  /// True if /zookeeper/config lists all members and, if it has any client address, one for every running member.
+  /// True if /zookeeper/config lists all members. If client addresses are in use (needs_addresses()), it must also have
+  /// one for every running member.
   [[nodiscard]] bool is_complete() const;
   [[nodiscard]] bool needs_addresses(const Ensemble& ensemble) const;
   void compare(std::uint64_t);

@@ -25,7 +25,8 @@ class ReadGate {
     paused_.push_back(connection);
     return false;
   }
-  /// False if the read budget is used up. The connection resumes in the next loop iteration.
+  /// False if reads have used up their work budget for this loop iteration. `connection` is then resumed in the next
+  /// loop iteration.
   [[nodiscard]] bool has_time(std::uint64_t connection) {
     if (work_ < kWorkAtOnce) {
       return true;

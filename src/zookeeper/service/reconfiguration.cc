@@ -14,9 +14,11 @@ using tree::ErrorCode;
 
 constexpr Duration kReconfigurationTimeout = std::chrono::seconds(20);
 constexpr Duration kRetryInterval = std::chrono::milliseconds(100);
-/// Members that have just started are considered healthy only after a few seconds.
+/// For this long, a change that is refused because the cluster looks unhealthy is retried. Members that have just
+/// started are considered healthy only after a few seconds.
 constexpr Duration kTimeToGetSteady = std::chrono::seconds(8);
-/// A running server reconnects within this time.
+/// How long a reconfiguration waits for a disconnected server. If that server is running, it reconnects within this
+/// time.
 constexpr Duration kTimeToConnect = std::chrono::seconds(3);
 
 /// Maps a failed membership change to a ZooKeeper error. Returns nullopt if the change may have been applied.
@@ -143,7 +145,9 @@ ErrorCode Reconfiguration::check(const PendingRequest& requested) {
   }
   const std::optional<std::vector<EnsembleServer>> wanted = wanted_servers(*request, present, fewest_voters_);
   if (!wanted || !context_.replica->status().membership.weights.empty()) {
-    return ErrorCode::bad_arguments;  // ZooKeeper does not support such changes with weights either
+    // The server list is invalid, or the voters have weights. ZooKeeper does not support such a reconfig with weights
+    // either.
+    return ErrorCode::bad_arguments;
   }
   const auto changes = changes_to(*wanted, *request, present, present_members(), context_.leadership.is_leader());
   if (!changes) {

@@ -1,6 +1,7 @@
 #pragma once
-// The znode store on top of the request engine, without client connections. It provides the engine with session expiry
-// and the leader flags, and it serves tool commands and queries (ZnodeService::propose() and read()).
+// The znode store on top of the request engine, without client connections. It gives the engine session expiry and the
+// leader's settings (tree::LeaderFlags). It also serves the commands and queries of operator tools
+// (ZnodeService::propose() and read()).
 //
 // Owned by the service, on the loop.
 
@@ -38,7 +39,8 @@ class ReplicatedTree final : private service::ServiceState {
   /// The statistics, except for those of connections and watches.
   [[nodiscard]] ZnodeStats stats() const;
 
-  /// Updates the commit count for an applied write, regardless of which node proposed it.
+  /// Call it for each applied write, whichever node proposed it. On the leader, it makes a batch count as one commit
+  /// per write instead of one per log entry.
   void count_reply(const tree::Reply& reply) {
     additional_commits_ += !reply.is_last && context_.leadership.is_leader() ? 1 : 0;
   }
@@ -79,7 +81,7 @@ class ReplicatedTree final : private service::ServiceState {
   std::vector<Ticket> paused_queries_;
   Instant attached_;  ///< when the service started
   // For stats().
-  mutable SizeRange proposals_;  ///< counted in decide(), on the leader
+  mutable SizeRange proposals_;  ///< sizes of the proposed writes; recorded in decide(), on the leader
   mutable std::uint64_t proposed_ = 0;
   std::uint64_t additional_commits_ = 0;  ///< writes applied as leader, beyond the first of each batch
   LeadershipTracker leadership_tracker_{Instant()};

@@ -74,7 +74,8 @@ struct ZnodeListCursor {
 /// One slice of an incremental listing: a few thousand unordered entries. A path appears in only one slice.
 struct ZnodeListSlice {
   std::vector<ZnodePathReport> entries{};
-  /// Also true if the table has grown and the listing has restarted. The caller must then discard earlier slices.
+  /// True for the first slice. The listing restarts if the underlying table grows, so this may become true again; the
+  /// caller must then discard the earlier slices.
   bool is_first = true;
   bool is_last = true;
 };

@@ -106,7 +106,8 @@ class ZnodeServiceImpl final : public ZnodeService, private tree::StoreObserver 
   WatchRemoval watch_removal_{watches_, tree_.context().clock, tree_.context().loop};
   const ConnectionContext shared_{tree_,    table_,         writes_,      reads_,          renewals_,
                                   watches_, watch_removal_, config_node_, reconfiguration_};
-  std::vector<WatchTable::Event> fired_;  ///< a member so that its memory is reused
+  /// The watch events that the current change fires; kept here to avoid reallocating.
+  std::vector<WatchTable::Event> fired_;
   WatcherCounts watchers_;
 };
 

@@ -33,7 +33,7 @@ struct ZnodeStats {
   std::uint64_t pending = 0;  ///< pending requests
   /// Sizes of the commands that this node proposed as leader; a batch counts as its separate writes.
   SizeRange proposals;
-  std::uint64_t proposed = 0;          ///< the number of those proposals
+  std::uint64_t proposed = 0;          ///< the number of commands measured in `proposals`
   std::uint64_t expired_sessions = 0;  ///< sessions that this node has expired as leader
   std::uint64_t sent_snapshots = 0;    ///< snapshots sent to members that were far behind
   LeadershipStats leadership;

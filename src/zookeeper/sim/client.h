@@ -113,7 +113,8 @@ class ZnodeTestClient final : public zookeeper::ZnodeClient {
   const std::uint32_t number_;
   Random random_;
   const std::chrono::milliseconds timeout_;
-  std::uint64_t generation_ = 0;  ///< identifies the next step; steps of earlier generations are ignored
+  /// Incremented whenever act() is scheduled, so that earlier scheduled calls are ignored.
+  std::uint64_t generation_ = 0;
   bool is_calm_ = false;
   bool is_stopped_ = false;
 

@@ -38,7 +38,8 @@ bool is_principal(ByteView id) {
          (std::ranges::count(id.substr(0, at), '/') <= 1 && id.find_first_of("/@", at + 1) == ByteView::npos);
 }
 
-/// True if "auth" expands to this identity. An IP address does not qualify, because it can change.
+/// True if an ACL entry with the scheme "auth", which stands for the caller's identities, expands to this identity. An
+/// IP address does not qualify, because it can change.
 bool is_lasting(const Identity& identity) { return identity.scheme != kIp && identity.scheme != kSuper; }
 
 }  // namespace
@@ -87,7 +88,7 @@ bool Caller::matches(const Identity& wanted) const {
     return std::ranges::binary_search(all, SchemeAndId(scheme, id));
   };
   if (wanted.scheme != kIp) {
-    // "super" matches every SASL user.
+    // A client that is logged in as the SASL user "super" matches the ACL entry of any SASL user.
     return is(wanted.scheme, wanted.id) || (wanted.scheme == kSasl && is(kSasl, kSuper));
   }
   const auto addresses = std::ranges::equal_range(all, kIp, {}, &SchemeAndId::first);

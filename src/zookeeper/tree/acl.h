@@ -57,7 +57,7 @@ class AclTable {
   };
   std::vector<Shared> lists_;
   std::unordered_map<std::string, AclId, KeyedHash> ids_;  ///< keyed by the result of encode_acl()
-  std::vector<AclId> unused_;  ///< lists whose use count reached 0; they may have been reused since
+  std::vector<AclId> unused_;  ///< ids of ACLs whose use count dropped to 0; some may be in use again by now
   std::vector<AclId> free_;
 };
 
@@ -80,7 +80,7 @@ class Caller {
  private:
   using SchemeAndId = std::pair<ByteView, ByteView>;
 
-  /// The identities, sorted for binary search: a client may have a hundred, and a list a thousand entries.
+  /// The identities, sorted for binary search: a client may have a hundred identities, and an ACL a thousand entries.
   [[nodiscard]] const std::vector<SchemeAndId>& sorted() const;
   [[nodiscard]] bool matches(const Identity& wanted) const;
 

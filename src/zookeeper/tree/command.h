@@ -82,7 +82,9 @@ void append_write(codec::Writer& writes, std::int32_t operation, ByteView body);
 
 struct ExpireCommand {
   std::int64_t session = 0;
-  std::uint64_t connect_index = 0;  ///< detects a reconnection, which gives the session a later connect index
+  /// The log index of the session's last connect command, as the leader saw it. If the client has reconnected since,
+  /// the session is not expired.
+  std::uint64_t connect_index = 0;
 };
 
 /// A request without a client session, from ZnodeService::propose() or read(). ACLs are not checked.

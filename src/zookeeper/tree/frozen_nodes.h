@@ -30,7 +30,8 @@ class FrozenNodes {
     content,         ///< the content of one node
     child_names,     ///< the names of a parent's children
     child_contents,  ///< the contents of a parent's children
-    owned_paths,     ///< the paths that a session owns; a reader cannot freeze both these and child_names
+    /// The paths of a session's ephemeral nodes; a reader cannot freeze both this part and child_names.
+    owned_paths,
   };
   /// An element of a list. The view is valid until the next call.
   struct Link {
@@ -96,7 +97,8 @@ class FrozenNodes {
 class FrozenReaders {
  public:
   static constexpr std::size_t kMaxBytes = 256U << 20;
-  /// Readers below this size are invalidated only if the total exceeds kMaxBytesOfAll.
+  /// A reader that grows is invalidated when the memory of all readers exceeds kMaxBytes. For a reader that holds at
+  /// most kFewBytes itself, the higher limit kMaxBytesOfAll applies instead.
   static constexpr std::size_t kFewBytes = 1U << 20;
   static constexpr std::size_t kMaxBytesOfAll = kMaxBytes + kMaxBytes / 4;
 

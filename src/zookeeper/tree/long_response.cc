@@ -27,7 +27,8 @@ void LongResponse::freeze() {
                   : gap.kind == Gap::Kind::paths ? Part::owned_paths
                                                  : Part::child_names,
                   gap.id);
-    if (gap.kind == Gap::Kind::check) {  // every list that reads more than the children's names has a check gap
+    // A list that returns the children's stats or data always has a permission check, so this covers all such lists.
+    if (gap.kind == Gap::Kind::check) {
       nodes_.freeze(Part::child_contents, gap.id);
     }
   }

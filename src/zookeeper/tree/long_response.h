@@ -51,7 +51,8 @@ class LongResponse {
   /// Writes the next slice. True at the end of the response.
   [[nodiscard]] bool walk(JuteWriter& out);
   void begin_gap(JuteWriter& out);
-  /// Writes the node next_ if it belongs in the gap's list, and advances next_. Returns the number of bytes examined.
+  /// Writes the znode `next_` to `out` if it belongs in the list that `gap` stands for, and advances `next_`. Returns
+  /// the number of bytes examined.
   [[nodiscard]] std::size_t visit(Gap& gap, const Caller& caller, JuteWriter& out);
   void end_gap(JuteWriter& out);
 

@@ -92,7 +92,8 @@ struct Identity {
   friend bool operator==(const Identity&, const Identity&) = default;
 };
 
-/// ("world", "anyone") matches every client, and ("auth", "") in a request means all identities of its client.
+/// ("world", "anyone") matches every client. In a request's ACL, ("auth", "") stands for all identities of the
+/// requesting client.
 inline constexpr std::string_view kWorld = "world";
 inline constexpr std::string_view kAnyone = "anyone";
 

@@ -112,7 +112,7 @@ bool is_allowed_in_multi_read(Operation operation) {
   return has_watch(operation) || operation == Operation::list_recursive;
 }
 
-/// Reads one path. The result may have gaps.
+/// Reads one path. The result may contain placeholders for long parts (see Gap).
 ReadResult read_one(const Tree& tree, Operation operation, ByteView body, const Caller& caller, std::int64_t session,
                     Budget& budget) {
   JuteReader in(body);
@@ -180,7 +180,9 @@ void write_part(std::int32_t type, ReadResult part, ReadErrors errors, JuteWrite
   MultiHeader{type, false, 0}.write(out);
   for (Gap& gap : part.gaps) {
     gap.at += out.size();
-    if (gap.kind == Gap::Kind::check) {  // a failure of this read must not fail the other reads
+    // This gap is a deferred permission check. If it fails, an error record must replace only this read's result, so
+    // that the other reads of the multiRead still succeed.
+    if (gap.kind == Gap::Kind::check) {
       JuteWriter failure;
       write_failure(type, ErrorCode::no_auth, errors, failure);
       gap.text = failure.take();
@@ -227,7 +229,8 @@ ReadResult read_multi(const Tree& tree, ByteView body, const Caller& caller, std
   return result;
 }
 
-/// Fills the gaps at once if one slice is enough. Otherwise the result gets a LongResponse.
+/// Builds the parts of the response that were left out because they may be long (see Gap). If that is too much work for
+/// one call, sets `result.long_body` instead, which builds them incrementally.
 void fill_gaps(const Tree& tree, const Caller& caller, ReadResult& result) {
   auto response =
       std::make_shared<LongResponse>(tree, caller, std::exchange(result.body, {}), std::exchange(result.gaps, {}));

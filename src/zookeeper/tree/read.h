@@ -19,8 +19,8 @@ namespace quorate::zookeeper::tree {
 
 class LongResponse;
 
-/// The size limit for the parts of a response that are built at once: a recursive list, and the short fields of a
-/// multiRead.
+/// The size limit for the parts of a response that are built in one step rather than in slices: the result of a
+/// recursive list, and the short fields of a multiRead.
 inline constexpr std::size_t kMaxReadBytes = 16U << 20;
 
 /// A part of a response that may be long. A LongResponse fills it.
@@ -28,7 +28,7 @@ struct Gap {
   static constexpr std::size_t kBytes = 256;  ///< memory for one gap, including its entries in tables
   enum class Kind : std::uint8_t {
     data,   ///< the data of one node
-    names,  ///< a vector with one element per child, like the next two kinds
+    names,  ///< the children's names. This kind, `stats` and `child_data` are vectors with one element per child
     stats,
     child_data,
     paths,  ///< a vector of the session's ephemeral paths that start with `text`
@@ -38,12 +38,12 @@ struct Gap {
   };
   Kind kind = Kind::data;
   std::size_t at = 0;                  ///< offset in the body
-  std::int64_t id = 0;                 ///< the node, the parent or the session
-  NodeIndex first = kNoNode;           ///< the first of the gap's nodes
+  std::int64_t id = 0;                 ///< depending on `kind`: the id of the znode, its parent, or the session
+  NodeIndex first = kNoNode;           ///< the first znode whose content fills this gap in the response
   std::optional<bool> is_ephemeral{};  ///< child filter; true: ephemeral only, false: non-ephemeral only, unset: all
   std::string text{};
-  std::size_t checked_bytes = 0;  ///< length of the checked part, starting at `at`
-  std::size_t checked_gaps = 0;   ///< how many of the following gaps are in the checked part
+  std::size_t checked_bytes = 0;  ///< for Kind::check: the bytes from `at` on that need the permission
+  std::size_t checked_gaps = 0;   ///< for Kind::check: the number of following Gaps that the permission check covers
   // Set when the response is measured.
   std::uint32_t count = 0;
   bool is_refused = false;
@@ -54,7 +54,7 @@ struct ReadResult {
   std::string body{};  ///< as on the wire, after the header
   ByteView path{};     ///< points into the request
   bool wants_watch = false;
-  std::uint64_t visited = 0;                  ///< nodes that were visited but are not in the body
+  std::uint64_t visited = 0;                  ///< number of znodes that the read visited but did not return
   std::vector<Gap> gaps{};                    ///< the gaps in `body`; execute_read() always returns this empty
   std::shared_ptr<LongResponse> long_body{};  ///< if set, used instead of `body`; it may still fail with an error
 };

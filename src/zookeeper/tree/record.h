@@ -35,7 +35,7 @@ struct StateRecord {
   std::int64_t zxid = 0;
 };
 
-/// `space`: see group::RecordSpace::first().
+/// `space` is the common prefix of the group's record keys (group::RecordSpace::first()).
 [[nodiscard]] Buffer record_key(const Buffer& space, RecordKind kind, ByteView name);
 [[nodiscard]] std::string session_key(std::int64_t id);
 /// Decodes a session id. `key` must not include the record kind.

@@ -12,7 +12,7 @@
 namespace quorate::zookeeper::tree {
 namespace {
 
-constexpr std::int32_t kNotCounted = -1;  // old logs do not record the parent's cversion
+constexpr std::int32_t kNotCounted = -1;  // stands in for the parent's cversion, which old logs do not record
 
 /// The operations of one transaction.
 class Replay {

@@ -100,8 +100,8 @@ std::int64_t Store::take_zxid(Term term) {
 
 std::int64_t Store::new_session(const EntryId& id, NodeId origin) const {
   // As in ZooKeeper, the highest byte of a session id identifies the server. It never equals the byte that marks
-  // containers and TTL nodes. The low bits are the log index, which is unique, but an imported session may already have
-  // the resulting id.
+  // containers and TTL nodes. The low bits are the log index, which makes the id unique among new sessions. The loop
+  // below skips ids that sessions imported from ZooKeeper already have.
   constexpr int kServerShift = 56;
   constexpr std::uint64_t kServers = 127;
   auto session = static_cast<std::int64_t>((origin.value() % kServers + 1) << kServerShift | id.index.value());
@@ -293,8 +293,8 @@ bool Store::defer_step() {
   return is_busy && unsaved_.is_repetitive() && ++deferred_saves_ <= max_deferred_saves_;
 }
 
-/// Collects a step (see unsaved_records.h) only once all its entries are durable in the log. A step that this call ends
-/// is therefore usually collected by a later call.
+/// Records are saved in steps, each covering a run of log entries (unsaved_records.h). A step goes into `batch` only
+/// once all its entries are durable in the log. So a step that this call closes is usually saved by a later call.
 LogIndex Store::collect(LogIndex durable, env::RecordBatch& batch) {
   if (!unsaved_.has_step() && step_end_ < live_->index && !is_applying() && !defer_step()) {
     end_step();

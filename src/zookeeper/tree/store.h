@@ -150,10 +150,10 @@ class Store final : public group::StateMachine {
   /// Reports the changes to the observer and to unsaved_.
   void report_changes(std::int64_t zxid);
   void end_step();
-  /// Ends the open step (see unsaved_records.h) if it is full, so that no step blocks the loop for long. Called after
-  /// each entry.
+  /// A step is a run of log entries whose records are saved together (unsaved_records.h). Ends the open step if it is
+  /// full, so that encoding its records does not block the loop for long. Called after each entry.
   void end_full_step();
-  /// True if the open step should include more entries, because they will probably change the same records.
+  /// True if the open step should not be saved yet, because the next entries will probably change the same records.
   [[nodiscard]] bool defer_step();
 
   const GroupId group_;
@@ -169,11 +169,12 @@ class Store final : public group::StateMachine {
   std::uint64_t additional_writes_ = 0;
   ReplyWriter replies_;
   UnsavedRecords unsaved_;
-  LogIndex step_end_;                    ///< log index at which the last step in unsaved_ ended
-  std::uint32_t deferred_saves_ = 0;     ///< how often collect() has deferred the open step
-  LogIndex deferred_at_;                 ///< the applied index at the last call of defer_step()
-  LogIndex collected_;                   ///< log index of the last step passed to the storage engine
-  std::deque<StateRecord> unconfirmed_;  ///< the final states of collected steps that may not be durable yet
+  LogIndex step_end_;                 ///< the last log index of the last finished step (see unsaved_records.h)
+  std::uint32_t deferred_saves_ = 0;  ///< how often collect() has postponed saving the latest changes
+  LogIndex deferred_at_;              ///< the applied index at the last call of defer_step()
+  LogIndex collected_;                ///< log index of the last step passed to the storage engine
+  /// The StateRecord of each batch of entries that the storage engine has received, but may not have made durable yet.
+  std::deque<StateRecord> unconfirmed_;
 };
 
 }  // namespace quorate::zookeeper::tree

@@ -368,7 +368,7 @@ void Tree::update(const std::string& target, Quotas::Quota& quota, const Quotas:
 }
 
 void Tree::show_usage(ByteView target, const Usage& usage) {
-  // This update is invisible as a change: the node's stat stays the same, and no watch fires.
+  // Only the node's data is updated: its stat stays the same, and no watch fires.
   if (const NodeIndex node = nodes_.find(Quotas::usage_path(target)); node != kNoNode) {
     before_change(node);
     nodes_.change(node, nodes_.history(node), Quotas::usage_text(usage));
@@ -424,7 +424,7 @@ bool Tree::restore(ByteView path, const NodeImage& image) {
     static_cast<void>(link(parent, path, image, image.data));
     return true;
   }
-  // The node already exists, so it is one of the built-in nodes.
+  // Only the built-in nodes exist before they are restored. Update such a node in place.
   acls_.release(std::exchange(nodes_.at(node).acl, image.acl));
   nodes_.mutable_extra(node).aversion = image.aversion;
   nodes_.change(node, history_of(image), image.data);

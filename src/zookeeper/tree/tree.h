@@ -142,7 +142,8 @@ class Tree {
     ChildrenImage children{};
     ChildrenImage siblings{};              ///< the parent's child counters
     std::optional<Quotas::Quota> quota{};  ///< the quota that an erased node defined
-    /// The previous state of a quota's usage node, if creating the limits node overwrote its data.
+    /// Creating a quota's limits znode overwrites the data of its usage znode. In that case this holds the usage
+    /// znode's previous state.
     std::optional<NodeImage> usage{};
   };
 
@@ -169,7 +170,8 @@ class Tree {
   AclTable acls_;
   Quotas quotas_;
   std::vector<ExceededQuota> exceeded_quotas_;
-  std::map<std::int64_t, NodeIndex> owned_;  ///< the first node of each owner
+  /// The head of each list of znodes with the same ephemeralOwner. Containers share one list, and so do TTL nodes.
+  std::map<std::int64_t, NodeIndex> owned_;
   std::uint64_t ephemerals_ = 0;
   std::uint64_t counted_ = 0;
   std::uint64_t visited_ = 0;

@@ -57,7 +57,7 @@ class UnsavedRecords {
   };
   struct Recent {
     std::uint64_t step = 0;  ///< the last step in which the node changed
-    std::size_t bytes = 0;   ///< the node's share of bytes_ in that step
+    std::size_t bytes = 0;   ///< the bytes that this znode added to bytes_ in `step`
   };
 
   /// `bytes`: the approximate size of the node's record.
@@ -72,7 +72,7 @@ class UnsavedRecords {
   std::size_t rare_nodes_ = 0;  ///< number of dirty nodes that did not change in a recent step
 
   std::unordered_map<NodeIndex, Recent> recent_;  ///< the dirty nodes, plus the nodes changed in recent steps
-  std::uint64_t step_ = 1;                        ///< number of the open step
+  std::uint64_t step_ = 1;                        ///< number of the current step, which end_step() increments
 
   std::deque<Step> steps_;
 };

@@ -157,7 +157,8 @@ Done erase_container(Tree& tree, const WriteRequest& request, const WriteContext
       extra.owner != Tree::kContainer &&
       tree.nodes().history(node).mtime_ms >= context.stamp.time_ms - (extra.owner & Tree::kMaxTimeToLive);
   if (extra.owner == 0 || Tree::is_session(extra.owner) || has_time_left) {
-    return {ErrorCode::bad_version};  // a client may have written to it since the ContainerManager's check
+    // A client may have changed the node since the ContainerManager chose to delete it.
+    return {ErrorCode::bad_version};
   }
   tree.erase(node, context.stamp);
   return {};

@@ -168,7 +168,7 @@ bool Contender::on_client_gone() {
   if (stage_ >= Stage::looking && stage_ != Stage::leaving) {
     leave(rpc::Code::cancelled, {});
   }
-  // If the key may exist, the recipe stays alive to clean up once its pending inner request completes.
+  // If the client's key may have been created, keep this object alive, to delete the key once the pending request ends.
   return stage_ != Stage::granting;
 }
 

@@ -54,7 +54,7 @@ Recipe::Recipe(RecipeService& service, rpc::Call& call)
 void Recipe::on_call_gone(rpc::Call&) {
   call_ = nullptr;
   if (on_client_gone()) {
-    on_inner(0);  // a response may have been held back by flow control
+    on_inner(0);  // process any response that was held back because the client was reading too slowly
   } else {
     service_.end(*this, {});
   }

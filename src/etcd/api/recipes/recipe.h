@@ -62,7 +62,7 @@ class Recipe : public rpc::CallOwner {
   std::unique_ptr<InnerCall> inner_;
 };
 
-/// Decodes a response from this server.
+/// Decodes the response to a call that this server made to itself, so it is always valid.
 template <class Message>
 [[nodiscard]] Message read(ByteView bytes) {
   Message message;

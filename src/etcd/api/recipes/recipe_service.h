@@ -1,9 +1,10 @@
 #pragma once
-// etcd's Lock and Election services. Each call is a Recipe.
+// etcd's Lock and Election services. Each call is served by a Recipe object, which makes ordinary key and lease
+// requests on the client's behalf.
 //
 // Invariants:
 //   1. A client that disconnects while waiting for a lock or for leadership leaves no key behind.
-//   2. An error of an inner call reaches the client with its text, and with the code UNKNOWN, as in etcd.
+//   2. If such a request fails, the client gets its error text with the code UNKNOWN, as in etcd.
 // Owned by the Api, on the loop.
 
 #include "etcd/api/call_list.h"
@@ -15,7 +16,7 @@ class Recipe;
 
 class RecipeService {
  public:
-  /// `server` serves the inner calls.
+  /// `server` handles the calls that a recipe makes to etcd's other services, such as Txn and Watch.
   RecipeService(ApiContext& api, rpc::Handler& server);
   ~RecipeService();
   RecipeService(const RecipeService&) = delete;

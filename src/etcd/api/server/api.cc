@@ -46,7 +46,8 @@ Api::Api(ApiConfig config, KvService& service, const env::Clock& clock, env::Loo
   context_.services = services_.get();
 }
 
-// The services are destroyed first, because recipes cancel their inner calls through this object.
+// The services are destroyed first, because pending Lock and Election calls (recipes/) use this object to cancel the
+// requests that they have made.
 Api::~Api() { services_.reset(); }
 
 void Api::set_serving(bool serving) { services_->health.set_serving(serving); }
@@ -95,7 +96,8 @@ void Api::on_call(rpc::Call& call) {
     responder_.finish(call, refusal);
     return;
   }
-  Request request{context_, call, group_, call.deadline()};  // the stream identifies its client for each message
+  // No client is identified here, because a stream's handler does that for each message.
+  Request request{context_, call, group_, call.deadline()};
   methods_.of(call).handler(request);
 }
 

@@ -66,7 +66,7 @@ std::vector<pb::Member> members_of(const KvService& service) {
     if (const auto own = published.find(node); own != published.end()) {
       const bool is_parsed = parse(member, own->second.view());
       QUORATE_ASSERT(is_parsed, "members publish an etcdserverpb.Member", node);
-      member.DiscardUnknownFields();  // drops the member's version, which etcd's message lacks
+      member.DiscardUnknownFields();  // drops the version field, which Quorate adds to etcd's Member message
     }
     member.set_id(node.value());
     member.clear_peerurls();
@@ -74,7 +74,7 @@ std::vector<pb::Member> members_of(const KvService& service) {
     bool will_vote = false;
     if (found != member_urls.end()) {
       add_urls(member, found->urls);
-      // The member was added as a voter; clients need not know that it must catch up first.
+      // A member that was added as a voter is reported as one, even while it is still catching up as a learner.
       will_vote = found->will_vote;
     }
     member.set_islearner(!membership.is_voter(node) && !will_vote);
@@ -173,7 +173,9 @@ void describe_node(const ApiConfig& config, KvService& service, const quorate::v
     out.set_leader_since_ms(config.history->leadership().since_ms);
     out.set_leader_cause(config.history->leadership().cause);
     if (request.history_since_ms() > 0) {
-      out.set_leases(store.leases().size());  // leases() copies all leases, which is too slow to do every second
+      // Count the leases only for requests that ask for history: leases() copies all of them, which is too slow for a
+      // query that is sent every second.
+      out.set_leases(store.leases().size());
       describe_history(*config.history, request.history_since_ms(), out);
     }
   }

@@ -108,7 +108,7 @@ void SnapshotService::send(Stream& stream, env::RecordPage page) {
   for (const env::RecordPage::Sizes& sizes : page.sizes) {
     offset += sizes.key;
     if (sizes.value == 0) {
-      continue;  // an empty value is a step of the size-measuring pass, and has no file data
+      continue;  // no file data: the cursor yields empty values while it is still computing the file's size
     }
     stream.sent_bytes += sizes.value;
     codec::Writer head;

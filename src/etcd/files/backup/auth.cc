@@ -87,7 +87,7 @@ AuthConversion convert_auth_request(std::uint32_t number, ByteView request, Byte
   switch (number) {
     case 1000: return command(Operation::enable);
     case 1011: return command(Operation::disable);
-    case 1012:  // Authenticate: tokens do not outlive the process that issued them
+    case 1012:  // Authenticate: nothing to import, because tokens do not outlive the process that issued them
     case 1013:  // AuthStatus, and the other reads
     case 1102:
     case 1106:

@@ -105,7 +105,8 @@ Result<std::optional<Buffer>> EtcdCommands::convert(const EtcdEntry& entry) {
   Header header;
   while (fields.next()) {
     if (fields.is_bytes(kVersion2)) {
-      return std::nullopt;  // etcd 3.4 and 3.5 use a v2 request to publish the member's name at each start
+      // Skip v2 requests. They are normal: etcd 3.4 and 3.5 log one at each start, to publish the member's name.
+      return std::nullopt;
     }
     if (fields.is_bytes(kHeader)) {
       header = read_header(fields.bytes());

@@ -41,7 +41,8 @@ class EtcdWal {
   [[nodiscard]] std::uint64_t member_id() const { return member_id_; }
   [[nodiscard]] std::uint64_t cluster_id() const { return cluster_id_; }
   /// True if the log is as `etcdutl snapshot restore` writes it: one entry of term 1 for each member, then a snapshot.
-  /// A new cluster has no such snapshot, and an election raises the term. Requires that `applied` is 0.
+  /// No other log looks like this: a bootstrapped cluster lacks the snapshot, and once etcd has run, an election has
+  /// raised the term. Requires that `applied` is 0.
   [[nodiscard]] bool is_only_restored() const;
 
   /// True if the log begins with the snapshot record written by a restore. No other snapshot has term 1.

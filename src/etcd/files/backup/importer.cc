@@ -158,7 +158,8 @@ Result<ImportStats> Importer::finish() {
   if (last_.has_value()) {
     QUORATE_TRY(pass_on_last(true));
   }
-  // Before 3.6, etcd deletes a tombstone at the compacted revision, even if it is the latest revision.
+  // The highest stored revision may be below the compacted one: before 3.6, etcd's compaction deletes a tombstone at
+  // the compacted revision, even if that is the latest revision.
   stats_.revision = std::max(stats_.revision, stats_.compact_revision);
   if (incomplete_ > stats_.compact_revision) {
     return damaged_backup("revision " + std::to_string(incomplete_) +

@@ -42,7 +42,7 @@ void Writer::write_head(Totals totals) {
     meta.u64(0);  // the root bucket's sequence
     meta.u64(kFreelist);
     meta.u64(totals.pages);
-    meta.u64(page);  // transaction
+    meta.u64(page);  // the transaction id, for which the meta page's own number is used
     QUORATE_ASSERT(meta.size() == kMetaSummedBytes, "a meta page has a fixed size", meta.size());
     meta.u64(meta_checksum(meta.view()));
     codec::Writer header;
@@ -110,7 +110,8 @@ void Writer::add_element(std::size_t level, Element element) {
   levels_[level].elements.push_back(std::move(element));
 }
 
-/// Writes the level's first elements as one page, with as many overflow pages as they need.
+/// Writes the first `count` pending elements of this B+tree level as one page, with as many overflow pages as they
+/// need.
 PageId Writer::write_page(std::size_t level, std::size_t count) {
   Level& filled = levels_[level];
   const PageId id = next_page_;

@@ -44,7 +44,7 @@ class Writer {
   [[nodiscard]] std::string take() { return std::exchange(out_, {}); }
 
  private:
-  /// One element of the page that a level is filling.
+  /// One entry of a page that is not written yet. Each level of the B+tree has one such page.
   struct Element {
     std::string key;
     std::string value;  ///< only in a leaf page

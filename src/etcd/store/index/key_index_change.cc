@@ -85,7 +85,7 @@ void KeyIndex::split_leaf(Leaf& leaf, unsigned position, ByteView key, const Pat
   const std::size_t shared = common_prefix(leaf.entries[middle - 1]->key(), first);
   std::string separator(first.substr(0, shared + 1));
   if (append) {
-    // The new leaf is empty only until the caller's insert, which finds it by the separator.
+    // The new leaf must not stay empty. The caller inserts `key` next, so the separator must route it to this leaf.
     QUORATE_ASSERT(separator <= key, "the new leaf is the key's", position);
   }
   right->next = leaf.next;

@@ -13,7 +13,8 @@
 
 namespace quorate::etcd::store {
 
-/// The versions that the last Compact command removed, for a HashKV at exactly its revision. Not persisted.
+/// Remembers the versions that the last Compact command removed, because a HashKV at exactly the compacted revision
+/// must still hash them. Not persisted.
 struct LastCompaction {
   std::int64_t before = -1;      ///< the compacted revision before that command
   bool is_known = false;         ///< false after a restart or a snapshot, or if the command removed too many versions
@@ -29,9 +30,11 @@ class Compactor {
   void restart();
   [[nodiscard]] bool is_active() const { return is_active_; }
   [[nodiscard]] bool is_in_pass() const { return !pass_key_.empty(); }
-  /// Removes at most `max_records` records, and only those that are also obsolete at `max_revision`.
+  /// Removes at most `max_records` obsolete records. Compacts up to the store's compact revision or `max_revision`,
+  /// whichever is lower.
   void step(std::size_t max_records, std::int64_t max_revision);
-  /// Between passes, every version that is obsolete at this revision has been removed.
+  /// The revision to which the current or last pass over the key index compacts. Once that pass has finished, every
+  /// version that is obsolete at this revision has been removed.
   [[nodiscard]] std::int64_t pass_revision() const { return pass_revision_; }
   [[nodiscard]] const LastCompaction& last() const { return last_; }
 

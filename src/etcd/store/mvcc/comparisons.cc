@@ -31,8 +31,8 @@ bool holds_for(const CompareRequest& request, const VersionInfo& info, std::int6
   }
 }
 
-/// The first entry from `at` on that is not in the range; null if there is none. This avoids a range check for each
-/// key.
+/// The first entry from `at` on that is not in the range; null if there is none. A loop can stop at this entry instead
+/// of checking each key against the range.
 const KeyEntry* end_of_range(const KeyIndex& index, const KeyRange& range, KeyIndex::Cursor at) {
   if (range.open) {
     return nullptr;

@@ -38,7 +38,8 @@ class Comparisons {
 
   const std::int64_t revision_;
   std::vector<bool> branches_;
-  wire::TxnFields ops_;                     ///< the rest of the branch that is searched for nested transactions
+  /// Operations of the current branch that remain to be searched for nested txns.
+  wire::TxnFields ops_;
   std::vector<wire::TxnFields> outer_ops_;  ///< the rest of the branch of each enclosing transaction
   std::uint64_t unspent_keys_ = 0;          ///< work not yet charged, in keys
   bool is_done_ = false;

@@ -3,9 +3,9 @@
 // or below the compacted revision is skipped if a compaction at the hashed revision would remove it. So the hash does
 // not depend on the compactor's progress. (An etcd quirk: such versions are included if nothing else would remain.)
 //
-// At exactly the compacted revision, etcd still returns the hash from before that compaction. The removed records no
-// longer exist here, but their checksums are kept, and checksums can be combined without the bytes. After a restart,
-// etcd treats that revision like any other, and so does this store.
+// If the hash is requested at exactly the compacted revision, etcd still returns the hash from before that compaction.
+// The removed records no longer exist here, but their checksums are kept, and checksums can be combined without the
+// bytes. After a restart, etcd treats that revision like any other, and so does this store.
 // Owned by the store, on the loop.
 
 #include <cstdint>
@@ -40,11 +40,11 @@ class HashJob {
     [[nodiscard]] bool operator>(const Found& other) const { return version.revision() > other.version.revision(); }
   };
 
-  /// A HashKV in progress, or the last finished one, whose result never changes. It first searches the index for the
-  /// versions up to `compacted`, then hashes them, and then all later revisions.
+  /// The state of the running HashKV, or the cached result of the last one. A job has three phases: it searches the
+  /// index for the versions up to `compacted`, hashes those, and then hashes all later revisions.
   struct Progress {
     std::int64_t upto = -1;
-    std::int64_t compacted = -2;        ///< versions that a compaction at this revision removes are skipped
+    std::int64_t compacted = -2;        ///< the hash omits the versions that a compaction at this revision removes
     std::int64_t store_compacted = -2;  ///< the store's compacted revision when the job began
     bool is_active = false;
     std::uint32_t hash = 0;

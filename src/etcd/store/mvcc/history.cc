@@ -101,7 +101,8 @@ HistoryPage Reads::history(Revision from, ByteView key, ByteView end, std::size_
   return page;
 }
 
-/// Prefetches the records for the next page, since the record at (main, sub) must be fetched anyway.
+/// Prefetches the records after (main, sub). Called when that record is not in memory, so the reader has to wait for
+/// the disk anyway.
 void Reads::fetch_history(std::int64_t main, std::int64_t sub, std::int64_t last) {
   constexpr std::int64_t kManyChanges = 16;  // a revision with this many changes probably has more
   Buffer ignored;

@@ -143,7 +143,8 @@ void Mvcc::add_change(NewRecord record, const Version& at, Event event) {
   ++changes_;
 }
 
-/// Saves the old lease for readers that list a lease's keys before the command finishes.
+/// Remembers the lease that the key had before the command in progress. Readers that list a lease's keys must see that
+/// old state until the command finishes.
 void Mvcc::note_lease(const KeyEntry& entry) {
   if (entry.lease() != 0 && entry.latest().main <= revision_) {
     leases_before_.emplace_back(&entry, entry.lease());

@@ -77,8 +77,8 @@ std::shared_ptr<IncrementalScan> Reads::scan_txn(Buffer bytes) {
                                    [this](Buffer range) { return scan(std::move(range)); });
 }
 
-/// A lease cursor starts from the lease's current keys, so the scan cannot start while the command in progress has
-/// uncommitted changes.
+/// Returns null, and calls `ready` later, while a partly applied command has uncommitted changes. The scan starts from
+/// the lease's current keys, so it would see those changes.
 std::shared_ptr<IncrementalScan> Reads::scan_lease(std::int64_t id, Buffer head, Callback<> ready) {
   if (mvcc_.has_changes()) {
     waiting_.push_back(ready);

@@ -38,15 +38,15 @@ class Reads {
   [[nodiscard]] env::Lookup record_at(std::int64_t main, std::int64_t sub, Event& out, Callback<> ready);
 
   [[nodiscard]] RecordReader& reader() { return view_.reader(); }
-  /// Returns the reads that are waiting for the command in progress to finish.
+  /// Removes and returns the callbacks of the reads that wait until the current command is fully applied.
   [[nodiscard]] std::vector<Callback<>> take_waiting() { return std::exchange(waiting_, {}); }
   /// True if a scan still reads a revision that the compaction would remove.
   [[nodiscard]] bool holds_compaction();
   void invalidate_scans();
 
  private:
-  /// A scan that reads nothing. It keeps `revision` and all later ones readable, and is invalidated with the other
-  /// scans.
+  /// Keeps compaction from removing `revision` and all later ones while the result exists. The result is a dummy scan,
+  /// so invalidate_scans() affects it too.
   [[nodiscard]] std::shared_ptr<IncrementalScan> pin(std::int64_t revision);
   void fetch_history(std::int64_t main, std::int64_t sub, std::int64_t last);
   [[nodiscard]] Event make_event(const RecordView& view, Revision at, const Buffer& value) const;

@@ -64,7 +64,9 @@ class RangeInCommand {
   [[nodiscard]] const std::vector<Buffer>& chunks() const { return chunks_; }
 
  private:
-  RangeCountCache count_cache_;  ///< separate from the view's cache, because the uncommitted revision may still change
+  /// This scan's own cache of key counts. It must not use the shared one, because it reads a revision that the
+  /// transaction may still change.
+  RangeCountCache count_cache_;
   std::shared_ptr<RangeScan> scan_;
   std::vector<Buffer> chunks_;
   std::uint64_t read_bytes_ = 0;
@@ -113,7 +115,7 @@ class Txn {
   Mvcc& mvcc_;
   View& view_;
   StoreStats& stats_;
-  ReadLimit read_limit_;  ///< limits how much the remaining ranges may read
+  ReadLimit read_limit_;  ///< how much the transaction's remaining Range operations may read
   const RangeScan::Source* const source_;
   wire::TxnRequest request_;
   std::optional<Comparisons> comparisons_;
@@ -123,7 +125,7 @@ class Txn {
   bool has_op_ = false;  ///< op_ holds an operation that has not finished yet
   Deletion deletion_;    ///< the deletion that op_ performs
   std::optional<RangeInCommand> large_range_;
-  std::uint64_t reply_bytes_ = 0;  ///< size of the finished ranges; a lower bound on the reply size
+  std::uint64_t reply_bytes_ = 0;  ///< size of the Range results so far; a lower bound on the reply size
   std::uint32_t ranges_ = 0;
   std::uint32_t deletes_ = 0;
   std::uint32_t ops_ = 0;  ///< number of operations, not counting nested transactions

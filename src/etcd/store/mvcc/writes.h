@@ -23,7 +23,8 @@ class Writes {
         observer_(observer),
         stats_(stats) {}
 
-  /// The caller must wrap each call of a command in the reader's begin() and finish().
+  /// The caller must call reader().begin() before each call of put() or another command, and reader().finish() after
+  /// it.
   [[nodiscard]] RecordReader& reader() { return view_.reader(); }
   [[nodiscard]] group::WorkStatus put(ApplyTask& task);
   [[nodiscard]] group::WorkStatus delete_range(ApplyTask& task, group::Work& work);

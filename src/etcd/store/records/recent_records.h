@@ -6,8 +6,8 @@
 //   1. Records are in revision order, and only whole main revisions are removed. Finding a record is O(1), because main
 //      revisions are consecutive and sub-revisions count from 0.
 //   2. A record is removed only after collect() has passed it on to be written to the engine.
-//   3. After trim(), the collected records are within the byte limit. Only a very large revision takes several calls to
-//      free.
+//   3. After trim(), the records that collect() has passed on are within the byte limit. The exception is a very large
+//      revision, which takes several trim() calls to free.
 // Owned by the store.
 
 #include <algorithm>

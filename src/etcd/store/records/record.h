@@ -89,7 +89,8 @@ class NewRecord {
   /// The user's key and value inside the record.
   [[nodiscard]] ByteView user_key() const { return all_.substr(key_offset_, key_size_); }
   [[nodiscard]] ByteView user_value() const { return all_.substr(value_offset_, value_size_); }
-  /// Returns the block as a Buffer. Afterwards only mark_last() may modify it, and only before the flags are read.
+  /// Returns a Buffer that shares the record's memory. Afterwards only mark_last() may modify the record, and only
+  /// before anyone has read its flags through that Buffer.
   [[nodiscard]] Buffer buffer() const { return Buffer::share(block_, all_); }
 
  private:
@@ -127,7 +128,7 @@ class EtcdRevisionKey {
     Revision at;
     bool tombstone = false;
   };
-  /// Returns nullopt if `key` is not such a key, or its sub-revision does not fit into a record's key.
+  /// Returns nullopt if `key` is not in etcd's format, or its sub-revision is too large for this store's record keys.
   [[nodiscard]] static std::optional<Parts> parse(ByteView key);
 
  private:

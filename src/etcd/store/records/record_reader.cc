@@ -149,7 +149,8 @@ void RecordReader::hold(Revision at, Held held) {
   }
 }
 
-/// Removes records of abandoned attempts to free memory, the oldest revisions first.
+/// If the fetched records take too much memory, drops those that were not fetched for the read attempt `newest_round`,
+/// the oldest revisions first.
 void RecordReader::drop_old(std::uint64_t newest_round) {
   for (auto held = held_.begin(); held != held_.end() && held_bytes_ > kHeldBytes;) {
     if (held->second.round == newest_round) {

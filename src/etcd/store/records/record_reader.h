@@ -35,10 +35,11 @@ class RecordReader {
   RecordReader(const RecordKeys& keys, env::RecordStore& records, const RecentRecords& recent, ValueCache& cache)
       : keys_(keys), records_(records), recent_(recent), cache_(cache) {}
 
-  /// Starts an attempt. With `keep_all`, all records that were read stay in memory until finish(), so that they can be
-  /// read again.
+  /// Starts an attempt to read a set of records; finish() ends it. With `keep_all`, all records that were read stay in
+  /// memory until finish(), so that they can be read again.
   void begin(bool keep_all = false);
-  /// Reads the record's value. On `pending` it is being fetched; continue with other records, then call finish().
+  /// Reads the value of the record at revision `at`. Returns `pending` if the record must first be fetched from the
+  /// engine. The caller may then read other records before it calls finish().
   env::Lookup::State read(Revision at, Buffer& value);
   /// True if every read of this attempt found its record.
   [[nodiscard]] bool complete() const { return missed_ == 0; }
@@ -76,13 +77,14 @@ class RecordReader {
   const RecentRecords& recent_;
   ValueCache& cache_;  ///< shared by all readers of a store
 
-  /// The attempts that are waiting for records, by number. Includes the current attempt once it has missed a record.
+  /// The read attempts (begin() to finish()) that wait for records from the engine, by attempt number. The current
+  /// attempt is added as soon as one of its records is not in memory.
   std::map<std::uint64_t, Round> rounds_;
   std::uint64_t round_ = 0;  ///< number of the current attempt
   std::map<Revision, Held> held_;
   std::size_t held_bytes_ = 0;
   Callback<> ahead_;            ///< the callback of the read_ahead() in flight, if any
-  std::vector<Revision> used_;  ///< held records that the current attempt has read
+  std::vector<Revision> used_;  ///< the held records that were read since begin()
   std::size_t missed_ = 0;
   bool keep_all_ = false;
 };

@@ -16,7 +16,7 @@ namespace {
 /// The field of etcdserverpb.Member that carries the running version. Its number is far above any that etcd is likely
 /// to add.
 constexpr std::uint32_t kVersionOfMember = 1000;
-// The number of the version record's added field for `next_version_marks`.
+// The field number under which VersionRecord::next_version_marks is encoded (codec/added_fields.h).
 constexpr std::uint64_t kNextVersionMarks = 63;
 
 }  // namespace

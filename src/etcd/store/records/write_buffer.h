@@ -1,9 +1,10 @@
 #pragma once
-// The changes of applied commands that the engine does not have yet, in log order.
+// Buffers, in log order, the changes that applied commands have made, until they are written to the storage engine.
 //
 // Invariants:
 //   1. A change is written to the engine only when its entry is durable.
-//   2. Each collected batch ends with the meta record. All other records are complete up to its applied index.
+//   2. Each batch from collect() ends with the meta record, which holds an applied index. The engine then has all
+//      changes up to that index.
 // Owned by the store.
 
 #include <cstdint>
@@ -20,7 +21,8 @@ class WriteBuffer {
  public:
   WriteBuffer(GroupId group, std::size_t recent_bytes)
       : keys_({group, group::kFirstGeneration}), recent_(2, recent_bytes) {}
-  /// Clears the buffer. `state` is the engine's state in `space`. For `index_head`, see encode_meta().
+  /// Clears the buffer and switches to the records of `space`. `state` and `index_head` (see encode_meta()) are the
+  /// contents of the meta record that the engine has there.
   void restart(group::RecordSpace space, const Meta& state, Buffer index_head);
 
   [[nodiscard]] const RecordKeys& keys() const { return keys_; }
@@ -36,8 +38,8 @@ class WriteBuffer {
     ops_.push_back({index, {Op::Kind::put, std::move(key), std::move(value)}});
   }
   void erase(LogIndex index, Buffer key) { ops_.push_back({index, {Op::Kind::erase, std::move(key), {}}}); }
-  /// Sets the head of the saved index. It is written to the meta record once the entry at `index` and all earlier
-  /// changes are collected.
+  /// Sets the encoded IndexHead, which identifies the file with the saved key index. It is written to the meta record
+  /// once collect() has taken the log entry at `index` and all earlier changes.
   void set_index_head(LogIndex index, Buffer head) { put(index, {}, std::move(head)); }
   /// The saved index's head, as it was written in the last batch for the engine.
   [[nodiscard]] const Buffer& written_index_head() const { return index_head_; }
@@ -52,7 +54,7 @@ class WriteBuffer {
   using Op = env::RecordBatch::Op;
   struct IndexedOp {
     LogIndex index;
-    Op op;  ///< if the key is empty, the value is the head of a saved index
+    Op op;  ///< an empty key marks an op from set_index_head(), whose value goes into the meta record
   };
 
   /// Adds the changes of collected entries, and the meta record. Returns the number of changes.

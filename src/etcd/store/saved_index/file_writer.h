@@ -19,13 +19,14 @@ namespace quorate::etcd::store {
 
 class IndexFileWriter {
  public:
-  /// Starts creating the file `name`. `head` must describe an empty file. Each page has at most `page_rows` rows.
+  /// Starts creating the file `name`. `head` is the file's initial metadata, and must not count any rows or bytes yet.
+  /// Each page has at most `page_rows` rows.
   IndexFileWriter(const KeyIndex& index, env::FileSystem& files, std::string name, IndexHead head,
                   std::size_t page_rows);
   IndexFileWriter(const IndexFileWriter&) = delete;
   IndexFileWriter& operator=(const IndexFileWriter&) = delete;
 
-  /// Stops reading the index. No head will be produced.
+  /// Cancels the save: the index is no longer read, and head() will return nullopt.
   void abandon() { head_.reset(); }
   [[nodiscard]] bool is_done() const { return is_done_; }
   /// After is_done(), the head of the durable file, or nullopt if the save failed.

@@ -22,7 +22,7 @@ namespace quorate::etcd::store {
 
 struct IndexHead {
   std::int64_t revision = 0;  ///< the pages contain the versions up to this revision
-  std::int64_t removed = 0;   ///< all records that a compaction at this revision removes are erased from the engine
+  std::int64_t removed = 0;   ///< compaction has finished erasing records from the engine up to this revision
   std::uint64_t rows = 0;
   std::uint64_t size_bytes = 0;  ///< file size
   std::uint32_t checksum = 0;    ///< checksum of the last page
@@ -39,7 +39,7 @@ using IndexPageSize = std::uint32_t;
 
 [[nodiscard]] std::string index_file_name(GroupId group, std::uint8_t file);
 
-/// Encodes the head for the meta record. Returns an empty buffer if there is no head.
+/// Encodes the description of the saved index file, for the store's meta record. Returns an empty buffer for nullopt.
 [[nodiscard]] Buffer encode_index_head(const std::optional<IndexHead>& head);
 /// Returns nullopt if `value` is empty or has an unknown format.
 [[nodiscard]] std::optional<IndexHead> decode_index_head(ByteView value);

@@ -58,7 +58,8 @@ void IndexSaver::remove_file(std::uint8_t file) {
   static_cast<void>(options_.files->remove(name));
 }
 
-/// Records the compactor's progress in the head. The head still refers to the same file, so no flush is needed.
+/// Records in the IndexHead, which describes the saved index, how far the compactor has removed records. The IndexHead
+/// still refers to the same index file, so no flush is needed.
 void IndexSaver::on_removed(std::int64_t revision, LogIndex index) {
   if (saved_ && revision > saved_->removed) {
     saved_->removed = revision;
@@ -70,7 +71,8 @@ void IndexSaver::on_removed(std::int64_t revision, LogIndex index) {
   }
 }
 
-/// Sets the head for the meta record. If `head` is nullopt, both index files are removed too.
+/// Stores `head`, which identifies the saved index, in the store's meta record. nullopt means that there is no saved
+/// index, so both index files are removed too.
 void IndexSaver::set_head(const std::optional<IndexHead>& head, LogIndex index) {
   write_buffer_.set_index_head(index, encode_index_head(head));
   if (!head) {
@@ -82,8 +84,9 @@ void IndexSaver::set_head(const std::optional<IndexHead>& head, LogIndex index) 
   stats_.saved_index_revision = head ? head->revision : 0;
 }
 
-/// Changes for a log entry that is not collected yet stay in the write buffer. The runtime later collects and flushes
-/// them together with that entry.
+/// Writes the buffered changes to the engine, and starts a flush once a new index head is written. Changes that belong
+/// to a log entry that is not collected yet stay in the write buffer. The runtime later writes and flushes them
+/// together with that entry.
 void IndexSaver::write() {
   if (saved_ || !is_small() || is_head_new_) {
     write_buffer_.write_late_changes(records_);

@@ -1,9 +1,9 @@
 #pragma once
-// Decides when a large store saves its key index, and which file the meta record refers to
-// (docs/internals/decisions/saved-index.md).
+// Decides when a large store saves its key index to a file (docs/internals/decisions/saved-index.md). The store's meta
+// record contains the "head" (IndexHead), which identifies the current index file.
 //
 // Invariants:
-//   1. The owner must not let a compaction remove a version while is_saving().
+//   1. The store must not let a compaction remove a version while is_saving().
 //   2. A new head is set only once its file is durable. It passes through the write buffer, so it stays ordered with
 //      the erasures of compaction.
 //   3. A save begins only after the engine has flushed the last head. So it never replaces a file that recovery needs.
@@ -29,7 +29,8 @@ class IndexSaver {
   /// True if the index should be saved, because a restart would otherwise have to read too many records.
   [[nodiscard]] bool is_due() const;
   [[nodiscard]] bool is_saving() const { return writer_.has_value(); }
-  /// A compaction must not remove versions above this revision, or the next start would have to read everything.
+  /// The revision of the saved index. A compaction must not remove versions above it, or the next start could not use
+  /// that index and would have to read all records.
   [[nodiscard]] std::int64_t removable_revision() const { return saved_ ? saved_->revision : INT64_MAX; }
 
   /// Begins a save, unless the previous head is not durable yet. If the store is below `min_bytes`, it removes the
@@ -59,7 +60,7 @@ class IndexSaver {
 
   std::optional<IndexHead> saved_;
   std::optional<IndexFileWriter> writer_;  ///< the save in progress
-  /// Mvcc::added_bytes() when the last save began. If unset, a large store saves immediately.
+  /// Mvcc::added_bytes() when the last save began. If unset, the index is saved immediately if the store is large.
   std::optional<std::uint64_t> added_bytes_at_save_;
   bool is_head_new_ = false;  ///< the head has changed, and no flush has started since
   int running_flushes_ = 0;

@@ -24,8 +24,9 @@ constexpr std::size_t kSmallStreamMessage = 4U << 10;
 bool Http2Session::has_room() const { return queued_total_ + output_.unsent_bytes() <= limits_.max_unsent_bytes; }
 
 // Many small queues can add up to a lot of memory, so max_unsent_bytes applies to the whole connection. But a call with
-// an empty queue may send above the limit, because its client may read that response first. Long-lived streams, such as
-// watches, may do so only up to twice the limit, because a connection can have thousands of them.
+// an empty queue may send above the limit, because the client may be waiting for that response before it reads the
+// others. Long-lived streams, such as watches, may do so only up to twice the limit, because a connection can have
+// thousands of them.
 bool Http2Session::has_room_for(const ServerCall& call) const {
   const bool lasts = call.method_->server_streams && !call.is_counted_;
   const bool may_pass = !lasts || queued_total_ + output_.unsent_bytes() <= 2 * limits_.max_unsent_bytes;
@@ -66,7 +67,7 @@ void Http2Session::resume_producers() {
     auto& waiting = !await_room_.empty() && has_room() ? await_room_ : await_output_;
     const auto first = waiting.begin();
     ServerCall& call = *call_of(first->second);
-    // The call has queued more data since, or the connection is full now.
+    // The call must wait again if it has queued more data while waiting, or if the connection has filled up.
     if (unsent_bytes_of(call) > kResumeBelowBytes) {
       waiting.erase(first);
       await_connection(call);
@@ -109,8 +110,8 @@ void Http2Session::consume(ServerCall& call, std::size_t size) {
   nghttp2_session_consume_connection(session_, size - lent);
 }
 
-// Running calls may need the connection's flow-control window for the rest of their messages. So the bytes of a waiting
-// call count only against the window of its own stream.
+// Returns to the connection's flow-control window the bytes buffered for a call that is waiting to begin, because the
+// running calls may need that window to receive their messages. The bytes still count against the call's stream window.
 void Http2Session::lend_window(ServerCall& call) {
   const std::size_t more = call.held_.size() - call.lent_bytes_;
   call.lent_bytes_ += more;

@@ -93,7 +93,7 @@ void Http2Session::message_queued(ServerCall& call) {
   if (call.method_->server_streams) {
     part_queued(call);
   } else {
-    call.progressed_ = now_;  // finish() sends the message
+    call.progressed_ = now_;  // a unary call's message is not sent until finish()
   }
 }
 

@@ -41,7 +41,7 @@ Http2Session::Http2Session(const ServerLimits& limits, Handler& handler, HttpHan
 }
 
 Http2Session::~Http2Session() {
-  is_broken_ = true;  // handlers that end their calls now have no effect
+  is_broken_ = true;  // so that nothing is sent if a handler ends its call during the removals below
   while (!calls_.empty()) {
     remove_call(*calls_.back());
   }
@@ -100,7 +100,8 @@ bool Http2Session::flush() {
   is_calling_ = false;
   resume_producers();
   if (can_continue() && decompression_budget_ < kDecompressionBudget) {
-    output_.request_later_flush();  // another flush in this loop iteration would renew the decompression budget
+    // Each flush gets a new decompression budget. Wait for the next loop iteration, so that other connections can run.
+    output_.request_later_flush();
   } else if (can_continue()) {
     request_flush();
   }

@@ -105,7 +105,8 @@ class Http2Session {
   [[nodiscard]] std::size_t unsent_bytes_of(const ServerCall& call) const;
   /// Marks the call as congested. It gets on_writable() once the client has read most of its responses.
   void note_congestion(const ServerCall& call);
-  /// Adds a congested call to await_output_ or await_room_, if its own queue is short.
+  /// Once a congested call has little output queued itself, it waits only for the connection to drain. This function
+  /// then adds it to await_output_ or await_room_.
   void await_connection(const ServerCall& call);
   void forget_congestion(ServerCall& call);
   [[nodiscard]] bool can_resume_producers() const;
@@ -177,9 +178,9 @@ class Http2Session {
   std::set<std::int32_t> compressed_;  ///< streams that wait for decompression
   std::set<std::int32_t> resumed_;     ///< streams whose buffered messages the next flush delivers
   std::set<std::int32_t> waiting_;     ///< streams whose calls are waiting to begin
-  // Streams with a congested producer, ordered by ServerCall::congestion_. A call with a long queue is in neither map
-  // until send_data() has shortened it, so resumable calls are found without a search. Streams in await_output_ wait
-  // for the socket to drain.
+  // These two maps hold the streams whose producer has paused because of unsent output, keyed by
+  // ServerCall::congestion_. A stream is added only after send_data() has shortened its own queue, so the calls that
+  // can resume are found without a search. Streams in await_output_ wait for the socket to drain.
   std::map<std::uint64_t, std::int32_t> await_output_;
   std::map<std::uint64_t, std::int32_t> await_room_;  ///< congested streams that also wait until has_room() is true
   std::uint64_t last_congestion_ = 0;

@@ -103,7 +103,7 @@ class WebSocket final : public HttpResponder, private HttpProducer {
   std::optional<Instant> incomplete_since_;
   bool has_given_message_ = false;
   bool drops_messages_ = false;
-  bool is_in_line_ = false;  ///< a line has been sent in part; its rest goes in continuation frames
+  bool is_in_line_ = false;  ///< a response line is partly sent; the rest follows in continuation frames
   bool is_closed_ = false;
 };
 

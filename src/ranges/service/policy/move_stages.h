@@ -19,8 +19,8 @@ struct MoveFacts {
   consensus::CoreStatus status{};
   /// The other members that are connected and have caught up, ascending.
   std::vector<NodeId> ready{};
-  /// True once the range table lists the current membership. Until then, a node that was added back to the range may
-  /// still remove its replica.
+  /// True once the range table lists the current membership. Until then, a node that left the range and was added again
+  /// may act on the outdated table and delete its replica.
   bool is_reported = false;
 };
 

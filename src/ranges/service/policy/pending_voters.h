@@ -20,7 +20,8 @@ class PendingVoters {
   /// `inherited`: the pending voters that the previous leader reported.
   explicit PendingVoters(std::span<const NodeId> inherited) : pending_(inherited.begin(), inherited.end()) {}
 
-  /// Returns the voters that need another check: they are pending, or may become pending after `timeout`.
+  /// Recomputes voters(). Returns all voters that lag or are being repaired, even if they have not lagged for `timeout`
+  /// yet. The caller must check these again later.
   [[nodiscard]] std::vector<NodeId> update(Instant now, Duration timeout, const consensus::CoreStatus& status,
                                            std::span<const consensus::MemberProgress> progress) {
     if (recent_.is_none() || now >= recent_since_ + timeout) {
@@ -45,7 +46,7 @@ class PendingVoters {
 
  private:
   std::vector<NodeId> pending_;
-  LogIndex overdue_;  ///< a voter that lacks this entry lags by at least the whole timeout
+  LogIndex overdue_;  ///< the leader has had this entry for at least update()'s `timeout`
   LogIndex recent_;   ///< the leader's last index at `recent_since_`
   Instant recent_since_;
 };

@@ -3,7 +3,7 @@
 //
 // A put does not know whether it replaces a value, so a range has only an estimate of its size. The exact size needs a
 // scan (range_scanner.h), and scans must be rare.
-// A value, one for each range that this node leads.
+// A value type, with one instance for each range that this node leads.
 
 #include <cstdint>
 
@@ -15,15 +15,15 @@ namespace quorate::ranges {
 
 class SplitBySize {
  public:
-  /// `write_pause`: a range that has changed a little is scanned when it has had no write for this long.
+  /// `write_pause`: after only small changes, the range is scanned once no write has arrived for this long.
   SplitBySize(std::uint64_t max_bytes, Duration write_pause) : max_bytes_(max_bytes), write_pause_(write_pause) {}
 
   /// True if the range is probably too large, and must be scanned at once.
   [[nodiscard]] static bool has_outgrown(const RangeState& state, std::uint64_t max_bytes) {
     return state.size_bytes > max_bytes && state.changed_bytes > max_bytes / 8;
   }
-  /// The time of the next scan; Instant::max() if none is needed. Before `not_before`, only growth or a pause of the
-  /// writes causes a scan.
+  /// The time of the next scan; Instant::max() if none is needed. A scan is due before `not_before` only if the range
+  /// has outgrown its size limit, or if writes to it have paused.
   [[nodiscard]] Instant next_scan(const RangeState& state, Instant now, Instant not_before);
   /// The size that the parts of a split should have.
   [[nodiscard]] std::uint64_t part_bytes() const { return max_bytes_ / 2; }

@@ -35,8 +35,8 @@ struct Copy {
   friend bool operator==(const Copy&, const Copy&) = default;
 };
 
-/// Covers the keys from `start` to `end` with the newest copies, sorted and trimmed to fit. An empty `end` means no
-/// end.
+/// Selects the newest of `copies` for each key from `start` to `end`. The result is sorted, and each copy is trimmed to
+/// the keys for which it was selected. An empty `end` means unbounded.
 [[nodiscard]] std::vector<Copy> newest_copies(std::span<const Copy> copies, ByteView start, ByteView end);
 
 /// Layout: docs/internals/formats/ranges.md.

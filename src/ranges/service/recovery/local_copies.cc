@@ -13,7 +13,7 @@ namespace {
 
 constexpr int kReplacementChecksPerElectionTimeout = 10;
 
-/// False while the replica may still create a child, or report a range to the range table.
+/// False while the replica may still apply a split, or has a descriptor that the range table does not know yet.
 bool is_fully_applied(const LocalRange& range, const RangeTable& range_table) {
   const bool waits_for_repair = range.replica->status().loss.kind != consensus::Loss::Kind::none;
   return range.state_machine.is_collected() &&
@@ -87,7 +87,8 @@ std::optional<std::vector<Copy>> LocalCopies::collect(ByteView start, ByteView e
     if (range.state().is_uninitialized() || (!end.empty() && own.start >= end)) {
       continue;
     }
-    // A replica on the left may have a merge in its log. If it has a leader, it will apply the merge normally.
+    // A range that ends before `start` still matters if an unapplied merge in its log extends it into the interval.
+    // Skip it if its log is fully applied, or if it has a leader and so will apply the merge normally.
     const bool is_left = !own.end.empty() && own.end <= start;
     if (is_left && (events_.has_leader(id) || range.replica->status().last <= range.state_machine.applied())) {
       continue;
@@ -249,7 +250,7 @@ void LocalCopies::on_page(std::uint64_t, Result<env::RecordPage> page) {
   timer_.arm_no_later_than(context_.now());
 }
 
-/// Discards the partly copied replacement. The next call of inherit() starts over.
+/// Discards the keys copied so far for the range that replaces a lost one. The next call of inherit() starts over.
 void LocalCopies::drop_replacement() {
   replacement_.reset();
   env::RecordBatch batch;

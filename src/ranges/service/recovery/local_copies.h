@@ -1,13 +1,14 @@
 #pragma once
-// The local copies of keys that have lost their majority. It lists them, and fills a replacement range with the newest
-// ones.
+// For unsafe recovery: finds the data that this node's replicas still have of ranges that lost their majority. It lists
+// these copies, and fills a replacement range with the newest ones.
 //
 // Invariants:
 //   1. It only reads replicas. So a replacement can start over after a crash, and several replacements can use one
 //      replica.
 //   2. A replacement's pairs are copied to a scratch space. One batch then moves them to the replacement, and writes
 //      its initial state.
-//   3. A replica is needed while any of its keys are in a range without a leader, or with a single voter elsewhere.
+//   3. An old replica is kept while any of its keys belong to a range that has no leader, or whose only voter is
+//      another node.
 // Callers poll until there is a result. Owned by LocalRanges, on the loop.
 
 #include <cstdint>
@@ -29,12 +30,15 @@ class LocalCopies {
 
   /// Removes the data that an earlier incarnation left in the scratch space.
   [[nodiscard]] Status open();
-  /// All copies held by replicas that have keys in this interval. Unset if they are not known yet.
+  /// Finds this node's replicas that have keys in [start, end), and returns all of their copies, even those outside
+  /// that interval. Returns nullopt if the copies are not known yet.
   [[nodiscard]] std::optional<std::vector<Copy>> list(ByteView start, ByteView end);
-  /// Copies the local keys of `replacement` in the background. Returns true once it has added the records that create
-  /// the range to `batch`, which the caller must then write at once.
+  /// Creates the range `replacement` from this node's copies of its keys. The keys are copied in the background.
+  /// Returns true once the records that create the range have been added to `batch`, which the caller must then write
+  /// at once.
   [[nodiscard]] bool inherit(const Descriptor& replacement, env::RecordBatch& batch);
-  /// True if a recovery may need this replica, which is not a member of any current range.
+  /// True if an unsafe recovery may still need the data of `range`, a local replica that no longer belongs to any
+  /// current range.
   [[nodiscard]] bool is_needed(const LocalRange& range) const;
 
  private:

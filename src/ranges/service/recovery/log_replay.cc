@@ -16,7 +16,8 @@ Copy applied_copy_of(const LocalRange& range) {
   const consensus::CoreStatus status = range.replica->status();
   EntryId last = group::LogReader::of(*range.replica).last_entry();
   if (range.waits_for_replacement && !range.leader.is_none()) {
-    // Ignore the log's tail: it keeps growing, but no longer covers the replacement's keys.
+    // Applying is paused at a split that gives away the keys to be recovered. The log keeps growing under its leader,
+    // but the unapplied entries do not change those keys, so ignore them.
     last.index = range.state_machine.applied();
   }
   return {.start = range.descriptor().start,

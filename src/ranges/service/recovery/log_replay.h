@@ -13,7 +13,7 @@
 
 namespace quorate::ranges {
 
-/// The replica's copy as of its applied index.
+/// Describes the interval of keys that the replica has at its applied index.
 [[nodiscard]] Copy applied_copy_of(const LocalRange& range);
 
 class LogReplay final : private RangeObserver {
@@ -35,7 +35,8 @@ class LogReplay final : private RangeObserver {
 
   [[nodiscard]] const Copy& base() const { return base_; }
   [[nodiscard]] const RangeStateMachine& state_machine() const { return state_machine_; }
-  /// All keys that the replica has had since `base`. Later copies of a key have a greater Copy::until.
+  /// The key intervals that the replica has held at any point since base(). If a key is in several of them, the more
+  /// recent one has the greater Copy::until.
   [[nodiscard]] std::vector<Copy> copies() const;
 
  private:
@@ -49,8 +50,8 @@ class LogReplay final : private RangeObserver {
   const Copy base_;
   LogIndex until_;
   RangeStateMachine state_machine_;
-  std::vector<Copy> held_;        ///< the state machine's current keys, ascending
-  std::vector<Copy> given_away_;  ///< keys split off during the replay
+  std::vector<Copy> held_;        ///< the key intervals that the state machine currently has, ascending
+  std::vector<Copy> given_away_;  ///< key intervals split off during the replay
 };
 
 }  // namespace quorate::ranges

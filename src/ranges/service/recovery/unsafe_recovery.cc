@@ -8,26 +8,28 @@ namespace quorate::ranges {
 namespace {
 
 constexpr int kQueriesPerElectionTimeout = 10;
-/// How long to wait for a range that may still elect a leader, or for an unreported child. A follower reports a child
-/// after two election timeouts, once it is flushed.
+/// How long, in election timeouts, recovery waits for a range to elect a leader, or for the child of a split to be
+/// reported to the range table. A follower reports such a child after two election timeouts, once the child is flushed
+/// to disk.
 constexpr int kElectionTimeoutsOfAWatch = 10;
 
 std::string subject_text(const Descriptor& subject) {
   return subject.id.is_none() ? "a range that was never reported" : "range " + std::to_string(subject.id.value());
 }
 
-/// True if `range` may have no majority without the members for which `is_out` holds.
+/// True if `range` may lose its majority when all members for which `is_out` holds are unavailable.
 bool lacks_majority(const Descriptor& range, const auto& is_out) {
   const auto voters = static_cast<std::size_t>(std::ranges::count_if(range.voters, is_out));
   const auto learners = static_cast<std::size_t>(std::ranges::count_if(range.learners, is_out));
-  // A joint membership needs a majority of each of its two sets, and each has one voter less than both together.
-  // It takes effect before it is committed, so the range table may still list its new voters as learners.
+  // During a membership change, a joint configuration needs a majority of the old voters and of the new voters. Each of
+  // these sets has one voter less than their union, hence the + 1. Learners are counted too: a joint configuration
+  // takes effect before it is committed, so the range table may still list its new voters as learners.
   return 2 * voters >= range.voters.size() ||
          (!range.is_steady() && 2 * (voters + learners) + 1 >= range.voters.size() + range.learners.size());
 }
 
-/// Returns `range` extended by the merges that are only in its replicas' logs. The source ranges of these merges are
-/// sealed, so they no longer serve requests.
+/// Returns `range`, extended over the neighbours that it absorbs in merges that only its replicas' logs record so far.
+/// These neighbours are already sealed for the merge, so they no longer serve requests.
 Descriptor with_logged_merges(Descriptor range, const std::vector<Copy>& copies) {
   for (const Copy& copy : copies) {
     if (copy.range == range.id && copy.version > range.version) {
@@ -38,7 +40,7 @@ Descriptor with_logged_merges(Descriptor range, const std::vector<Copy>& copies)
   return range;
 }
 
-/// One replacement for each run of copies on the same node, except the first run.
+/// Consecutive copies on the same node form one replacement range. Returns all such ranges except the first.
 std::vector<Replacement> further_replacements(const std::vector<Copy>& copies) {
   std::vector<Replacement> replacements;
   for (std::size_t i = 1; i < copies.size(); ++i) {
@@ -141,7 +143,8 @@ UnsafeRecovery::End UnsafeRecovery::advance(Table::Call& running) {
   return std::nullopt;
 }
 
-/// The start key of the next range table entry that `range` has not absorbed.
+/// The key at which the next range in the range table begins; empty if there is none. Skips the outdated entries of
+/// ranges that were merged into `range`.
 std::string UnsafeRecovery::end_of(const Descriptor& range) const {
   const auto& entries = range_table_.table().ranges;
   auto next = entries.upper_bound(range.start);
@@ -151,7 +154,8 @@ std::string UnsafeRecovery::end_of(const Descriptor& range) const {
   return next == entries.end() ? std::string() : next->first;
 }
 
-/// Keys without a copy go to the node of a neighbouring copy, so that they need no separate range.
+/// Picks the newest copy of each key. If no node has a copy of some interval, it is assigned to the node that has a
+/// neighbouring interval, so that it needs no separate range.
 RecoveryPlan UnsafeRecovery::plan_of(const Descriptor& subject, const std::vector<Copy>& copies) const {
   RecoveryPlan plan{.range = subject.id, .copies = newest_copies(copies, subject.start, end_of(subject))};
   const auto first = std::ranges::find_if(plan.copies, [](const Copy& copy) { return !copy.range.is_none(); });
@@ -230,9 +234,10 @@ void UnsafeRecovery::on_copies(NodeId from, CopiesResponse reported) {
 
 // ---- the change ---------------------------------------------------------------------------------------------
 
-/// True once the left neighbour can no longer absorb `range`. Its log may contain the last page of a merge, and if that
-/// entry were committed after the recovery, two ranges would own the same keys. A leader soon commits or drops such an
-/// entry, and a range without a majority cannot export new pages.
+/// True once the left neighbour can no longer absorb `range`. The neighbour's log may contain an uncommitted entry that
+/// completes a merge. If it were committed after the recovery, two ranges would own the same keys. Waiting is enough:
+/// the neighbour's leader soon commits or drops such an entry, and no new one can appear, because `range` has no
+/// majority and so cannot export its keys.
 bool UnsafeRecovery::is_left_settled(Running& running, const Descriptor& range) const {
   const auto& entries = range_table_.table().ranges;
   const auto own = entries.find(range.start);

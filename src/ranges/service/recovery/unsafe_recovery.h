@@ -26,7 +26,7 @@ class UnsafeRecovery {
   void on_copies(NodeId from, CopiesResponse reported);
 
  private:
-  /// A query that collects each node's copies of the keys of `subject`.
+  /// A query that asks every node which parts of the key interval of `subject` it still has data for (see Copy).
   struct CopiesQuery {
     Descriptor subject{};  ///< for a gap in the range table, only the start key is set
     std::uint64_t number = 0;

@@ -73,7 +73,8 @@ Channel::OnResponse Channel::with_timestamp(OnTimestamp then) {
 }
 
 void Channel::timestamp(OnTimestamp then) {
-  // Large batches use up their millisecond, so the timestamps run ahead of the clock.
+  // Occasionally request a large batch. It can exhaust the logical counter of a millisecond, which tests timestamps
+  // that run ahead of the clock.
   const auto count = static_cast<std::uint32_t>(random_.between(1, random_.chance(1, 10) ? kMaxTimestamps : 2));
   Call call{.server = timestamp_server(), .text = "timestamps", .then = with_timestamp(std::move(then))};
   call.send = [=, this](Transactions& to, Instant deadline, std::uint64_t number) {

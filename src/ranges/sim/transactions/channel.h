@@ -34,8 +34,8 @@ class Channel {
   void after(Duration delay, Action action);
 
   // ---- the calls of Transactions.
-  /// Sends to the route's leader if it is running and the request is not routed. A lost response is reported as
-  /// ReplyCode::unknown.
+  /// Sends the request to the route's leader, or to any server if that leader is unknown or down. With `is_routed`, it
+  /// always goes to any server, which forwards it (KeySpace::route()). A lost response gives ReplyCode::unknown.
   void submit(const Route& route, mvcc::Operation operation, bool is_routed, OnReply then);
   /// A timestamp request usually goes to the range table's leader. The other calls go to any server.
   void timestamp(OnTimestamp then);
@@ -87,8 +87,8 @@ class Channel {
   sim::Random& random_;
   TransactionChecker& checker_;
   HistoryRecorder& recorder_;
-  /// The percentage of timestamp calls that go to a random server. Without such calls, the other servers do not see the
-  /// latest timestamps.
+  /// The percentage of timestamp calls that go to a random server instead of the range table's leader. It is 0 in most
+  /// runs, to test servers that never see the latest timestamps.
   const std::uint64_t percent_forwarded_ = random_.chance(2, 3) ? 0 : 50;
   std::map<std::uint64_t, Action> actions_;
   std::map<std::uint64_t, Call> calls_;

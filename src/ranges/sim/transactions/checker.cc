@@ -50,8 +50,9 @@ std::string TransactionChecker::on_read(const Before& before, const mvcc::Snapsh
       return {};
     }
   } else {
-    // A read of the latest version may return any version since the request arrived. It may also miss a commit in
-    // `resolved`, because the reader has seen that transaction alive after starting the read.
+    // A read of the latest version may return any version that was current at some time since the request arrived. It
+    // may also miss the commit of a transaction in `snapshot.resolved`, because that transaction was still running
+    // after the client began the read.
     for (const Version& version : std::views::reverse(key.versions)) {
       if (fits(version)) {
         return {};

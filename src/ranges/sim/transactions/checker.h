@@ -32,7 +32,7 @@ struct Write {
   mvcc::Mutation::Kind kind = mvcc::Mutation::Kind::put;
   std::string key{};
   std::string value{};
-  Timestamp read_ts = 0;  ///< the transaction's start, or the timestamp of its pessimistic lock
+  Timestamp read_ts = 0;  ///< the transaction's start timestamp, or that of its pessimistic lock on this key
 };
 
 /// A read's result for one key.

@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::ptrdiff_t kMaxSessions = 18;  // not counting stalled sessions
 constexpr int kBurstsPerElectionTimeout = 4;
-constexpr int kElectionTimeoutsForASession = 14;  // longer than a stall
+constexpr int kElectionTimeoutsForASession = 14;  // a session's maximum duration; outlasts a simulated client stall
 
 /// Returns a key that still has a lock or a garbage record in this replica; empty if there is none.
 std::string key_with_leftovers(const RangeStateMachine& state_machine, const TransactionChecker& checker) {
@@ -119,7 +119,7 @@ std::string TransactionClients::clean_up() {
   if (side_.cluster.transaction_options().retention != Duration() || has_raised_safe_point_) {
     return leftovers();
   }
-  // Only this backup removes the locks of crashed clients, when they expire.
+  // Run a backup: it reads every key, and so resolves the expired locks of crashed clients. Nothing else does here.
   if (!has_backup()) {
     continue_backup();
     return "a backup";

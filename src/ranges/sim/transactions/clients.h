@@ -23,8 +23,8 @@ class TransactionClients final : public Workload {
   void start(Duration time) override;
   void on_process_ended(const Server& server) override { side_.channel.on_process_ended(server); }
   [[nodiscard]] std::string any_open_request() const override;
-  /// Releases the service safe points. If the retention is off, also takes a backup and raises the safe point. In the
-  /// end, no locks and no old versions may be left.
+  /// Releases the service safe points. If the safe point does not advance automatically (retention 0), also takes a
+  /// backup and raises the safe point. In the end, no locks and no old versions may be left.
   [[nodiscard]] std::string clean_up() override;
   void begin_backup() override { backup_ = nullptr; }
   void continue_backup() override;

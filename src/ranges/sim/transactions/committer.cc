@@ -71,7 +71,8 @@ void Committer::on_prewritten(const Keys& batch, const mvcc::Reply& reply, const
   if (is_conflict) {
     cluster.trace({"sim.write_conflict"});
   }
-  // Clients show these errors to the application, even if an earlier attempt got no response.
+  // Real clients report a write conflict or an existing key to the application as a definite failure, even if an
+  // earlier attempt got no response.
   const bool is_final = is_conflict || std::holds_alternative<mvcc::AlreadyExists>(reply.errors.front());
   give_up(!has_tried_one_phase_ || !session_.is_in_doubt() || (is_final && batch.size() == keys_.size()));
 }

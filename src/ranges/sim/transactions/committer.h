@@ -1,9 +1,9 @@
 #pragma once
-// The commit of a client's transaction, modeled on client-go's twoPhaseCommitter: the prewrites of all ranges at once,
-// then the primary, then the other keys. If one range has all keys, it may request a one-phase commit.
+// Commits a simulated client's transaction, like client-go's twoPhaseCommitter: it prewrites in all ranges at once,
+// then commits the primary key, then the other keys. If all keys are in one range, it may request a one-phase commit.
 //
 // It reports a failure to the checker only if a real application could be sure that the transaction did not commit.
-// Owned by its session, which it ends.
+// Owned by the client's session, and ends that session when it is done.
 
 #include <vector>
 

@@ -28,7 +28,8 @@ const Keys& transaction_keys() {
     for (std::uint64_t number = 1; number < kKeys; number += 5) {
       keys.push_back(key_of(number));
       if (number % 2 == 0) {
-        keys.push_back(key_of(number) + "-long");  // fills an encoding group, and has another key as its prefix
+        // An edge case for the key encoding: this key fills a whole 8-byte group, and has another key as its prefix.
+        keys.push_back(key_of(number) + "-long");
       }
     }
     return keys;
@@ -92,7 +93,8 @@ void HistoryRecorder::take_outcomes(const Before& before, const mvcc::Operation&
                    },
                    [&](const mvcc::ResolveLock& one) {
                      for (const mvcc::Outcome& outcome : one.outcomes) {
-                       // Below the safe point the outcome may be wrong, but harmless: no lock is left to resolve.
+                       // Ignore transactions below the safe point. Their reported outcome may be wrong, which is
+                       // harmless because they have no locks left.
                        if (outcome.start_ts >= checker_.now().safe_point) {
                          ends(outcome.start_ts, outcome.commit_ts);
                        }
@@ -126,7 +128,7 @@ void HistoryRecorder::take_errors(const Before& before, const mvcc::Operation& o
 
 void HistoryRecorder::on_completed(const Before& before, const Descriptor& range, const mvcc::Operation& operation,
                                    const Reply& reply) {
-  // A read in the future may be refused. If it is served, later commits may change its result.
+  // A read at a timestamp that was not issued yet may be refused. If it is served, later commits may change its result.
   const auto* check = std::get_if<mvcc::CheckTxnStatus>(&operation);
   const Timestamp read_ts = check != nullptr ? check->caller_start_ts : read_ts_of(operation);
   const bool is_in_future = read_ts > before.floor && read_ts != mvcc::kLatest;

@@ -46,7 +46,8 @@ class HistoryRecorder {
 
   Cluster& cluster_;
   TransactionChecker& checker_;
-  Timestamp blocked_txn_safe_point_ = 0;  ///< the last transaction safe point that a service safe point capped
+  /// The last value at which a service safe point held back the transaction safe point.
+  Timestamp blocked_txn_safe_point_ = 0;
 };
 
 }  // namespace quorate::ranges::simulated

@@ -66,7 +66,8 @@ class ClientLockResolver {
     return session_.chance(1, 3) ? std::vector<Buffer>() : std::vector{lock().key};
   }
 
-  /// Sends the ResolveLock for all keys, including keys that other transactions have locked.
+  /// Sends the ResolveLock for every key that the run's transactions use, including keys that other transactions have
+  /// locked.
   void resolve_everywhere(const mvcc::ResolveLock& resolve) const {
     const auto make = [resolve](const Keys& batch) { return mvcc::ResolveLock{buffers_of(batch), resolve.outcomes}; };
     session_.send(transaction_keys(), {.make = make, .then = again_});

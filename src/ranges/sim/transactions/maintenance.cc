@@ -17,7 +17,7 @@ ClientBackup::ClientBackup(ClientContext& side, Instant end, ClientFaults faults
     : Session(side, end, faults),
       name_((faults == ClientFaults::stalls_and_crashes ? "brief" : "lasting") + std::to_string(++side.numbers)) {
   timestamp([=, this](Timestamp ts) {
-    // An older timestamp makes the backup race with the transaction safe point.
+    // With faults, back up at a slightly older timestamp, which the transaction safe point may pass at any moment.
     ts_ = faults == ClientFaults::none ? ts : before(ts, 60);
     set_service_safe_point();
   });
@@ -43,7 +43,7 @@ void ClientBackup::read_page(const std::string& from) {
     std::vector<mvcc::Lock> locks;
     for (const mvcc::KeyError& error : reply.errors) {
       if (!std::holds_alternative<mvcc::Locked>(error)) {
-        end();  // its service safe point has expired
+        end();  // give up: the backup's service safe point has expired
         return;
       }
       locks.push_back(std::get<mvcc::Locked>(error).lock);

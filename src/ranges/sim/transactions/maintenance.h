@@ -10,8 +10,8 @@ namespace quorate::ranges::simulated {
 /// Reads all keys at one timestamp, under a service safe point. The servers resolve the locks that it encounters.
 class ClientBackup final : public Session {
  public:
-  /// A backup that may crash uses a service safe point that expires soon. Any other backup's service safe point lasts
-  /// until it is released.
+  /// If `faults` lets the backup crash, its service safe point expires soon. Otherwise that safe point lasts until the
+  /// backup releases it.
   ClientBackup(ClientContext& side, Instant end, ClientFaults faults);
 
   [[nodiscard]] bool is_complete() const { return is_complete_; }
@@ -33,7 +33,8 @@ class ClientBackup final : public Session {
 /// Raises the safe point. Often it resolves the older locks first, as client-go does.
 class ClientGc final : public Session {
  public:
-  /// The last GC of a run has no client faults. It leaves all locks to the servers, and keeps no old version.
+  /// `is_last`: this is the final GC of the run. It has no client faults, lets the servers resolve all locks, and keeps
+  /// no old version.
   ClientGc(ClientContext& side, Instant end, bool is_last);
 
  private:

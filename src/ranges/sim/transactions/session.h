@@ -2,8 +2,8 @@
 // One task of a client: a transaction, a backup, or a GC run. This base class does what client-go's sender does: it
 // groups keys by range, and retries a request until a range responds.
 //
-// A session may crash or stall at each stage. After its end it sends nothing and learns nothing, but its requests are
-// still in flight. Owned by the clients until the run ends, so functions may keep `this`.
+// A session may crash or stall at each stage. Once it has ended, it sends no requests and ignores responses, but its
+// earlier requests may still take effect. Owned by the clients until the run ends, so callbacks may capture `this`.
 
 #include <cstddef>
 #include <cstdint>
@@ -60,7 +60,7 @@ class Session {
 
   [[nodiscard]] bool has_ended() const { return side_.cluster.now() >= end_; }
   [[nodiscard]] bool is_stalled() const { return is_stalled_; }
-  /// True if one of its prewrites may take effect without a response.
+  /// True if one of this session's prewrites had an unknown outcome, so it may still take effect.
   [[nodiscard]] bool is_in_doubt() const { return is_in_doubt_; }
   [[nodiscard]] ClientContext& side() const { return side_; }
   [[nodiscard]] bool chance(std::uint64_t parts, std::uint64_t of) const { return side_.random.chance(parts, of); }
@@ -96,7 +96,8 @@ class Session {
   const ClientFaults faults_;
   Instant end_;
   std::uint32_t back_offs_ = 0;
-  std::optional<std::uint64_t> last_requests_;  ///< during a crash: the number of requests that it still sends
+  /// Set when the simulated client is about to crash: how many more requests it sends before that.
+  std::optional<std::uint64_t> last_requests_;
   bool is_stalled_ = false;
   bool is_in_doubt_ = false;
 };

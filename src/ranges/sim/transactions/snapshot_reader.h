@@ -1,5 +1,6 @@
 #pragma once
-// The reads of a client at one timestamp. It only resolves locks; the HistoryRecorder checks the rows.
+// Performs a client's reads at one timestamp, and resolves the locks that block them. It does not check the rows that
+// it reads; the HistoryRecorder does.
 //
 // Owned by its session. Each function calls `then` at its end, even if the read is refused.
 

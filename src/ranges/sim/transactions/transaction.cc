@@ -50,7 +50,8 @@ Timestamp ClientTransaction::draw_read_ts() const {
   const Timestamp safe_point = side().checker.now().safe_point;
   switch (side().random.between(0, 39)) {
     case 0:
-      return start_ts_ + side().random.between(1, chance(1, 2) ? mvcc::timestamp_at(20) : start_ts_);  // the future
+      // A timestamp in the future.
+      return start_ts_ + side().random.between(1, chance(1, 2) ? mvcc::timestamp_at(20) : start_ts_);
     case 1:
     case 2: return safe_point == 0 ? start_ts_ : safe_point;
     case 3:
@@ -92,8 +93,8 @@ void ClientTransaction::read() {
 
 // ---- a commit after a change of the range ---------------------------------------------------------------
 
-/// Reads the key at a later timestamp, and commits it once its range or leader has changed. The new leader has not seen
-/// that read, but must still choose a commit timestamp above it.
+/// Reads `key` at a later timestamp, then commits this transaction once the key's range or leader has changed. This
+/// tests that the new leader, which has not seen that read, still chooses a commit timestamp above it.
 void ClientTransaction::be_overtaken(const std::string& key) {
   timestamp([=, this](Timestamp later) {
     readers_.emplace_back(*this, later).get({key}, [=, this] {
@@ -147,7 +148,8 @@ void ClientTransaction::lock(const Keys& keys, Timestamp for_update_ts) {
   if (std::exchange(for_update_ts_, for_update_ts) == 0) {
     beat();
   }
-  // If the first statement fails, the next one has another primary. The locks of both may exist for some time.
+  // Until some lock is acquired, each statement makes its own first key the primary. So if the first statement fails,
+  // this transaction may briefly have locks that name different primary keys.
   primary_ = locks_.empty() ? keys.front() : primary_;
   for (const std::string& key : keys) {
     wanted_.insert(key);
@@ -239,7 +241,8 @@ void ClientTransaction::prepare() {
     keys.insert(key == primary_ ? keys.begin() : keys.end(), key);
   }
   Prepared prepared = prepare_keys(keys);
-  // The Rust client sends no min_commit_ts. client-go may send one after a new timestamp.
+  // Vary min_commit_ts as real clients do: the Rust client sends none, and client-go may derive it from a freshly
+  // fetched timestamp.
   const Timestamp latest = side().checker.latest();
   mvcc::Prewrite& prewrite = prepared.prewrite;
   prewrite.min_commit_ts = chance(1, 4) ? 0 : chance(1, 4) ? latest + 1 : std::max(start_ts_, for_update_ts_) + 1;

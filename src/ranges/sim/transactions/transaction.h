@@ -17,9 +17,9 @@
 
 namespace quorate::ranges::simulated {
 
-/// The kinds of transactions that the clients currently begin.
+/// The workload mix from which simulated clients draw new transactions.
 struct TransactionMix {
-  std::span<const std::string> keys{};  ///< a part of transaction_keys()
+  std::span<const std::string> keys{};  ///< a subset of transaction_keys()
   std::uint64_t percent_erasing = 0;
   std::uint64_t percent_pessimistic = 0;
 };

@@ -45,7 +45,8 @@ void start_clone(Ensemble& ensemble, SimHost& original) {
     return;
   }
   clone.crash();
-  // Other servers may still hold the clone's hello, and probe the original.
+  // Wait before crashing the original. Other servers may have postponed the clone's handshake, and may still be
+  // checking whether the original is alive.
   ensemble.run_for(ensemble.election_timeout());
   original.crash();
   clone.start();

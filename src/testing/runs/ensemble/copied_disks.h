@@ -1,5 +1,6 @@
 #pragma once
-// A simulated operator starts disk snapshots of running servers on test hosts. The originals must be unaffected.
+// A simulated operator copies the disks of running servers, and boots test hosts from the copies. The original servers
+// must be unaffected.
 //
 // Each function advances virtual time, and reports violations to the ensemble. No fault may be active: a copy cannot be
 // distinguished from a restart while the original is unreachable (docs/internals/decisions/copied-disks.md).

@@ -64,7 +64,7 @@ SimHost* Ensemble::any(const std::function<bool(const SimHost&)>& is) {
   return found.empty() ? nullptr : found[random_.between(0, found.size() - 1)];
 }
 
-/// The result may have been used by an earlier server, in which case it still has the same address.
+/// Returns a random host that has no server. If an earlier server ran on it, the new one reuses that server's address.
 SimHost& Ensemble::unused_host() {
   while (true) {
     if (SimHost& one = *hosts_[random_.between(0, kHosts - 1)]; one.name().empty()) {

@@ -57,7 +57,7 @@ class Ensemble final : public DataCenter {
 
   const SimHost::Shared shared_;
   const SimHost::Shared shared_by_copies_;
-  std::vector<std::unique_ptr<SimHost>> hosts_;  ///< test hosts come last
+  std::vector<std::unique_ptr<SimHost>> hosts_;  ///< the cluster's hosts, then the hosts that run on copied disks
   UnauthorizedClients unauthorized_clients_;
   Instant faults_end_;
   Instant healed_at_;

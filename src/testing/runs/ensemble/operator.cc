@@ -137,10 +137,12 @@ void Operator::remove_and_add_again(SimHost& host) {
     ensemble_.fail("a removal: " + host.name() + " was removed, and has come back although nobody has added it");
   }
   ensemble_.log_event("the operator adds " + host.name() + " again");
-  bool may_be_added = false;  // "the URL exists" means success only if an earlier attempt had an unknown outcome
+  bool may_be_added = false;  // an attempt had an unknown outcome, so a later peer_url_exists means that it succeeded
   retry("add " + host.name(), [&] {
     if (host.member() != former) {
-      return true;  // the server saw an attempt that a deposed leader had appended, and has requested its own addition
+      // The server has already rejoined. It saw an earlier attempt to add it, which a deposed leader had appended, and
+      // then asked to be added itself.
+      return true;
     }
     const std::optional<service::Outcome> outcome =
         change_members({.kind = MemberChange::Kind::add, .urls = host.urls()});
@@ -184,8 +186,9 @@ std::optional<service::Outcome> Operator::change_members(const MemberChange& cha
   return response ? std::optional(response->outcome) : std::nullopt;
 }
 
-/// If the server restarts during the wait, only the `srvr` check is used from then on. A member that restarts while it
-/// is a voter in only one of the two groups cannot know that it is new.
+/// Waits until `host` serves an etcd read (if `by_etcd`), or else until its ZooKeeper service is serving. If the server
+/// restarts during the wait, only the ZooKeeper check is used from then on. A member that restarts as a voter in only
+/// one of the two groups no longer knows that it is still joining, so an etcd read would prove too little.
 void Operator::wait_until_serving(SimHost& host, bool by_etcd) {
   std::optional<std::uint32_t> first;
   retry("see " + host.name() + " serve", [&] {

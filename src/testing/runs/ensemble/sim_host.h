@@ -90,8 +90,8 @@ class SimHost {
   [[nodiscard]] Status open_node(bool forces_new_cluster);
   /// Restarts the process in a later event.
   void restart_bootstrap();
-  /// Restarts the process. If `opens_node` is nonzero, the new process opens the node directly. Otherwise the disk and
-  /// `removed_` determine whether it first asks the other servers for its identity.
+  /// Restarts the process. If the server was removed, or has no identity or log on its disk, the new process first asks
+  /// the other servers for its identity. A nonzero `opens_node` skips that query.
   void on_restart(std::uint64_t opens_node);
   void on_added_again(std::uint64_t);
 

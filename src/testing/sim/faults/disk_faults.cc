@@ -68,7 +68,7 @@ bool DiskFaults::all_repaired() const {
          all_nodes([](const group::Host& host) { return host.groups_in_repair() == 0; });
 }
 
-/// The following states also count as unhealthy:
+/// True if all nodes run on healthy, repaired disks. It is also false in these cases:
 /// - A replica whose log has an uncertain tail after a power loss does not vote, just like a damaged one.
 /// - During a membership change it is unknown which nodes must stay intact.
 /// - A paused node may hold a membership change request that no other node knows of.

@@ -10,7 +10,8 @@ namespace {
 std::uint64_t percent_of(Fault fault) {
   switch (fault) {
     case Fault::change_membership:
-    case Fault::take_backup:  // rare: a small membership acknowledges few writes, and a restore costs a second run
+    // These two are rare. A group that has shrunk acknowledges few writes, and checking a backup needs a second run.
+    case Fault::take_backup:
     case Fault::lost_directory:
     case Fault::old_copy: return 20;
     case Fault::black_hole:  // rare, because no write is acknowledged while these faults last

@@ -27,7 +27,7 @@ class Invariant {
                                               const consensus::CoreStatus& /*status*/, LogIndex /*applied*/) {
     return {};
   }
-  /// Checks the progress that a leader has recorded for the other members. Called at the same times, after on_status()
+  /// Checks the progress that a leader has recorded for the other members. Called whenever on_status() has been called
   /// for all replicas.
   [[nodiscard]] virtual std::string on_progress(const ReplicaId& /*leader*/,
                                                 std::span<const consensus::MemberProgress> /*members*/) {

@@ -15,7 +15,8 @@ namespace quorate::zookeeper {
 
 /// One rule of `security.auth_to_local`, as in Hadoop. It turns a principal into a short name such as "alice".
 struct KerberosRule {
-  /// If false, the other fields hold the parts of RULE:[COMPONENTS:FORM](CONDITION)s/REPLACED/REPLACEMENT/g
+  /// True for the rule DEFAULT. Otherwise the other fields hold the parts of
+  /// RULE:[COMPONENTS:FORM](CONDITION)s/REPLACED/REPLACEMENT/g
   bool is_default = true;  ///< DEFAULT: maps a principal of the server's realm to its first component
   std::size_t components = 0;
   std::string form;  ///< $0 is the realm, $1 the first component

@@ -29,12 +29,12 @@ struct ServerState {
   /// supplies the ACL.
   std::vector<std::string> without_acl;
 
-  /// Applies one transaction. The result is that of tree::replay().
+  /// Applies one transaction. Returns false if it is malformed or of an unknown type; see tree::replay().
   [[nodiscard]] bool apply(const tree::Transaction& transaction, std::optional<tree::LoggedDigest>& digest);
   /// False if a node has no ACL, which means that transactions are missing.
   [[nodiscard]] bool is_complete() const;
-  /// Fails with `invalid` if a session was created on server 255. Such a session id looks like the owner of a TTL node,
-  /// even to ZooKeeper with extendedTypesEnabled.
+  /// Fails with `invalid` if a session was created on server 255. The id of such a session starts with 0xff, which in a
+  /// node's ephemeralOwner marks a TTL node. ZooKeeper with extendedTypesEnabled confuses the two as well.
   [[nodiscard]] Status check_sessions() const;
   /// Recreates the ended sessions that still own ephemeral nodes, so that they expire and their nodes are deleted. A
   /// ZooKeeper crash can leave such nodes behind; ZooKeeper itself deletes them at startup.

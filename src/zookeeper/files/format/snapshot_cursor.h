@@ -31,8 +31,8 @@ class SnapshotCursor final : public env::RecordCursor {
   /// changed since `records` was opened, because this constructor opens more cursors on it.
   SnapshotCursor(env::RecordStore& store, std::shared_ptr<env::RecordCursor> records);
 
-  /// During the first pass, value() is empty. After that, it is the next chunk of the file. To get one chunk at a time,
-  /// read pages with a limit of one byte.
+  /// value() is empty during the first pass over the records, which only collects sessions and ACLs. After that, it is
+  /// the next chunk of the file. To get one chunk at a time, read pages with a limit of one byte.
   [[nodiscard]] bool valid() const override { return stage_ != Stage::ended && status_.has_value(); }
   [[nodiscard]] ByteView key() const override { return "."; }
   [[nodiscard]] ByteView value() const override { return chunk_; }

@@ -30,7 +30,7 @@ inline constexpr NodeIndex kNoNode = 0;
 inline constexpr NodeIndex kRoot = 1;
 
 struct Node {
-  BlockPool::Handle text;  ///< name, data and history
+  BlockPool::Handle text;  ///< the block with the node's name, data and NodeHistory
   AclId acl = kOpenAcl;
   NodeIndex parent = kNoNode;
   NodeIndex next = kNoNode;  ///< the next sibling
