@@ -297,8 +297,8 @@ class ZookeeperConfig {
     QUORATE_TRY(take_number(settings_, "tickTime", tick));
     QUORATE_TRY(take_number(settings_, "minSessionTimeout", shortest));
     QUORATE_TRY(take_number(settings_, "maxSessionTimeout", longest));
-    shortest = shortest < 0 ? 2 * tick : shortest;
-    longest = longest < 0 ? 20 * tick : longest;
+    shortest = shortest < 0 ? kMinSessionTimeoutTicks * tick : shortest;
+    longest = longest < 0 ? kMaxSessionTimeoutTicks * tick : longest;
     constexpr std::int64_t kMax = INT32_MAX;
     if (tick <= 0 || longest > kMax || shortest > longest) {
       return fail(ErrorCode::invalid, "tickTime=" + std::to_string(tick) + ", minSessionTimeout=" +

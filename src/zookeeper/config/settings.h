@@ -10,6 +10,7 @@
 #include "server/config/options.h"
 #include "zookeeper/api/connection_throttle.h"
 #include "zookeeper/api/request_throttle.h"
+#include "zookeeper/service/session_timeout.h"
 #include "zookeeper/tree/protocol.h"
 
 namespace quorate::zookeeper {
@@ -28,8 +29,8 @@ struct ZookeeperSettings {
   std::string jaas_file;  ///< a JAAS file with users; empty: no SASL
 
   std::chrono::milliseconds tick_time = std::chrono::seconds(2);
-  std::chrono::milliseconds min_session_timeout = 2 * tick_time;
-  std::chrono::milliseconds max_session_timeout = 20 * tick_time;
+  std::chrono::milliseconds min_session_timeout = kMinSessionTimeoutTicks * tick_time;
+  std::chrono::milliseconds max_session_timeout = kMaxSessionTimeoutTicks * tick_time;
   std::chrono::milliseconds time_to_connect = std::chrono::seconds(10);  ///< `nio.sessionlessCnxnTimeout`
   std::uint32_t max_connections = 20'000;                                ///< `maxCnxns`, across all clients
   std::uint32_t max_request_bytes = 0xfffff;                             ///< `jute.maxbuffer`

@@ -1,7 +1,5 @@
 #pragma once
 // Negotiates a session's timeout, and determines when the leader expires the session. Pure.
-//
-// The bounds are ZooKeeper's minSessionTimeout and maxSessionTimeout; zookeeper/config/settings.h has their defaults.
 
 #include <algorithm>
 #include <chrono>
@@ -10,6 +8,10 @@
 #include "zookeeper/service/znode_config.h"
 
 namespace quorate::zookeeper {
+
+/// The defaults of minSessionTimeout and maxSessionTimeout, as multiples of tickTime.
+inline constexpr int kMinSessionTimeoutTicks = 2;
+inline constexpr int kMaxSessionTimeoutTicks = 20;
 
 /// The requested timeout, clamped to this server's bounds.
 [[nodiscard]] inline std::chrono::milliseconds negotiate_session_timeout(const ZnodeConfig& config,
