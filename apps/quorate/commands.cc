@@ -36,7 +36,7 @@ int list_protocols(std::span<const std::string> args) {
   bool all = false;
   CLI::App app("list the consensus protocols that can serve the etcd API; the first is the default",
                "quorate protocols");
-  app.add_flag("--all", all, "also list the protocol of the write-once register");
+  app.add_flag("--all", all, "also list the protocol used by the write-once register");
   if (const std::optional<int> ended = parse_command_line(app, args)) {
     return *ended;
   }
@@ -60,7 +60,8 @@ int completion_command(std::span<const std::string> args) {
   CLI::App app("print a shell completion script", "quorate completion");
   app.add_option("SHELL", shell, "bash, zsh or fish")->required()->check(CLI::IsMember({"bash", "zsh", "fish"}));
   app.footer(
-      "The Debian package installs all three scripts. Otherwise, add one line to your shell's startup file:\n"
+      "The Debian package installs all three scripts. If you installed Quorate another way, add the appropriate line "
+      "to your shell's startup file:\n"
       "~/.bashrc: `source <(quorate completion bash)`\n"
       "~/.zshrc, after compinit: `source <(quorate completion zsh)`\n"
       "~/.config/fish/config.fish: `quorate completion fish | source`");
@@ -87,11 +88,11 @@ constexpr MainCommand kMainCommands[] = {
     {"doctor", doctor_command, "diagnose a running cluster or the data directories of stopped members"},
     {"ui", ui_command, "serve the web UI locally, using your credentials"},
     {"member", member_command, "list, add, remove and promote members"},
-    {"range", range_cli::range_main, "manage the ranges for TiKV clients: list, split, merge, move, drain, back up"},
+    {"range", range_cli::range_main, "list, split, merge, move and back up TiKV ranges, and drain nodes"},
     {"paxos", paxos_command, "propose and read write-once keys in a cluster with --consensus paxos"},
     {"snapshot", snapshot_command, "save, verify and restore backups"},
     {"import", import_command, "import data from an etcd cluster or a ZooKeeper ensemble"},
-    {"export", export_command, "export the ZooKeeper tree for a ZooKeeper ensemble"},
+    {"export", export_command, "export the znode tree for migration to a ZooKeeper ensemble"},
     {"sim", nullptr, "simulate a cluster under faults; --serve starts the lessons and playground"},
     {"explore", nullptr, "model-check every schedule of a small cluster"},
     {"bench", bench_command, "measure request latency, broken down by stage"},

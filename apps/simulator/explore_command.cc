@@ -94,7 +94,8 @@ std::array<std::pair<const char*, std::uint8_t*>, 6> budgets_of(explore::Budget&
 }
 
 void add_options(CLI::App& app, Choices& choices) {
-  app.add_option("PROTOCOL,--consensus,--protocol", choices.protocol, "one of " + protocols::names())
+  app.add_option("PROTOCOL,--consensus,--protocol", choices.protocol,
+                 "protocol to check; the choices are " + protocols::names())
       ->type_name(value_of_flag("--consensus"))
       ->required();
   app.add_option("--bounds", choices.bounds,
@@ -103,17 +104,18 @@ void add_options(CLI::App& app, Choices& choices) {
       ->capture_default_str();
   explore::Budget names;
   for (std::size_t i = 0; i < choices.budget.size(); ++i) {
-    app.add_option(budgets_of(names)[i].first, choices.budget[i], "override this count in the bounds")
+    app.add_option(budgets_of(names)[i].first, choices.budget[i], "override the corresponding limit set by --bounds")
         ->check(CLI::Range(0U, 15U));
   }
   app.add_option("--crashing", choices.crashing,
                  "crash only this node (1, 2, ...); splits a one-crash search into one part per node");
   app.add_option("--max-states", choices.max_states,
-                 "stop after this many states; exits with 3 if the search is unfinished");
-  app.add_option("--cpu-seconds", choices.cpu_limit, "stop after this many CPU seconds; exits with 3 if unfinished")
+                 "stop after this many states; exits with 3 if the search is incomplete");
+  app.add_option("--cpu-seconds", choices.cpu_limit,
+                 "stop after this many CPU seconds; exits with 3 if the search is incomplete")
       ->check(above_zero());
   app.add_flag("--unreduced", choices.unreduced,
-               "also check equivalent schedules; slower, for testing the model checker");
+               "also check equivalent schedules; slower, and intended for testing the model checker");
   app.add_option("--inject-bug", choices.injected_bug, "activate an injected bug (only in the `injected-bugs` build)")
       ->envname("QUORATE_INJECTED_BUG");
 }

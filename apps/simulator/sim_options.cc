@@ -58,10 +58,10 @@ void add_options(CLI::App& app, SimOptions& options) {
   for (const SimulatedService& service : kSimulatedServices) {
     names.emplace_back(service.name);
   }
-  app.add_option("--seed", options.seed, "seed of the run, or first seed of a search")
+  app.add_option("--seed", options.seed, "seed for the run, or the first seed of a search")
       ->capture_default_str()
       ->check(whole_number());
-  app.add_option("--runs", options.runs, "run this many consecutive seeds, and print a summary")
+  app.add_option("--runs", options.runs, "run this many consecutive seeds and print a summary")
       ->check(CLI::Range(1, 1'000'000'000));
   app.add_option("--cpu-seconds", options.cpu_seconds, "stop the search after this many CPU seconds (exit code 3)")
       ->check(above_zero());
@@ -96,13 +96,13 @@ void add_options(CLI::App& app, SimOptions& options) {
     return option;
   };
   reduced("--variant", options.overrides.variant, "use a different event order with the same settings and faults");
-  reduced("--nodes", options.overrides.nodes, "number of nodes (default 3, in some runs 5)");
-  reduced("--groups", options.overrides.groups, "number of consensus groups (default 3)");
+  reduced("--nodes", options.overrides.nodes, "number of nodes (default: 3, or 5 in some runs)");
+  reduced("--groups", options.overrides.groups, "number of consensus groups (default: 3)");
   reduced("--clients", options.overrides.clients, "number of clients");
   reduced("--watchers", options.overrides.watchers, "number of watchers");
   reduced("--safety-ms", options.overrides.safety_ms, "duration of the fault phase, in simulated milliseconds");
   reduced("--mix", options.overrides.mix,
-          "what differs between nodes: only `versions`, only `flags`, or `none`; by default both")
+          "what may differ between nodes: `versions`, `flags` or `none` (default: both versions and flags)")
       ->type_name("versions|flags|none");
   reduced("--faults", options.overrides.faults,
           "inject these faults instead of random ones: comma-separated NAME@MS/NODE/DETAIL/..., or none")
@@ -169,7 +169,7 @@ std::string validate_options(const SimOptions& options) {
 
 std::optional<SimOptions> parse_sim_options(std::span<const std::string> arguments, int& exit_code) {
   SimOptions options;
-  CLI::App app("run the deterministic simulator; the seed determines everything in a run", "quorate sim");
+  CLI::App app("run the deterministic simulator; each run is fully determined by its seed", "quorate sim");
   add_options(app, options);
   if (const std::optional<int> ended = parse_command_line(app, arguments)) {
     exit_code = *ended;

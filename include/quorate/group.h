@@ -1,5 +1,5 @@
 #pragma once
-// A handle to one replicated state machine. Every call is asynchronous, and works on any member and from any thread.
+// A handle to a replicated state machine. Calls are asynchronous and can be made on any member, from any thread.
 
 #include <cstdint>
 #include <functional>
@@ -16,12 +16,13 @@
 
 namespace quorate::v1 {
 
-/// Identifies one command of a session, so that it is applied only once, even if it is retried on any member.
+/// Identifies a command within a session, so that the command is applied only once even if it is retried, on the same
+/// member or a different one.
 struct Once {
-  /// From Group::open_session.
+  /// The session ID returned by Group::open_session.
   std::uint64_t session = 0;
-  /// The command's sequence number, which you assign, starting at 1. A session remembers the replies for its highest
-  /// number and the 63 numbers below it.
+  /// The command's sequence number, which you assign starting at 1. A session retains the replies for the highest
+  /// sequence number it has seen and the 63 numbers before it.
   std::uint64_t number = 0;
 };
 
@@ -69,53 +70,54 @@ class AnyGroup {
 
 }  // namespace detail
 
-/// A handle to one replicated state machine of class `M`. Copies are cheap, and share the group. All functions may be
-/// called from any thread, on any member. After the node has closed, they fail with `stopped`.
+/// A handle to a replicated state machine of class `M`. Copies are cheap and refer to the same group. All functions are
+/// thread-safe and can be called on any member. After the node is closed, calls fail with `stopped`.
 template <class M>
 class Group {
  public:
   explicit Group(std::shared_ptr<detail::AnyGroup> group) : group_(std::move(group)) {}
 
-  /// Applies `command` on all members. The result is the state machine's reply. It is available when the command is
-  /// durable on a majority and applied on this member. Concurrent commands may be applied in any order.
+  /// Applies `command` on all members. The result is the state machine's reply, which is available once the command is
+  /// durably stored on a majority and applied on this member. Concurrent commands may be applied in any order.
   /// Errors: `not_done`, `unknown`, `refused`, `stopped`.
   Pending<std::string> submit(std::string command) const { return group_->submit(std::move(command), std::nullopt); }
 
-  /// Like `submit` above, but with exactly-once semantics. A retry gets the original reply, on any member and even
-  /// after restarts.
-  /// Additional error: `session_expired`.
+  /// Like `submit` above, but with exactly-once semantics. A retry returns the original reply, even on a different
+  /// member or after a restart. Can also fail with `session_expired`.
   Pending<std::string> submit(std::string command, Once once) const { return group_->submit(std::move(command), once); }
 
-  /// A linearizable read: `function(const M&)` sees every command that completed before this call, on any member.
-  /// It runs on the state machine thread, and its return value is the result. It must not return a reference into the
-  /// state machine. Errors: `not_done`, `stopped`, and `refused` if the function throws.
+  /// Performs a linearizable read: `function(const M&)` sees every command that completed on any member before this
+  /// call. The function runs on the state machine thread, and its return value becomes the result. It must not return a
+  /// reference into the state machine.
+  /// Errors: `not_done`, `stopped`, or `refused` if the function throws.
   template <class Function>
   [[nodiscard]] auto read(Function function) const {
     return run_query(std::move(function), true);
   }
 
-  /// Like `read`, but uses only this member's state. It also works without a majority, and the state may be stale.
+  /// Like `read`, but reads only this member's local state. It does not require a majority and may return stale data.
   template <class Function>
   [[nodiscard]] auto read_local(Function function) const {
     return run_query(std::move(function), false);
   }
 
-  /// Opens a session, and returns its id for Once::session. It is valid on all members. See Options::session_timeout.
+  /// Opens a session and returns its ID for use in Once::session. The session is valid on all members. See
+  /// Options::session_timeout.
   [[nodiscard]] Pending<std::uint64_t> open_session() const { return group_->open_session(); }
 
-  /// Closes a session and frees its replies. Also succeeds if the session has already ended.
+  /// Closes a session and discards its stored replies. The call succeeds even if the session has already ended.
   Pending<void> close_session(std::uint64_t session) const { return group_->close_session(session); }
 
-  /// Transfers leadership to the member with this name. Completes when that member is the leader. Fails with `refused`
-  /// if it is not a voter.
+  /// Transfers leadership to the named member. Completes once that member has become the leader. Fails with `refused`
+  /// if the member is not a voter.
   Pending<void> transfer_leadership(std::string member) const { return group_->transfer_leadership(std::move(member)); }
 
-  /// Writes the state, with its sessions, into a new file for Node::restore. The backup includes every command that
-  /// completed before this call. The result is the Step::index of its last command. Fails with `io` if the file cannot
-  /// be written.
+  /// Writes the state, including sessions, to a new file for use with Node::restore. The backup includes every command
+  /// that completed before this call. The result is the Step::index of the last command in the backup. Fails with `io`
+  /// if the file cannot be written.
   Pending<std::uint64_t> backup(Path file) const { return group_->backup(std::move(file)); }
 
-  /// This member's current view of the group. Does not wait for the state machine or for other members.
+  /// Returns this member's current view of the group. Never blocks on the state machine or on other members.
   [[nodiscard]] GroupStatus status() const { return group_->status(); }
 
  private:

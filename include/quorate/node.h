@@ -1,5 +1,5 @@
 #pragma once
-// One member of a cluster, embedded in your program. This header includes all others, except simulate.h.
+// A cluster member embedded in your program. This header includes all the other headers except simulate.h.
 
 #include <map>
 #include <memory>
@@ -15,32 +15,35 @@
 
 namespace quorate::v1 {
 
-/// One member of a cluster. It has one log and one port for all its groups, and runs its own threads. A process may
-/// have several nodes. All functions may be called from any thread.
+/// A cluster member. A node runs its own threads, and all of its groups share one log and one port. A process can host
+/// multiple nodes. All functions are thread-safe.
 class Node {
  public:
-  /// Recovers the data directory and listens for the other members, without waiting for them. With an empty directory,
-  /// it first asks them once whether this member has run before; with Options::join, it waits until the member is
-  /// added. Errors: `refused` for an invalid option, a lost directory or another member's directory; `io`; `not_done`
-  /// if the member could not join in time.
+  /// Recovers the node's state from the data directory and starts listening for peers, without waiting for them to
+  /// connect. If the directory is empty, the node first makes one attempt to ask its peers whether this member has run
+  /// before. With Options::join, the call blocks until the member has been added.
+  /// Errors: `refused` if an option is invalid, or if the directory has been lost or belongs to another member; `io`;
+  /// `not_done` if joining timed out.
   static Result<Node> open(const Options& options);
 
-  /// Prepares the empty directory of a member of a **new** cluster from files of Group::backup, one for each group.
-  /// Call it on all initial members with the same files, and then `open`. Errors: `refused`, `io`.
+  /// Initializes the empty data directory of a member of a **new** cluster from Group::backup files, one per group.
+  /// Call it with the same files on every initial member, then call `open`. Errors: `refused`, `io`.
   static Result<void> restore(const Options& options, const std::map<GroupNumber, Path>& backups);
 
-  /// Afterwards `other` may only be closed, assigned to or destroyed.
+  /// After the move, `other` may only be closed, assigned to or destroyed.
   Node(Node&& other) noexcept;
   Node& operator=(Node&& other) noexcept;
   /// Closes the node.
   ~Node();
 
-  /// Starts this member's replica of a group, with a state machine of class `M`, and waits until its snapshot is
-  /// loaded. A group that is new on this member first needs a majority. In that case this call returns immediately, the
-  /// group's calls wait, and GroupStatus::stopped reports any error of the state machine.
-  /// Every member must open each group at each start. The constructor of `M` receives copies of `arguments`, preceded
-  /// by the directory for an on-disk state machine. Do not call this from a state machine or a callback.
-  /// Errors: `refused` if the group is already open or has another kind of state machine, `stopped`, `io`.
+  /// Starts this member's replica of a group with a state machine of class `M`, and blocks until its snapshot is
+  /// loaded. A group that is new to this member cannot start until a majority is available. In that case, this call
+  /// returns immediately, calls on the group wait for it to start, and GroupStatus::stopped reports any state machine
+  /// error.
+  /// Every member must open all groups every time it starts. The constructor of `M` receives copies of `arguments`,
+  /// preceded by the directory if `M` is an on-disk state machine. Do not call this function from a state machine or a
+  /// callback.
+  /// Errors: `refused` if the group is already open or uses a different kind of state machine, `stopped`, `io`.
   template <class M, class... Arguments>
   Result<Group<M>> group(GroupNumber number, Arguments... arguments) {
     auto opened = open_group(number, detail::state_machine_type<M>(std::move(arguments)...));
@@ -48,27 +51,32 @@ class Node {
     return Group<M>(std::move(*opened));
   }
 
-  /// Adds a member to the cluster. Then start it with Options::join. It becomes a voter when it has caught up.
-  /// Also succeeds if the member already exists. Errors: `refused`, `not_done`, `unknown`, `stopped`.
+  /// Adds a member to the cluster. After this call, start the new member with Options::join. It becomes a voter once it
+  /// has caught up. The call succeeds even if the member already exists.
+  /// Errors: `refused`, `not_done`, `unknown`, `stopped`.
   Pending<void> add_member(Member member) const;
 
-  /// Removes the member with this name, whose node then stops. Also succeeds if there is no such member.
-  /// Errors: `not_done` while a group would lose its majority, `refused`, `unknown`, `stopped`.
+  /// Removes the named member from the cluster, which stops its node. The call succeeds even if there is no such
+  /// member.
+  /// Errors: `not_done` if a group would lose its majority, `refused`, `unknown`, `stopped`.
   Pending<void> remove_member(std::string name) const;
 
-  /// Succeeds if all groups would keep a majority and their data if the named member stopped now. Each call queries the
-  /// groups' leaders. Stop one member at a time. Errors: `not_done` with the reason, `stopped`.
+  /// Checks whether the named member can be stopped now without any group losing its majority or its data. Every call
+  /// queries the group leaders. Stop only one member at a time.
+  /// Errors: `not_done` (the error text gives the reason), `stopped`.
   Pending<void> can_stop(std::string name) const;
 
-  /// This member's current view of the cluster. Does not wait for a state machine or for other members.
+  /// Returns this member's current view of the cluster. Never blocks on a state machine or on other members.
   [[nodiscard]] NodeStatus status() const;
 
-  /// This member's metrics in the Prometheus text format, for your own `/metrics` endpoint.
+  /// Returns this member's metrics in the Prometheus text format, so you can serve them from your own `/metrics`
+  /// endpoint.
   [[nodiscard]] std::string metrics() const;
 
-  /// Transfers leadership, ends all pending calls, destroys the state machines, and joins the threads. A second call
-  /// does nothing. When called from a state machine or a callback, it does not wait. Crashing without calling it loses
-  /// no data. It never returns if a callback keeps retrying its call after `stopped`.
+  /// Transfers leadership, terminates all pending calls, destroys the state machines and joins the node's threads.
+  /// Calling `close` again has no effect. When called from a state machine or a callback, it returns without waiting.
+  /// No data is lost if the process crashes without calling `close`. If a callback keeps retrying a call that fails
+  /// with `stopped`, `close` never returns.
   void close();
 
  private:

@@ -1,5 +1,5 @@
 #pragma once
-// The settings of a node. Only the name, the directory and the members are required.
+// Node configuration. Only `name`, `directory` and `members` are required.
 
 #include <chrono>
 #include <cstddef>
@@ -14,75 +14,76 @@
 
 namespace quorate::v1 {
 
-/// Identifies a group in its cluster: from 1 to 1,000,000. You choose it.
+/// Identifies a group within its cluster. Choose any number from 1 to 1,000,000.
 using GroupNumber = std::uint32_t;
 
-/// A node of the cluster.
+/// A cluster member's name and address.
 struct Member {
-  std::string name;     ///< Unique in the cluster, and not empty.
-  std::string address;  ///< `host:port`, at which the other members reach it.
+  std::string name;     ///< Must be non-empty and unique within the cluster.
+  std::string address;  ///< The `host:port` that other members use to reach this member.
 };
 
-/// The consensus protocol of all groups. The guarantees are the same for each.
+/// The consensus protocol used by all groups. Every protocol provides the same guarantees.
 enum class Protocol {
   raft,         ///< Raft, with pre-vote and joint consensus.
   multi_paxos,  ///< Multi-Paxos.
   zab,          ///< ZooKeeper's atomic broadcast.
 };
 
-/// PEM files for mutual TLS between the members.
+/// PEM files for mutual TLS between members.
 struct Tls {
-  Path certificate;  ///< This member's certificate, valid for the host of its address.
-  Path key;          ///< Its private key.
+  Path certificate;  ///< This member's certificate. Must be valid for the host in the member's address.
+  Path key;          ///< The certificate's private key.
   Path authority;    ///< The certificate authorities (CAs) that sign the members' certificates.
 };
 
 /// The severity of a log line.
 enum class Severity {
-  info,     ///< Normal events, such as a new leader.
+  info,     ///< Normal events, such as a leader change.
   warning,  ///< Something needs attention, but the node keeps running.
   error,    ///< A group or the node has stopped.
 };
 
-/// The settings of a node. Node::open rejects an invalid setting, and names the field in its error.
+/// Node configuration. If a setting is invalid, Node::open returns an error that names the field.
 struct Options {
-  /// This member's name. It must be in `members`.
+  /// This member's name. Must be listed in `members`.
   std::string name;
-  /// The directory for all data of this member. It is created if it is missing. One node at a time can use it.
+  /// This member's data directory. It is created if it does not exist. Only one node can use it at a time.
   Path directory;
-  /// The initial members; the list must be the same on all of them. With `join`: this member and at least one running
-  /// member. Once the directory has data, the node uses the stored membership.
+  /// The initial members. The list must be identical on all of them. With `join`, list this member and at least one
+  /// running member. Once the directory contains data, the node uses the stored membership instead.
   std::vector<Member> members;
-  /// True for a member that Node::add_member has added to a running cluster. It matters only for an empty directory.
+  /// Set to true if this member was added to a running cluster with Node::add_member. Ignored unless the directory is
+  /// empty.
   bool join = false;
-  /// `host:port` to listen on. Empty: this member's address.
+  /// The `host:port` to listen on. Defaults to this member's address.
   std::string listen{};
-  /// Must be the same on all members, and cannot change after the cluster is created.
+  /// Must be the same on all members and cannot be changed after the cluster is created.
   Protocol protocol = Protocol::raft;
-  /// Without TLS, peer connections are neither encrypted nor authenticated. TLS requires a library that was built with
-  /// OpenSSL.
+  /// Without TLS, peer connections are neither encrypted nor authenticated. To use TLS, build the library with OpenSSL.
   std::optional<Tls> tls{};
 
-  /// The timeout of each call. Backups have no timeout.
+  /// The timeout for each call. Backups never time out.
   std::chrono::milliseconds timeout{10'000};
-  /// A follower that does not hear from a leader for this time starts an election. From 50 ms to 50 s.
+  /// How long a follower waits to hear from a leader before starting an election. Must be between 50 ms and 50 s.
   std::chrono::milliseconds election_timeout{1'000};
-  /// A session that this member opens expires after this time without a command, as measured by Step::time.
+  /// Sessions opened by this member expire after this long without a command, as measured by Step::time.
   std::chrono::seconds session_timeout{3'600};
-  /// Larger commands are refused. At most 64 MiB.
+  /// The maximum command size; larger commands are rejected. Must not exceed 64 MiB.
   std::size_t max_command_bytes = std::size_t{1} << 20;
-  /// An in-memory state machine is saved when its log has grown by this many bytes, or by the size of the last snapshot
-  /// if that is larger.
+  /// An in-memory state machine is saved whenever its log has grown by this many bytes or by the size of the last
+  /// snapshot, whichever is larger.
   std::uint64_t save_after_bytes = std::uint64_t{64} << 20;
-  /// Runs state machines and callbacks on the consensus thread, which saves two context switches for each batch of
-  /// commands. Use it only for state machines whose functions all take microseconds: a slow one delays all groups, and
-  /// can cause an election.
+  /// Runs state machines and callbacks on the consensus thread, which saves two context switches per batch of commands.
+  /// Enable this only if every state machine function returns within microseconds: a slow function delays all groups
+  /// and can trigger an election.
   bool apply_on_loop = false;
 
-  /// Receives each log line, without a newline. The library prints nothing itself. Called on a thread of the node.
+  /// Receives each log line, without a trailing newline. The library itself never prints anything. Called on one of the
+  /// node's threads.
   std::function<void(Severity severity, std::string_view line)> on_log{};
-  /// Receives the name of a group's new leader, or an empty string if none is known. It is only a hint, not a lock.
-  /// Called on a thread of the node.
+  /// Receives the name of a group's new leader, or an empty string if the leader is unknown. Treat this as a hint, not
+  /// as a lock. Called on one of the node's threads.
   std::function<void(GroupNumber group, std::string_view leader)> on_leader{};
 };
 

@@ -1,5 +1,5 @@
 #pragma once
-// The result of an asynchronous call. Wait for it, give it a callback, or await it in a coroutine.
+// The result of an asynchronous call. You can block on it, attach a callback, or await it in a coroutine.
 
 #include <condition_variable>
 #include <functional>
@@ -18,11 +18,11 @@ class Executor {
  public:
   virtual ~Executor() = default;
   [[nodiscard]] virtual bool is_current() const = 0;
-  // From any thread. After the node has closed, `work` runs immediately on the calling thread.
+  // Thread-safe. After the node is closed, `work` runs immediately on the calling thread.
   virtual void post(std::function<void()> work) = 0;
 };
 
-// True on the threads of the library, which must not wait for each other.
+// True on the library's own threads, which must not block on each other.
 [[nodiscard]] bool is_library_thread();
 
 // The state that a Pending shares with the library. The library calls set() exactly once, from any thread.
@@ -90,10 +90,10 @@ class Promise {
 
 }  // namespace detail
 
-/// The result of an asynchronous call. Take it once, on any thread, in one of three ways: `get()`, `then(callback)` or,
-/// in C++20, `co_await`. Dropping a Pending does not cancel the call.
-/// `get()` returns at the latest when the call times out or the node stops. The other two also wait for a busy state
-/// machine.
+/// The result of an asynchronous call. The result can be retrieved only once, from any thread, using `get()`,
+/// `then(callback)` or (in C++20) `co_await`. Destroying a Pending does not cancel the call.
+/// `get()` never blocks past the call's timeout or node shutdown. `then` and `co_await` can take longer if the state
+/// machine is busy.
 template <class T>
 class Pending {
  public:
@@ -101,15 +101,17 @@ class Pending {
   Pending(Pending&&) noexcept = default;
   Pending& operator=(Pending&&) noexcept = default;
 
-  /// Waits for the result. In a state machine or a callback it does not wait, and fails with `unknown`.
+  /// Blocks until the result is available. If it would have to block inside a state machine or a callback, it fails
+  /// with `unknown` instead.
   Result<T> get() { return std::exchange(promise_, nullptr)->get(); }
 
-  /// Calls `callback` with the result. It runs on the group's state machine thread, between two commands; for a call of
-  /// Node, on a thread of the node. After the node has closed, it runs on the calling thread. It may start further
-  /// calls. It should be short, and must not throw.
+  /// Calls `callback` with the result. The callback runs on the group's state machine thread, between commands. For
+  /// calls made on a Node, it runs on one of the node's threads. After the node is closed, it runs on the calling
+  /// thread. The callback may make further calls, but it should return quickly and must not throw.
   void then(std::function<void(Result<T>)> callback) { std::exchange(promise_, nullptr)->then(std::move(callback)); }
 
-  /// For `co_await`, which yields the Result. The coroutine resumes where a callback of `then` would run.
+  /// Supports `co_await`, which yields the Result. The coroutine resumes on the thread where a `then` callback would
+  /// run.
   [[nodiscard]] bool await_ready() const { return false; }
   template <class Coroutine>
   void await_suspend(Coroutine coroutine) {

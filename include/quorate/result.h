@@ -1,5 +1,5 @@
 #pragma once
-// Errors as values. Only Result::value() throws; no other function of the library does.
+// Errors are returned as values. Result::value() is the only function in the library that throws.
 
 #include <optional>
 #include <string>
@@ -7,8 +7,8 @@
 #include <variant>
 
 namespace quorate {
-/// Version 1 of the public interface. Write `quorate::Node`; the versioned namespace separates these names from
-/// internal ones.
+/// Version 1 of the public API. Refer to its names without the version, as in `quorate::Node`. The versioned namespace
+/// keeps them separate from internal names.
 namespace v1 {}
 #ifndef QUORATE_INTERNAL
 using namespace v1;
@@ -17,20 +17,20 @@ using namespace v1;
 
 namespace quorate::v1 {
 
-/// Why a call failed. For a command, the code also says whether it may have been applied.
+/// The reason a call failed. For a command, the code also indicates whether the command may have been applied.
 enum class ErrorCode {
-  not_done,         ///< It had no effect and never will: no leader in time, or overload. It is safe to retry.
-  unknown,          ///< It may have been applied, or may be applied later. Retry it only in a session.
-  refused,          ///< It had no effect, and a retry will not help: an invalid argument, or `check` refused it.
-  session_expired,  ///< The session has ended, or has forgotten this number. An earlier attempt may have been applied.
-  stopped,          ///< It had no effect, because the group or the node has stopped on this member. Try another member.
+  not_done,         ///< The call had no effect and never will (leader unavailable or overload). It is safe to retry.
+  unknown,          ///< The command may have been applied, or may be applied later. Retry only within a session.
+  refused,          ///< The call had no effect and should not be retried: an argument is invalid or `check` failed.
+  session_expired,  ///< The session has ended or no longer tracks this number. An earlier attempt may have succeeded.
+  stopped,          ///< The call had no effect because the group or node has stopped locally. Try another member.
   io,               ///< A file or socket operation failed, or data is corrupt. Never returned for a command.
 };
 
-/// A failure.
+/// Describes why a call failed.
 struct Error {
-  ErrorCode code = ErrorCode::refused;  ///< The error category, for programs.
-  std::string text;                     ///< A readable message: what failed, the value and the limit.
+  ErrorCode code = ErrorCode::refused;  ///< The machine-readable error category.
+  std::string text;                     ///< A human-readable message, including any relevant value and limit.
 
   /// True if the command may have been applied despite this error.
   [[nodiscard]] bool may_be_applied() const { return code == ErrorCode::unknown || code == ErrorCode::session_expired; }
@@ -40,23 +40,23 @@ namespace detail {
 [[noreturn]] void throw_error(const Error& error);
 }  // namespace detail
 
-/// A value of type `T`, or an Error. Like any value, it belongs to one thread at a time.
+/// Holds either a value of type `T` or an Error. It is not thread-safe.
 template <class T>
 class [[nodiscard]] Result {
  public:
-  /// A success.
+  /// Constructs a successful result.
   Result(T value) : content_(std::in_place_index<0>, std::move(value)) {}
-  /// A failure.
+  /// Constructs a failed result.
   Result(Error error) : content_(std::in_place_index<1>, std::move(error)) {}
 
-  /// True for a success.
+  /// True if the call succeeded.
   explicit operator bool() const { return content_.index() == 0; }
-  /// The value. Requires a success.
+  /// Returns the value. The result must hold a value.
   T& operator*() { return *std::get_if<0>(&content_); }
   const T& operator*() const { return *std::get_if<0>(&content_); }
   T* operator->() { return &**this; }
   const T* operator->() const { return &**this; }
-  /// The value. For a failure it throws std::runtime_error with the error's text.
+  /// Returns the value. If the call failed, throws std::runtime_error with the error text.
   T value() && {
     if (!*this) detail::throw_error(error());
     return std::move(**this);
@@ -65,29 +65,29 @@ class [[nodiscard]] Result {
     if (!*this) detail::throw_error(error());
     return **this;
   }
-  /// The error. Requires a failure.
+  /// Returns the error. The result must hold an error.
   [[nodiscard]] const Error& error() const { return *std::get_if<1>(&content_); }
 
  private:
   std::variant<T, Error> content_;
 };
 
-/// A success without a value, or an Error.
+/// The result of a call that returns no value: either success or an Error.
 template <>
 class [[nodiscard]] Result<void> {
  public:
-  /// A success.
+  /// Constructs a successful result.
   Result() = default;
-  /// A failure.
+  /// Constructs a failed result.
   Result(Error error) : error_(std::move(error)) {}
 
-  /// True for a success.
+  /// True if the call succeeded.
   explicit operator bool() const { return !error_; }
-  /// For a failure it throws std::runtime_error with the error's text.
+  /// Throws std::runtime_error with the error text if the call failed.
   void value() const {
     if (error_) detail::throw_error(*error_);
   }
-  /// The error. Requires a failure.
+  /// Returns the error. The result must hold an error.
   [[nodiscard]] const Error& error() const { return *error_; }
 
  private:

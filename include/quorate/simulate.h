@@ -1,27 +1,30 @@
 #pragma once
-/// Tests your state machine in simulated clusters, with one call. Link `quorate::simulate`.
+/// Tests your state machine in simulated clusters with a single call. Link against `quorate::simulate`.
 ///
 ///     EXPECT_EQ(quorate::simulate<Counter>([](quorate::Random& r) { return std::to_string(r.between(1, 9)); }), "");
 ///
-/// The real library runs on the calling thread, in virtual time. Members crash, lose power, pause, join and leave.
-/// Messages are lost, duplicated and reordered. Disks hang, fill up and lose data. Clients retry commands in sessions.
-/// A seed determines the whole run, so every failure is reproducible.
+/// The simulator runs the real library code on the calling thread, in virtual time. Members crash, lose power, pause,
+/// join and leave. Messages are lost, duplicated and reordered. Disks hang, fill up and lose data. Clients use sessions
+/// to retry commands. Each run is fully determined by its seed, so every failure is reproducible.
 ///
-/// All members must give the same reply to each command, and have the same state after it. The state is the text of
-/// `digest()`, or else what `save` writes. It must also be the same after `save` and `load`, and after a restart.
+/// All members must return the same reply to each command and be in the same state afterward. States are compared using
+/// `digest()` if it is defined, or the output of `save` otherwise. The state must also be unchanged by a `save` and
+/// `load` round trip or by a restart.
 ///
-/// - **Unordered containers** are saved in another order after `load`. Sort their elements in `save`, or in `digest()`.
-/// - **An on-disk state machine** needs `digest()`, or only its replies are compared. It gets real temporary
-///   directories. A crash keeps its files as they are at that moment, so a missing `fsync` is not found.
-/// - **Clocks, process ids and random numbers** differ between the members inside your state machine's functions:
+/// - **Unordered containers** may iterate in a different order after `load`. Sort their elements in `save` or
+///   `digest()`.
+/// - **An on-disk state machine** should implement `digest()`; otherwise, only its replies are compared. It runs in
+///   real temporary directories. A simulated crash leaves its files intact, so a missing `fsync` is not detected.
+/// - **Clocks, process IDs and random numbers** differ from member to member inside your state machine. This affects
 ///   `time`, `gettimeofday`, `clock_gettime` (and so `std::chrono`), `clock`, `getpid`, `rand`, `random`, `getrandom`
-///   and `getentropy`. So do not wait with a timeout there. The rest of your program gets the real values.
-/// - **A field that is not saved** is found when it changes a reply or the state. Without `digest()`, it is also found
-///   if `apply` often changes it and `load` never does. This check inspects only the object itself, in units of 8
-///   bytes.
+///   and `getentropy`. Avoid timed waits in state machine functions. The rest of your program sees the real values.
+/// - **An unsaved field** is detected when it affects a reply or the state. Without `digest()`, it is also detected if
+///   `apply` modifies it frequently and `load` never does. This check inspects only the object's own memory, in 8-byte
+///   units.
 ///
-/// It cannot detect dependencies on state that all members share in one process: the address of a function or a global,
-/// the environment, the time zone, other files. And it tests only the commands that your workload generates.
+/// Because all members run in one process, the simulator cannot detect dependencies on state that they share, such as
+/// the addresses of functions and globals, environment variables, the time zone or other files. It also tests only the
+/// commands that your workload generates.
 
 #include <cstddef>
 #include <cstdint>
@@ -38,54 +41,55 @@
 
 namespace quorate::v1 {
 
-/// The random number generator of a workload. Its output is determined by the seed.
+/// The random number generator passed to a workload. Its output is determined by the seed.
 class Random {
  public:
-  /// Equal seeds give equal numbers.
+  /// The same seed always produces the same sequence.
   explicit Random(std::uint64_t seed) : state_(seed) {}
 
-  /// 64 random bits.
+  /// Returns 64 random bits.
   std::uint64_t next();
-  /// A number from `low` to `high`, both included. `low` must not be above `high`.
+  /// Returns a number between `low` and `high`, inclusive. `low` must not exceed `high`.
   std::int64_t between(std::int64_t low, std::int64_t high);
-  /// True with probability `parts` / `of`.
+  /// Returns true with probability `parts` / `of`.
   bool chance(std::int64_t parts, std::int64_t of) { return between(1, of) <= parts; }
 
  private:
   std::uint64_t state_;
 };
 
-/// Generates the next command. Take all randomness from the argument and keep no state, or failures are not
-/// reproducible.
+/// Generates the next command. To keep failures reproducible, a workload must be stateless and use `random` as its only
+/// source of randomness.
 using Workload = std::function<std::string(Random& random)>;
 
-/// The settings of `simulate` that do not depend on the state machine's class.
+/// Options for `simulate` that do not depend on the state machine class.
 struct Simulation {
-  /// The seed of the first run. Each further run uses the next seed.
+  /// The seed for the first run. Each subsequent run uses the next seed.
   std::uint64_t seed = 1;
-  /// Each run is a new cluster with a few hundred commands. For a small state machine the default takes about two
-  /// seconds.
+  /// The number of runs. Each run starts a new cluster and submits a few hundred commands. With a small state machine,
+  /// the default takes about two seconds.
   std::uint32_t runs = 32;
-  /// The consensus protocol. If unset, the seed chooses one.
+  /// The consensus protocol. If unset, it is chosen based on the seed.
   std::optional<Protocol> protocol{};
-  /// A reference model that must give the same replies. Each run gets a copy, so capture its state by value.
+  /// A reference model whose replies must match the state machine's. Each run gets its own copy, so capture the model's
+  /// state by value.
   std::function<std::string(Step step, std::string_view command)> model{};
-  /// True if the state machine has fields that it does not save on purpose, such as a cache or a counter for metrics.
+  /// Set to true if the state machine intentionally leaves some fields unsaved, such as a cache or a metrics counter.
   bool has_unsaved_fields = false;
-  /// Receives a line for each fault, election, call and result. Set it to debug a failing run.
+  /// Receives one line for each fault, election, call and result. Useful for debugging a failing run.
   std::function<void(std::string_view line)> on_event{};
 };
 
-/// The settings of `simulate` for a state machine of class `M`.
+/// Options for simulating a state machine of class `M`.
 template <class M>
 struct SimulateOptions : Simulation {
-  /// Called after each command. Returns a description of the violation, or an empty string.
+  /// Called after each command. Returns a description of the violation, or an empty string if the invariant holds.
   std::function<std::string(const M& state_machine)> invariant{};
 };
 
 namespace detail {
 
-// A state machine class, as the simulator sees it.
+// A state machine class, as seen by the simulator.
 struct Subject {
   StateMachineType type;
   std::size_t object_bytes = 0;
@@ -104,22 +108,24 @@ Subject subject(std::function<std::string(const M&)> invariant, Arguments... arg
   return made;
 }
 
-// The members begin with the first of `versions`, and end with the last.
+// Members start on the first entry of `versions` and finish on the last.
 std::string simulate(const std::vector<Subject>& versions, const Workload& workload, const Simulation& options);
 
 }  // namespace detail
 
-/// Runs state machines of class `M` under faults, with the commands of `workload`. Their constructor gets `arguments`,
-/// as in Node::group. Returns an empty string, or the first failure: its seed, index and command, what differs, and how
-/// to reproduce it. An exception from the state machine is a failure. Several threads may simulate at once.
+/// Runs state machines of class `M` on commands generated by `workload` while injecting faults. `arguments` are passed
+/// to the constructor, as in Node::group. Returns an empty string on success. Otherwise, returns a description of the
+/// first failure, including the seed, the index, the command, the mismatch and how to reproduce it. An exception thrown
+/// by the state machine counts as a failure. Multiple threads can run simulations concurrently.
 template <class M, class... Arguments>
 [[nodiscard]] std::string simulate(const Workload& workload, const SimulateOptions<M>& options = {},
                                    Arguments... arguments) {
   return detail::simulate({detail::subject<M>(options.invariant, std::move(arguments)...)}, workload, options);
 }
 
-/// Like `simulate`, for a rolling upgrade: the members begin with `Old`, and restart one by one with `New`. Both must
-/// give the same replies, and each must load what the other has saved. States are compared within each class.
+/// Like `simulate`, but tests a rolling upgrade: members start with `Old` and are restarted one at a time with `New`.
+/// Both classes must return the same replies, and each must be able to load state saved by the other. States are
+/// compared only between instances of the same class.
 template <class Old, class New, class... Arguments>
 [[nodiscard]] std::string simulate_upgrade(const Workload& workload, const SimulateOptions<New>& options = {},
                                            Arguments... arguments) {

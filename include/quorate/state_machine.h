@@ -1,32 +1,34 @@
 #pragma once
-/// A *state machine* is your class that holds the replicated state. It needs no base class. Every member has one
-/// instance of it, and applies the same commands in the same order. Its functions run one at a time, so it needs no
-/// locks. An exception from one of them stops the group on that member.
+/// A *state machine* is a class that you write to hold the replicated state. No base class is required. Each member has
+/// its own instance and applies the same commands in the same order. The state machine's functions are called one at a
+/// time, so no locking is needed. If one of them throws, the group stops on that member.
 ///
-/// An **in-memory** state machine has three functions:
+/// An **in-memory** state machine implements three functions:
 ///
-///     std::string apply(quorate::Step, std::string_view command);  // changes the state, and returns the reply
-///     void save(std::ostream&) const;                              // writes the whole state
-///     void load(std::istream&);                                    // reads it into a new object
+///     std::string apply(quorate::Step, std::string_view command);  // updates the state and returns the reply
+///     void save(std::ostream&) const;                              // writes the entire state
+///     void load(std::istream&);                                    // reads the state into a new object
 ///
-/// `save` blocks commands while it runs. A large state machine can implement `freeze` instead. It returns a function
-/// that writes a point-in-time snapshot on another thread, while commands continue:
+/// Commands are blocked while `save` runs. To avoid this, a large state machine can implement `freeze` instead.
+/// `freeze` returns a function that writes a point-in-time snapshot on another thread while commands continue to be
+/// applied:
 ///
 ///     std::function<void(std::ostream&)> freeze() const;
 ///
-/// An **on-disk** state machine keeps its files in the directory passed to its constructor, and has four functions:
+/// An **on-disk** state machine stores its files in the directory passed to its constructor and implements four
+/// functions:
 ///
-///     explicit StateMachine(const quorate::Path& directory);       // opens the state of the last commit
+///     explicit StateMachine(const quorate::Path& directory);       // loads the state as of the last commit
 ///     std::string apply(quorate::Step, std::string_view command);
-///     void commit(std::uint64_t index);                            // makes the state and `index` durable, atomically
-///     std::uint64_t committed();                                   // the index of the last commit; 0: none
-///     void copy_to(const quorate::Path& empty_directory);          // copies the files, directly after a commit
+///     void commit(std::uint64_t index);                            // atomically persists the state and `index`
+///     std::uint64_t committed();                                   // returns the last commit's index, or 0 if none
+///     void copy_to(const quorate::Path& empty_directory);          // copies the files; called right after a commit
 ///
-/// Both kinds may also have the following. `check` runs on the thread that submits, so several may run at once.
+/// The following are optional for both kinds. `check` runs on the submitting thread, so it may be called concurrently.
 ///
-///     static std::string check(std::string_view command);  // not empty: refuses the command before it is logged
-///     static constexpr std::uint32_t version = 2;          // from 1, which is the default; see Step::version
-///     std::string digest() const;                          // the state in a canonical form, for `simulate`
+///     static std::string check(std::string_view command);  // a non-empty result rejects the command up front
+///     static constexpr std::uint32_t version = 2;          // starts at 1 (the default); see Step::version
+///     std::string digest() const;                          // returns the state in canonical form, for `simulate`
 
 #include <chrono>
 #include <cstdint>
@@ -46,36 +48,36 @@
 
 namespace quorate::v1 {
 
-/// The path of a file or a directory.
+/// A file or directory path.
 using Path = std::filesystem::path;
 
-/// The metadata of a command, which is the same on all members. Use it instead of clocks and random numbers.
+/// Command metadata that is identical on all members. Use it instead of clocks and random number generators.
 struct Step {
-  /// Identifies the command in its group. It is above 0, increases with each command, and may have gaps.
+  /// Identifies the command within its group. Indexes are positive and strictly increasing, but may have gaps.
   std::uint64_t index = 0;
-  /// The leader's wall clock when it logged the command. It never decreases.
+  /// The leader's wall-clock time when it logged the command. It never goes backward.
   std::chrono::system_clock::time_point time{};
-  /// 64 random bits, new for each command. They are not secret.
+  /// 64 random bits, generated for each command. Do not use them as a secret.
   std::uint64_t random = 0;
-  /// Behave as this version of your state machine. It increases when all members run a higher version, and never
-  /// decreases.
+  /// The version whose behavior your state machine must follow for this command. It increases once all members are
+  /// running a newer version, and never decreases.
   std::uint32_t version = 1;
 };
 
 namespace detail {
 
-// A type-erased state machine. Each function may throw what the state machine throws.
+// A type-erased state machine. Exceptions from the state machine propagate to the caller.
 class AnyStateMachine {
  public:
   virtual ~AnyStateMachine() = default;
   [[nodiscard]] virtual const void* object() const = 0;
   virtual std::string apply(const Step& step, std::string_view command) = 0;
   virtual std::optional<std::string> digest() = 0;
-  // In memory. freeze() returns an empty function if the state machine has only save().
+  // In-memory state machines. freeze() returns an empty function if the state machine only implements save().
   virtual void save(std::ostream& out) = 0;
   virtual std::function<void(std::ostream&)> freeze() = 0;
   virtual void load(std::istream& in) = 0;
-  // On disk.
+  // On-disk state machines.
   virtual void commit(std::uint64_t index) = 0;
   virtual std::uint64_t committed() = 0;
   virtual void copy_to(const Path& directory) = 0;
@@ -85,7 +87,7 @@ class AnyStateMachine {
 struct StateMachineType {
   bool is_on_disk = false;
   std::uint32_t version = 1;
-  std::function<std::unique_ptr<AnyStateMachine>(const Path& directory)> make;  // in memory: ignores the directory
+  std::function<std::unique_ptr<AnyStateMachine>(const Path& directory)> make;  // directory is unused if in memory
   std::string (*check)(std::string_view command) = nullptr;                     // may run on any thread
 };
 
@@ -172,7 +174,7 @@ class Erased final : public AnyStateMachine {
   M state_machine_;
 };
 
-// The constructor of M receives copies of `arguments`, preceded by the directory if M is on disk.
+// The constructor of M receives copies of `arguments`, preceded by the directory if M is an on-disk state machine.
 template <class M, class... Arguments>
 StateMachineType state_machine_type(Arguments... arguments) {
   StateMachineType type;

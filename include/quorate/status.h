@@ -1,5 +1,5 @@
 #pragma once
-// One member's point-in-time view of its cluster and its groups.
+// A member's point-in-time view of its cluster and groups.
 
 #include <cstdint>
 #include <optional>
@@ -11,32 +11,33 @@
 
 namespace quorate::v1 {
 
-/// A group, as this member sees it.
+/// The status of a group, as seen by this member.
 struct GroupStatus {
-  GroupNumber number = 0;          ///< As given to Node::group.
-  std::string leader;              ///< The leader's name. Empty: none is known.
+  GroupNumber number = 0;          ///< The number passed to Node::group.
+  std::string leader;              ///< The leader's name, or empty if the leader is unknown.
   bool is_leader = false;          ///< True if this member believes that it is the leader.
-  std::uint64_t term = 0;          ///< Increases with each election. A ballot in Multi-Paxos, an epoch in ZAB.
-  std::uint64_t applied = 0;       ///< The Step::index of the last command that this member has applied.
+  std::uint64_t term = 0;          ///< Increases with each election. Called a ballot in Multi-Paxos, an epoch in ZAB.
+  std::uint64_t applied = 0;       ///< The Step::index of the last command applied on this member.
   std::uint32_t version = 1;       ///< The Step::version of the next command.
-  std::optional<Error> stopped{};  ///< Why the group has stopped on this member; unset while it runs.
+  std::optional<Error> stopped{};  ///< The reason the group stopped on this member. Unset while it is running.
 };
 
-/// A member, as this member sees it.
+/// The status of a cluster member, as seen by this member.
 struct MemberStatus {
-  std::string name;        ///< As in Options::members or Node::add_member.
-  std::string address;     ///< `host:port`.
-  bool is_voter = false;   ///< True if it votes in all groups. False while a new member catches up.
-  bool is_linked = false;  ///< True if this member has a connection to it, and for this member itself.
+  std::string name;        ///< The name specified in Options::members or Node::add_member.
+  std::string address;     ///< The member's `host:port`.
+  bool is_voter = false;   ///< True if the member is a voter in all groups. False while a new member is catching up.
+  bool is_linked = false;  ///< True if the local node is connected to the member. Always true for the local node.
 };
 
-/// The node, and what it knows of the cluster.
+/// The node's status and its view of the cluster.
 struct NodeStatus {
-  std::string name;       ///< This member's name.
-  bool is_ready = false;  ///< True once the cluster knows that this member runs, and it votes in every group.
-  std::vector<MemberStatus> members;  ///< All members, this one included.
-  std::vector<GroupStatus> groups;    ///< The groups that this node has opened, by number.
-  /// Why the node has stopped, such as a disk failure or removal; unset while it runs.
+  std::string name;  ///< This member's name.
+  /// True once this member has announced itself to the cluster and is a voter in every group.
+  bool is_ready = false;
+  std::vector<MemberStatus> members;  ///< All members, including this one.
+  std::vector<GroupStatus> groups;    ///< The groups opened on this node, ordered by group number.
+  /// The reason the node stopped, such as a disk failure or removal from the cluster. Unset while the node is running.
   std::optional<Error> stopped{};
 };
 

@@ -399,7 +399,8 @@ std::string Daemon::metrics_text() const {
   }
   for (const health::ServiceReport& service : node_->health().report().services) {
     if (service.is_hosted && service.needs_leader) {
-      metrics.gauge("quorate_service_has_leader", "1 if this member knows the leader of every group of the service.",
+      metrics.gauge("quorate_service_has_leader",
+                    "1 if every group in the service has a leader known to this member, 0 otherwise.",
                     service.leader.is_none() ? 0 : 1, {{"service", service.name}});
     }
   }

@@ -199,14 +199,14 @@ int run_benchmark(const BenchOptions& options) {
 
 int bench_command(std::span<const std::string> args) {
   BenchOptions options;
-  CLI::App app("measure the request latency of one client, broken down by stage", "quorate bench");
+  CLI::App app("measure single-client request latency, broken down by stage", "quorate bench");
   app.require_subcommand(1);
   CLI::App& put = *app.add_subcommand("put", "send sequential puts with random 8-byte keys from one client");
   put.add_flag("--stages", options.stages, "print the latency of each stage of a put");
   put.add_option("--endpoints", options.endpoints, "client endpoints of all members (default: start three nodes)")
       ->delimiter(',');
   add_security_flags(put, options.security);
-  add_consensus_flag(put, options.consensus, "consensus protocol of the nodes that this command starts")
+  add_consensus_flag(put, options.consensus, "consensus protocol for the nodes started by this command")
       ->type_name(join(protocols::ordered(), "|", &consensus::Protocol::name));
   put.add_option("--total", options.total, "number of puts to measure")->check(CLI::Range(1, 100'000'000));
   put.add_option("--value-bytes", options.value_bytes, "value size in bytes")->check(CLI::Range(0, 1'000'000));

@@ -344,7 +344,7 @@ int set(ClusterClient& cluster, const MemberOptions& options) {
 
 int member_command(std::span<const std::string> arguments) {
   MemberOptions options;
-  CLI::App app("list and change the members of a cluster", "quorate member");
+  CLI::App app("list and manage cluster members", "quorate member");
   app.require_subcommand(1);
   add_security_flags(app, options.security);
   app.add_option("--endpoints", options.endpoints, "comma-separated client endpoints")
@@ -366,7 +366,7 @@ int member_command(std::span<const std::string> arguments) {
   CLI::App* update_app = take_member(app.add_subcommand("update", "update the peer URLs of a member"));
   update_app->add_option("PEER-URL", options.peer_urls, "comma-separated peer URLs")->required();
   CLI::App* can_stop_app = take_member(
-      app.add_subcommand("can-stop", "exit with 0 if every service keeps its quorum and data without this member"));
+      app.add_subcommand("can-stop", "exit 0 if the member can be stopped without any service losing quorum or data"));
   can_stop_app->add_option("--wait", options.stop_wait, "seconds to wait for the member to become safe to stop")
       ->capture_default_str()
       ->check(CLI::Range(0, 86'400));

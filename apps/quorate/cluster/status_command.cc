@@ -21,8 +21,8 @@ int status_command(std::span<const std::string> arguments) {
   int timeout = 5;
   client::Security security;
   CLI::App app(
-      "show the health of all members and services, with leaders, alarms and disk space; exits with 0 if the cluster "
-      "is healthy, otherwise 1",
+      "show the health of all members and services, including leaders, alarms and disk space; exits with 0 if the "
+      "cluster is healthy and 1 otherwise",
       "quorate status");
   app.add_option("--endpoints", endpoints,
                  "comma-separated client endpoints; other members are discovered automatically")

@@ -17,11 +17,11 @@ int export_command(std::span<const std::string> args) {
   CLI::App app("export data to another system", "quorate export");
   app.require_subcommand(1);
   CLI::App& zookeeper = *app.add_subcommand(
-      "zookeeper", "export the tree of stopped members as a snapshot that ZooKeeper 3.5 to 3.9 can load");
+      "zookeeper", "export the znode tree from stopped members as a snapshot that ZooKeeper 3.5 to 3.9 can load");
   zookeeper
       .add_option("DIR", directories,
                   "a member's --data-dir. If several are given, the one with the most up-to-date log is used, since "
-                  "only that one is sure to have every acknowledged write")
+                  "only that one is guaranteed to contain every acknowledged write")
       ->required();
   zookeeper
       .add_option("--to", target, "new dataDir for ZooKeeper; copy the same files to every server of the ensemble")

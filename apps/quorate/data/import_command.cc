@@ -154,14 +154,14 @@ int import_zookeeper(ImportOptions& options) {
 }
 
 void add_zookeeper(CLI::App& app, ImportOptions& options) {
-  CLI::App& zookeeper = *app.add_subcommand(
-      "zookeeper",
-      "create a member's data directory from a stopped ZooKeeper server: znodes with their ACLs and counters, and "
-      "sessions with their ephemeral znodes");
+  CLI::App& zookeeper = *app.add_subcommand("zookeeper",
+                                            "create a member's data directory from a stopped ZooKeeper server, "
+                                            "importing znodes with their ACLs and counters, and sessions with "
+                                            "their ephemeral znodes");
   zookeeper.add_option("DIR", options.directories,
-                       "ZooKeeper's dataDir (default: from --zookeeper-config), or a directory with a copied snapshot. "
-                       "If several are given, the one with the latest transaction is used, since only that one is sure "
-                       "to have every acknowledged write");
+                       "ZooKeeper's dataDir (default: from --zookeeper-config), or a directory containing a copy of a "
+                       "snapshot. If several are given, the one with the latest transaction is used, since only that "
+                       "one is guaranteed to contain every acknowledged write");
   zookeeper.add_option("--zookeeper-log-dir", options.zookeeper_log_dir, "ZooKeeper's dataLogDir, if it was set");
   zookeeper.add_option_function<std::string>(
       "--zookeeper-config",
@@ -175,7 +175,7 @@ void add_zookeeper(CLI::App& app, ImportOptions& options) {
           throw CLI::ValidationError(read.error().text);
         }
       },
-      "zoo.cfg that the member will be started with");
+      "path to the zoo.cfg that the member will use");
   zookeeper
       .add_option("--from", options.live.servers,
                   "client addresses of a running ensemble: replicate from it until --take-over, then create the data "
@@ -189,7 +189,7 @@ void add_zookeeper(CLI::App& app, ImportOptions& options) {
   zookeeper.add_flag("--take-over", options.live.takes_over,
                      "with --from: tell all replicating members to cut over now");
   zookeeper.add_option("--zookeeper-consensus", options.zookeeper.consensus,
-                       "consensus protocol of the tree, as for `quorate serve` (default: zab)");
+                       "consensus protocol for the znode tree, as in `quorate serve` (default: zab)");
   add_member_flags(zookeeper, options.server.member);
 }
 
@@ -199,13 +199,14 @@ int import_command(std::span<const std::string> args) {
   ImportOptions options;
   CLI::App app("import data from another system", "quorate import");
   app.require_subcommand(1);
-  CLI::App& etcd = *app.add_subcommand("etcd",
-                                       "create a member's data directory from a stopped etcd member: keys with their "
-                                       "history, leases, users and roles");
+  CLI::App& etcd =
+      *app.add_subcommand("etcd",
+                          "create a member's data directory from a stopped etcd member, importing keys with their "
+                          "history, leases, users and roles");
   etcd.add_option(
           "DIR", options.directories,
           "etcd's --data-dir. If several are given, the one with the most up-to-date log is used, since only that one "
-          "is sure to have every acknowledged write")
+          "is guaranteed to contain every acknowledged write")
       ->required();
   etcd.add_option("--etcd-wal-dir", options.etcd_wal_dir, "etcd's --wal-dir, if it was set");
   add_member_flags(etcd, options.server.member);

@@ -141,7 +141,7 @@ int snapshot_command(std::span<const std::string> args) {
   SnapshotOptions options;
   CLI::App app("save, verify and restore backups in etcd's snapshot format", "quorate snapshot");
   app.require_subcommand(1);
-  CLI::App& save_app = *app.add_subcommand("save", "save a backup from a running node to FILE, and verify it");
+  CLI::App& save_app = *app.add_subcommand("save", "save a backup from a running node to FILE and verify it");
   CLI::App& status_app = *app.add_subcommand("status", "verify FILE and print a summary of its contents");
   CLI::App& restore_app =
       *app.add_subcommand("restore", "restore FILE into the data directory of one member of a new cluster");
@@ -162,7 +162,7 @@ int snapshot_command(std::span<const std::string> args) {
   add_member_flags(restore_app, options.restore.member);
   restore_app
       .add_option("--bump-revision", options.restore.bump_revision,
-                  "increase the revision by this amount, for clients that have seen revisions later than the backup")
+                  "increase the revision by this amount, in case clients have seen revisions newer than the backup")
       ->check(CLI::Range(std::int64_t{1}, std::int64_t{1} << 62));
   restore_app.add_flag("--mark-compacted", options.mark_compacted,
                        "with --bump-revision: mark older revisions as compacted");

@@ -29,19 +29,21 @@ std::string validate_flags(const std::string& command, const std::vector<NodeFla
 }
 
 void add_start_flags(CLI::App& command, DevOptions& options, std::vector<NodeFlag>& flags) {
-  command.add_option("--nodes", options.nodes, "number of nodes, 3 to 9; a smaller cluster is expanded (default: 3)")
+  command
+      .add_option("--nodes", options.nodes,
+                  "number of nodes, 3 to 9; adds nodes to an existing cluster if needed (default: 3)")
       ->check(CLI::Range(kMinNodes, kMaxNodes));
   command
       .add_option("--port", options.port,
-                  "base port of a new cluster: n1 uses N for etcd clients and the web UI, N+1 for peers, N+2 for "
+                  "base port for a new cluster: n1 uses N for etcd clients and the web UI, N+1 for peers, N+2 for "
                   "ZooKeeper clients, and N+3 and N+4 for TiKV clients; the playground uses N+5; n2 starts at N+10 "
                   "(default: the standard ports, or free ones)")
       ->check(CLI::Range(1024, 65'536 - static_cast<int>(kMaxNodes) * kPortsOfNode));
-  add_consensus_flag(command, flags[0].value, "consensus protocol of a new cluster; cannot be changed later");
+  add_consensus_flag(command, flags[0].value, "consensus protocol for a new cluster; cannot be changed later");
   command.add_option(flags[1].name, flags[1].value,
-                     "election quorum size of a new Paxos cluster (default: a majority)");
+                     "election quorum size for a new Paxos cluster (default: a majority)");
   command.add_option(flags[2].name, flags[2].value,
-                     "commit quorum size; the sum of both sizes must exceed the number of nodes");
+                     "commit quorum size; the sum of the two quorum sizes must exceed the number of nodes");
 }
 
 CLI::Option* add_node_names(CLI::App* command, DevOptions& options, const std::string& description) {
@@ -53,9 +55,9 @@ void add_dev_commands(CLI::App& app, DevOptions& options, std::vector<NodeFlag>&
                   flags);
   add_format_flag(*app.add_subcommand("status", "show each node's role and any active faults"), options.format);
   app.add_subcommand("env", "print environment variables for etcdctl: eval \"$(quorate dev env)\"");
-  CLI::App* const logs = app.add_subcommand("logs", "print the logs of the nodes, merged by time");
+  CLI::App* const logs = app.add_subcommand("logs", "print the nodes' logs, merged in chronological order");
   add_node_names(logs, options, "nodes to show (default: all)");
-  logs->add_flag("-f,--follow", options.follow, "keep printing new lines until Ctrl-C");
+  logs->add_flag("-f,--follow", options.follow, "stream new log lines until interrupted");
   CLI::App* const faults =
       app.add_subcommand("break", "inject a fault: kill the leader, partition a node or slow down a disk");
   faults->require_subcommand(1);
@@ -64,11 +66,11 @@ void add_dev_commands(CLI::App& app, DevOptions& options, std::vector<NodeFlag>&
                  "nodes to partition (default: the leader)");
   add_node_names(faults->add_subcommand("disk", "delay every write to a node's WAL"), options,
                  "nodes to slow down (default: a follower)");
-  app.add_subcommand("heal", "clear all faults, and restart the nodes that are down");
+  app.add_subcommand("heal", "clear all faults and restart any nodes that are down");
   add_node_names(app.add_subcommand("start", "start stopped nodes"), options, "node name, such as n2")->required();
   add_node_names(app.add_subcommand("stop", "stop nodes with SIGTERM"), options, "node name, such as n2")->required();
-  app.add_subcommand("down", "stop all nodes, and keep their data");
-  app.add_subcommand("reset", "stop all nodes, and delete their data")
+  app.add_subcommand("down", "stop all nodes but keep their data");
+  app.add_subcommand("reset", "stop all nodes and delete their data")
       ->add_flag("--yes", options.yes, "skip confirmation");
 }
 
@@ -77,10 +79,10 @@ void add_dev_commands(CLI::App& app, DevOptions& options, std::vector<NodeFlag>&
 std::optional<DevOptions> parse_dev_options(std::span<const std::string> args, int& exit_code) {
   DevOptions options;
   std::vector<NodeFlag> flags = {{"--consensus", ""}, {"--phase-1-quorum", ""}, {"--phase-2-quorum", ""}};
-  CLI::App app("run a local three-node cluster of real processes with data on disk", "quorate dev");
+  CLI::App app("run a local three-node cluster, with one process per node and data stored on disk", "quorate dev");
   app.require_subcommand(0, 1);
   app.fallthrough();
-  app.add_option("--data-dir", options.directory, "cluster directory: new, empty, or from an earlier run")
+  app.add_option("--data-dir", options.directory, "cluster directory; must be new, empty or from an earlier run")
       ->capture_default_str();
   add_dev_commands(app, options, flags);
   // Set these after adding the subcommands, which would otherwise inherit them.

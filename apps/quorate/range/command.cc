@@ -17,68 +17,78 @@ constexpr std::string_view kRangeCommand = "quorate range";
 constexpr std::uint32_t kMaxEvenRanges = 1'000'000;
 
 CLI::Option* add_range_id(CLI::App& command, Options& options) {
-  return command.add_option("ID", options.range, "as `quorate range list` shows it")
+  return command.add_option("ID", options.range, "range ID, as shown by `quorate range list`")
       ->check(whole_number())
       ->check(above_zero());
 }
 
 void add_views(CLI::App& app, Options& options) {
-  CLI::App* list = app.add_subcommand("list", "the ranges by key: state, leader, voters, size, load");
-  list->add_option("--from", options.key, "begin with the range of this key")->type_name("KEY");
-  list->add_option("--limit", options.limit, "list at most this many ranges")->check(whole_number());
-  CLI::App* show = app.add_subcommand("show", "one range, and what placement does with it and why");
+  CLI::App* list =
+      app.add_subcommand("list", "list ranges in key order with their state, leader, voters, size and load");
+  list->add_option("--from", options.key, "start at the range that contains this key")->type_name("KEY");
+  list->add_option("--limit", options.limit, "maximum number of ranges to list")->check(whole_number());
+  CLI::App* show = app.add_subcommand("show", "show details of a range and explain its placement decisions");
   CLI::Option* id = add_range_id(*show, options);
-  show->add_option("--at", options.key, "the range of this key, in place of an ID")->type_name("KEY")->excludes(id);
-  app.add_subcommand("nodes", "the nodes: state, labels, replicas, leaders, size, load");
-  app.add_subcommand("transactions", "the current timestamp, the safe point and what blocks it, old locks")
+  show->add_option("--at", options.key, "select the range that contains this key instead of specifying an ID")
+      ->type_name("KEY")
+      ->excludes(id);
+  app.add_subcommand("nodes", "list nodes with their state, labels, replicas, leaders, size and load");
+  app.add_subcommand("transactions", "show the current timestamp, the GC safe point, its blockers and old locks")
       ->add_option("--release", options.released_service_id,
-                   "first release the service safe point with this name; its owner's reads may then fail")
+                   "release the named service safe point first; this may cause its owner's reads to fail")
       ->type_name("NAME");
 }
 
 void add_changes(CLI::App& app, Options& options) {
-  CLI::App* split = app.add_subcommand("split", "split at each key; the new ranges are only merged manually");
-  split->add_option("KEY", options.keys, "any number of keys");
-  split->add_option("--file", options.file, "more keys, one per line; - reads standard input");
+  CLI::App* split =
+      app.add_subcommand("split", "split ranges at the given keys; the new ranges are never merged automatically");
+  split->add_option("KEY", options.keys, "keys to split at");
+  split->add_option("--file", options.file,
+                    "read additional keys from this file, one per line; use - for standard input");
   CLI::Option* count = split->add_option("--count", options.count, "split evenly into this many ranges")
                            ->check(CLI::Range(1U, kMaxEvenRanges));
-  split->add_option("--prefix", options.key, "--count divides the keys that begin with this")
+  split->add_option("--prefix", options.key, "with --count: split only the keys that have this prefix")
       ->type_name("KEY")
       ->needs(count);
-  split->add_flag("--digits", options.uses_digits, "--count divides decimal digits, not all bytes")->needs(count);
-  add_range_id(*app.add_subcommand("merge", "merge a small range into its left neighbour"), options)->required();
-  CLI::App* move = app.add_subcommand("move", "move a range's replicas or its leader; balancing may move them again");
+  split
+      ->add_flag("--digits", options.uses_digits,
+                 "with --count: assume keys consist of decimal digits rather than arbitrary bytes")
+      ->needs(count);
+  add_range_id(*app.add_subcommand("merge", "merge a small range into its left neighbor"), options)->required();
+  CLI::App* move =
+      app.add_subcommand("move", "move a range's replicas or leader; rebalancing may move them again later");
   add_range_id(*move, options)->required();
-  CLI::Option* from = move->add_option("--from", options.from, "the node that loses its replica")->type_name("NODE");
-  CLI::Option* to = move->add_option("--to", options.to, "the node that gets it")->type_name("NODE")->needs(from);
+  CLI::Option* from = move->add_option("--from", options.from, "node to move the replica from")->type_name("NODE");
+  CLI::Option* to = move->add_option("--to", options.to, "node to move the replica to")->type_name("NODE")->needs(from);
   from->needs(to);
-  move->add_option("--voters", options.voters, "all nodes of the range, separated by commas")
+  move->add_option("--voters", options.voters, "comma-separated list of all nodes that should host the range")
       ->type_name("NODE,...")
       ->excludes(from);
-  move->add_option("--leader", options.leader, "the voter that should become the leader")->type_name("NODE");
+  move->add_option("--leader", options.leader, "voter to transfer leadership to")->type_name("NODE");
 }
 
 void add_repairs(CLI::App& app, Options& options) {
-  CLI::App* drain = app.add_subcommand("drain", "move all replicas away from a node, in all key spaces");
-  drain->add_option("NODE", options.node, "its name or id, as `quorate range nodes` shows them")->required();
-  CLI::Option* remove = drain->add_flag("--remove", options.removes, "then remove it from the cluster permanently");
-  drain->add_flag("--no-wait", options.returns_at_once, "start the drain and return")->excludes(remove);
-  drain->add_flag("--undo", options.undoes, "let the node get replicas again")->excludes(remove);
+  CLI::App* drain = app.add_subcommand("drain", "move all replicas off a node, across all key spaces");
+  drain->add_option("NODE", options.node, "node name or ID, as shown by `quorate range nodes`")->required();
+  CLI::Option* remove =
+      drain->add_flag("--remove", options.removes, "permanently remove the node from the cluster after draining it");
+  drain->add_flag("--no-wait", options.returns_at_once, "start draining and return immediately")->excludes(remove);
+  drain->add_flag("--undo", options.undoes, "allow replicas to be placed on the node again")->excludes(remove);
   CLI::App* recover =
-      app.add_subcommand("recover", "recover ranges whose majority is permanently lost; may lose writes");
-  recover->add_option("ID", options.ranges, "only these ranges")->check(whole_number());
-  recover->add_option("--lost", options.lost, "the nodes that will never start again, separated by commas")
-      ->type_name("NODE,...");
+      app.add_subcommand("recover", "recover ranges that have permanently lost quorum; writes may be lost");
+  recover->add_option("ID", options.ranges, "ranges to recover (default: all that have lost quorum)")
+      ->check(whole_number());
+  recover->add_option("--lost", options.lost, "comma-separated list of permanently lost nodes")->type_name("NODE,...");
   recover->add_flag("--accept-data-loss", options.accepts_loss,
-                    "perform the recovery; without this flag it only reports what may be lost");
-  app.add_subcommand("backup", "save all keys to one file: txn at one timestamp, raw range by range")
-      ->add_option("FILE", options.file, "the output file; it is replaced when the backup is complete")
+                    "perform the recovery; without this flag, the command only reports what may be lost");
+  app.add_subcommand("backup", "back up all keys to a file (txn: at a single timestamp; raw: one range at a time)")
+      ->add_option("FILE", options.file, "output file; an existing file is replaced once the backup is complete")
       ->required();
-  CLI::App* load = app.add_subcommand("restore", "check a backup, and write its keys to a running cluster");
+  CLI::App* load = app.add_subcommand("restore", "verify a backup and restore its keys to a running cluster");
   load->add_option("FILE", options.file, "a file written by `quorate range backup`")->required();
   load->add_flag("--overwrite", options.overwrites,
-                 "restore even if the cluster has keys; keys not in the backup are kept");
-  load->add_flag("--dry-run", options.is_dry_run, "only check the file; needs no cluster");
+                 "restore even if the cluster is not empty; keys not in the backup are kept");
+  load->add_flag("--dry-run", options.is_dry_run, "verify the file without connecting to a cluster");
 }
 
 /// Returns an error message if the command lacks required arguments; otherwise an empty string.
@@ -148,16 +158,17 @@ int range_main(std::span<const std::string> arguments) {
   client::Security security;
   std::string key_space;
   int wait_s = 60;
-  CLI::App app("the ranges of the key spaces for TiKV's clients: show, change, back up", std::string(kRangeCommand));
+  CLI::App app("inspect, manage and back up the ranges that serve TiKV clients", std::string(kRangeCommand));
   app.require_subcommand(1);
   add_security_flags(app, security);
-  app.add_option("--endpoints", endpoints, "the client URL of one node or several, separated by commas")
+  app.add_option("--endpoints", endpoints, "comma-separated client endpoints")
       ->envname("ETCDCTL_ENDPOINTS")
       ->capture_default_str();
   add_format_flag(app, options.format);
-  app.add_option("--key-space", key_space, "split, backup and show --at need it if the cluster has both")
+  app.add_option("--key-space", key_space,
+                 "key space to use; required for split, backup and show --at if the cluster has both")
       ->check(CLI::IsMember({"raw", "txn"}));
-  app.add_flag("--hex", options.is_hex, "keys are hexadecimal; otherwise they are text, with \\xNN for any byte");
+  app.add_flag("--hex", options.is_hex, "treat keys as hexadecimal instead of text with \\xNN escapes");
   app.add_option("--wait", wait_s, "give up after this many seconds without progress")
       ->capture_default_str()
       ->check(CLI::Range(1, 86'400));

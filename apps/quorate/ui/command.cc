@@ -86,7 +86,7 @@ int ui_command(std::span<const std::string> arguments) {
   std::string address = "127.0.0.1:0";
   client::Security security;
   bool may_write = false;
-  CLI::App app("serve the web UI locally, using your certificate or user", std::string(kUi));
+  CLI::App app("serve the web UI locally, using your client certificate or user credentials", std::string(kUi));
   app.add_option("--endpoints", endpoints,
                  "comma-separated client endpoints; other members are discovered automatically")
       ->envname("ETCDCTL_ENDPOINTS")
@@ -94,7 +94,7 @@ int ui_command(std::span<const std::string> arguments) {
   app.add_option("--listen", address, "loopback address to listen on; port 0 selects a free port")
       ->type_name("[HOST:]PORT")
       ->capture_default_str();
-  app.add_flag("--ui-write", may_write, "allow editing keys and transferring leadership, with your permissions");
+  app.add_flag("--ui-write", may_write, "allow editing keys and transferring leadership, subject to your permissions");
   add_security_flags(app, security);
   if (const std::optional<int> ended = parse_command_line(app, arguments)) {
     return *ended;

@@ -136,7 +136,7 @@ TEST_F(FlagsTest, SecurityFlagsWithoutEffectAreRefused) {
   expect_text(refusal({"--bcrypt-cost=32"}), {"must be 4 to 31"});
   expect_text(refusal({"--discovery=https://discovery.etcd.io/a"}), {"--discovery-token"});
   expect_text(refusal_of_file("discovery-config: {token: a, client: {endpoints: [b], auth: {username: c}}}"),
-              {"--discovery-user=c", "without TLS or a password"});
+              {"--discovery-user=c", "TLS and authentication are not supported"});
   EXPECT_EQ(refusal({"--client-cert-auth=false", "--auth-token=simple", "--host-whitelist=*", "--cert-file="}),
             "accepted");
 }
@@ -165,7 +165,7 @@ TEST_F(FlagsTest, IgnoredTuningFlagsAreNamedUnlessTheyHaveTheDefault) {
                   .without_effect.empty());
   const Parsed parsed = parse({"--snapshot-count", "50000"}, {{"ETCD_MEMORY_MLOCK", "true"}});
   ASSERT_EQ(parsed.without_effect.size(), 2U);
-  EXPECT_EQ(parsed.without_effect[0], "--memory-mlock=true (memory is not locked; disable swapping)");
+  EXPECT_EQ(parsed.without_effect[0], "--memory-mlock=true (memory is not locked; disable swap instead)");
   expect_text(parsed.without_effect[1], {"--snapshot-count=50000", "the log is truncated"});
 }
 

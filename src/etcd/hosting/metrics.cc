@@ -106,12 +106,12 @@ void add_store(server::Metrics& metrics, const EtcdMetricSources& sources) {
   metrics.gauge("etcd_mvcc_db_total_size_in_use_in_bytes",
                 "Total size of the underlying database logically in use in bytes.", number(store.size_bytes()));
   metrics.gauge("quorate_record_store_bytes",
-                "Size of the record store's files, including deleted data that is not compacted yet.",
+                "Size of the storage engine's files, including deleted data that has not yet been compacted.",
                 number(sources.engine_bytes));
-  metrics.gauge(
-      "quorate_saved_index_revision",
-      "Revision of the saved key index. Startup reads only later values. 0 if there is none, as in a small store.",
-      static_cast<double>(stats.saved_index_revision));
+  metrics.gauge("quorate_saved_index_revision",
+                "Revision of the saved key index, or 0 if no index has been saved (as in small stores). Only newer "
+                "values are read at startup.",
+                static_cast<double>(stats.saved_index_revision));
   metrics.gauge("quorate_start_read_bytes", "Bytes of keys and values read at startup to build the key index.",
                 number(stats.start_read_bytes));
   metrics.gauge("etcd_mvcc_db_open_read_transactions", "The number of currently open read transactions", 0);
@@ -221,7 +221,7 @@ void add_snapshots(server::Metrics& metrics, const node::SnapshotCounts& counts)
 void add_stages(server::Metrics& metrics, const EtcdMetricSources& sources) {
   for (std::size_t i = 0; i < group::PutStages::kNames.size(); ++i) {
     const group::PutStages::Sum& sum = sources.stages.sums()[i];
-    metrics.summary_of("quorate_put_stage_seconds", "Time spent in each stage of a put, sampled.", sum.count,
+    metrics.summary_of("quorate_put_stage_seconds", "Time spent in each stage of sampled put requests.", sum.count,
                        std::chrono::duration<double>(sum.total).count(),
                        {{"stage", std::string(group::PutStages::kNames[i])}});
   }

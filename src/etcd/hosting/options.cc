@@ -17,56 +17,60 @@ server::Flags store_flags(EtcdOptions& options) {
     return parsed ? Status() : std::unexpected(parsed.error());
   };
   return {
-      server::flag("max-learners", "1", "maximum number of learners; 0: no limit", options.max_learners),
-      server::flag("auto-compaction-mode", "periodic",
-                   "`periodic` or `revision`: what --auto-compaction-retention counts", options.auto_compaction_mode),
+      server::flag("max-learners", "1", "maximum number of learners; 0 means no limit", options.max_learners),
       server::flag(
-          "auto-compaction-retention", "0",
-          "history to retain: hours, or a duration such as 30m; in `revision` mode, a number of revisions; 0: all",
-          options.auto_compaction_retention),
-      server::flag("quota-backend-bytes", "0",
-                   "database size that raises the NOSPACE alarm; 0: 2 GiB, negative: no limit",
-                   options.quota_backend_bytes)
+          "auto-compaction-mode", "periodic",
+          "how to interpret --auto-compaction-retention: `periodic` (by time) or `revision` (by number of revisions)",
+          options.auto_compaction_mode),
+      server::flag("auto-compaction-retention", "0",
+                   "amount of history to retain: a number of hours or a duration such as 30m in `periodic` mode, or a "
+                   "number of revisions in `revision` mode; 0 retains all history",
+                   options.auto_compaction_retention),
+      server::flag(
+          "quota-backend-bytes", "0",
+          "database size at which the NOSPACE alarm is raised; 0 means 2 GiB, and a negative value disables the quota",
+          options.quota_backend_bytes)
           .common(),
       server::flag("max-txn-ops", "128", "maximum number of operations in a transaction", options.max_txn_ops)
           .at_least_one(),
       server::flag("watch-progress-notify-interval", "10m", "interval between progress notifications on an idle watch",
                    options.progress_interval),
       server::Flag{"auth-token", "simple",
-                   "type of the tokens that clients get when they log in: `simple`, or signed tokens with "
+                   "authentication token type: `simple`, or JWT options such as "
                    "`jwt,pub-key=FILE,priv-key=FILE,sign-method=RS256,ttl=5m`",
                    set_auth_token},
-      server::flag("auth-token-ttl", "300", "seconds until an unused simple token expires", options.auth_token_ttl_s),
+      server::flag("auth-token-ttl", "300", "time in seconds after which an unused simple token expires",
+                   options.auth_token_ttl_s),
       server::flag("bcrypt-cost", "10",
-                   "bcrypt cost of password hashes, 4 to 31; each step doubles the time of a login",
+                   "bcrypt cost for hashing passwords, from 4 to 31; each increment doubles login time",
                    options.bcrypt_cost)
           .require([&options] { return options.bcrypt_cost >= 4 && options.bcrypt_cost <= 31; }, "must be 4 to 31"),
-      server::flag("enable-grpc-gateway", "true", "also serves every gRPC method as JSON over HTTP, under /v3/",
-                   options.json_gateway),
-      server::flag("enable-pprof", "false", "there are no Go profiles; /debug/pprof explains what to use instead",
+      server::flag("enable-grpc-gateway", "true",
+                   "enable the gRPC gateway, which serves the API as JSON over HTTP under /v3/", options.json_gateway),
+      server::flag("enable-pprof", "false",
+                   "serve a page at /debug/pprof that lists alternative tools; Go profiling is not available",
                    options.profile_pages),
-      server::flag("ui", "true",
-                   "serves the web UI at /ui, which shows members, latencies, events and keys; Quorate's own flag",
+      server::flag("ui", "true", "serve a web UI at /ui that shows members, latencies, events and keys; Quorate only",
                    options.has_page),
       server::flag("ui-write", "false",
-                   "lets the web UI change keys and transfer leadership, with the permissions of the logged-in user. "
-                   "Without authentication, anyone who can reach this node can do this. Quorate's own flag",
+                   "allow the web UI to modify keys and transfer leadership with the logged-in user's permissions; "
+                   "if authentication is disabled, anyone who can reach this node can do so; Quorate only",
                    options.page_writes),
   };
 }
 
 server::Flags discovery_flags(DiscoveryOptions& options) {
   return {
-      server::flag("discovery-srv", "", "the DNS domain whose SRV records list all members; replaces --initial-cluster",
+      server::flag("discovery-srv", "",
+                   "DNS domain whose SRV records are used to bootstrap the cluster, instead of --initial-cluster",
                    options.srv),
-      server::flag("discovery-srv-name", "",
-                   "queries _etcd-server-NAME._tcp.DOMAIN instead of _etcd-server._tcp.DOMAIN", options.srv_name),
-      server::flag("discovery-token", "",
-                   "the name under which the members of a new cluster register with the discovery service",
+      server::flag("discovery-srv-name", "", "suffix for the SRV name to query, as in _etcd-server-NAME._tcp.DOMAIN",
+                   options.srv_name),
+      server::flag("discovery-token", "", "token that identifies the new cluster to the discovery service",
                    options.token),
-      server::flag("discovery-endpoints", "", "client addresses of the discovery service, HOST:PORT",
+      server::flag("discovery-endpoints", "", "comma-separated client endpoints (HOST:PORT) of the discovery service",
                    options.endpoints),
-      server::flag("discovery-request-timeout", "5s", "timeout of each request to the discovery service",
+      server::flag("discovery-request-timeout", "5s", "timeout for each request to the discovery service",
                    options.timeout),
   };
 }
@@ -90,49 +94,54 @@ server::Flags monitoring_flags(EtcdOptions& options) {
   };
   TracingOptions& tracing = options.tracing;
   return {
-      server::Flag{"metrics", "basic", "`extensive`: adds latency histograms for all gRPC calls", set_metrics}.one_of(
-          {"basic", "extensive"}, "must be basic or extensive"),
-      server::Flag{"feature-gates", "", "etcd features to enable or disable: Name=true,Name=false", set_gates},
+      server::Flag{"metrics", "basic",
+                   "level of detail for exported metrics; `extensive` adds latency histograms for all gRPC calls",
+                   set_metrics}
+          .one_of({"basic", "extensive"}, "must be basic or extensive"),
+      server::Flag{"feature-gates", "",
+                   "comma-separated etcd feature gates to enable or disable, in the form Name=true or Name=false",
+                   set_gates},
       server::Flag{"experimental-initial-corrupt-check", "false",
-                   "the older name of the feature gate InitialCorruptCheck", set_gate("InitialCorruptCheck"),
+                   "legacy alias for the InitialCorruptCheck feature gate", set_gate("InitialCorruptCheck"),
                    server::FlagType::boolean},
       server::Flag{"experimental-compact-hash-check-enabled", "false",
-                   "the older name of the feature gate CompactHashCheck", set_gate("CompactHashCheck"),
+                   "legacy alias for the CompactHashCheck feature gate", set_gate("CompactHashCheck"),
                    server::FlagType::boolean},
       server::flag("corrupt-check-time", "0s",
-                   "how often the leader compares all members' data; a mismatch raises the CORRUPT alarm; 0: never",
+                   "how often the leader compares data across all members; a mismatch raises the CORRUPT alarm; 0 "
+                   "disables the check",
                    options.corrupt_check_interval),
       server::flag(
           "compact-hash-check-time", "1m",
-          "how often the leader compares hashes at the compacted revision, with the CompactHashCheck feature gate",
+          "how often the leader compares hashes at the compacted revision; requires the CompactHashCheck feature gate",
           options.compacted_check_interval),
       server::flag("enable-distributed-tracing", "false",
-                   "send a span of each sampled call to an OpenTelemetry collector", tracing.is_on),
+                   "export a span for each sampled request to an OpenTelemetry collector", tracing.is_on),
       server::flag("distributed-tracing-address", "localhost:4317",
-                   "HOST:PORT of the collector, which receives the spans over OTLP/gRPC", tracing.address)
+                   "address (HOST:PORT) of the OTLP/gRPC trace collector", tracing.address)
           .require([&tracing] { return client::Endpoint::parse(tracing.address).has_value(); }, "must be HOST:PORT"),
-      server::flag("distributed-tracing-service-name", "etcd", "the attribute service.name of the traces",
+      server::flag("distributed-tracing-service-name", "etcd", "service.name attribute for traces",
                    tracing.service_name),
-      server::flag("distributed-tracing-instance-id", "", "the attribute service.instance.id, different on each member",
-                   tracing.instance_id),
+      server::flag("distributed-tracing-instance-id", "",
+                   "service.instance.id attribute for traces; must be unique for each member", tracing.instance_id),
       server::flag("distributed-tracing-sampling-rate", "0",
-                   "calls sampled per million; a call's traceparent header takes precedence",
+                   "number of requests to sample per million; a request's traceparent header takes precedence",
                    tracing.samples_per_million)
           .require([&tracing] { return tracing.samples_per_million <= 1'000'000; }, "must be at most 1000000"),
-      server::Flag{"logger", "zap", "the only logger; it writes zap's format", {}}.one_of({"zap"}, "must be zap"),
-      server::flag("warning-apply-duration", "100ms", "logs reads, and applies of writes, that take longer than this",
-                   options.warning_apply),
+      server::Flag{"logger", "zap", "logger to use; only zap is supported", {}}.one_of({"zap"}, "must be zap"),
+      server::flag("warning-apply-duration", "100ms",
+                   "log a warning if serving a read or applying a write takes longer than this", options.warning_apply),
       server::flag("warning-unary-request-duration", "300ms",
-                   "logs requests that take longer than this, with the time spent in each stage",
+                   "log a warning, including the time spent in each stage, if a request takes longer than this",
                    options.warning_unary),
   };
 }
 
 server::Flags flags_without_effect() {
-  constexpr std::string_view kStoreDecides = "the record store decides this itself";
-  constexpr std::string_view kNoOwnClient = "a node does not connect to its own client port";
-  constexpr std::string_view kNoProxy = "there is no v2 proxy; etcd removed it too";
-  constexpr std::string_view kDiscovery = "the discovery service gets short calls, each on a new connection";
+  constexpr std::string_view kStoreDecides = "managed automatically by the storage engine";
+  constexpr std::string_view kNoOwnClient = "not needed, because a node never connects to its own client port";
+  constexpr std::string_view kNoProxy = "the v2 proxy is not supported and has also been removed from etcd";
+  constexpr std::string_view kDiscovery = "each discovery request uses a new, short-lived connection";
   constexpr std::string_view kLeases = "a new leader resets each lease to its full TTL";
   constexpr server::FlagType kBoolean = server::FlagType::boolean;
   constexpr server::FlagType kDuration = server::FlagType::duration;
@@ -142,26 +151,29 @@ server::Flags flags_without_effect() {
         std::string(name), std::string(default_text), std::string(instead), {}, type, server::FlagEffect::no_effect};
   };
   return {
-      flag("snapshot-count", "10000", "the log is truncated as soon as the record store has its entries on disk"),
-      flag("initial-election-tick-advance", "true", "a first election waits one --election-timeout", kBoolean),
+      flag("snapshot-count", "10000", "the log is truncated as soon as the storage engine has persisted its entries"),
+      flag("initial-election-tick-advance", "true", "the first election starts after one full --election-timeout",
+           kBoolean),
       flag("max-snapshots", "5", "no snapshot files are kept"),
-      flag("max-wals", "5", "the log's files are reused; see --snapshot-catchup-entries"),
-      flag("memory-mlock", "false", "memory is not locked; disable swapping", kBoolean),
+      flag("max-wals", "5", "WAL files are recycled; see --snapshot-catchup-entries"),
+      flag("memory-mlock", "false", "memory is not locked; disable swap instead", kBoolean),
       flag("backend-bbolt-freelist-type", "map", kStoreDecides),
       flag("backend-batch-interval", "0s", kStoreDecides, kDuration),
       flag("backend-batch-limit", "0", kStoreDecides),
       flag("bootstrap-defrag-threshold-megabytes", "0", kStoreDecides),
       flag("compaction-batch-limit", "1000", kStoreDecides),
       flag("compaction-sleep-interval", "10ms", kStoreDecides, kDuration),
-      flag("socket-reuse-port", "false", "a port belongs to one process", kBoolean),
-      flag("socket-reuse-address", "false", "always on", kBoolean),
-      flag("raft-read-timeout", "5s", "a link is down after one --election-timeout of silence", kDuration),
-      flag("raft-write-timeout", "5s", "a link is down after one --election-timeout of silence", kDuration),
-      flag("downgrade-check-time", "5s", "there are no downgrades", kDuration),
-      flag("unsafe-no-fsync", "false", "the log is always synced", kBoolean),
+      flag("socket-reuse-port", "false", "ports are never shared between processes", kBoolean),
+      flag("socket-reuse-address", "false", "always enabled", kBoolean),
+      flag("raft-read-timeout", "5s",
+           "a peer connection is considered down after one --election-timeout without traffic", kDuration),
+      flag("raft-write-timeout", "5s",
+           "a peer connection is considered down after one --election-timeout without traffic", kDuration),
+      flag("downgrade-check-time", "5s", "downgrades are not supported", kDuration),
+      flag("unsafe-no-fsync", "false", "the WAL is always synced to disk", kBoolean),
       flag("client-cert-file", "", kNoOwnClient),
       flag("client-key-file", "", kNoOwnClient),
-      flag("discovery-fallback", "exit", "a node does not start if discovery fails"),
+      flag("discovery-fallback", "exit", "the node always exits if discovery fails"),
       flag("discovery-dial-timeout", "2s", kDiscovery, kDuration),
       flag("discovery-keepalive-time", "2s", kDiscovery, kDuration),
       flag("discovery-keepalive-timeout", "6s", kDiscovery, kDuration),
@@ -176,17 +188,19 @@ server::Flags flags_without_effect() {
       flag("proxy-read-timeout", "0", kNoProxy),
       flag("experimental-enable-lease-checkpoint", "false", kLeases, kBoolean),
       flag("experimental-enable-lease-checkpoint-persist", "false", kLeases, kBoolean),
-      flag("experimental-txn-mode-write-with-shared-buffer", "true", "reads never wait for writes", kBoolean),
-      flag("experimental-stop-grpc-service-on-defrag", "false", "Defragment does not stop the node", kBoolean),
+      flag("experimental-txn-mode-write-with-shared-buffer", "true", "writes never block reads", kBoolean),
+      flag("experimental-stop-grpc-service-on-defrag", "false",
+           "the node continues to serve requests during defragmentation", kBoolean),
       flag("experimental-wait-cluster-ready-timeout", "5s", "requests wait until this member has caught up", kDuration),
   };
 }
 
 server::Flags refused_flags() {
   constexpr std::string_view kOldDiscovery =
-      "etcd has removed its v2 discovery; use --discovery-token and --discovery-endpoints, or --discovery-srv";
+      "v2 discovery has been removed from etcd; use --discovery-token and --discovery-endpoints, or --discovery-srv";
   constexpr std::string_view kSecureDiscovery =
-      "the discovery service is accessed without TLS or a password; use one that allows this, or --initial-cluster";
+      "TLS and authentication are not supported for discovery; use a discovery service that requires neither, or use "
+      "--initial-cluster";
   const auto flag = [](std::string_view name, std::string_view default_text, std::string_view reason,
                        server::FlagType type = server::FlagType::text) {
     return server::Flag{std::string(name),          std::string(default_text), std::string(reason), {}, type,

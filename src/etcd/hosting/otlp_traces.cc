@@ -218,7 +218,7 @@ void OtlpTraces::on_sent(std::uint64_t count, const Status& result) {
 
 void OtlpTraces::add_metrics(server::Metrics& metrics) const {
   for (const auto& [result, count] : {std::pair("sent", sent_), std::pair("dropped", dropped_)}) {
-    metrics.counter("quorate_trace_spans_total", "Spans of calls that were sent to the trace collector, or dropped.",
+    metrics.counter("quorate_trace_spans_total", "Trace spans sent to the collector or dropped, by result.",
                     static_cast<double>(count), {{"result", result}});
   }
 }

@@ -30,11 +30,11 @@ struct RangeSeries {
 /// All nodes report the same values, so a dashboard takes the maximum.
 void add_key_space_metrics(const RangeSeries& series, const KeySpace& space, const RangeStatistics& statistics) {
   series.gauge("quorate_ranges", "Ranges in the key space.", statistics.ranges);
-  series.gauge("quorate_ranges_size_bytes", "Size of the keys and values of all ranges, each counted once.",
+  series.gauge("quorate_ranges_size_bytes", "Total size of keys and values across all ranges, before replication.",
                statistics.size_bytes);
   series.gauge("quorate_ranges_steps", "Moves, merges and leadership transfers in progress.", space.steps().size());
   const auto add_unhealthy = [&series](const char* problem, const std::vector<RangeId>& which) {
-    series.gauge("quorate_ranges_unwell", "Ranges of the key space that have this problem.", which.size(),
+    series.gauge("quorate_ranges_unwell", "Unhealthy ranges in the key space, by problem.", which.size(),
                  {{"problem", problem}});
   };
   add_unhealthy("no_majority", statistics.no_majority);
@@ -47,15 +47,16 @@ void add_key_space_metrics(const RangeSeries& series, const KeySpace& space, con
     const auto has_state = [state](const NodeTotals& one) {
       return state == "draining" ? one.node.is_draining : state == name_of(one.node.health);
     };
-    series.gauge("quorate_ranges_nodes", "Nodes that serve ranges. A draining node is also up, down or dead.",
+    series.gauge("quorate_ranges_nodes",
+                 "Nodes that serve ranges, by state. A draining node is also counted as up, down or dead.",
                  static_cast<std::uint64_t>(std::ranges::count_if(statistics.nodes, has_state)),
                  {{"state", std::string(state)}});
   }
 }
 
 void add_transaction_counts(const RangeSeries& series, const TransactionCounts& counts) {
-  series.counter("quorate_txn_timestamps_total", "Timestamps that this node has issued.", counts.timestamps);
-  series.counter("quorate_txn_timestamp_rounds_total", "ReadIndex rounds for batches of timestamps.",
+  series.counter("quorate_txn_timestamps_total", "Timestamps issued by this node.", counts.timestamps);
+  series.counter("quorate_txn_timestamp_rounds_total", "ReadIndex rounds used to issue batches of timestamps.",
                  counts.timestamp_rounds);
   series.counter("quorate_txn_timestamp_windows_total", "Timestamp windows reserved in the range table.",
                  counts.windows);
@@ -65,16 +66,16 @@ void add_transaction_counts(const RangeSeries& series, const TransactionCounts& 
   series.counter("quorate_txn_one_phase_fallbacks_total", "One-phase commits that fell back to two phases.",
                  counts.one_phase_fallbacks);
   series.gauge("quorate_txn_lock_waiters", "Requests currently waiting for a pessimistic lock.", counts.lock_waiters);
-  series.counter("quorate_txn_lock_waits_total", "Waits for a pessimistic lock.", counts.lock_waits);
-  series.counter("quorate_txn_lock_wait_timeouts_total", "Waits that ended without the lock.",
+  series.counter("quorate_txn_lock_waits_total", "Number of times a request had to wait for a pessimistic lock.",
+                 counts.lock_waits);
+  series.counter("quorate_txn_lock_wait_timeouts_total", "Lock waits that ended without acquiring the lock.",
                  counts.lock_wait_timeouts);
-  series.counter("quorate_txn_deadlocks_total", "Deadlocks that this node has reported to its clients.",
-                 counts.deadlocks);
-  series.counter("quorate_txn_resolved_locks_total", "Locks that this node resolved for the safe point or a backup.",
-                 counts.resolved_locks);
-  series.counter("quorate_txn_safe_points_total", "Safe points that this node has committed.", counts.safe_points);
-  series.counter("quorate_txn_removals_total", "Batches of old versions removed in ranges that this node led.",
-                 counts.removals);
+  series.counter("quorate_txn_deadlocks_total", "Deadlocks reported to clients by this node.", counts.deadlocks);
+  series.counter("quorate_txn_resolved_locks_total",
+                 "Locks resolved by this node to advance the safe point or take a backup.", counts.resolved_locks);
+  series.counter("quorate_txn_safe_points_total", "Safe points committed by this node.", counts.safe_points);
+  series.counter("quorate_txn_removals_total",
+                 "Batches of old versions garbage-collected from ranges led by this node.", counts.removals);
 }
 
 }  // namespace
@@ -85,34 +86,33 @@ void add_range_metrics(server::Metrics& metrics, const KeySpace& space, const Ra
   add_key_space_metrics(series, space, statistics);
   const KeySpaceCounts counts = space.counts();
   const auto own = std::ranges::find(statistics.nodes, self, [](const NodeTotals& one) { return one.node.id; });
-  series.gauge("quorate_ranges_replicas", "Replicas of ranges on this node.", counts.replicas);
-  series.gauge("quorate_ranges_replicas_size_bytes", "Size of the keys and values of the replicas on this node.",
+  series.gauge("quorate_ranges_replicas", "Range replicas on this node.", counts.replicas);
+  series.gauge("quorate_ranges_replicas_size_bytes", "Total size of keys and values in this node's replicas.",
                own == statistics.nodes.end() ? 0 : own->size_bytes);
   series.gauge("quorate_ranges_replicas_without_leader", "Replicas on this node without a known leader.",
                counts.without_leader);
-  series.gauge("quorate_ranges_leaders", "Ranges that this node leads.", counts.leaders);
-  series.counter("quorate_ranges_reads_total", "Reads of ranges on this node.", counts.reads);
-  series.counter("quorate_ranges_writes_total", "Writes to ranges on this node.", counts.writes);
-  series.counter("quorate_ranges_splits_total", "Splits of ranges that this node led.", counts.splits);
-  series.counter("quorate_ranges_merges_total", "Merges into ranges that this node led.", counts.merges);
-  series.counter("quorate_ranges_moves_total", "Moves of replicas of ranges that this node led.", counts.moves);
-  series.counter("quorate_ranges_transfers_total", "Transfers of a range's leadership from this node.",
+  series.gauge("quorate_ranges_leaders", "Ranges led by this node.", counts.leaders);
+  series.counter("quorate_ranges_reads_total", "Range reads served by this node.", counts.reads);
+  series.counter("quorate_ranges_writes_total", "Range writes handled by this node.", counts.writes);
+  series.counter("quorate_ranges_splits_total", "Splits of ranges led by this node.", counts.splits);
+  series.counter("quorate_ranges_merges_total", "Merges into ranges led by this node.", counts.merges);
+  series.counter("quorate_ranges_moves_total", "Replica moves for ranges led by this node.", counts.moves);
+  series.counter("quorate_ranges_transfers_total", "Range leadership transfers from this node to another node.",
                  counts.transfers);
-  series.counter("quorate_ranges_elections_total", "Elections that replicas on this node have won.", counts.elections);
+  series.counter("quorate_ranges_elections_total", "Elections won by replicas on this node.", counts.elections);
 }
 
 void add_transaction_metrics(server::Metrics& metrics, const Transactions& transactions, NodeId self) {
   const RangeSeries series{metrics};
   const TransactionsReport report = report_on(transactions, self);
-  series.gauge("quorate_txn_safe_point_age_seconds", "Age of the safe point; 0 before the first one.",
+  series.gauge("quorate_txn_safe_point_age_seconds", "Age of the safe point, or 0 if none has been set.",
                report.safe_point == 0 ? 0 : report.age_ms_of(report.safe_point) / 1000);
   series.gauge("quorate_txn_safe_point_overdue_seconds", "How far the safe point lags behind its target.",
                report.overdue_ms / 1000);
   series.gauge("quorate_txn_safe_point_holds", "Service safe points set by backups and clients.",
                report.service_safe_points.size());
   series.gauge("quorate_txn_ranges_with_old_locks",
-               "Ranges that this node leads, and that have a lock at least a minute old.",
-               report.ranges_with_old_locks);
+               "Ranges led by this node that contain a lock at least one minute old.", report.ranges_with_old_locks);
   add_transaction_counts(series, transactions.counts());
 }
 

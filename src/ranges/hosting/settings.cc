@@ -149,53 +149,66 @@ server::Flags ranges_flags(KeySpacesSettings& both) {
   PlacementOptions& placement = options.placement;
   Duration& retention = both.transactional.transactions.retention;
   server::Flags flags = {
-      server::Flag{"tikv-raw-listen", "", "HOST:PORT for TiKV's RawKV clients; set it on all members or on none",
+      server::Flag{"tikv-raw-listen", "",
+                   "address (HOST:PORT) to listen on for TiKV RawKV clients; must be set on all members or none",
                    set_host_and_port(settings.listen)},
-      server::Flag{"tikv-raw-advertise", "", "HOST:PORT to advertise to clients, if it differs from the listen address",
+      server::Flag{"tikv-raw-advertise", "",
+                   "address (HOST:PORT) to advertise to RawKV clients, if different from --tikv-raw-listen",
                    set_host_and_port(settings.advertise)},
-      server::Flag{"tikv-txn-listen", "",
-                   "HOST:PORT for TiKV's transactional clients; set it on all members or on none",
-                   set_host_and_port(both.transactional.listen)},
-      server::Flag{"tikv-txn-advertise", "", "HOST:PORT to advertise to clients, if it differs from the listen address",
+      server::Flag{
+          "tikv-txn-listen", "",
+          "address (HOST:PORT) to listen on for TiKV transactional clients; must be set on all members or none",
+          set_host_and_port(both.transactional.listen)},
+      server::Flag{"tikv-txn-advertise", "",
+                   "address (HOST:PORT) to advertise to transactional clients, if different from --tikv-txn-listen",
                    set_host_and_port(both.transactional.advertise)},
       server::flag("tikv-txn-retention", "10m",
-                   "how long old versions are kept, unless a client sets the safe point; 0: only clients do", retention)
+                   "how long to retain old versions, unless a client sets the safe point; 0 means that only clients "
+                   "advance the safe point",
+                   retention)
           .require([&retention] { return retention == Duration() || retention >= std::chrono::seconds(1); },
                    "must be 0 or at least 1s"),
       server::flag("tikv-cert-file", "",
-                   "TLS certificate of the ports for TiKV's clients; if set, they accept only TLS",
+                   "TLS certificate for the TiKV client ports; if set, these ports accept only TLS connections",
                    settings.tls.cert_file),
-      server::flag("tikv-key-file", "", "private key of that certificate", settings.tls.key_file),
+      server::flag("tikv-key-file", "", "private key for --tikv-cert-file", settings.tls.key_file),
       server::flag("tikv-trusted-ca-file", "",
-                   "trusted CA file; TiKV's clients must present a certificate signed by one of these CAs",
+                   "CA bundle for verifying TiKV clients; if set, clients must present a certificate",
                    settings.tls.trusted_ca_file),
-      server::flag("tikv-cert-allowed-cn", "", "allowed common names (CN) for the certificates of TiKV's clients",
+      server::flag("tikv-cert-allowed-cn", "", "comma-separated common names allowed in TiKV client certificates",
                    settings.tls.allowed_cns),
       server::flag(
           "tikv-trust-client-urls", "false",
-          "serve `quorate range` also at client URLs that admit more clients than the ports for TiKV's clients do",
+          "allow `quorate range` commands on client URLs that have weaker access control than the TiKV client ports",
           settings.trusts_client_urls),
       server::flag("range-max-bytes", "100663296",
-                   "a larger range splits; a cold one below a twelfth of this size merges", placement.range_max_bytes)
+                   "size above which a range is split; cold ranges smaller than 1/12 of this size are merged",
+                   placement.range_max_bytes)
           .require([&placement] { return placement.range_max_bytes >= kSmallestRangeLimit; }, "must be at least 1024"),
-      server::flag("range-replicas", "3", "replicas of each range, the same on all members", placement.replicas)
+      server::flag("range-replicas", "3", "number of replicas per range; must be the same on all members",
+                   placement.replicas)
           .require([&placement] { return placement.replicas >= 1 && placement.replicas <= kMaxReplicas; },
                    "must be 1 to 9"),
-      server::flag("range-zone", "", "this node's zone; the replicas of a range are spread over zones", options.zone),
+      server::flag("range-zone", "", "zone in which this node runs; each range's replicas are spread across zones",
+                   options.zone),
       server::flag("range-host", "",
-                   "this node's machine, if several nodes share one; replicas are spread over machines", options.host),
-      server::flag("range-dead-after", "5m", "a node's replicas are replaced after it is unreachable for this long",
+                   "name of the host, for nodes that share a machine; replicas are spread across hosts", options.host),
+      server::flag("range-dead-after", "5m", "how long a node must be unreachable before its replicas are replaced",
                    options.dead_after)
           .require([&options] { return options.dead_after >= std::chrono::seconds(1); }, "must be at least 1s"),
-      server::flag("range-merge-after", "1m", "a small range that is cold for this long merges into its left neighbour",
+      server::flag("range-merge-after", "1m",
+                   "how long a small range must be cold before it is merged into its left neighbor",
                    options.cold_after),
-      server::flag("range-split-load", "3000", "requests per second at which a range splits; 0: never",
+      server::flag("range-split-load", "3000",
+                   "requests per second at which a range is split; 0 disables load-based splitting",
                    options.split_load),
-      server::flag("range-balance", "true", "false: ranges move and merge only for a repair, a drain or an operator",
+      server::flag("range-balance", "true",
+                   "rebalance and merge ranges automatically; if false, ranges are moved or merged only during a "
+                   "repair or drain, or at an operator's request",
                    placement.balances),
   };
   for (server::Flag& own : flags) {
-    own.description += "; Quorate's own flag";
+    own.description += "; Quorate only";
   }
   return flags;
 }

@@ -70,13 +70,12 @@ void TikvPort::add_metrics(server::Metrics& metrics) const {
   metrics.gauge("quorate_service_connections", "Open connections to a hosted service.",
                 static_cast<double>(clients_.connection_count()), {{"service", std::string(service_name(kind))}});
   for (const auto& [reason, count] : clients_.ended_connections()) {
-    metrics.counter("quorate_tikv_connections_ended_total",
-                    "Connections of TiKV's clients that this server ended, by reason.", static_cast<double>(count),
-                    {space, {"reason", std::string(reason)}});
+    metrics.counter("quorate_tikv_connections_ended_total", "TiKV client connections closed by this server, by reason.",
+                    static_cast<double>(count), {space, {"reason", std::string(reason)}});
   }
   for (const tikv::Command& command : tikv::kCommands) {
     if (command.key_space() == kind) {
-      metrics.counter("quorate_tikv_commands_total", "Commands of TiKV's clients.",
+      metrics.counter("quorate_tikv_commands_total", "Commands received from TiKV clients.",
                       static_cast<double>(counts.commands[tikv::index_of(command)]),
                       {space, {"command", std::string(command.name)}});
     }
@@ -85,10 +84,11 @@ void TikvPort::add_metrics(server::Metrics& metrics) const {
     metrics.counter("quorate_tikv_region_errors_total", "Commands that the client had to retry, by error.",
                     static_cast<double>(count), {space, {"error", std::string(error)}});
   }
-  metrics.counter("quorate_tikv_failed_commands_total", "Commands that the server could not serve.",
+  metrics.counter("quorate_tikv_failed_commands_total", "Commands that the server failed to process.",
                   static_cast<double>(counts.failures), {space});
-  metrics.histogram("quorate_tikv_command_seconds", "Latency of the commands of TiKV's clients, sampled under load.",
-                    counts.times, server::kNsPerSecond, {space});
+  metrics.histogram("quorate_tikv_command_seconds",
+                    "Latency of TiKV client commands. Under load, only a sample is measured.", counts.times,
+                    server::kNsPerSecond, {space});
   metrics.gauge("quorate_tikv_pending_commands", "Commands waiting for a response.",
                 static_cast<double>(api_.commands().pending()), {space});
 }

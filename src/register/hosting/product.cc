@@ -66,8 +66,9 @@ class HostedRegister final : public server::HostedService {
   [[nodiscard]] bool has_clients() const override { return port_->has_clients(); }
   void add_metrics(server::Metrics& metrics) const override {
     metrics.gauge("quorate_cluster_version", server::kClusterVersionHelp, cluster_version());
-    metrics.gauge("quorate_register_keys", "Keys whose value this member knows.", static_cast<double>(keys_.size()));
-    metrics.gauge("quorate_register_pending_requests", "Requests that are waiting for a response.",
+    metrics.gauge("quorate_register_keys", "Keys whose values are known to this member.",
+                  static_cast<double>(keys_.size()));
+    metrics.gauge("quorate_register_pending_requests", "Requests waiting for a response.",
                   static_cast<double>(service_.pending()));
     server::add_client_metrics(metrics, port_->clients());
   }

@@ -254,7 +254,8 @@ void add_security_flags(CLI::App& command, client::Security& security) {
       ->type_name("NAME")
       ->envname("ETCDCTL_USER");
   command
-      .add_option("--password", *password, "password for --user; visible to other local users, unlike ETCDCTL_PASSWORD")
+      .add_option("--password", *password,
+                  "password for --user; prefer ETCDCTL_PASSWORD, since flags are visible to other local users")
       ->type_name("PASSWORD")
       ->envname("ETCDCTL_PASSWORD");
   command.option_defaults()->group("Options");

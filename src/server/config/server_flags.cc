@@ -53,9 +53,10 @@ Flags port_flags(ClientOptions& clients, PeerOptions& peers) {
           .common(),
       flag("listen-metrics-urls", "", "additional URLs that serve only /metrics, /health, /livez and /readyz",
            clients.metrics_urls),
-      flag("max-request-bytes", "1572864", "maximum size of a write request", clients.max_request_bytes).at_least_one(),
+      flag("max-request-bytes", "1572864", "maximum size of a write request, in bytes", clients.max_request_bytes)
+          .at_least_one(),
       flag("max-client-memory-bytes", "1073741824",
-           "total memory limit for the requests and unread responses of this node's clients", clients.max_memory_bytes)
+           "maximum total memory for client requests and unread responses on this node", clients.max_memory_bytes)
           .at_least_one(),
       flag("max-concurrent-streams", "65536", "maximum number of concurrent HTTP/2 streams per client connection",
            clients.max_concurrent_streams),
@@ -69,7 +70,7 @@ Flags port_flags(ClientOptions& clients, PeerOptions& peers) {
            "comma-separated host names accepted in the Host header of non-TLS HTTP requests; protects against DNS "
            "rebinding",
            clients.host_whitelist),
-      Flag{"cors", "", "comma-separated origins allowed by CORS, such as https://ui.example.com; `*` allows all",
+      Flag{"cors", "", "comma-separated origins allowed by CORS, such as https://ui.example.com; `*` allows any origin",
            set_cors(clients.cors)},
   };
 }
@@ -101,11 +102,12 @@ Flags tls_flags(TlsOptions& clients, TlsOptions& peers) {
       flag("key-file", "", "private key for --cert-file", client.key_file),
       flag("trusted-ca-file", "", "CA bundle for verifying clients; if set, clients must present a certificate",
            client.trusted_ca_file),
-      flag("client-cert-auth", "false", "require client certificates; the common name (CN) is the user name",
+      flag("client-cert-auth", "false", "require client certificates; the common name (CN) is used as the user name",
            client.client_cert_auth),
       flag("client-crl-file", "", "certificate revocation list for clients (PEM or DER)", client.crl_file),
       flag("client-cert-allowed-hostname", "",
-           "host names or IP addresses, one of which a client certificate must contain", client.allowed_hostnames),
+           "allowed host names or IP addresses; client certificates must contain at least one",
+           client.allowed_hostnames),
       flag("client-cert-allowed-cn", "",
            "comma-separated common names allowed in client certificates; etcd supports this only as allowed-cn in its "
            "configuration file",
@@ -123,14 +125,14 @@ Flags tls_flags(TlsOptions& clients, TlsOptions& peers) {
       flag("peer-client-key-file", "", "private key for --peer-client-cert-file", peer.client_key_file),
       flag("peer-crl-file", "", "certificate revocation list for peers (PEM or DER)", peer.crl_file),
       flag("peer-cert-allowed-cn", "", "comma-separated common names allowed in peer certificates", peer.allowed_cns),
-      flag("peer-cert-allowed-hostname", "", "host names or IP addresses, one of which a peer certificate must contain",
-           peer.allowed_hostnames),
+      flag("peer-cert-allowed-hostname", "",
+           "allowed host names or IP addresses; peer certificates must contain at least one", peer.allowed_hostnames),
       Flag{"peer-skip-client-san-verification", "false", "accept any certificate signed by the peer CA for any member",
            skip_address, FlagType::boolean},
       flag("peer-auto-tls", "false", "encrypt peer traffic with generated certificates, without authenticating peers",
            peers.is_automatic),
-      flag("self-signed-cert-validity", "1", "validity in years of the --auto-tls and --peer-auto-tls certificates",
-           clients.self_signed_years),
+      flag("self-signed-cert-validity", "1",
+           "validity period of the --auto-tls and --peer-auto-tls certificates, in years", clients.self_signed_years),
       Flag{"cipher-suites", "", "comma-separated TLS 1.2 cipher suites, by IANA name", set_ciphers},
       Flag{"tls-min-version", "TLS1.2", "minimum TLS version: TLS1.2 or TLS1.3",
            set_version(client.min_version, peer.min_version)},
@@ -157,22 +159,21 @@ Flags replication_flags(ReplicationOptions& options) {
       flag("snapshot-catchup-entries", "250000", "number of log entries retained for slow or offline members",
            options.snapshot_catchup_entries),
       flag("max-inflight-appends", "64",
-           "maximum in-flight append messages per follower; 1 disables pipelining; Quorate's own flag",
+           "maximum in-flight append messages per follower; 1 disables pipelining; Quorate only",
            options.max_inflight_appends)
           .at_least_one(),
-      flag("max-entries-per-append", "1024",
-           "maximum entries per append message; 1 disables batching; Quorate's own flag",
+      flag("max-entries-per-append", "1024", "maximum entries per append message; 1 disables batching; Quorate only",
            options.max_entries_per_append)
           .at_least_one(),
-      flag("engine", "rocksdb", "storage engine: rocksdb, or memory for tests; Quorate's own flag", options.engine)
+      flag("engine", "rocksdb", "storage engine: rocksdb, or memory for tests; Quorate only", options.engine)
           .one_of({"rocksdb", "memory"}, "must be rocksdb or memory"),
       flag("scrub-interval", "24h",
-           "interval between full scans for data corruption; 0 disables scrubbing; Quorate's own flag",
+           "interval between full scans for data corruption; 0 disables scrubbing; Quorate only",
            options.scrub_interval),
       flag("snapshot-bytes-per-second", "0",
-           "rate limit for sending snapshots to other members; 0 means no limit; Quorate's own flag",
+           "rate limit for sending snapshots to other members; 0 means no limit; Quorate only",
            options.snapshot_bytes_per_second),
-      flag("log-segment-bytes", "67108864", "size of a WAL segment file, from 8 MiB to 1 GiB; Quorate's own flag",
+      flag("log-segment-bytes", "67108864", "size of a WAL segment file, from 8 MiB to 1 GiB; Quorate only",
            options.log_segment_bytes)
           .require(is_segment_size, "must be 8388608 (8 MiB) to 1073741824 (1 GiB)"),
   };
@@ -194,7 +195,7 @@ Flags log_flags(LogOptions& options) {
           .one_of({"debug", "info", "warn", "error", "panic", "fatal"},
                   "must be debug, info, warn, error, panic or fatal")
           .common(),
-      Flag{"log-format", "console on a terminal, else json", "log format: json or console", set_format}.one_of(
+      Flag{"log-format", "console on a terminal, otherwise json", "log format: json or console", set_format}.one_of(
           {"json", "console"}, "must be json or console"),
       flag("log-outputs", "default", "comma-separated log destinations: stderr (the default), stdout or file paths",
            options.outputs),
@@ -248,29 +249,31 @@ Flags member_flags(MemberOptions& options) {
       flag("initial-cluster-token", "etcd-cluster",
            "unique token for the cluster; cluster and member IDs are derived from it", options.initial_cluster_token)
           .common(),
-      flag("initial-cluster-state", "new", "new, or existing if this node was added to a running cluster",
+      flag("initial-cluster-state", "new",
+           "initial cluster state: `new` when bootstrapping a cluster, or `existing` when joining one",
            options.initial_cluster_state)
           .one_of({"new", "existing"},
                   "must be `new` (bootstrap a cluster from --initial-cluster) or `existing` (this node joins, or has "
                   "joined, a running cluster)"),
       flag("join", "",
-           "comma-separated client addresses of a running cluster (HOST:PORT or https://HOST:PORT), which a node "
-           "without data joins as a learner; requires ETCDCTL_USER if authentication is enabled; Quorate's own flag",
+           "comma-separated client addresses of a running cluster (HOST:PORT or https://HOST:PORT) to join as a "
+           "learner if this node has no data; requires ETCDCTL_USER if authentication is enabled; Quorate only",
            options.join)
           .common(),
       flag("force-new-cluster", "false",
            "force a new single-member cluster from this member's data, after all other members are permanently lost; "
-           "set it for one start only; Raft and ZAB only",
+           "remove the flag after the first start; Raft and ZAB only",
            options.force_new_cluster),
       flag("consensus", protocols::default_protocol().name(),
-           "consensus protocol, fixed at bootstrap: " + protocols::names() + "; Quorate's own flag", options.consensus)
+           "consensus protocol, fixed at bootstrap; the options are " + protocols::names() + "; Quorate only",
+           options.consensus)
           .common(),
       Flag{"phase-1-quorum", "a majority",
-           "number of members needed to elect a leader (Paxos phase 1), fixed at bootstrap; its sum with "
-           "--phase-2-quorum must exceed the number of voters; Paxos protocols only; Quorate's own flag",
+           "number of members needed to elect a leader (Paxos phase 1), fixed at bootstrap; this value plus "
+           "--phase-2-quorum must exceed the number of voters; Paxos protocols only; Quorate only",
            set_quorum_size(options.phase_1_quorum)},
       Flag{"phase-2-quorum", "a majority",
-           "number of members that must store a value before it is committed; see --phase-1-quorum; Quorate's own flag",
+           "number of members that must store a value before it is committed; see --phase-1-quorum; Quorate only",
            set_quorum_size(options.phase_2_quorum)},
   };
 }

@@ -50,13 +50,12 @@ void add_network(Metrics& metrics, const NodeMetricSources& sources) {
                     static_cast<double>(link.damaged_frames), from);
     metrics.histogram("etcd_network_peer_round_trip_time_seconds", "Round-Trip-Time histogram between peers",
                       link.round_trips, kNsPerSecond, to);
-    metrics.gauge("quorate_peer_version", "Version of Quorate's formats that the peer uses; 0: older than version 1.",
-                  link.version, to);
+    metrics.gauge("quorate_peer_version",
+                  "Quorate format version used by the peer, or 0 if the peer predates version 1.", link.version, to);
     metrics.gauge("quorate_peer_timeout_seconds",
-                  "The effective election timeout: this member suspects the peer after this much silence.",
+                  "Effective election timeout. A peer that is silent for this long is suspected to have failed.",
                   std::chrono::duration<double>(link.timeout).count(), to);
-    metrics.counter("quorate_peer_wrong_suspicions_total",
-                    "Number of times that a suspected peer turned out to be alive.",
+    metrics.counter("quorate_peer_wrong_suspicions_total", "Number of times a suspected peer turned out to be alive.",
                     static_cast<double>(link.wrong_suspicions), to);
     late_heartbeats += link.late_heartbeats;
   }
@@ -68,7 +67,7 @@ void add_network(Metrics& metrics, const NodeMetricSources& sources) {
 }  // namespace
 
 void add_node_metrics(Metrics& metrics, const NodeMetricSources& sources) {
-  metrics.gauge("quorate_version", "Version of Quorate's formats that this member uses.", sources.version);
+  metrics.gauge("quorate_version", "Quorate format version used by this member.", sources.version);
   metrics.gauge("quorate_heartbeat_interval_seconds", "The value of --heartbeat-interval on this member.",
                 std::chrono::duration<double>(sources.heartbeat_interval).count());
   metrics.gauge("quorate_election_timeout_seconds", "The value of --election-timeout on this member.",
@@ -76,7 +75,7 @@ void add_node_metrics(Metrics& metrics, const NodeMetricSources& sources) {
   add_disk(metrics, sources);
   add_network(metrics, sources);
   for (const auto& [name, count] : sources.traces.by_name()) {
-    metrics.counter("quorate_trace_total", "Number of times that each trace point was hit.", static_cast<double>(count),
+    metrics.counter("quorate_trace_total", "Number of times each trace point was hit.", static_cast<double>(count),
                     {{"trace_point", std::string(name)}});
   }
   metrics.add_process();
@@ -84,12 +83,12 @@ void add_node_metrics(Metrics& metrics, const NodeMetricSources& sources) {
 
 void add_client_memory_metrics(Metrics& metrics, const rpc::ClientMemory& memory) {
   metrics.gauge("quorate_client_memory_bytes",
-                "Memory held by the requests and unread responses of all client connections.",
+                "Memory used by requests and unread responses across all client connections.",
                 static_cast<double>(memory.bytes()));
-  metrics.gauge("quorate_client_memory_limit_bytes", "The limit for quorate_client_memory_bytes.",
+  metrics.gauge("quorate_client_memory_limit_bytes", "Upper limit on quorate_client_memory_bytes.",
                 static_cast<double>(memory.limit_bytes()));
   metrics.counter("quorate_client_memory_cut_offs_total",
-                  "Client connections and large responses evicted because of --max-client-memory-bytes.",
+                  "Client connections and large responses dropped to stay within --max-client-memory-bytes.",
                   static_cast<double>(memory.cut_off_count()));
 }
 
@@ -108,7 +107,7 @@ void add_client_metrics(Metrics& metrics, const ClientListener& clients) {
   }
   for (const auto& [reason, count] : clients.reset_streams()) {
     metrics.counter("quorate_client_streams_reset_total",
-                    "HTTP/2 streams that this server reset (RST_STREAM), by error code.", static_cast<double>(count),
+                    "HTTP/2 streams reset by this server (RST_STREAM), by error code.", static_cast<double>(count),
                     {{"reason", std::string(reason)}});
   }
 }

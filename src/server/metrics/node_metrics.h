@@ -16,8 +16,7 @@
 
 namespace quorate::server {
 
-inline constexpr std::string_view kClusterVersionHelp =
-    "The version of Quorate's formats and commands that all members support.";
+inline constexpr std::string_view kClusterVersionHelp = "Quorate format and command version supported by all members.";
 
 /// The inputs of add_node_metrics().
 struct NodeMetricSources {

@@ -6,7 +6,7 @@
 namespace quorate::zookeeper {
 namespace {
 
-constexpr std::string_view kHelp = "As in ZooKeeper.";
+constexpr std::string_view kHelp = "Corresponds to the ZooKeeper metric of the same name.";
 
 double number_in(const ServerMetric& metric) {
   const auto* const decimal = std::get_if<double>(&metric.value);

@@ -57,40 +57,42 @@ server::Flags ZookeeperProduct::flags(server::ServerOptions& server) {
     return {};
   };
   return {
-      server::Flag{"zookeeper-listen", "",
-                   "HOST:PORT for ZooKeeper clients; set it on all members or on none; Quorate's own flag",
-                   set_address("http", settings_.listen)},
-      server::Flag{"zookeeper-secure-listen", "",
-                   "an additional HOST:PORT for ZooKeeper clients, with TLS; requires --cert-file; Quorate's own flag",
-                   set_address("https", settings_.secure_listen)},
       server::Flag{
-          "zookeeper-admin-listen", "",
-          "HOST:PORT for ZooKeeper's admin server, most of whose commands need no authentication; Quorate's own flag",
-          set_address("http", settings_.admin_listen)},
+          "zookeeper-listen", "",
+          "address (HOST:PORT) to listen on for ZooKeeper clients; must be set on all members or none; Quorate only",
+          set_address("http", settings_.listen)},
+      server::Flag{"zookeeper-secure-listen", "",
+                   "additional address (HOST:PORT) to listen on for ZooKeeper clients that use TLS; requires "
+                   "--cert-file; Quorate only",
+                   set_address("https", settings_.secure_listen)},
+      server::Flag{"zookeeper-admin-listen", "",
+                   "address (HOST:PORT) of the ZooKeeper admin server; most admin commands do not require "
+                   "authentication; Quorate only",
+                   set_address("http", settings_.admin_listen)},
       server::flag("zookeeper-consensus", "zab",
-                   "the consensus protocol of the ZooKeeper tree, which cannot be changed later; Quorate's own flag",
+                   "consensus protocol for the ZooKeeper tree; cannot be changed later; Quorate only",
                    settings_.consensus),
       server::flag(
           "zookeeper-4lw-whitelist", "srvr",
-          "four-letter words that ZooKeeper clients may send, separated by commas; `*`: all; Quorate's own flag",
+          "comma-separated ZooKeeper four-letter-word commands to allow; `*` allows all commands; Quorate only",
           settings_.allowed_words),
       server::Flag{"zookeeper-reads", "local",
-                   "local: a server reads from its own replica, which may be stale; linearizable: each read sees every "
-                   "previously acknowledged write; Quorate's own flag",
+                   "read consistency: `local` reads are served from this server's replica and may be stale; "
+                   "`linearizable` reads reflect all previously acknowledged writes; Quorate only",
                    set_reads}
           .one_of({"local", "linearizable"}, "must be local or linearizable"),
-      server::flag("zookeeper-jaas-file", "",
-                   "a JAAS file for SASL: the ZooKeeper users, or the server's Kerberos key; Quorate's own "
-                   "flag",
-                   settings_.jaas_file),
+      server::flag(
+          "zookeeper-jaas-file", "",
+          "path to a JAAS file that specifies the ZooKeeper users or the server's Kerberos key for SASL; Quorate only",
+          settings_.jaas_file),
       server::flag("zookeeper-max-client-cnxns", "60",
-                   "maximum number of ZooKeeper client connections from one address; 0: no limit; Quorate's own flag",
+                   "maximum number of ZooKeeper client connections per IP address; 0 means no limit; Quorate only",
                    settings_.connections_per_address),
-      server::Flag{"zookeeper-config", "",
-                   "the zoo.cfg of a ZooKeeper server, whose settings this member uses; other flags take precedence; "
-                   "Quorate's own flag",
-                   read_file, server::FlagType::text, server::FlagEffect::supported, /*is_common=*/false,
-                   /*is_preset=*/true},
+      server::Flag{
+          "zookeeper-config", "",
+          "path to a ZooKeeper configuration file (zoo.cfg) to load; other flags take precedence; Quorate only",
+          read_file, server::FlagType::text, server::FlagEffect::supported, /*is_common=*/false,
+          /*is_preset=*/true},
   };
 }
 

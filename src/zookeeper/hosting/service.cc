@@ -355,10 +355,12 @@ void ZookeeperService::add_broken_connections(server::Metrics& metrics) const {
     metrics.counter("quorate_zookeeper_broken_connections_total",
                     "ZooKeeper client connections that ended because of invalid or excessive input, or unread output.",
                     static_cast<double>(broken.count), labels);
-    metrics.gauge("quorate_zookeeper_broken_connection_bytes", "The size in bytes that ended the last such connection.",
+    metrics.gauge("quorate_zookeeper_broken_connection_bytes",
+                  "Size in bytes of the input or output that caused the most recent broken connection.",
                   static_cast<double>(broken.last_bytes), {labels.front(), {"client", broken.last_client}});
-    metrics.gauge("quorate_zookeeper_broken_connection_limit_bytes", "The limit for that size.",
-                  static_cast<double>(broken.limit), labels);
+    metrics.gauge("quorate_zookeeper_broken_connection_limit_bytes",
+                  "Size limit that applied to the most recent broken connection.", static_cast<double>(broken.limit),
+                  labels);
   }
 }
 
@@ -387,14 +389,15 @@ void ZookeeperService::add_metrics(server::Metrics& metrics) const {
                     {{"reason", std::string(reason)}});
   }
   add_broken_connections(metrics);
-  metrics.gauge("quorate_zookeeper_voters", "Voting members of the ZooKeeper tree; the same as for the etcd API.",
+  metrics.gauge("quorate_zookeeper_voters",
+                "Voting members of the ZooKeeper ensemble. The etcd API has the same voters.",
                 static_cast<double>(context_.node.host().status(group_).membership.voters.size()));
   metrics.gauge("quorate_zookeeper_znodes", "Znodes in the ZooKeeper tree.", static_cast<double>(tree.nodes - 1));
-  metrics.gauge("quorate_zookeeper_sessions", "Sessions of ZooKeeper clients on all servers.",
+  metrics.gauge("quorate_zookeeper_sessions", "ZooKeeper client sessions across all servers.",
                 static_cast<double>(tree.sessions));
-  metrics.gauge("quorate_zookeeper_watches", "Watches of this server's ZooKeeper clients.",
+  metrics.gauge("quorate_zookeeper_watches", "Watches registered by ZooKeeper clients on this server.",
                 static_cast<double>(tree.watches));
-  metrics.gauge("quorate_zookeeper_pending_requests", "Pending requests of ZooKeeper clients.",
+  metrics.gauge("quorate_zookeeper_pending_requests", "Pending ZooKeeper client requests.",
                 static_cast<double>(tree.pending));
 }
 
