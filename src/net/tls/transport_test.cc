@@ -109,9 +109,11 @@ TEST_F(TlsTransportTest, KeepalivesComeBetweenWholeSends) {
   for (const std::string& to : {"tls:" + address(), address()}) {
     StreamEnd busy;
     busy.stream = client->connect(to, busy);
-    ASSERT_TRUE(run_until([&] { return busy.opened; }));
-    busy.stream->set_keepalive({Buffer::copy_of("k"), std::chrono::microseconds(20), std::chrono::hours(1)});
     const std::string message(200'000, 'm');
+    // The server limits the bytes that arrive during its handshake, so wait for an echo before sending at full speed.
+    busy.send(message);
+    ASSERT_TRUE(run_until([&] { return !busy.received.empty(); }));
+    busy.stream->set_keepalive({Buffer::copy_of("k"), std::chrono::microseconds(20), std::chrono::hours(1)});
     std::size_t keepalives = 0;
     std::size_t content = 0;
     ASSERT_TRUE(run_until([&] {
@@ -124,7 +126,7 @@ TEST_F(TlsTransportTest, KeepalivesComeBetweenWholeSends) {
       }
       return keepalives > 100 || busy.closed;
     }));
-    EXPECT_FALSE(busy.closed) << busy.detail;
+    EXPECT_FALSE(busy.closed) << busy.detail << "; rejected: " << rejected;
   }
 }
 
