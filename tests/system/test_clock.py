@@ -51,8 +51,8 @@ def test_a_jump_of_the_wall_clock_has_no_influence(clocks):
     client = Client(leader.endpoint)
     term = client.status().raftTerm
     client.lease_grant(60, lease=60)
+    granted = time.monotonic()  # not after the response: the lease begins before it
     client.lease_grant(6, lease=6)
-    granted = time.monotonic()
     client.put(b"long", b"1", lease=60)
     client.put(b"short", b"1", lease=6)
     for node, seconds in ((leader, TEN_YEARS), (follower, -TEN_YEARS), (leader, -TEN_YEARS), (leader, 5)):
