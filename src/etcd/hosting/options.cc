@@ -152,7 +152,7 @@ server::Flags flags_without_effect() {
   };
   return {
       flag("snapshot-count", "10000", "the log is truncated as soon as the storage engine has persisted its entries"),
-      flag("initial-election-tick-advance", "true", "the first election starts after one full --election-timeout",
+      flag("initial-election-tick-advance", "true", "the first election starts soon after a quorum is connected",
            kBoolean),
       flag("max-snapshots", "5", "no snapshot files are kept"),
       flag("max-wals", "5", "WAL files are recycled; see --snapshot-catchup-entries"),

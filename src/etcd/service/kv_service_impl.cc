@@ -9,7 +9,6 @@
 #include "etcd/service/lease_messages.h"
 #include "etcd/service/lease_ttl.h"
 #include "etcd/service/read_request.h"
-#include "etcd/service/writes_under_alarm.h"
 #include "etcd/store/records/version_record.h"
 #include "etcd/store/validate.h"
 #include "etcd/wire/reply.h"

@@ -12,7 +12,7 @@
 #include "etcd/service/kv_context.h"
 #include "etcd/service/kv_reads.h"
 #include "etcd/service/kv_service.h"
-#include "etcd/service/storage_quota.h"
+#include "etcd/service/quota_and_alarms.h"
 #include "etcd/service/version_monitor.h"
 #include "etcd/service/watch_hub_impl.h"
 #include "service/request_engine.h"

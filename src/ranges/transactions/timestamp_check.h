@@ -9,7 +9,7 @@
 
 #include <cstdint>
 
-#include "ranges/transactions/lock_wait_manager.h"
+#include "ranges/transactions/lock_waits_and_deadlocks.h"
 
 namespace quorate::ranges {
 

@@ -7,10 +7,14 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "zookeeper/api/server_report.h"
 
 namespace quorate::zookeeper {
+
+/// The default of `4lw.commands.whitelist`.
+[[nodiscard]] inline std::vector<std::string> default_allowed_words() { return {"srvr"}; }
 
 /// Interprets the four bytes of a frame's length field as a four-letter word.
 [[nodiscard]] std::string word_of(std::int32_t length);

@@ -23,6 +23,7 @@
 #include "zookeeper/api/auth/digest_md5.h"
 #include "zookeeper/api/auth/kerberos.h"
 #include "zookeeper/api/connection_throttle.h"
+#include "zookeeper/api/four_letter_words.h"
 #include "zookeeper/api/queue_slot.h"
 #include "zookeeper/api/request_throttle.h"
 #include "zookeeper/api/server_info.h"
@@ -41,8 +42,8 @@ struct BrokenConnection {
 
 struct FrontEndConfig {
   std::string version = "3.9.5";  ///< shown by four-letter words; clients read its first three numbers
-  std::vector<std::string> allowed_words = {"srvr"};  ///< four-letter words; "*": all
-  std::size_t max_frame_bytes = 0xfffff;              ///< ZooKeeper's jute.maxbuffer
+  std::vector<std::string> allowed_words = default_allowed_words();  ///< four-letter words; "*": all
+  std::size_t max_frame_bytes = 0xfffff;                             ///< ZooKeeper's jute.maxbuffer
   /// The limit on bytes in incomplete or waiting frames, for all connections together.
   std::size_t max_held_bytes = 256U << 20;
   /// A client is disconnected if its unsent output exceeds this many bytes. This also limits the total size of long

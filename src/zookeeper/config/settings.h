@@ -9,6 +9,7 @@
 
 #include "server/config/options.h"
 #include "zookeeper/api/connection_throttle.h"
+#include "zookeeper/api/four_letter_words.h"
 #include "zookeeper/api/request_throttle.h"
 #include "zookeeper/service/session_timeout.h"
 #include "zookeeper/tree/protocol.h"
@@ -23,7 +24,7 @@ struct ZookeeperSettings {
   std::optional<server::Url> admin_listen;  ///< where ZooKeeper's admin server listens
   /// The tree's consensus protocol. If empty, it is that of the existing tree, or else the default.
   std::string consensus;
-  std::vector<std::string> allowed_words = {"srvr"};
+  std::vector<std::string> allowed_words = default_allowed_words();
   std::uint32_t connections_per_address = 60;  ///< 0: no limit
   bool linearizable_reads = false;
   std::string jaas_file;  ///< a JAAS file with users; empty: no SASL

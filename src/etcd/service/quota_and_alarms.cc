@@ -1,4 +1,4 @@
-#include "etcd/service/storage_quota.h"
+#include "etcd/service/quota_and_alarms.h"
 
 #include <algorithm>
 #include <utility>
@@ -37,6 +37,18 @@ std::uint64_t quota_cost(store::CommandKind kind, ByteView request) {
     return wire::read_request(request, txn) ? txn_cost(txn) : 0;
   }
   return kind == store::CommandKind::lease_grant ? 64 : 0;
+}
+
+service::Outcome check_alarms(std::span<const store::Alarm> alarms, store::CommandKind kind, bool may_grow) {
+  for (const store::Alarm& alarm : alarms) {
+    if (alarm.type == wire::AlarmRequest::corrupt && kind != store::CommandKind::alarm) {
+      return service::Outcome::corrupt;
+    }
+    if (alarm.type == wire::AlarmRequest::no_space && may_grow) {
+      return service::Outcome::no_space;
+    }
+  }
+  return service::Outcome::ok;
 }
 
 service::Outcome StorageQuota::check(const auth::Caller& caller, store::CommandKind kind, ByteView request,

@@ -19,8 +19,8 @@
 #include <utility>
 #include <vector>
 
-#include "ranges/transactions/deadlock_detection.h"
 #include "ranges/transactions/one_phase_committer.h"
+#include "ranges/transactions/wait_for_graph.h"
 
 namespace quorate::ranges {
 

@@ -1,15 +1,20 @@
 #pragma once
-// The storage quota (--quota-backend-bytes): the leader rejects writes that would exceed it, and raises the NOSPACE
-// alarm. writes_under_alarm.h decides which writes are rejected while that alarm is active.
+// The storage quota (--quota-backend-bytes) and the alarms, as in etcd. The leader rejects writes that would exceed the
+// quota, and raises the NOSPACE alarm. While an alarm is active, the leader rejects:
+//
+//   CORRUPT  all writes, except alarm commands
+//   NOSPACE  writes that may grow the store
 //
 // Owned by the group's service, on the loop.
 
 #include <cstdint>
+#include <span>
 
 #include "base/bytes.h"
 #include "etcd/auth/caller.h"
 #include "etcd/service/kv_context.h"
 #include "etcd/store/command.h"
+#include "etcd/store/store.h"
 #include "service/request_engine.h"
 
 namespace quorate::etcd {
@@ -17,6 +22,10 @@ namespace quorate::etcd {
 /// The bytes that a request counts against the quota: 256 plus the key and value sizes for a put, the cost of the
 /// larger branch for a txn, and 64 for a lease grant. 0 if the request cannot grow the store.
 [[nodiscard]] std::uint64_t quota_cost(store::CommandKind kind, ByteView request);
+
+/// Returns `ok`, `corrupt` or `no_space`. `may_grow`: the request's quota_cost() is not 0.
+[[nodiscard]] service::Outcome check_alarms(std::span<const store::Alarm> alarms, store::CommandKind kind,
+                                            bool may_grow);
 
 class StorageQuota {
  public:

@@ -1,4 +1,4 @@
-#include "ranges/transactions/deadlock_detection.h"
+#include "ranges/transactions/wait_for_graph.h"
 
 #include <algorithm>
 
