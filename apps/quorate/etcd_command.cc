@@ -19,7 +19,7 @@ std::string go_architecture() {
   return machine == "x86_64" ? "amd64" : machine == "aarch64" ? "arm64" : std::string(machine);
 }
 
-/// Other programs parse this output, so it has exactly etcd's format.
+/// Prints the version in exactly etcd's format, because other programs parse it.
 int print_version() {
   std::printf("etcd Version: %s\nGit SHA: %s\nGo Version: none\nGo OS/Arch: linux/%s\n",
               std::string(etcd::kServerVersion).c_str(), server::version_text().c_str(), go_architecture().c_str());

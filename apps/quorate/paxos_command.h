@@ -6,7 +6,8 @@
 
 namespace quorate {
 
-/// Exit codes: 0 success, 1 no response or no value decided, 2 usage error, 3 another value was decided.
+/// Runs `quorate paxos`. Exit codes: 0 success, 1 no response or no value decided, 2 usage error, 3 another value was
+/// decided.
 [[nodiscard]] int paxos_command(std::span<const std::string> arguments);
 
 }  // namespace quorate

@@ -7,7 +7,7 @@
 
 namespace quorate {
 
-/// `quorate serve`. `data_suffix`: see server::Program.
+/// Runs `quorate serve`. The default --data-dir is the member's name plus `data_suffix`.
 [[nodiscard]] int serve_command(std::span<const std::string> arguments, std::string_view data_suffix);
 
 /// If `word` looks like a configuration file path, returns the command that starts a member with it; otherwise empty.

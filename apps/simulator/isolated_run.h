@@ -19,8 +19,8 @@ struct IsolatedResult {
   double cpu_seconds = 0;
 };
 
-/// Stops the run after `cpu_limit` CPU seconds. If `printer` is not null, it formats the run's events, and its `print`
-/// receives the lines.
+/// Performs the run in a child process, which is stopped after `cpu_limit` CPU seconds. If `printer` is not null, it
+/// formats the run's events, and its `print` receives the lines.
 [[nodiscard]] IsolatedResult run_isolated(sim::RunSettings settings, double cpu_limit,
                                           const sim::TimelinePrinter* printer = nullptr);
 

@@ -31,7 +31,7 @@ struct PlayLink {
 
 inline constexpr std::size_t kMaxPlayActions = 500;
 
-/// Returns nullopt if the link is invalid.
+/// Parses the part of a URL that describes a playground run; nullopt if it is invalid.
 [[nodiscard]] std::optional<PlayLink> parse_play_link(std::string_view link);
 
 }  // namespace quorate

@@ -6,7 +6,7 @@
 
 namespace quorate {
 
-/// Exit codes: 0 no violation, 1 a violation or coverage gaps, 2 usage error.
+/// Runs `quorate sim`. Exit codes: 0 no violation, 1 a violation or coverage gaps, 2 usage error.
 [[nodiscard]] int sim_command(std::span<const std::string> arguments);
 
 }  // namespace quorate

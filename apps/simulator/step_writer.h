@@ -21,7 +21,7 @@ class StepWriter {
   [[nodiscard]] std::string describe(std::uint64_t number_of_step);
 
  private:
-  /// Adds `value` and returns true if it differs from the previous value for this `place` and `name`.
+  /// If `value` differs from the previous value for this `place` and `name`, adds it to `object` and returns true.
   bool add_if_new(json::Object& object, const std::string& name, std::string value, const std::string& place = "");
   void add_node(json::Object& nodes, NodeId node);
   void add_flights(json::Object& object);

@@ -10,7 +10,7 @@
 
 namespace quorate {
 
-/// `run` is PROTOCOL/SEED. Returns nullopt if there is no such run. The text is truncated at a size or time limit.
+/// Returns the timeline of the run "PROTOCOL/SEED", truncated at a size or time limit; nullopt if there is no such run.
 [[nodiscard]] std::optional<std::string> timeline_of_run(std::string_view run);
 
 }  // namespace quorate

@@ -2,7 +2,7 @@
 // A queue that allocates no memory until it is used. (An empty std::deque of libstdc++ takes 576 bytes.) A node may
 // have thousands of idle groups with a dozen queues each, and the explorer keeps millions of queues.
 //
-// Invariants: 1. removed elements hold no resources. 2. a copy has only the elements that are in the queue.
+// A popped element's resources are released at once, and copying a queue does not copy popped elements.
 // pop_front() takes amortized constant time. Any modification invalidates iterators. Not thread-safe.
 
 #include <algorithm>

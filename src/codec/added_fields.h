@@ -5,9 +5,10 @@
 //
 // Layout of one field: a varint (field number * 2, plus 1 if it is critical), a varint size, then the content. The
 // content of a critical field begins with the version that added it, as a varint.
-// Invariants: 1. numbers start at 1 and increase, so no list begins with the byte 0 or 1.
-//             2. an empty list takes no bytes, so the first version of a format is valid as it is.
-//             3. reading allocates nothing.
+// Invariants:
+//   1. Field numbers start at 1 and increase, so a list of added fields never begins with the byte 0 or 1.
+//   2. An empty list takes no bytes, so data in the original format remains valid.
+//   3. Reading allocates nothing.
 // Pure functions.
 
 #include <cstdint>

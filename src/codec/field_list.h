@@ -183,7 +183,7 @@ template <class Message, class Fields>
   return ListEncoder::encode(message, fields);
 }
 
-/// Returns nullopt if the bytes are malformed. A decoded ByteView points into `bytes`. See ListDecoder for `block`.
+/// Decodes a message; nullopt if it is malformed. A decoded ByteView points into `bytes`. See ListDecoder for `block`.
 template <class Message, class Fields>
 [[nodiscard]] std::optional<Message> decode_message(ByteView bytes, Fields fields, const Buffer* block = nullptr) {
   Message message{};

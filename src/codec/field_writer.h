@@ -28,7 +28,7 @@ class FieldWriter {
     message_ += value;
     return *this;
   }
-  /// Follows proto3's rule for scalars: zero and empty values are omitted. A negative number takes ten bytes.
+  /// Writes the field unless its value is zero or empty, as proto3 does. A negative number takes ten bytes.
   template <class Number>
   FieldWriter& number_if_set(std::uint32_t field, Number value) {
     const auto bits = static_cast<std::uint64_t>(value);

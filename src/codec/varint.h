@@ -22,7 +22,7 @@ inline constexpr std::size_t kMaxVarintBytes = 10;
   return (static_cast<std::size_t>(std::bit_width(value | 1)) + 6) / 7;
 }
 
-/// `to` must have space for varint_size(value) bytes. Returns the address after them.
+/// Writes `value` at `to`, which must have space for varint_size(value) bytes. Returns the address after them.
 inline char* store_varint(char* to, std::uint64_t value) {
   for (; value >= 0x80; value >>= 7) {
     *to++ = static_cast<char>(static_cast<unsigned char>(value | 0x80));

@@ -74,7 +74,7 @@ class RecordCursor {
   [[nodiscard]] virtual ByteView key() const = 0;    ///< valid until next()
   [[nodiscard]] virtual ByteView value() const = 0;  ///< valid until next()
   virtual void next() = 0;
-  /// Set if the scan ended early because of a damaged or unreadable record.
+  /// An error if the scan ended early because of a damaged or unreadable record.
   [[nodiscard]] virtual Status status() const = 0;
   /// Never blocks. True if the following valid() and next() will not block either, so the loop may call them.
   [[nodiscard]] virtual bool is_cached() { return false; }

@@ -37,7 +37,7 @@ std::string space_after(ByteView space) {
 
 std::string key_in(ByteView prefix, ByteView key) { return std::string(prefix).append(key.substr(kMovedPrefixBytes)); }
 
-/// Like key_in(), for the exclusive end `to` of the interval that begins at `from`. `to` may be the end of the space.
+/// Translates the end of [from, to) to the new `prefix`. `to` may lie just past all keys with the old prefix.
 std::string end_in(ByteView prefix, ByteView from, ByteView to) {
   return to.starts_with(space_of_key(from)) ? key_in(prefix, to) : space_after(prefix);
 }
@@ -106,8 +106,8 @@ std::vector<RemappingStore::Extent> RemappingStore::extents_of(ByteView from, By
 /// Translates base prefixes back to the prefixes that the caller uses.
 class RemappingStore::Cursor final : public RecordCursor {
  public:
-  /// `spaces`: the prefix to restore for each interval of `base`, in visiting order. A single element applies to all
-  /// records. `extents`: a copy of the selection's extents if the cursor may jump, because the table may change.
+  /// `spaces` gives the caller's key prefix for each interval that `base` visits, in order; a single element applies to
+  /// all records. `extents` is needed only for jump_to(). It is a copy, because the store's mapping table may change.
   Cursor(std::unique_ptr<RecordCursor> base, std::vector<std::pair<Selection::Interval, std::string>> spaces,
          std::vector<Extent> extents = {})
       : base_(std::move(base)), spaces_(std::move(spaces)), pieces_(std::move(extents)) {}
@@ -130,7 +130,7 @@ class RemappingStore::Cursor final : public RecordCursor {
   }
   [[nodiscard]] Status status() const override { return base_->status(); }
   [[nodiscard]] bool is_cached() override { return is_in_gap_ || base_->is_cached(); }
-  /// The interval must not span more than one extent.
+  /// Moves the cursor to `interval`, which must not span more than one extent.
   void jump_to(const Selection::Interval& interval) override {
     const auto extent = std::ranges::find_if(
         pieces_, [&](const Extent& one) { return one.from <= interval.from && interval.from < one.row.to; });
@@ -149,7 +149,7 @@ class RemappingStore::Cursor final : public RecordCursor {
   const std::vector<Extent> pieces_;
   bool is_in_gap_ = false;  ///< the cursor has jumped to unmapped keys
   mutable std::size_t at_ = 0;
-  mutable std::string key_;  ///< computed lazily by key()
+  mutable std::string key_;  ///< the current record's key, computed lazily by key()
 };
 
 Lookup RemappingStore::get(ByteView key, Callback<> ready) {
@@ -279,7 +279,7 @@ class RemappingStore::Writer {
     return table_.insert_or_assign(from, std::move(row)).first->second;
   }
 
-  /// Removes the extent from its row, and keeps the rest of the row.
+  /// Removes the extent's key interval from the mapping table. The rest of the row that contained it stays mapped.
   void cut_out(const Extent& extent) {
     const auto at = std::prev(table_.upper_bound(extent.from));
     if (extent.row.to < at->second.to) {
@@ -304,8 +304,8 @@ class RemappingStore::Writer {
     }
   }
 
-  /// Each range tombstone slows down the engine's reads for a while. So if the extent has only a few records and they
-  /// are cached, they are erased individually.
+  /// Erases the extent's records. If they are few and cached, erases them one by one, because each range tombstone
+  /// slows down the engine's reads for a while.
   void erase_records(const Extent& extent) {
     constexpr std::size_t kFew = 64;
     const Selection::Interval stored = extent.in_base();

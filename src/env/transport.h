@@ -41,7 +41,7 @@ class MemberCertificate;
 struct Keepalive {
   Buffer frame;
   Duration interval{};  ///< time between frames; the same for all streams of a loop
-  Duration limit{};     ///< a longer loop iteration is considered stuck, and keepalives stop
+  Duration limit{};     ///< if a loop iteration takes longer than this, it counts as stuck and keepalives stop
 };
 
 class Stream {
@@ -54,7 +54,7 @@ class Stream {
   [[nodiscard]] virtual std::size_t unsent_bytes() const = 0;
   /// Enables keepalives on an open stream. A keepalive frame is never inserted in the middle of the data of one send().
   virtual void set_keepalive(const Keepalive& /*keepalive*/) {}
-  /// For keepalives: like send(), but on another thread, and without waiting for the end of the loop iteration.
+  /// Like send(), but called from another thread, and sends at once, not at the end of the iteration. For keepalives.
   virtual void send_now(const Buffer& /*chunk*/) {}
   /// Pauses (false) or resumes (true) reading from the network, to apply backpressure to the sender. Bytes that were
   /// already read may still be delivered. For protocols that have no flow control.

@@ -31,7 +31,7 @@ class ReplicaImpl;
 class SliceBudget;
 class SnapshotSlots;
 
-/// The host as its replicas see it.
+/// The interface through which replicas notify and query their host.
 class ReplicaOwner {
  public:
   virtual ~ReplicaOwner() = default;
@@ -80,7 +80,7 @@ struct HostContext {
   EngineWriter* engine = nullptr;        ///< lets several replicas share one flush of the storage engine
 
   // Shared by the ranges (range_groups.h).
-  std::vector<std::vector<consensus::Effect>> spare_effects;  ///< empty vectors that a range borrows for one step
+  std::vector<std::vector<consensus::Effect>> spare_effects;  ///< pool of empty vectors, each lent for one core step
   SliceBudget* slices = nullptr;
   SnapshotSlots* sending_slots = nullptr;
   SnapshotSlots* receiving_slots = nullptr;
@@ -90,7 +90,7 @@ struct HostContext {
 /// Limits for the work and the memory of one replica.
 struct ReplicaLimits {
   /// Limit for the bytes of proposals that are not applied yet; more are refused. All replicas of the node share this
-  /// limit. A replica that uses less than an even share is not refused because of the others.
+  /// limit. A replica that uses less than its equal share may still propose when the others have reached the limit.
   std::size_t max_uncommitted_bytes = 64U << 20;
   std::size_t uncommitted_share_bytes = 64U << 20;
   std::size_t max_attached_bytes = 1U << 20;  ///< maximum payload bytes per message; at least one entry is sent
@@ -105,7 +105,7 @@ struct ReplicaLimits {
   std::uint64_t postponed_entries = 8;
   std::uint64_t tail_entries = 250'000;  ///< entries kept in the log for disconnected members
   std::uint64_t tail_bytes = 64U << 20;  ///< maximum payload bytes of the entries kept for disconnected members
-  /// Entries kept for members that are catching up, once the node's log is full.
+  /// The maximum number of entries kept for members that are catching up. Applies only once the node's log is full.
   std::uint64_t catch_up_entries = 1'000'000;
   std::uint64_t catch_up_bytes = 2ULL << 30;  ///< maximum payload bytes kept for members that are catching up
   WriteThrottleLimits throttle;

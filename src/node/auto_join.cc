@@ -15,11 +15,11 @@ using consensus::MemberUrls;
 using group::JoinStatus;
 using service::MemberChange;
 
-// Times, in election timeouts.
+// The following durations are multiples of the election timeout.
 constexpr int kTimeToChange = 5;
 constexpr int kTimeToConnect = 3;  // a running member reconnects within this time
-// How long a server without data gets to accept an offered member id and connect, before that member is replaced.
-// Longer than such a server waits before it accepts a new id (bootstrap.h).
+// A server without data has this long to accept the member id offered to it and connect; then the member is replaced.
+// It must exceed the time that such a server waits before it accepts an id (bootstrap.h).
 constexpr int kTimeToTakeId = 15;
 constexpr int kTimeBetweenTicks = 5;
 
@@ -227,8 +227,8 @@ void AutoJoin::on_tick(std::uint64_t) {
   }
 }
 
-/// A single-member cluster works without a valid peer address. Before other servers join, this updates the stored
-/// address to the one in this server's own list entry.
+/// If this server is the only member, updates its stored peer address from the server list, and returns true if it
+/// did. A lone member works with a wrong address, but joining servers need the right one.
 bool AutoJoin::corrects_own_address() {
   const std::vector<MemberUrls> members = members_.urls();
   if (members.size() != 1 || members.front().node != context_.self || is_wildcard(config_.own_urls) ||
@@ -240,8 +240,8 @@ bool AutoJoin::corrects_own_address() {
   return true;
 }
 
-/// Updates the other members' addresses to match `list`. The local server is skipped, because its entry in its own list
-/// is only a listen address. The other servers correct its address from their lists.
+/// Updates the other members' addresses to match `list`. This server's own entry is skipped, because it may be only a
+/// listen address. The other servers correct this server's address from their own lists.
 bool AutoJoin::corrects_other_address(const ServerList& list) {
   const std::vector<MemberUrls> members = members_.urls();
   bool must_wait = false;

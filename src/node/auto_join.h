@@ -1,12 +1,13 @@
 #pragma once
-// Lets empty servers join this cluster if they are in this server's list, as ZooKeeper does. The empty servers ask to
-// be added (bootstrap.h). This class also updates the members' addresses when the list changes them.
+// Lets servers without data join the cluster if they are in the local server list, as ZooKeeper does. They ask to be
+// added (bootstrap.h). This class also updates the members' addresses when they change in the list.
 //
-// The leader adds a new server, with a vote unless it is an observer. A server that has lost its data has lost its
-// votes too: one change removes its member and adds a new one. That is safe, because a majority must commit the change.
+// The leader adds a new server, with a vote unless it is an observer. A server that has lost its data has forgotten
+// how it voted, so one membership change replaces its member id with a new one. That is safe, because a majority must
+// commit the change.
 //
-// An empty server does not accept an id that an earlier disk may have used, and keeps retrying instead. So the learner
-// with that id is replaced too.
+// A joining server refuses a member id that an earlier data directory may have used, and keeps retrying. The leader
+// then replaces the learner that has that id, so that the server gets a new one.
 //
 // Invariants:
 //   1. Only a server at an address of this server's list is added.
@@ -83,7 +84,7 @@ class AutoJoin {
   void change(service::MemberChange wanted, std::string what);
   void on_changed(std::uint64_t, const service::Response& response);
   void on_tick(std::uint64_t);
-  /// Compares the server list with the membership, once after startup. Returns false if it must be called again later.
+  /// Startup check: warns if the server list and the membership differ. Returns false if it must be retried later.
   bool compare();
   void on_rejected_for_long(std::uint64_t);
   [[nodiscard]] Instant after(int election_timeouts) const;

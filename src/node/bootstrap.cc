@@ -12,10 +12,11 @@ namespace {
 using group::JoinStatus;
 
 // Times, in election timeouts.
-/// Wait before using an existing member id: a hello that this server sent before it lost its data may be in flight.
+/// The wait before reusing an existing member id. A peer handshake that this server sent before it lost its data may
+/// still be in flight.
 constexpr int kTimeForHello = 1;
 constexpr int kTimeToRespond = 2;
-/// Wait before proceeding without the servers that do not respond: one of them may have data and just be restarting.
+/// How long to wait for silent servers before bootstrapping without them. One may have data and just be restarting.
 constexpr int kTimeToBootstrap = 10;
 constexpr int kTimeToJoin = 20;  // a join that takes longer is reported as a problem
 constexpr int kRoundsPerElectionTimeout = 4;
@@ -48,8 +49,8 @@ void Bootstrap::begin_round(std::uint64_t) {
   send_query(name_, urls_timer_);
 }
 
-/// The responses are handled from the timer `on_responses`, because the handler may destroy `members_query_`, which is
-/// unsafe inside that query's own callback.
+/// Queries the other servers, and fires `on_responses` when the query ends. That is a timer rather than a callback,
+/// because its handler may destroy `members_query_`, which is unsafe inside the query's own callback.
 void Bootstrap::send_query(const std::string& question, env::Timer& on_responses) {
   members_query_ = std::make_unique<peer::MembersQuery>(
       context_.loop, context_.clock, transport_, [this, &on_responses] { on_responses.arm(context_.clock.now()); });
@@ -119,7 +120,8 @@ std::vector<Bootstrap::PeerResponse> Bootstrap::read_responses() {
 std::optional<BootstrapResult> Bootstrap::decide(const std::vector<PeerResponse>& responses) {
   note_old_ids(responses);
   if (!responses.empty() && !knows_own_urls_) {
-    // Wait for the next round: the responding server started too late for this round's query for our own URLs.
+    // This server does not know its own URLs yet, because the responding server started after the query for them. Wait
+    // for the next round.
     return std::nullopt;
   }
   const PeerResponse* clearest = nullptr;
@@ -155,8 +157,8 @@ std::optional<BootstrapResult> Bootstrap::decide_as_removed(const std::vector<Pe
   return added == responses.end() ? std::nullopt : std::optional(BootstrapResult{own_urls_, *added->outcome});
 }
 
-/// Collects the member ids that the cluster already had for this server's URLs, until a majority has responded in one
-/// round. One response is not enough, because that server may be behind and not know such an id.
+/// Collects the ids of existing members that have this server's URLs. It continues until a majority has responded in
+/// one round, because a single responder may be out of date and not know such an id.
 void Bootstrap::note_old_ids(const std::vector<PeerResponse>& responses) {
   if (knows_old_ids_) {
     return;

@@ -51,7 +51,7 @@ class Bootstrap final : public env::AcceptEvents, private peer::ConnectionOwner 
   /// `context.self`: this server's former id if its member was removed; none if this server has no data.
   /// `old_ids`: the member ids that this server knew before its removal. A lagging server may still report one of them
   /// for this server, which does not mean that it was added again.
-  /// `ended` is called once, on the loop. The caller lets this object accept the connections of other servers.
+  /// `ended` is called once, on the loop. The caller must pass incoming peer connections to this object.
   Bootstrap(NodeContext context, std::string name, ServerList servers, std::set<NodeId> old_ids,
             env::Transport& transport, std::function<void(BootstrapResult)> ended);
   Bootstrap(const Bootstrap&) = delete;
@@ -61,8 +61,8 @@ class Bootstrap final : public env::AcceptEvents, private peer::ConnectionOwner 
   struct PeerResponse {
     const peer::MembersQuery::Outcome* outcome = nullptr;
     group::JoinStatus join_status = group::JoinStatus::unknown;
-    NodeId member;                   ///< the member that the response lists with the bootstrapping server's own URLs
-    bool is_initial_member = false;  ///< `member` is a voter from the start, not a promoted learner
+    NodeId member;                   ///< the member in the response whose URLs are this server's
+    bool is_initial_member = false;  ///< `member` has been a voter since bootstrap; it did not join later
     std::size_t voters = 0;
     std::vector<std::string> other_members{};  ///< addresses of the other members
   };
@@ -99,12 +99,12 @@ class Bootstrap final : public env::AcceptEvents, private peer::ConnectionOwner 
   Instant round_began_;
   std::vector<std::string> addresses_;  ///< the other servers' addresses
   std::string own_urls_;
-  bool knows_own_urls_ = false;          ///< another server has responded to the query for this server's URLs
+  bool knows_own_urls_ = false;          ///< another server has answered our query for the URLs that it lists for us
   std::set<std::string> empty_servers_;  ///< servers that have reported having no data
   bool has_data_ = false;                ///< another server has data
   std::string silent_;                   ///< the servers that did not respond in the last round, and why
-  /// Keyed by another server's address. If that server last responded that it has been connected to a member at this
-  /// server's URLs before, the value is that member's id; otherwise none.
+  /// For each other server, by address: the id of the member that it has previously seen at our URLs, according to its
+  /// last response. None if it has seen no member there.
   std::map<std::string, NodeId> met_;
   std::string reported_;
   std::unique_ptr<peer::MembersQuery> members_query_;

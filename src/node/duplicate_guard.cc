@@ -12,7 +12,8 @@ namespace {
 constexpr std::string_view kRefusedCopyFile = "refused_copy";
 constexpr int kElectionTimeoutsAsNewcomer = 5;
 
-/// The refused process may be the copy or the original (if the copy connected first), so the advice covers both cases.
+/// The advice for a process that was refused as a duplicate. That process may run on the copied data directory or on
+/// the original (if the copy connected first), so the advice covers both cases.
 std::string what_to_do(const std::string& advice_for_copy) {
   return "This directory or that of the other process is a copy. If this is the original, stop both and replace the "
          "member. If this is the copy: " +
@@ -46,8 +47,8 @@ Status DuplicateGuard::check_start() const {
 
 void DuplicateGuard::on_link_up() { first_link_at_ = first_link_at_.value_or(context_.clock.now()); }
 
-/// Fails if `peer` has refused this node as a duplicate of a running member. The original member can get that refusal
-/// too, if its copy reached the peer while it could not. So a node whose first link came up a while ago ignores it.
+/// Fails if `peer` has refused this node as a duplicate of a running member. The original member can be refused too, if
+/// the duplicate reached the peer first. So a node whose first link came up a while ago ignores the refusal.
 Status DuplicateGuard::on_peer_rejected(NodeId peer, std::string_view reason) const {
   const bool is_established = first_link_at_ && context_.clock.now() - *first_link_at_ >=
                                                     kElectionTimeoutsAsNewcomer * context_.election_timeout;

@@ -22,7 +22,7 @@ class GroupObserver final : public group::GroupEvents {
  public:
   struct Subject {
     GroupId group;
-    bool is_quiet = true;                         ///< see GroupSpec::is_quiet
+    bool is_quiet = true;                         ///< do not log role or membership changes
     history::NodeHistory* history = nullptr;      ///< null: the history does not track this group
     std::function<void()> on_members_restored{};  ///< called when a snapshot has restored a membership; may be null
     StopCheck* stop_check = nullptr;              ///< null unless this group carries the stop check's messages

@@ -92,7 +92,7 @@ health::NodeReport HealthMonitor::report() {
   }
   for (const GroupId group : node_.host().absent_groups()) {
     if (group::is_range(group)) {
-      break;  // a range is not a service
+      break;  // all remaining groups are ranges, which get no service report of their own
     }
     health::ServiceReport& absent = report.services.emplace_back(owner_.describe_absent(group));
     absent.first_group = group;

@@ -43,8 +43,8 @@ class HealthMonitor {
   health::Trends trends_;
   health::Conditions conditions_;
   std::set<const Service*> ready_;
-  /// False until the node is ready or knows a leader. Until then no conditions are logged, because the publisher
-  /// already logs "waiting for a majority".
+  /// False until the node is ready or knows a leader. Until then no health conditions are logged, because the startup
+  /// code already logs "waiting for a majority".
   bool has_begun_ = false;
   env::Timer timer_{context_.loop, Callback<>::to<&HealthMonitor::on_tick>(this)};
 };

@@ -26,7 +26,7 @@ struct MemberIdentity {
   NodeId id;
   std::string name;  ///< the name in this node's configuration; empty if the member is not listed there
   std::vector<std::string> peer_urls;
-  bool votes = true;  ///< True if it was a voter at bootstrap. Unknown if this node joined later
+  bool votes = true;  ///< the member was a voter at bootstrap; meaningless if this node joined later
 };
 
 struct ClusterIdentity {
@@ -40,7 +40,7 @@ struct ClusterIdentity {
   /// True: the cluster was created with exactly these members; false: this node joined it later.
   bool bootstrapped = true;
 
-  /// Null if `id` is not in `members`.
+  /// Returns the member with this id, or null if it is not in `members`.
   [[nodiscard]] const MemberIdentity* find(NodeId id) const;
   /// The initial members of each group. Empty for a node that has joined: it learns them from the log.
   [[nodiscard]] consensus::Membership first_membership() const;

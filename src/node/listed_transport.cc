@@ -10,7 +10,7 @@
 namespace quorate::node {
 namespace {
 
-/// A connection that fails without having used the network.
+/// A stub stream for an address that is not in the server list. It fails without using the network.
 class UnlistedStream final : public env::Stream {
  public:
   UnlistedStream(const NodeContext& context, env::StreamEvents& events)
@@ -79,8 +79,8 @@ std::vector<std::string> ListedTransport::candidates_for(std::string_view addres
     }
   }
   // If membership changes come from clients rather than from the server list, the list may be stale, so also try the
-  // stored address. Do that only if the list names an address of the original cluster. Otherwise this disk may be a
-  // copy, which must not connect to that cluster.
+  // stored address. Do that only if the list still has one of the cluster's original addresses. Otherwise this disk may
+  // have been cloned into another environment, and must not connect to the original cluster.
   if ((!is_stored && std::ranges::find(list, address, listed_address) != list.end()) ||
       (!node_.options().auto_join->list_decides_addresses && has_first_address()) ||
       QUORATE_INJECTED_BUG(copy_dials_stored_addresses)) {
@@ -89,7 +89,7 @@ std::vector<std::string> ListedTransport::candidates_for(std::string_view addres
   return candidates;
 }
 
-/// Links that are down reconnect many times a second, so the list is cached.
+/// Returns the server list without this server. It is cached, because links that are down retry many times a second.
 const ServerList& ListedTransport::others() {
   const NodeContext& context = node_.context();
   if (context.clock.now() >= read_again_at_) {
@@ -119,8 +119,8 @@ bool ListedTransport::is_listed_alone() {
   if (!others().empty() || std::ranges::all_of(members, [&](NodeId member) { return member == identity.self; })) {
     return false;
   }
-  // The server list may just be outdated, if the cluster has grown without anyone editing it. Its only entry then dates
-  // from the bootstrap, or from when this server was still alone, and so matches an address that the cluster stored.
+  // The list names only this server, but it may just be outdated: the cluster may have grown without anyone editing the
+  // list. In that case this server's listed address matches one that the cluster has stored for it.
   const auto is_own_line = [&](const consensus::MemberUrls& one) {
     return one.node == identity.self && has_common_url(one.urls, config.own_urls);
   };

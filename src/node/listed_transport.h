@@ -33,10 +33,10 @@ class ListedTransport final : public env::Transport {
   [[nodiscard]] std::unique_ptr<env::Stream> connect(std::string_view address, env::StreamEvents& events) override;
   [[nodiscard]] env::Transport& inner() const { return inner_; }
 
-  /// True if the list has an address for each member, and none of them is stored in the data directory: all servers
-  /// have moved.
+  /// True if all servers have moved: the configured server list has an address for each member, and none of these
+  /// addresses is stored in the data directory.
   [[nodiscard]] bool has_only_new_addresses();
-  /// True if the list says that this server runs alone, although its stored membership has other members.
+  /// True if the server list says that this server runs alone, although its stored membership has other members.
   [[nodiscard]] bool is_listed_alone();
 
  private:

@@ -54,7 +54,7 @@ class MemberFollower {
   env::Timer timer_{context_.loop, Callback<>::to<&MemberFollower::compare>(this)};
   Ticket confirming_ = 0;
   Ticket changing_ = 0;
-  consensus::Membership before_;  ///< the following group's members when the change was requested
+  consensus::Membership before_;  ///< the members of `follower_`'s group when the change was requested
 };
 
 }  // namespace quorate::node

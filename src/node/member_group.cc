@@ -97,7 +97,7 @@ void MemberGroup::report_version() {
   if (context_.replica == nullptr) {
     return;  // the log is being replayed
   }
-  // A program may configure an initial cluster version, if none of its members can be older.
+  // The configured initial cluster version is a lower bound. A program sets it if no member can run an older version.
   const Version version = std::max(state_machine_.table().version(), node_.options().host.mesh.cluster_version);
   if (version > context_.replica->version()) {
     node_.stop_with({ErrorCode::newer_format, "all members had version " + std::to_string(version) +

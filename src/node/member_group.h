@@ -43,7 +43,7 @@ class MemberGroup final : public Service,
   Ticket list_group(GroupId group, Instant deadline, service::ResponseCallback to);
   /// On the leader: true while a command that is not applied yet might add a group to listed_groups().
   [[nodiscard]] bool may_list_more() const;
-  /// `changed` is called after each change of the table, inside the state machine.
+  /// Sets the callback that the state machine calls synchronously after each change of the member table.
   void watch(std::function<void()> changed) { changed_ = std::move(changed); }
 
  private:
@@ -76,8 +76,8 @@ class MemberGroup final : public Service,
   service::RequestEngine engine_{context_};
   MemberStateMachine state_machine_;
   std::function<void()> changed_ = [] {};
-  /// may_list_more() is true until this time. This covers the interval in which a list_group() command is proposed but
-  /// not yet in the log.
+  /// The time until which may_list_more() stays true. This covers the interval in which a list_group() command is
+  /// proposed but not yet in the log.
   mutable Instant listing_until_{};
 };
 

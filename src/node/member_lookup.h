@@ -24,8 +24,8 @@ namespace quorate::node {
 
 class MemberLookup {
  public:
-  /// `read_list`: more servers to query; may be null. `transport` connects to other members. All must outlive this
-  /// object.
+  /// `read_list` returns additional servers to query; it may be null. `transport` connects to other members. The
+  /// referenced objects must outlive this one.
   MemberLookup(NodeContext context, ClusterId cluster, const service::ClusterMembers& members, group::Host& host,
                env::Transport& transport, std::function<ServerList()> read_list);
   MemberLookup(const MemberLookup&) = delete;

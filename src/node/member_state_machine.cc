@@ -12,7 +12,7 @@ namespace {
 
 constexpr ByteView kTableKey = "\1";
 constexpr std::uint8_t kTableFormat = 1;
-/// In this format, added fields precede the table. Only later versions write it.
+/// A format in which extension fields precede the table. This version can read it, but only future versions write it.
 constexpr std::uint8_t kTableFormatWithAddedFields = 2;
 
 Buffer table_key_in(const group::RecordSpace& space) {

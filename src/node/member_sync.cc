@@ -63,9 +63,9 @@ bool MemberSync::is_observer() const {
   return own != urls.end() && !own->will_vote && !members_->status().membership.is_voter(context_.self);
 }
 
-/// True if this member already has all the votes that it should have. It needs no vote in a group with weights, where
-/// the number of voters is fixed. A member that was removed from the cluster also passes if it still votes in the
-/// groups that mirror the cluster's membership.
+/// True if this member is already a voter in every group in which it should be one. Groups with weights are exempt,
+/// because their number of voters is fixed. Also true for a member that was removed from the cluster but is still a
+/// voter in the groups that mirror the cluster's membership.
 bool MemberSync::had_votes_at_start() const {
   const bool is_voter = members_->status().membership.is_voter(context_.self);
   const auto has_vote = [&](const service::FollowingGroup& group) {

@@ -38,14 +38,14 @@ class MemberSync final : public service::NodeGroups {
   /// Sets the service that owns the membership. Not called if the membership is fixed.
   void set_members(service::ClusterMembers& members) { members_ = &members; }
   using Needs = std::function<std::optional<std::string>(NodeId member)>;
-  /// Sets the function behind needs(). It must consult all services of the node.
+  /// Sets the function that tells why a member is still needed, if it is. It must consult all services of the node.
   void set_needs(Needs needs) { needs_ = std::move(needs); }
   /// Makes the service's group follow the cluster's membership. Call after set_members().
   void add(FollowingService service);
   /// Stops syncing the membership of `group`. Does nothing if the group was not added.
   void remove(GroupId group);
-  /// Call it after all groups have been added. `joined` is called once, as soon as is_joining() is false. If this node
-  /// is already a member, that is immediately.
+  /// Starts syncing the membership; call it after all groups have been added. `joined` is called once, as soon as
+  /// is_joining() is false: immediately, if this node is already a member.
   void start(std::function<void()> joined);
   /// Ends all use of the services and their replicas.
   void close();
@@ -66,7 +66,7 @@ class MemberSync final : public service::NodeGroups {
  private:
   [[nodiscard]] bool is_observer() const;
   [[nodiscard]] bool had_votes_at_start() const;
-  /// Why this member still lacks votes; nullopt if it is a voter wherever it should be.
+  /// Explains why this member is not yet a voter in every group in which it should be; nullopt if it is.
   [[nodiscard]] std::optional<std::string> missing_vote() const;
   void on_tick(std::uint64_t);
 
@@ -74,7 +74,7 @@ class MemberSync final : public service::NodeGroups {
   service::ClusterMembers* members_ = nullptr;
   std::vector<std::unique_ptr<MemberFollower>> followers_;
   Needs needs_;
-  std::function<void()> joined_;  ///< empty after it was called
+  std::function<void()> joined_;  ///< the callback given to start(); cleared once it has been called
   bool lacks_votes_ = false;
   bool is_new_ = false;
   Instant next_notice_;

@@ -114,9 +114,9 @@ bool MemberTable::is_member(NodeId node) const {
   return found != urls_.end() && !found->second.view().starts_with(' ');
 }
 
-/// No log entry records the initial members, so the table learns them from the first command in which a member
-/// publishes its name. That always precedes a membership change, because a member must publish before it can request
-/// one.
+/// Applies a command. No log entry records the initial members, so the table learns them from the first command in
+/// which a member publishes its name. That command always precedes any membership change, because a member must publish
+/// before it can request one.
 void MemberTable::apply(ByteView command) {
   const bool is_first = urls_.empty();
   std::set<NodeId> staying;
@@ -179,8 +179,8 @@ Buffer MemberTable::save() const {
   return Buffer::adopt(out.number(kClusterVersionField, version_).take());
 }
 
-/// `saved` holds a command that rebuilds the members when applied to an empty table, followed by extra fields for the
-/// groups and the cluster version.
+/// Replaces the table with a saved one. `saved` holds a command that rebuilds the members when applied to an empty
+/// table, followed by extra fields for the groups and the cluster version.
 bool MemberTable::load(ByteView saved) {
   *this = {};
   apply(saved);

@@ -1,6 +1,6 @@
 #pragma once
 // The replicated state of a MemberGroup: the members' URLs, what each has published, the cluster's version, and the
-// groups that were listed while the cluster ran.
+// groups that were added to the running cluster ("listed" groups).
 //
 // Invariants:
 //   1. A removed member keeps its entry in urls(), so its id is never used again.

@@ -111,8 +111,8 @@ Status Node::open(std::vector<std::unique_ptr<Service>> services) {
   const bool is_member = learn_members();
   if (listed) {
     AutoJoinConfig config = *listed;
-    // If all addresses are new, take them from the list. Otherwise a cluster started from copied disks would give
-    // clients the addresses of the original servers.
+    // If the server list has none of the stored addresses, use the listed ones. Without this, a cluster started from
+    // copied disks would give clients the addresses of the original servers.
     config.list_decides_addresses = config.list_decides_addresses || listed_transport_->has_only_new_addresses();
     auto_join_ =
         std::make_unique<AutoJoin>(context_, std::move(config), member_sync_, *host_, listed_transport_->inner());
@@ -123,13 +123,13 @@ Status Node::open(std::vector<std::unique_ptr<Service>> services) {
   if (!listed) {
     return std::unexpected(removal_error());
   }
-  // Not an error: a server in the operator's list may be added again.
+  // This node was removed, but is still in the operator's server list. It may be added again, so this is not an error.
   on_removed("its data directory records the removal");
   return {};
 }
 
-/// Fails if the data directory was created by a program that stores the cluster's membership in a different group. This
-/// program's membership group would start from the initial members, and so bring back removed ones.
+/// Fails if the data directory was created by a program that stores the cluster's membership in a different group. If
+/// this program ran anyway, its membership group would start from the initial members, and so bring back removed ones.
 Status Node::check_membership_owner(bool is_own_group) const {
   const std::vector<GroupId> stored = host_->absent_groups();
   const GroupId other = is_own_group ? kFirstGroup : MemberGroup::kGroup;
@@ -287,8 +287,8 @@ bool Node::any_group(const std::function<bool(const consensus::CoreStatus&)>& is
 
 // ---- members --------------------------------------------------------------------------------------------
 
-/// A removed member keeps running until the host reports that all groups have removed it. Another group may need its
-/// vote until the new members have caught up. Also, an uncommitted removal may exist only in this member's log.
+/// Returns true even for a member that was removed from the cluster, until all groups have removed it too. A group may
+/// need its vote until the new members have caught up. Also, an uncommitted removal may exist only in its own log.
 bool Node::learn_members() {
   const auto counts_self = [this](const consensus::CoreStatus& status) {
     return status.membership.contains(context_.self) || status.is_changing_members;
@@ -342,8 +342,8 @@ group::JoinResponse Node::on_join_request(std::string_view question) {
   return auto_join_ == nullptr ? events_.on_join_request(question) : auto_join_->consider(question);
 }
 
-/// Besides the stored URLs, also returns those from zoo.cfg and those that other nodes report. The stored URLs are
-/// stale if a member moved while this node was down, or if hosts were renamed in zoo.cfg.
+/// Returns the members' names and URLs: as stored, as listed in zoo.cfg, and as other nodes report them. The stored
+/// URLs are stale if a member moved while this node was down, or if hosts were renamed in zoo.cfg.
 std::vector<peer::MemberNames> Node::member_names() {
   std::vector<peer::MemberNames> names;
   if (auto_join_ != nullptr) {

@@ -51,7 +51,7 @@ struct NodeOptions {
   ClusterIdentity identity;
   service::PublishedMember published;  ///< this member's name and the URLs for its clients
   consensus::CoreFactory cores;        ///< the cluster's protocol
-  /// In `host`, `core` and `service`, the node fills in the fields derived from `identity`.
+  /// The next three configs need not set the fields that derive from `identity`: the node fills those in.
   group::HostConfig host;
   consensus::CoreConfig core;
   service::ServiceConfig service;
@@ -63,7 +63,7 @@ struct NodeOptions {
   std::string advice_for_copy = "delete it, or begin a separate cluster from a backup";
 };
 
-/// The owner of a node. Called on the loop.
+/// Callbacks from a node to its owner. Called on the loop.
 class NodeEvents {
  public:
   virtual ~NodeEvents() = default;
@@ -82,7 +82,8 @@ class NodeEvents {
   [[nodiscard]] virtual health::DiskReport disk_space() const { return {}; }
   /// Statistics of the log's fsyncs. Called once a second; the node adds the other measurements.
   [[nodiscard]] virtual history::Reading read_syncs() { return {}; }
-  /// For a group whose data is on this node but whose service is not running: the service's name and how to start it.
+  /// Describes a group whose data is on this node but whose service is not running: gives the service's name and how to
+  /// start it.
   [[nodiscard]] virtual health::ServiceReport describe_absent(GroupId group) const;
 };
 
@@ -91,7 +92,7 @@ struct GroupSpec {
   std::optional<consensus::CoreFactory> cores{};  ///< none: the cluster's protocol
   bool has_weights = false;                       ///< the group's initial voters have ClusterIdentity::weights
   bool is_quiet = true;  ///< logs no role or membership changes: many groups would flood the log
-  /// Set only for the membership group. The object must outlive the group.
+  /// Access to the cluster's members; set only for the membership group. The object must outlive the group.
   service::ClusterMembers* members = nullptr;
   /// The group's initial members, the same on all nodes (member_group.h). None: the cluster's initial members.
   std::optional<consensus::Membership> first_members{};
@@ -127,8 +128,8 @@ class Node final : private group::HostEvents {
 
   /// The context needed to construct a service for start_following_group().
   [[nodiscard]] service::GroupContext group_context_of(const GroupSpec& group);
-  /// Starts a group that follows the cluster's members, and attaches `service` to its replica. It gets a leader only
-  /// if a majority of its initial members start it too.
+  /// Starts a group whose membership is kept equal to the cluster's, and attaches `service` to its replica. The group
+  /// gets a leader only if a majority of its initial members start it too.
   [[nodiscard]] Status start_following_group(const Service& owner, const GroupSpec& group,
                                              service::ReplicatedService& service);
   /// Starts a group that manages its own membership, or whose membership is fixed.
@@ -160,8 +161,8 @@ class Node final : private group::HostEvents {
   [[nodiscard]] const std::vector<std::unique_ptr<Service>>& services() const { return services_; }
   /// The ids of the service's groups, in ascending order.
   [[nodiscard]] std::vector<GroupId> groups_of(const Service& service) const;
-  /// The groups with ids of 2^32 and above that have records, in ascending order. Reads no data. Available once the
-  /// services are being opened.
+  /// The groups with ids of 2^32 and above that have records in the storage engine, in ascending order. Does no I/O.
+  /// May be called once the node has begun to open its services.
   [[nodiscard]] std::vector<GroupId> groups_with_records() const;
   /// The observer of `group`. Only groups with a log have one.
   [[nodiscard]] const GroupObserver& observer_of(GroupId group) const { return *groups_.at(group).observer; }

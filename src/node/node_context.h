@@ -1,5 +1,5 @@
 #pragma once
-// The environment of a node's pure parts. The server and the simulator each provide one.
+// The environment of a node's I/O-free components. The server and the simulator each provide one.
 
 #include <cstdint>
 #include <functional>

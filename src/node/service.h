@@ -1,6 +1,6 @@
 #pragma once
-// A service, as its node sees it. The service provides state machines, and runs them in groups of the node. The node
-// gives all its services one log, one link to each peer, one record store and one loop.
+// The interface of a service that runs on a node. A service provides state machines and runs them in the node's
+// consensus groups. All services of a node share one log, one link to each peer, one record store and one loop.
 //
 // The node calls open(), start(), shut_down() and close() in this order. After an error it calls only close().
 // Owned by the node, on its loop.
@@ -33,8 +33,8 @@ class Service {
   /// requests.
   virtual void start(const std::function<void()>& ready) { ready(); }
 
-  /// The reason why this service still needs `member`, if any; its removal is then refused. A `member` of none stands
-  /// for removing several members at once.
+  /// The reason why this service still needs `member`, if any; its removal is then refused. If several members are
+  /// to be removed at once, `member` is none.
   [[nodiscard]] virtual std::optional<std::string> needs(NodeId /*member*/) const { return std::nullopt; }
 
   /// The service-specific part of the health report. The node adds the name, and the state of its groups.

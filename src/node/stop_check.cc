@@ -34,7 +34,8 @@ void StopCheck::start_check(NodeId member, Done done) {
   }
 }
 
-/// A request that arrives during a check waits for the next check, so that its result is never older than the request.
+/// Starts one check for all waiting requests about the same member as the oldest. Requests that arrive during the check
+/// wait for the next one, so that a result is never older than its request.
 void StopCheck::begin_check() {
   Check& check = check_.emplace(Check{});
   check.findings.member = waiting_.front().first;
@@ -110,7 +111,7 @@ std::string StopCheck::conclude(const Check& check) const {
       return node_.name_of(group) + " has no reachable leader";
     }
   }
-  // Finally ask the services. If all voters of a group are down, no member has reported that group above.
+  // Finally ask the services, because the checks above miss a group whose voters are all down.
   return node_.member_sync().needs(findings.member).value_or("");
 }
 
@@ -178,8 +179,8 @@ bool StopCheck::evaluate(Evaluation& evaluation) const {
   return evaluation.unmet.empty();
 }
 
-/// No member may stop while a membership change is uncommitted: the change may be undone, and the former voters would
-/// then be needed again.
+/// Never returns nullopt (safe to stop) while a membership change is uncommitted: the change may be undone, and the
+/// former voters would then be needed again.
 std::optional<std::vector<NodeId>> StopCheck::missing_voters(GroupId group, LogIndex index,
                                                              const Message& request) const {
   const service::FollowingGroup evaluated{node_.host().status(group), node_.quorum_sizes_of(group)};

@@ -33,11 +33,13 @@ class StopCheck {
   /// Receives the result of a check. `blocker` says why the member must not stop; it is empty if the member may stop.
   using Done = std::function<void(const std::string& blocker)>;
 
-  /// The messages use the service channel of `carrier`, a group with a log that all members run.
+  /// The check's messages are sent on the service channel of the group `carrier`, which must have a log and run on all
+  /// members.
   StopCheck(Node& node, GroupId carrier);
 
-  /// Calls `done` once, unless the node is destroyed first. A check takes three election timeouts at most, and checks
-  /// of different members run one at a time. The result is not a lock: stop one member at a time.
+  /// Checks whether `member` can safely stop, and calls `done` once, unless this node is destroyed first. A check takes
+  /// three election timeouts at most, and checks of different members run one at a time. Two members may each pass
+  /// although they cannot both stop, so stop one at a time.
   void start_check(NodeId member, Done done);
 
   [[nodiscard]] static bool is_message(ByteView bytes);
@@ -54,7 +56,7 @@ class StopCheck {
     std::set<GroupId> led{};
     std::set<GroupId> held{};  ///< groups in which `member` may be a voter
   };
-  /// The check that this node is running.
+  /// The state of a check in progress that this node has started.
   struct Check {
     Message findings{};
     std::set<NodeId> awaited{};
@@ -62,7 +64,7 @@ class StopCheck {
     Instant deadline{};
     std::vector<Done> done{};
   };
-  /// This node's evaluation of its own groups, on behalf of the node that runs a check.
+  /// This node's evaluation of whether its groups can tolerate the stop, made for the node that runs the stop check.
   struct Evaluation {
     Message response{};
     std::vector<GroupId> unseen{};

@@ -23,7 +23,7 @@ namespace {
 constexpr const char* kEngineDirectory = "engine";
 // Name prefix of a quarantined record store. The suffix is the incarnation that found the damage.
 const std::string kQuarantined = "engine.damaged-";
-constexpr Duration kConnectTime = std::chrono::seconds(1);              // added to an election timeout, as in etcd
+constexpr Duration kConnectTime = std::chrono::seconds(1);              // to dial a peer, plus an election timeout
 constexpr Duration kStopCheckInterval = std::chrono::milliseconds(50);  // how often a node checks whether to stop
 constexpr Duration kStopStep = std::chrono::milliseconds(10);           // polling interval during a graceful stop
 constexpr Duration kTransferTimeout = std::chrono::seconds(2);          // limit for the leadership transfer
@@ -37,7 +37,8 @@ constexpr std::string_view kForcedStartFile = "forced_start";
 
 std::string forced_start_record(ClusterId cluster) { return "cluster " + hex(cluster.value()) + "\n"; }
 
-/// True if --force-new-cluster is left over from the start that created `cluster`. Otherwise deletes kForcedStartFile.
+/// True if --force-new-cluster is still set from the earlier start that created `cluster`, as kForcedStartFile records.
+/// Otherwise deletes that file and returns false.
 Result<bool> repeats_forced_start(env::FileSystem& files, ClusterId cluster, bool has_flag) {
   const Result<std::unique_ptr<env::File>> file = files.open(kForcedStartFile, env::OpenMode::existing);
   if (!file && file.error().code == ErrorCode::not_found) {
@@ -123,7 +124,7 @@ Result<std::unique_ptr<Daemon>> Daemon::open(const ServerOptions& options, std::
   for (ServiceFrontend* front : daemon->frontends_) {
     QUORATE_TRY(front->listen());
   }
-  // Store the new cluster id last, so that a node whose start failed earlier can still rejoin its former peers.
+  // Store the new cluster id last, so that the node can still rejoin its former peers if a step above fails.
   if (forces_new_cluster) {
     QUORATE_TRY(daemon->resources_.directory->change_cluster(identity->cluster));
     log.warn(is_forced ? "--force-new-cluster: this is now the only member"
@@ -188,7 +189,7 @@ Result<node::NodeOptions> Daemon::node_options() {
 }
 
 Status Daemon::open_records() {
-  // A protocol without a log keeps all state in cells.
+  // A protocol without a log needs no storage engine, because the WAL holds all of its state.
   if (options_.replication.engine == "memory" || !protocol_.keeps_log()) {
     records_ = std::make_unique<env::MemoryRecordStore>(memory_records_, loop_, loop_, entropy_);
     return {};
@@ -322,7 +323,7 @@ void Daemon::on_failed(const Error& reason) {
   loop_.stop();
 }
 
-/// Scripts wait for these etcd log messages: docs/operating/monitoring.md#log-lines-for-scripts.
+/// Logs a link event in etcd's words, which scripts wait for: docs/operating/monitoring.md#log-lines-for-scripts.
 void Daemon::on_link_event(NodeId peer, peer::LinkEvent update) {
   const Field self{"local-member-id", hex(identity_.self.value())};
   const Field other{"remote-peer-id", hex(peer.value())};
@@ -338,8 +339,8 @@ void Daemon::on_link_event(NodeId peer, peer::LinkEvent update) {
   }
 }
 
-/// Called when this member was removed from the cluster. If it is configured by a ServerFile, it waits to be added
-/// again in two cases: clients may change the members, as in ZooKeeper, or the removal preceded this start.
+/// Called when this member was removed from the cluster. A member configured by a ServerFile then waits to be added
+/// again, if clients may change the membership (as in ZooKeeper) or if it was removed before this start.
 void Daemon::on_removed(std::string_view reason) {
   const MemberOptions& member = options_.member;
   is_removed_ = true;
@@ -447,8 +448,8 @@ void Daemon::begin_graceful_stop() {
   end_when_drained(0);
 }
 
-/// Clients close their connections after their last response. Until then, requests that they sent before reading GOAWAY
-/// may still arrive.
+/// Shuts the node down once leadership is transferred, requests are done and clients have disconnected, or on timeout.
+/// It waits for the clients because requests that they sent before reading GOAWAY may still arrive.
 void Daemon::end_when_drained(std::uint64_t) {
   const Duration passed = loop_.now() - stop_began_;
   const bool has_clients = std::ranges::any_of(frontends_, &ServiceFrontend::has_clients);

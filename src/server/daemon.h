@@ -43,14 +43,15 @@ class Daemon final : private node::NodeEvents, private TraceSink {
   /// The action that the process takes after run().
   enum class NextAction : std::uint8_t {
     exit,
-    restart_bootstrap,  ///< this listed server has no data, and must query its peers for its identity again
+    restart_bootstrap,  ///< this server is in the server list but has no data; it asks its peers again for its id
     wait_until_added,   ///< this listed server was removed, and may be added again
   };
 
   Daemon(const ServerOptions& options, std::span<Product* const> products, const consensus::Protocol& protocol,
          ClusterIdentity identity, NodeResources resources, EventLog& log);
 
-  /// If `forces_new_cluster`, this member permanently leaves its peers and starts a cluster with a new id.
+  /// Opens the data directory and creates the daemon. If `forces_new_cluster`, this member permanently leaves its peers
+  /// and starts a cluster with a new id.
   [[nodiscard]] static Result<std::unique_ptr<Daemon>> open(const ServerOptions& options,
                                                             std::span<Product* const> products, EventLog& log,
                                                             bool forces_new_cluster);
@@ -107,7 +108,7 @@ class Daemon final : private node::NodeEvents, private TraceSink {
   std::unique_ptr<tls::TlsTransport> peers_;  ///< wraps `transport_`
   std::unique_ptr<FaultFile> faults_;         ///< null, except in `quorate dev` nodes
   std::unique_ptr<node::Node> node_;
-  std::unique_ptr<ServiceFrontend> members_port_;  ///< null if a product serves the client URLs
+  std::unique_ptr<ServiceFrontend> members_port_;  ///< serves the client URLs; null if a service such as etcd does
   std::vector<ServiceFrontend*> frontends_;
 
   Status ended_;

@@ -65,7 +65,8 @@ void log_flag_warnings(ParsedFlags parsed, const Program& program, const ClientO
   }
 }
 
-/// In a container, a node may start before its host name is in DNS. etcd retries for the same duration.
+/// Validates the options and fills in defaults. Retries while a host name does not resolve (for as long as etcd does),
+/// because in a container a node may start before its name is in DNS.
 Status complete_with_retries(const Program& program, ServerOptions& options, EventLog& log) {
   constexpr int kMaxAttempts = 30;
   if (options.member.data_dir.empty()) {

@@ -22,8 +22,8 @@ struct Program {
 /// The flags of the server and of all products. They write to `options`, which must outlive them.
 [[nodiscard]] Flags flags_of_program(const Program& program, ServerOptions& options);
 
-/// Exit codes: 0 graceful stop, 1 the node cannot continue, 2 invalid flags. On failure, one line on stderr gives the
-/// cause and the remedy.
+/// Runs the server and returns its exit code: 0 after a graceful stop, 1 if the node cannot continue, 2 for invalid
+/// flags. On failure, one line on stderr gives the cause and the remedy.
 [[nodiscard]] int serve_main(const Program& program, std::span<const std::string> arguments);
 
 [[nodiscard]] std::string version_text();  ///< "quorate 0.2.0"

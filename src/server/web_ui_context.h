@@ -1,6 +1,6 @@
 #pragma once
-// The inputs of the web UI at /ui (src/server/ui). The main program creates the web UI, not the server library, because
-// the UI needs the client code to query all members.
+// The inputs of the web UI at /ui (src/server/ui). The UI is created by the main program rather than by the server
+// library, because it needs the client code to query all members.
 
 #include <functional>
 #include <memory>
@@ -32,8 +32,8 @@ struct WebUiContext {
 
 using WebUiFactory = std::function<std::unique_ptr<rpc::HttpHandler>(WebUiContext ui_context)>;
 
-/// `options` must have passed complete_options(). The web UI connects to the members with this node's certificate, as
-/// etcd's gateway does.
+/// Builds the context from `options`, which must have passed complete_options(). The web UI connects to the members
+/// with this node's certificate, as etcd's gateway does.
 [[nodiscard]] WebUiContext make_web_ui_context(const ClientOptions& options, posix::EventLoop& loop,
                                                rpc::HttpHandler& next, MemberView member);
 

@@ -19,8 +19,8 @@
 
 namespace quorate::service {
 
-/// How long after startup requests may wait for the catch-up, in election timeouts. A starting cluster has a leader by
-/// then.
+/// For this many election timeouts after startup, requests may wait for the node to catch up. That is long enough for a
+/// starting cluster to elect a leader.
 inline constexpr int kCatchUpTimeouts = 5;
 
 class CatchUp {

@@ -16,7 +16,7 @@ bool report_members(const StoredUrls& stored, NodeId self, group::Host& host) {
       is_member = false;
       continue;
     }
-    // Pass on the removed member's last address, because another group may still need it.
+    // Report a removed member's last address before its removal, because it may still be a member of another group.
     if (was_removed && !text.empty()) {
       member_urls.push_back({node, std::string(text.view().substr(1))});
     }

@@ -24,8 +24,8 @@ struct PublishedMember {
 };
 using PublishedMembers = std::map<NodeId, PublishedMember>;
 
-/// The URLs that a state machine has stored, as consensus::member_urls_text(). The text of a removed member is empty,
-/// or begins with a space. Initial members may be missing.
+/// Each member's URLs as a state machine stores them, formatted by consensus::member_urls_text(). A text that is empty
+/// or begins with a space marks a removed member. Initial members may have no entry.
 using StoredUrls = std::map<NodeId, Buffer>;
 
 /// Reports the current and removed members to the host. Returns false if `self` was removed.
@@ -51,14 +51,14 @@ class ClusterMembers {
   [[nodiscard]] virtual consensus::CoreStatus status() const = 0;
   /// The URLs of the current members.
   [[nodiscard]] virtual std::vector<consensus::MemberUrls> urls() const = 0;
-  /// Like published(), this shows only the changes that this node has applied.
+  /// The member URLs stored in the state machine. They reflect only the changes that this node has applied.
   [[nodiscard]] virtual const StoredUrls& stored_urls() const = 0;
   /// The published attributes of the current members that have started at least once.
   [[nodiscard]] virtual PublishedMembers published() const = 0;
   /// True if this node is connected to `member`. Always true for this node itself.
   [[nodiscard]] virtual bool is_linked(NodeId member) const = 0;
 
-  /// The ids of stored_urls().
+  /// The ids of all members that have an entry in stored_urls().
   [[nodiscard]] std::set<NodeId> all_ids() const;
   /// The name that the member published; nullopt if it has never started.
   [[nodiscard]] std::optional<std::string> published_name(NodeId member) const;

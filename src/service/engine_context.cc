@@ -27,8 +27,8 @@ void EngineContext::finish(Request& request, Response response) {
   responses.add(request);
 }
 
-/// Fails the request if its client is not authorized. A node that forwarded the request learns only that it was
-/// refused, and retries. The retries end soon: that node checks the client before each one, and rejects it too once its
+/// Fails the request if its client is not authorized. If another node forwarded the request, that node sees only a
+/// refusal, and retries. But it checks the client's permissions before each retry, so it fails the request too once its
 /// own state has caught up.
 bool EngineContext::refuse_if_unauthorized(Request& request) {
   const std::optional<FailureCode> failure = state.check_caller(request);

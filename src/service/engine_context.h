@@ -91,7 +91,7 @@ struct EngineContext {
                                       const Buffer& message);
   /// Sends a refusal to the node that forwarded the query. A refused query has had no effect.
   void refuse_query(NodeId from, Incarnation from_incarnation, const Item& item, Refusal reason);
-  /// Completes a request without starting it. The ticket can be used to abandon it.
+  /// Delivers `response` to `to` at the end of the loop iteration. Abandoning the returned ticket cancels the callback.
   Ticket respond(ResponseCallback to, Response response);
   /// True if this member has been catching up for so long that a linearizable request would time out: after a start, or
   /// while it receives a snapshot because it fell behind.

@@ -8,10 +8,10 @@
 namespace quorate::service {
 namespace {
 
-/// A read round waits until the committed commands are applied, and one command may take longer than a TTL. A client
-/// may send nothing more until it has its response. So each expiry check renews the leases whose renewal requests,
-/// local or forwarded, are still waiting for a round. If such a renewal times out, its client has nearly a full TTL to
-/// send another one.
+/// Renews the leases whose renewal requests, local or forwarded, are still waiting for a ReadIndex round. Called at
+/// each expiry check. A round waits until the committed commands are applied, which may take longer than a TTL, and the
+/// client may send nothing more until it has its response. If such a request times out, its client still has nearly a
+/// full TTL to send another one.
 ///
 /// This needs no confirmed leadership: it sends no response and only extends the TTL.
 void renew_waiting(const RequestTable& requests, const ServiceState& state, ExpiryTimes& times, Instant now) {
@@ -249,7 +249,7 @@ void Expiry::check(std::uint64_t) {
 
 void Expiry::end(std::int64_t id) {
   if (QUORATE_INJECTED_BUG(lost_lease_revoke) && !revoking_.empty()) {
-    return;  // as if commands above a limit were dropped instead of waiting
+    return;  // injected bug: drops the revoke if another one is in progress
   }
   if (!revoking_.insert(id).second) {
     times_.requeue(id);  // a revoke from an earlier term is still in progress

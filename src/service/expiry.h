@@ -1,7 +1,7 @@
 #pragma once
 // Handles a group's leases or sessions, which expire unless their clients renew them. Renewals and TTL queries go to
-// the leader. It responds from memory after a read round has confirmed its leadership. An expired lease or session is
-// revoked by a command in the log.
+// the leader. It responds from memory after a ReadIndex round has confirmed its leadership. An expired lease or session
+// is revoked by a command in the log.
 //
 // Invariants:
 //   1. A renewal succeeds only on a node that a majority accepted as leader after the renewal arrived. Any later leader
@@ -29,7 +29,7 @@ class Expiry {
   Expiry(EngineContext& context, Forwarder& forwarder, Reads& reads, Writes& writes)
       : context_(context), forwarder_(forwarder), reads_(reads), writes_(writes) {}
 
-  /// `kind`: renew or time_to_live. `bytes`: the service-specific query, which names the id.
+  /// Submits a `renew` or `time_to_live` request. `bytes` is the service's own query, which names the lease or session.
   Ticket submit(RequestKind kind, Buffer bytes, Instant deadline, ResponseCallback to);
   /// Returns all lease or session ids in order of expiry; nullopt unless this node is the leader.
   [[nodiscard]] std::optional<std::vector<std::int64_t>> by_expiry() const;
@@ -44,7 +44,7 @@ class Expiry {
   void on_confirmed(Request& request);
   void on_deadline(Request& request);
   void on_role_changed();
-  /// Retries the queries that found no leader or have had no response for a while.
+  /// Retries the renewals and TTL queries that found no leader or have had no response for a while.
   void retry();
   [[nodiscard]] bool has_waiting() const { return !outside_.empty(); }
   void shut_down() { check_timer_.cancel(); }

@@ -8,7 +8,7 @@
 namespace quorate::service {
 namespace {
 
-/// A longer TTL would overflow the monotonic clock.
+/// TTLs are capped at this value, so that the expiry time cannot overflow.
 constexpr std::chrono::milliseconds kForever = std::chrono::seconds(3'000'000'000);
 
 Instant due_after(Instant now, std::chrono::milliseconds ttl) { return now + std::min(ttl, kForever); }
@@ -29,7 +29,7 @@ void ExpiryTimes::start(std::span<const Expiring> leases, Instant now, Duration 
   std::ranges::make_heap(heap_, std::greater<>());
 }
 
-/// Moves expiries to later times, never to earlier ones, until there is enough time between neighbors.
+/// Postpones expiry times as needed, so that at most kExpiriesPerSecond leases expire per second.
 void ExpiryTimes::spread() {
   constexpr Duration kApart = std::chrono::nanoseconds(std::chrono::seconds(1)) / kExpiriesPerSecond;
   std::ranges::sort(heap_);
@@ -83,7 +83,7 @@ ExpiryTimes::Lease* ExpiryTimes::pop_due(Instant now, std::int64_t& id) {
     heap_.pop_back();
     const auto found = leases_.find(top.id);
     if (found == leases_.end() || found->second.is_expiring) {
-      continue;  // this id was removed, or created again and has a second entry
+      continue;  // a stale heap entry: the lease was removed, or is already expiring
     }
     if (found->second.due > now) {
       push(found->second.due, top.id);  // this id was renewed

@@ -37,8 +37,9 @@ class ExpiryTimes {
     std::chrono::milliseconds remaining{};  ///< not negative
   };
 
-  /// Call it when this node becomes leader: every lease gets its full TTL plus `grace`. The times are spread so that at
-  /// most kExpiriesPerSecond expire in any second. Otherwise leases that were created together would expire together.
+  /// Starts tracking expiry when this node becomes leader. Every lease gets its full TTL plus `grace`. The times are
+  /// spread so that at most kExpiriesPerSecond expire in any second. Otherwise leases that were created together would
+  /// expire together.
   void start(std::span<const Expiring> leases, Instant now, Duration grace);
   void stop();
 
@@ -75,7 +76,7 @@ class ExpiryTimes {
 
   void push(Instant due, std::int64_t id);
   void spread();
-  /// Removes the next due id from the heap; null if none is due.
+  /// Pops the next expired lease from the heap, and sets `id` to its id. Returns null if none has expired.
   [[nodiscard]] Lease* pop_due(Instant now, std::int64_t& id);
 
   std::map<std::int64_t, Lease> leases_;

@@ -169,7 +169,7 @@ void Forwarder::on_message(NodeId from, const Buffer& message) {
                    from.value());
     reply_to_hello(from, session);
     if (!session.knows_terms) {
-      send_hello(from, session);  // the response says which items the node understands
+      send_hello(from, session);  // the response tells us which message formats the peer supports
     }
     return;
   }

@@ -40,9 +40,9 @@ class Forwarder {
   /// True if send() may be called for `node`. Otherwise starts the hello exchange with it, and on_reachable() is called
   /// if that succeeds.
   [[nodiscard]] bool can_send(NodeId node);
-  /// True if `node` understands writes that are valid in one term only. Members of earlier versions do not.
+  /// True if `node` supports forwarded writes that may be proposed only in a given term. Older versions do not.
   [[nodiscard]] bool knows_terms(NodeId node) const;
-  /// Adds an item to the message of this loop iteration. Requires can_send().
+  /// Queues an item for `to`. The items of a loop iteration are batched into one message. Requires can_send().
   void send(NodeId to, const Item& item);
   /// Responds to a request from the given incarnation of a node. The response is dropped if the node has restarted. If
   /// the node's current incarnation is not known yet and `item` is a refusal, it is kept and sent later, because a
@@ -59,19 +59,19 @@ class Forwarder {
   struct Session {
     Incarnation incarnation;          ///< the other node's incarnation; none: unknown
     bool knows_terms = false;         ///< the other node understands ItemKind::propose_in_term
-    std::uint64_t next_sequence = 1;  ///< never used twice in this incarnation
+    std::uint64_t next_sequence = 1;  ///< sequence number of the next item sent; not reused until a restart
     SequenceWindow seen;              ///< sequence numbers already received from the other node
     Incarnation seen_of;              ///< the incarnation to which `seen` belongs
     codec::Writer batch;
     std::vector<Item> items;  ///< the items in `batch`, without their bytes
     bool is_queued = false;
     Instant greeted;  ///< time of the last hello, for rate limiting
-    /// Refusals of this peer's requests; they are sent once its incarnation `held_for` has sent a hello.
+    /// Refusals of this peer's requests, held back until a hello arrives from the peer's incarnation `held_for`.
     std::vector<Item> held;
     Incarnation held_for;
     Instant held_since;
   };
-  static constexpr std::size_t kMaxHeld = 65'536;  ///< for all nodes together
+  static constexpr std::size_t kMaxHeld = 65'536;  ///< limit on the items in Session::held, over all sessions
 
   void send_hello(NodeId node, Session& session);
   void reply_to_hello(NodeId node, Session& session);

@@ -22,7 +22,7 @@ class Leadership {
 
   void on_status(const consensus::CoreStatus& status, Instant now);
   void on_role_changed(const consensus::RoleChanged& change, Instant now);
-  /// Call when the term changed and the leader did not.
+  /// Records the new term. Call it when the term has changed but the leader has not.
   void on_term(const consensus::CoreStatus& status) {
     term_ = status.leader == leader_ ? std::max(term_, status.term) : term_;
   }
@@ -35,14 +35,14 @@ class Leadership {
   [[nodiscard]] Term term() const { return term_; }
   /// True if this node has no vote.
   [[nodiscard]] bool is_learner() const { return role_ == consensus::Role::learner; }
-  /// True if the link to `node` has not gone down and no leader was elected after `since`.
+  /// True if, after `since`, there was neither a new leader nor a failure of the link to `node`.
   [[nodiscard]] bool is_quiet_since(NodeId node, Instant since) const {
     return elected_ <= since && !was_down_since(node, since);
   }
   /// The time since this node lost its leader; zero if it knows one.
   [[nodiscard]] Duration time_without_leader(Instant now) const { return has_leader() ? Duration() : now - lost_; }
 
-  /// The outcome for a request that began at `began` and reached its deadline.
+  /// Chooses which timeout error to report for a request that began at `began` and has reached its deadline.
   [[nodiscard]] Outcome choose_time_out(Instant began) const;
 
  private:
@@ -57,7 +57,7 @@ class Leadership {
   NodeId leader_;
   NodeId last_leader_;  ///< the last known leader
   Term last_leader_term_;
-  Instant elected_;               ///< when the last known leader became known
+  Instant elected_;               ///< when this node learned of its latest leader
   Instant lost_;                  ///< when this node lost its leader
   std::size_t member_count_ = 0;  ///< number of voters, as of the last status
   std::map<NodeId, Instant> last_down_;

@@ -1,6 +1,6 @@
 #pragma once
-// For upgrade tests: every leader proposes a command of the next version once, as soon as the cluster has that version
-// (base/version.h).
+// For upgrade tests: as soon as the cluster reaches the next format version, each leader proposes one dummy command
+// that only that version understands (base/version.h).
 //
 // Owned by a group's service, on the loop.
 
@@ -15,11 +15,12 @@ namespace quorate::service {
 
 class NextVersionMark {
  public:
-  /// `kind` identifies the service's next-version command.
+  /// `kind` is the kind of the dummy command to propose, which only the next version knows.
   NextVersionMark(EngineContext& context, RequestEngine& engine, std::uint8_t kind)
       : context_(context), engine_(engine), kind_(kind) {}
 
-  /// Call when this node has become the leader, and when the cluster's version may have risen.
+  /// Proposes the test command, at most once per term. Call when this node has become the leader, and when the
+  /// cluster's version may have risen.
   void maybe_propose() {
     if (!context_.leadership.is_leader() || context_.replica->version() < kNextVersion) {
       return;

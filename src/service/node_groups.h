@@ -12,7 +12,7 @@
 
 namespace quorate::service {
 
-/// A group that follows the cluster's members, as this node's replica sees it.
+/// The local replica's view of a group whose membership is kept equal to the cluster's.
 struct FollowingGroup {
   consensus::CoreStatus status;
   quorum::PhaseSizes quorum_sizes{};

@@ -63,7 +63,7 @@ class CallRegistry {
   [[nodiscard]] bool delays_stop() const {
     return std::ranges::any_of(tables_, [](const Table* table) { return table != nullptr && table->delays_stop(); });
   }
-  /// Shuts down the last table first, so that callers stop before the components that they call.
+  /// Shuts down the tables in reverse order of registration, so that callers stop before the components that they call.
   void shut_down() {
     is_stopped_ = true;
     for (Ticket number = last_table_; number > 0; --number) {
@@ -75,7 +75,8 @@ class CallRegistry {
   [[nodiscard]] bool is_stopped() const { return is_stopped_; }
 
  private:
-  std::array<Table*, kMaxTables> tables_{};  ///< slot 0 stays empty: the ids of new_id() use that table number
+  /// Indexed by ticket % kMaxTables. Slot 0 stays empty, because the ids from new_id() map to it.
+  std::array<Table*, kMaxTables> tables_{};
   Ticket last_table_ = 0;
   std::uint64_t last_id_ = 0;
   bool is_stopped_ = false;
@@ -86,7 +87,7 @@ struct CallOptions {
   const env::Clock& clock;
   env::Loop& loop;
   std::optional<Duration> timeout{};  ///< caps each call's deadline
-  Duration sweep_interval{};          ///< 0: only sweep_at() starts the timer
+  Duration sweep_interval{};          ///< time between deadline checks; 0: check only as scheduled by sweep_at()
   /// Deadlines are checked only in periodic sweeps. If true, a call times out in the last sweep before its deadline; if
   /// false, in the first sweep at or after it.
   bool times_out_early = false;
@@ -104,7 +105,8 @@ enum class CallStatus : std::uint8_t {
   stopped,   ///< the table is shut down
 };
 
-/// `To` is the type of the completion callback, which takes a `const Response&`. A callback may be empty.
+/// A table of calls that wait for a response. `To` is the type of the completion callback, which takes a `const
+/// Response&`. A callback may be empty.
 template <class State, class Response, class To = Callback<const Response&>>
 class PendingCalls final : public CallRegistry::Table {
  public:
@@ -195,7 +197,7 @@ class PendingCalls final : public CallRegistry::Table {
   [[nodiscard]] bool any_of(Predicate is_so) const {
     return std::ranges::any_of(calls_, [&](const auto& one) { return !one.second.is_complete && is_so(one.second); });
   }
-  /// Visits the oldest call first. `visit` may end any call, and may add calls; those are not visited.
+  /// Visits all calls, oldest first. `visit` may end any call, and may add new ones, which are not visited.
   template <class Visit>
   void for_each(Visit visit) {
     const Ticket last = last_ticket_;
@@ -216,7 +218,7 @@ class PendingCalls final : public CallRegistry::Table {
 
   // ---- ending a call. Each function does nothing if the call has ended.
 
-  /// Runs the callback at the end of this loop iteration, so never reentrantly. Responses keep their order.
+  /// Completes the call. Callbacks run in order at the end of this loop iteration, never inside this function.
   void finish(Call& call, Response response) {
     if (!std::exchange(call.is_complete, true)) {
       if (responses_.empty()) {
@@ -247,7 +249,7 @@ class PendingCalls final : public CallRegistry::Table {
       extract(found);
     }
   }
-  /// Sweeps with CallStatus::stopped, and delivers all responses now. No call is accepted afterwards.
+  /// Ends the pending calls with CallStatus::stopped, and delivers all responses now. Later calls are refused.
   /// A callback must not resubmit its call at once, or this function never returns: the new call is refused, and that
   /// response runs the callback again.
   void shut_down() override {
@@ -324,7 +326,7 @@ class PendingCalls final : public CallRegistry::Table {
   const OnAbandon on_abandon_;
   Calls calls_;
   std::vector<std::pair<Ticket, Response>> responses_;
-  Ticket last_ticket_ = 0;  ///< its low bits are the table's number in the registry
+  Ticket last_ticket_ = 0;  ///< the last ticket issued; its low bits identify this table in the CallRegistry
   std::size_t bytes_ = 0;
   std::uint64_t removals_ = 0;  ///< tells for_each() that its iterator may be invalid
   bool is_stopped_ = false;

@@ -1,6 +1,6 @@
 #pragma once
-// Reads. All linearizable reads of a loop iteration share one read-index round. Local reads are served immediately, but
-// they too wait for a round until this member has caught up (catch_up_after_restart.h). On the leader, renewals and TTL
+// Serves reads. All linearizable reads of a loop iteration share one read-index round. Local reads need a round only
+// while this member is catching up after a start (catch_up_after_restart.h). On the leader, lease renewals and TTL
 // queries use the same rounds.
 //
 // Invariants:
@@ -49,7 +49,7 @@ class Reads {
   Callback<Request&> confirmed_;
   std::vector<Ticket> next_;     ///< reads for the round that begins at the end of this loop iteration
   std::deque<Round> rounds_;     ///< rounds in progress, oldest first
-  std::vector<Ticket> dropped_;  ///< reads whose round was dropped; they wait for retry()
+  std::vector<Ticket> dropped_;  ///< reads whose ReadIndex request the core dropped; they wait for retry()
   bool is_scheduled_ = false;
 };
 

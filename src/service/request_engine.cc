@@ -99,8 +99,8 @@ Ticket RequestEngine::add_read(RequestKind kind, std::uint8_t operation, Buffer 
   return ticket;
 }
 
-/// A new member refuses linearizable reads until it is a voter in all groups. Health checks use such reads, and after a
-/// successful check an operator may stop the next member.
+/// Starts a read. A new member refuses linearizable reads until it is a voter in all groups. Otherwise health checks,
+/// which use such reads, would pass too early, and an operator might stop the next member.
 Ticket RequestEngine::read(std::uint8_t kind, Buffer request, ReadConsistency from, Instant deadline,
                            ResponseCallback to) {
   if (from == ReadConsistency::linearizable && context_.config.node_groups != nullptr &&
@@ -127,7 +127,7 @@ Ticket RequestEngine::query_expiry(RequestKind how, Buffer query, Instant deadli
 }
 
 Ticket RequestEngine::query_member(NodeId member, Buffer query, Instant deadline, ResponseCallback to) {
-  const bool can_all_read_it = context_.replica->cluster_version() >= 1;  // version 1 added this query
+  const bool can_all_read_it = context_.replica->cluster_version() >= 1;  // older members do not know this query
   if (context_.is_stopped || !can_all_read_it || !forwarder_.can_send(member)) {
     return refuse(Outcome::timed_out_connection, {}, to);
   }
@@ -149,7 +149,7 @@ Ticket RequestEngine::query_member(NodeId member, Buffer query, Instant deadline
   return ticket;
 }
 
-/// A member that is still catching up does not expose its state.
+/// Serves another member's query from the local state. Refuses it while this member is still catching up.
 void RequestEngine::on_member_query(NodeId from, Incarnation incarnation, const Item& item, const Buffer& message) {
   Request* added = context_.catch_up.is_done()
                        ? context_.accept_query(RequestKind::read, from, incarnation, item, message)
@@ -249,8 +249,8 @@ Request* RequestEngine::on_applied(const group::RequestOrigin& origin) {
   if (!wants_reply(origin)) {
     return nullptr;
   }
-  // This member has now caught up: the write was submitted after its restart, so the write's log entry follows
-  // everything that was served before the restart.
+  // This member has now caught up. It submitted this write after its last restart, so it has also applied every entry
+  // that it served before that restart.
   context_.catch_up.finish();
   Request* waiting = context_.requests.find_waiting(origin.number);
   return waiting != nullptr && waiting->kind == RequestKind::write ? waiting : nullptr;
@@ -310,7 +310,7 @@ void RequestEngine::on_reconfiguration_refused(RequestId request_id, consensus::
 
 void RequestEngine::on_read_ready(RequestId request_id) {
   if (!context_.is_stopped) {
-    context_.catch_up.finish();  // even if no request waits for this round any more
+    context_.catch_up.finish();  // any served ReadIndex proves that this member has caught up
     reads_.on_ready(request_id);
     arm_timers();
   }

@@ -69,8 +69,8 @@ class RequestEngine final : public group::GroupEvents, private ForwarderEvents {
   Ticket change_members(MemberChange change, Instant deadline, ResponseCallback to);
   /// Fails a request without starting it.
   Ticket refuse(Outcome outcome, FailureCode failure, ResponseCallback to);
-  /// Cancels the request: its callback will not be called. Returns Response::may_be_appended; false for an unknown
-  /// ticket.
+  /// Cancels the request: its callback will not be called. Returns true if it is a write that may still take effect
+  /// (Response::may_be_appended); false for an unknown ticket.
   bool abandon(Ticket ticket);
   /// Completes all waiting requests with `stopped`, and refuses new ones.
   void shut_down();
@@ -122,7 +122,7 @@ class RequestEngine final : public group::GroupEvents, private ForwarderEvents {
   void on_reachable(NodeId node) override;
   void on_not_sent(NodeId to, const Item& item) override;
 
-  /// Requests the linearizable read that ends the catch-up, as soon as there is a leader.
+  /// Starts a linearizable read once there is a leader. When that read completes, this replica counts as caught up.
   void begin_catch_up();
   Ticket add_read(RequestKind kind, std::uint8_t operation, Buffer request, ReadConsistency from, Instant deadline,
                   ResponseCallback to);

@@ -16,7 +16,7 @@ struct RequestStats {
   std::uint64_t expired = 0;        ///< leases or sessions that expired; counted on the leader
   std::uint64_t sent_snapshots = 0;
 
-  static constexpr Duration kSlowRead = std::chrono::milliseconds(500);  ///< etcd's ReadIndex retry time
+  static constexpr Duration kSlowRead = std::chrono::milliseconds(500);  ///< the same threshold as in etcd
 
   void on_response(const Request& request, Duration took) {
     const bool is_lost = is_unavailable(request.result.outcome);

@@ -2,8 +2,8 @@
 // The table of pending requests. Their slots are reused and found by number without a search. Their deadlines are in a
 // timer wheel.
 //
-// This is the request engine's private table; other components use PendingCalls (pending_calls.h). Every request of
-// etcd and ZooKeeper passes through here, so it avoids that table's allocation, tree search and sweep over all calls.
+// This is the request engine's private table; other components use PendingCalls (pending_calls.h). It exists because
+// PendingCalls, with its allocations, tree searches and full sweeps, is too slow for every etcd and ZooKeeper request.
 //
 // Invariants:
 //   1. A request number is used only once in an incarnation of the service. So a late response cannot match a reused
@@ -30,7 +30,7 @@ namespace quorate::service {
 enum class RequestKind : std::uint8_t {
   write,                ///< replicated through the log
   read,                 ///< served from the state after a read round, or immediately if it is local
-  barrier,              ///< waits for a read round, but reads no data
+  barrier,              ///< waits for a ReadIndex round, but reads no data
   renew,                ///< renews a lease or session; on the leader
   time_to_live,         ///< queries the TTL of a lease or session; on the leader
   transfer_leadership,  ///< transfers leadership to the node `sent_to`
@@ -41,9 +41,9 @@ enum class Stage : std::uint8_t {
   free,
   waiting,    ///< waits for a leader, a link or capacity; nothing was appended
   proposed,   ///< given to this replica's core
-  forwarded,  ///< sent to the leader's service; it may be appended
+  forwarded,  ///< sent to the leader, which may append it to the log
   unknown,    ///< the command may have been appended; waits until it is applied or times out
-  reading,    ///< waits for a read round
+  reading,    ///< waits for a ReadIndex round
   fetching,   ///< the state machine is fetching records from the storage engine
   scanning,   ///< a large read that takes several loop iterations
   applied,    ///< an applied write or membership change, which the service completes later
@@ -55,12 +55,12 @@ struct Request {
   RequestKind kind = RequestKind::write;
   Stage stage = Stage::free;
   std::uint8_t operation = 0;  ///< the kind of write or read, as the service defines it
-  bool local_only = false;     ///< a write that only this leader may propose: it revokes an expired lease or session
+  bool local_only = false;     ///< never forward this write: it is the leader's revocation of a lease or session
   /// A write that the service itself issued. The engine does not check that the cluster's version supports it, because
   /// the service has done so.
   bool is_internal = false;
   bool was_busy = false;  ///< the last refusal was `busy`
-  bool is_local = false;  ///< a read that needs no leader once this member has caught up
+  bool is_local = false;  ///< a read that is served without the leader, once this member has caught up after a restart
   /// For a membership change: true if the change was already in effect when this node forwarded the request.
   bool had_happened = false;
   /// The request is in a retry list, and stays there until that list is next processed.
@@ -83,7 +83,7 @@ struct Request {
   std::uint64_t origin_attempt = 0;
   Response result;  ///< set in the stages `applied` and `completed`
 
-  /// See Response::may_be_appended.
+  /// True if this is a write whose command may be in a log, now or later.
   [[nodiscard]] bool may_be_appended() const {
     return stage == Stage::completed ? result.may_be_appended : kind == RequestKind::write && stage != Stage::waiting;
   }
@@ -102,7 +102,7 @@ class RequestTable {
   /// A request number holds the slot index in these low bits, and a counter above them.
   static constexpr std::uint32_t kSlotBits = 20;
 
-  /// `budget` is shared with the node's other groups; null if there are none.
+  /// `budget` is the memory budget that this table shares with the node's other groups; null if there are none.
   RequestTable(std::size_t max_requests, std::size_t max_bytes, RequestBudget* budget = nullptr);
   ~RequestTable();
   RequestTable(const RequestTable&) = delete;
@@ -119,8 +119,7 @@ class RequestTable {
   [[nodiscard]] Request* find_proposal(RequestId request_id);
   /// Removes the deadline: the request waits for as long as its client does.
   void forget_deadline(const Request& request) { unlink(slot_of(request.number)); }
-  /// Ends the wait: removes the deadline, frees the bytes, sets the stage `completed`. The slot stays taken until
-  /// release().
+  /// Marks the request `completed`, removes its deadline and frees its bytes. Its slot stays taken until release().
   void settle(Request& request);
   void release(Request& request);
 
@@ -131,11 +130,11 @@ class RequestTable {
 
   /// Appends to `due` the tickets of the requests whose deadline has passed, in the order of their deadline buckets.
   void take_due(Instant now, std::vector<Ticket>& due);
-  /// A lower bound for the time of the next take_due() call; none if no request has a deadline.
+  /// The earliest time at which take_due() may find a request; none if no request has a deadline.
   [[nodiscard]] std::optional<Instant> next_due() const {
     return timed_ == 0 ? std::nullopt : std::optional<Instant>(earliest_);
   }
-  /// The numbers of all requests, in order of their creation.
+  /// The tickets of all requests, in order of their creation.
   [[nodiscard]] std::vector<Ticket> all() const;
 
   [[nodiscard]] std::size_t size() const { return live_; }
@@ -145,7 +144,7 @@ class RequestTable {
   [[nodiscard]] std::uint32_t slot_of(std::uint64_t number) const { return number & ((1U << kSlotBits) - 1); }
   [[nodiscard]] static std::int64_t tick_of(Instant time) { return time.time_since_epoch() / kBucket; }
   [[nodiscard]] Instant first_bucket_end() const;
-  /// The bytes that count toward the budget.
+  /// The memory that this table charges to the request budget, in bytes.
   [[nodiscard]] std::size_t memory() const { return bytes_ + live_ * sizeof(Request); }
   void release_bytes(std::size_t bytes);
   void link(std::uint32_t slot);

@@ -45,7 +45,7 @@ enum class Outcome : std::uint8_t {
   waits_for_leader =
       25,  ///< this member has not caught up since its start (catch_up_after_restart.h), and there is no leader
   catching_up = 26,       ///< this member has a leader, but still fetches or applies committed entries
-  member_is_needed = 27,  ///< a service still needs that member; Response::body says why
+  member_is_needed = 27,  ///< a service still needs the member to be removed; Response::body says why
 };
 inline constexpr Outcome kLastOutcome = Outcome::member_is_needed;
 
@@ -79,9 +79,8 @@ struct Response {
   Buffer body;                ///< the encoded response, without its header
   Duration took{};            ///< time since the request arrived; the clock is read once per loop iteration
   bool is_read = false;       ///< the request was a read, so nothing went through the log
-  /// Meaningful only for a write. If false, the command is in no log and never will be, so a failed write may be
-  /// retried.
-  /// True for a write that timed out or was stopped: its outcome is unknown.
+  /// Whether a write's command may be in a log, now or later. If true after a timeout or a shutdown, the write's
+  /// outcome is unknown. If false, a failed write can safely be retried. Meaningless for other requests.
   bool may_be_appended = false;
   /// Only for a large response: produces the response in chunks, and `body` is empty.
   std::shared_ptr<group::StreamedReply> streamed_reply;

@@ -23,7 +23,7 @@ struct ServiceConfig {
   RequestBudget* request_budget = nullptr;  ///< shared by all groups of the node; null if there is only one group
   /// If more entries than this are committed but not yet applied, writes are throttled or refused.
   std::uint64_t max_unapplied_entries = 5'000;
-  quorum::PhaseSizes quorum_sizes;  ///< must equal those of CoreConfig
+  quorum::PhaseSizes quorum_sizes;  ///< must equal CoreConfig::quorum_sizes
   /// Refuse a membership change that could leave the group without a quorum (etcd's --strict-reconfig-check).
   bool strict_reconfiguration = true;
   /// The strict reconfiguration check counts a member as connected only after its link has been up for this long.

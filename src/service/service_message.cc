@@ -7,7 +7,7 @@ namespace quorate::service {
 namespace {
 
 constexpr std::uint8_t kMessageVersion = 1;
-/// A flag in the kind byte: length-prefixed added fields follow the item. Later versions set it.
+/// A flag in an item's kind byte, for later versions: extra fields follow the item, prefixed by their length.
 constexpr std::uint8_t kAddedFieldsFollow = 0x80;
 
 bool is_known(const Item& item) {

@@ -43,7 +43,7 @@ enum class QueryKind : std::uint8_t { renew = 1, time_to_live = 2, member_change
 /// One item. `kind` decides which fields are used.
 struct Item {
   ItemKind kind = ItemKind::propose;
-  std::uint8_t detail = 0;  ///< a write: the command's kind; refuse: the Refusal; query: the QueryKind; else 0
+  std::uint8_t detail = 0;  ///< depending on `kind`: the command's kind, the Refusal or the QueryKind; else 0
   bool is_unknown = false;  ///< the kind, the detail or a critical field comes from a later version: ignore the item
   std::uint64_t unknown_field = 0;  ///< the number of the unknown critical field; 0 if there is none
   std::uint64_t number = 0;         ///< the request's number on the node that received it from the client
@@ -57,13 +57,14 @@ inline constexpr std::size_t kMaxItemHead = 2 + 4 * codec::kMaxVarintBytes;
 void write_head(codec::Writer& writer, const MessageHead& head);
 void write_item(codec::Writer& writer, const Item& item);
 
-/// False if the bytes are not a message of a known version.
+/// Reads a message's header. Returns false if the bytes are not a message of a known version.
 [[nodiscard]] bool read_head(codec::Reader& reader, MessageHead& head);
-/// False if the bytes are malformed. An item of an unknown kind is not an error, and reading can continue after it.
+/// Reads the next item. Returns false if the bytes are malformed. An item of an unknown kind is not an error, and
+/// reading can continue after it.
 [[nodiscard]] bool read_item(codec::Reader& reader, Item& item);
 
-/// Sequence numbers that were seen from one incarnation of a sender. Each is accepted once. Late ones are accepted
-/// within a window of 64.
+/// Filters duplicate messages from one incarnation of a sender. Each sequence number is accepted at most once, and may
+/// arrive out of order within a window of 64.
 class SequenceWindow {
  public:
   /// True for a new number. False for a duplicate, and for a number older than the window.

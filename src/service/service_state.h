@@ -30,8 +30,8 @@ class ServiceState {
   /// The revision of the applied state, for response headers. 0 if the service has no revisions.
   [[nodiscard]] virtual std::int64_t revision() const { return 0; }
 
-  /// Serves a read whose read round has succeeded: calls EngineContext::finish() now or later. A service that never
-  /// calls RequestEngine::read() need not override it.
+  /// Serves a read after its ReadIndex has succeeded, and calls EngineContext::finish() now or later. A service that
+  /// never calls RequestEngine::read() need not override it.
   virtual void serve(Request& read) { QUORATE_UNREACHABLE("this service has no reads", read.number); }
 
   /// Serves another member's query of this member's state: calls EngineContext::finish() now or later. False if the
@@ -41,7 +41,7 @@ class ServiceState {
   /// The first version that can apply this command (base/version.h); nothing if this binary does not know it. A
   /// client's write waits until the cluster has that version.
   [[nodiscard]] virtual std::optional<Version> first_version_of(std::uint8_t kind, ByteView request) const = 0;
-  /// The failure of a client's write whose deadline passes before the cluster has the needed version.
+  /// The error code for a write that times out while waiting for the cluster version that it needs.
   [[nodiscard]] virtual FailureCode members_too_old() const { return {}; }
   /// `ok`, or the reason why a client's write must not be appended now, such as a quota.
   [[nodiscard]] virtual Outcome check_write(std::uint8_t /*kind*/, ByteView /*request*/) { return Outcome::ok; }

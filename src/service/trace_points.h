@@ -19,9 +19,9 @@ QUORATE_TRACE_POINTS(
     write_never_appended,     ///< the deadline passed, and the write will never be appended; a: the request
     write_timed_out,          ///< the deadline passed, and the write may still happen; a: the request
     forward_refused,          ///< the leader refused a forwarded write; a: the request, b: the reason
-    forwarded_write_void,     ///< the write's term ended without appending it; a: the request, b: that term
+    forwarded_write_void,     ///< the term ended before the write was appended; a: the request, b: that term
     foreign_write_proposed,   ///< a forwarded write is proposed; a: the forwarding node; b: its request number
-    foreign_write_dropped,    ///< a: the request id
+    foreign_write_dropped,    ///< a write forwarded to this node will never commit; a: the request id
     write_refused_to_origin,  ///< a: the forwarding node, b: the reason
     round_began,              ///< a ReadIndex round began; a: number of reads in it
     round_dropped,            ///< the core dropped a ReadIndex round; a: number of reads in it
@@ -49,10 +49,10 @@ QUORATE_TRACE_POINTS(
     watcher_fetches,                   ///< a watcher waits for records; a: the watcher
     write_unknown,                     ///< a dropped write may still take effect; a: the request id
     unknown_applied,                   ///< a write with an unknown outcome took effect; a: the request
-    renewal_waits,                     ///< a: id of the lease, which has expired and is being revoked
+    renewal_waits,                     ///< a renewal waits while its expired lease is revoked; a: the lease id
     expiry_failed,                     ///< a revoke failed and will be retried; a: the lease or session id
     question_after_term,               ///< leadership changed during a renewal or TTL query; a: the request
-    message_to_earlier_incarnation,    ///< a: the sender
+    message_to_earlier_incarnation,    ///< a message was addressed to this node before its restart; a: the sender
     message_from_earlier_incarnation,  ///< a: the sender
     message_malformed,                 ///< a: the sender
     item_unknown,                      ///< a later version sent the item; a: the sender, b: the item's kind
@@ -64,7 +64,7 @@ QUORATE_TRACE_POINTS(
     watchers_resynced,                 ///< a snapshot replaced the state; a: number of watchers
     member_change_forwarded,           ///< a: the leader
     member_change_seen,                ///< the change is committed, but its leader never responded; a: that leader
-    member_change_proposed,            ///< a: the request
+    member_change_proposed,            ///< a: the request's ticket
     member_change_refused,             ///< a: the Outcome
     refused_before_caught_up,          ///< this member is still catching up; a: the RequestKind
     writes_batched                     ///< several writes of a ZooKeeper client share a command; a: its size in bytes

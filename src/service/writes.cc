@@ -55,7 +55,8 @@ bool Writes::is_behind() const {
   return replica.committed().value() > replica.applied().value() + context_.config.max_unapplied_entries;
 }
 
-/// New kinds of commands are used only when all members know them (docs/internals/decisions/rolling-upgrades.md).
+/// True if a client's command needs a newer cluster version, so that some member might not understand it
+/// (docs/internals/decisions/rolling-upgrades.md).
 bool Writes::is_too_early(const Request& request) const {
   return !request.is_internal &&
          !context_.knows_command(request.operation, request.bytes.view(), context_.replica->cluster_version());

@@ -82,7 +82,7 @@ class Writes {
 
   EngineContext& context_;
   Forwarder& forwarder_;
-  std::vector<Ticket> waiting_;                  ///< in order of arrival; may contain requests that have ended
+  std::vector<Ticket> waiting_;                  ///< writes to (re)send, oldest first; some may have ended
   std::deque<ForwardedWrite> forwarded_writes_;  ///< sorted by request_id
 };
 

@@ -41,7 +41,7 @@ class LogDamage {
  private:
   std::vector<std::string> notes_;
   std::uint64_t first_segment_ = 0;
-  std::uint64_t serial_after_loss_ = 0;  ///< the serial of the first frame after the last loss; 0: no loss
+  std::uint64_t serial_after_loss_ = 0;  ///< serial number of the frame after the last lost frame; 0: none was lost
 };
 
 }  // namespace quorate::wal

@@ -39,7 +39,7 @@ class EntryWindow {
 
   [[nodiscard]] bool empty() const { return slots_ == nullptr; }
   [[nodiscard]] LogIndex first() const { return first_; }
-  /// The index after the last one.
+  /// One past the last index in the window.
   [[nodiscard]] LogIndex end() const { return LogIndex(first_.value() + (empty() ? 0 : slots_->size())); }
 
   /// The entry at `index`; null if there is none.

@@ -45,13 +45,13 @@ struct LogOp {
     /// The log starts after `entry.id`. `blob` is opaque caller data (the membership). If `generation` is none, the
     /// group keeps its generation.
     discard_below = 4,
-    reset_to = 5,  ///< uses `entry.id`, `generation`, and `blob` (opaque caller data: the membership)
+    reset_to = 5,  ///< empties the log and restarts it after `entry.id`; also uses `generation` and `blob`
     set_cell = 6,  ///< uses `key` and `blob`
     /// Like reset_to, but keeps the entries. Written only by the log itself, when it moves old records to the tail.
     restore_base = 7,
     // 8 is reserved for the operations of later versions.
-    /// Removes all data of the group, and must be the only operation in its frame. For `generation`, see
-    /// RecoveredGroup::is_removed.
+    /// Removes all data of the group, and must be the only operation in its frame. `generation` tells recovery which of
+    /// the group's records may still be in the storage engine (see RecoveredGroup::is_removed).
     remove_group = 9,
   };
   Kind kind = Kind::set_state;
@@ -77,8 +77,8 @@ struct RecoveredGroup {
   bool log_lost = false;
   bool state_lost = false;  ///< unreadable frames may have held a newer state or newer cells
   EntryId lost_end;         ///< if log_lost is set: the latest entry that is known to have existed
-  /// The group was removed with a `generation`, so records of earlier generations may still exist. All other fields are
-  /// empty. A group that was removed without a generation is not reported at all.
+  /// True if the group was removed, but the storage engine may still hold its records from before `generation`. All
+  /// other fields are empty. If the removal named no generation, the group is not reported at all.
   bool is_removed = false;
 };
 
@@ -103,7 +103,7 @@ struct LogOptions {
   std::uint64_t segment_bytes = 64ULL << 20;
   std::uint32_t spare_segments = 1;            ///< number of spare segments that are prepared in advance
   std::uint32_t kept_segments = 4;             ///< maximum number of spares kept for reuse; others are deleted
-  std::uint64_t kept_bytes = 256ULL << 20;     ///< maximum size of all spares; at least spare_segments + 1 are kept
+  std::uint64_t kept_bytes = 256ULL << 20;     ///< limit on total spare size, but spare_segments + 1 may always stay
   std::uint64_t max_batch_bytes = 8ULL << 20;  ///< maximum size of one write; further frames wait for the next write
   std::uint64_t cache_bytes = 64ULL << 20;     ///< budget for payloads in memory; older ones are read from disk
   /// Recovery returns all payloads of this kind. It returns other payloads only as far as they fit into the cache,
@@ -161,7 +161,7 @@ class Log {
   virtual void append(GroupId group, WriteSeq write_seq, std::vector<LogOp>&& ops) = 0;
 
   /// Closes the batch that contains frame number `frame` (see added_frames()), so that later frames go into another
-  /// write. If recovery finds that later write damaged (an uncertain tail), this frame is not affected.
+  /// write. Damage to that later write then cannot make recovery doubt this frame.
   virtual void end_batch_of(std::uint64_t frame) = 0;
 
   /// The group's most recently written state blob, durable or not; empty if there is none.

@@ -37,7 +37,7 @@ class LogBatch {
     std::uint64_t offset = 0;  ///< the payload's offset from the batch's first byte
   };
 
-  /// Adds a group's frame. Returns the checksums of its puts' payloads, valid until the next call.
+  /// Adds a group's frame. Returns the payload checksum of each put in `ops`; the span is valid until the next add().
   std::span<const std::uint32_t> add(GroupId group, WriteSeq write_seq, std::uint64_t serial,
                                      const std::vector<LogOp>& ops);
 

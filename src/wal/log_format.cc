@@ -174,8 +174,8 @@ Result<SegmentHeader> decode_segment_header(ByteView block) {
   if (!first.has_value()) {
     return first.error().code == ErrorCode::newer_format ? first : second;
   }
-  // The copies differ only if the last header write was torn. The segment that the newer copy names was then not in use
-  // yet, so it is safe to take that copy.
+  // The copies differ only if the last header write was torn. That write was starting a new segment in this file, and
+  // the segment has no data yet, so it is safe to take the newer copy.
   return second.has_value() && second->sequence > first->sequence ? second : first;
 }
 

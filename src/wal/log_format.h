@@ -41,7 +41,7 @@ struct SegmentHeader {
 /// Encodes the whole header block, which contains two copies of the header.
 [[nodiscard]] std::string encode_segment_header(const SegmentHeader& header);
 /// Fails with ErrorCode::corrupt if neither copy of the header is readable, and with ErrorCode::newer_format if a later
-/// version wrote it. The latter error names both versions.
+/// version wrote it. The latter error names that version and this program's.
 [[nodiscard]] Result<SegmentHeader> decode_segment_header(ByteView block);
 
 /// Identifies a segment in checksums: every frame checksum covers this identity and the frame's offset.
@@ -68,12 +68,13 @@ inline constexpr std::uint64_t kMaxFrameBytes = 1ULL << 30;
 struct FrameHead {
   std::uint32_t checksum = 0;     ///< covers segment identity, offset, the other three fields and the description
   std::uint32_t batch_start = 0;  ///< everything before this offset was durable when the frame was written
-  std::uint32_t size = 0;         ///< total size of head, description and payloads
+  std::uint32_t size = 0;         ///< total size of the frame: head, metadata and payloads
   std::uint32_t meta_size = 0;
 };
 
 [[nodiscard]] FrameHead read_frame_head(ByteView bytes);
-/// Completes the head at `head_at` in `bytes` for a frame at `offset`. The description follows the head.
+/// Writes `head`, with its checksum, into `bytes` at `head_at`. The frame's description must already follow it there.
+/// `offset` is the frame's offset in its segment.
 void seal_frame(std::string& bytes, std::size_t head_at, FrameHead head, const SegmentIdentity& identity,
                 std::uint64_t offset);
 /// True if the head and description at `offset` of `segment` are valid there. Payloads are not checked.
@@ -82,10 +83,10 @@ void seal_frame(std::string& bytes, std::size_t head_at, FrameHead head, const S
 /// The contents of an end frame.
 struct EndFrame {
   std::uint64_t first_live = 0;  ///< earlier segments are obsolete once this frame is durable
-  bool uncertain_tail = false;   ///< an earlier recovery found an uncertain tail that is not resolved yet
+  bool uncertain_tail = false;   ///< an earlier recovery may have lost acknowledged writes; not resolved yet
 };
 
-/// Appends an end frame to `out`: a zeroed placeholder for its head, which is filled in later, and its description.
+/// Appends an end frame to `out`: zeros in place of its header, which is filled in later, then the encoded `end`.
 void append_end_frame(std::string& out, FrameKind kind, const EndFrame& end);
 
 /// Appends to `out` the description of a group's frame: the part between the frame's head and its payloads. Appends the

@@ -179,7 +179,7 @@ Status LogRecovery::find_files() {
     return made;
   }
   QUORATE_TRY(files_.sync_directory(""));
-  // A killed process may have created files whose names are not durable, and this process may write to them.
+  // Sync the directory before writing to its files: a killed process may have created them without syncing it.
   if (!QUORATE_INJECTED_BUG(segment_names_not_synced)) {
     QUORATE_TRY(files_.sync_directory(directory_));
   }
@@ -371,7 +371,7 @@ Status LogRecovery::make_durable(SegmentFile& segment, ByteView bytes, const Sca
   return segment.file->sync();
 }
 
-/// Interprets the end of a segment's scan, taking the later segments into account.
+/// Decides whether a segment's scan stopped at a valid end or at damage, taking the later segments into account.
 Status LogRecovery::handle_scan_end(std::uint64_t sequence, const ScanEnd& end) {
   SegmentFile& segment = by_sequence_.at(sequence);
   const std::string path = segments_.path_of(segment.number);
@@ -450,8 +450,8 @@ Status LogRecovery::continue_tail() {
   return start_after_cut(tail_end_.offset);
 }
 
-/// A group may have a gap in its entries although every frame is readable. It is unknown which segment held the missing
-/// entries, so all segments are kept until the loss is recorded.
+/// Reports damage if a group has a gap in its entries although every frame is readable. Any segment may have held the
+/// missing entries, so the damage is attributed to the first one, which keeps them all until the loss is recorded.
 void LogRecovery::note_missing_entries() {
   for (const RecoveredGroup& group : recovery_.groups) {
     if (group.log_lost && !damage_.lost_frames()) {
@@ -483,8 +483,8 @@ Status LogRecovery::start_after_cut(std::uint64_t cut_at) {
                   .uncertain_tail = uncertain_};
   next->end = kSegmentHeaderBytes;
   QUORATE_TRY(segments_.write_header_blocking(*next));
-  // Older segments need not be kept any longer. With the new header, a later recovery detects damage to the last batch,
-  // and does not fall back to the state before it.
+  // Segments before `first_live_` were kept in case a recovery had to drop the last batch as torn. With the new header,
+  // a later recovery treats a bad last batch as damage instead, so they are no longer needed.
   kept_from_ = first_live_;
   liveness_.open_segment(tail_ + 1);
   segments_.adopt_live(std::move(*next));

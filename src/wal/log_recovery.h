@@ -28,7 +28,7 @@ struct LogTail {
   /// The oldest segment to keep on disk. It may precede `first_live`, because a later recovery could find the last
   /// batch damaged and would then need older segments.
   std::uint64_t kept_from = 1;
-  /// The log's last writes are damaged, and may have been acknowledged; not resolved yet.
+  /// True if the log's last writes are damaged, and it is not known yet whether acknowledged data was lost.
   bool uncertain = false;
   std::uint64_t first_damaged = 0;  ///< the oldest damaged segment; 0: none
 };

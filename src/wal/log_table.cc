@@ -112,9 +112,9 @@ void LogTable::set_base(Group& group, const LogOp& op, std::uint64_t serial) {
   set_record(group.base, op.blob, kBaseOverhead, serial);
 }
 
-/// If a huge index gap separates the new entry from the existing ones, the side with the lower indexes is obsolete and
-/// is dropped. Recovery sees such a gap in two cases: the frame that emptied the log in between was lost, or an old
-/// entry was copied to a newer segment and only a later frame discards it.
+/// Adds an entry. If a huge index gap separates it from the existing entries, the side with the lower indexes is
+/// obsolete and is dropped. Recovery sees such a gap in two cases: the frame that emptied the log in between was lost,
+/// or an old entry was copied to a newer segment and only a later frame discards it.
 void LogTable::put(GroupId id, Group& group, LogEntry& entry, std::uint64_t serial, std::uint32_t checksum) {
   if (group.entries.is_far_above(entry.id.index)) {
     group.left_out = std::max(group.left_out, group.entries.end().previous());
@@ -268,14 +268,14 @@ bool LogTable::cached(GroupId group, LogIndex first, LogIndex last, std::size_t 
   return true;
 }
 
-/// Until close_plan(), `plan.offset` is the lowest offset so far, and the items' offsets count from the segment's
-/// beginning.
+/// Adds an entry to `plan`; false if it does not fit in the same disk read. Until close_plan(), `plan.offset` is the
+/// lowest offset so far, and the items' offsets count from the segment's beginning.
 bool LogTable::add_to(FetchPlan& plan, std::uint64_t& high, LogIndex index, const EntrySlot& slot,
                       std::size_t max_bytes) const {
   const std::uint64_t sequence = liveness_.segment_of(slot.serial);
   const std::uint64_t low = plan.items.empty() ? slot.offset : std::min<std::uint64_t>(plan.offset, slot.offset);
   const std::uint64_t end = std::max<std::uint64_t>(high, std::uint64_t{slot.offset} + slot.size);
-  plan.size += slot.size;  // until close_plan(), this is the size of the payloads, not of the whole read
+  plan.size += slot.size;  // sums only the payloads; close_plan() later sets the size of the whole disk read
   if (!plan.items.empty() && (sequence != plan.sequence || plan.size > max_bytes || end - low > kLargestFetch)) {
     return false;
   }
@@ -374,9 +374,9 @@ std::optional<RewritePlan> LogTable::plan_rewrite(std::pair<GroupId, LogIndex> f
   return std::nullopt;
 }
 
-/// Plans the rewrite of a group's live records, which may take several plans. Only entries and cells are spread over
-/// them; all other records are in the first plan. A crash between two plans is harmless: the old segment stays until
-/// all its records are rewritten.
+/// Plans one step of rewriting a group's live records. Entries and cells may be spread over several steps; all other
+/// records go into the first. A crash between two steps is harmless: the old segment stays until all its records are
+/// rewritten.
 RewritePlan LogTable::plan_group(GroupId id, const Group& group, LogIndex from, std::uint64_t serial,
                                  std::uint64_t max_bytes) {
   using Kind = LogOp::Kind;

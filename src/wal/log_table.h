@@ -56,7 +56,7 @@ class LogTable {
 
   /// Applies one frame, and takes the payloads out of `ops`. `checksums` has one value per put, in order.
   void apply(GroupId group, std::vector<LogOp>& ops, std::uint64_t serial, std::span<const std::uint32_t> checksums);
-  /// Records the offset in its segment of the payload that frame `serial` wrote at `index`.
+  /// Records where the payload of entry `index`, written by frame `serial`, lies within its segment.
   void place(GroupId group, LogIndex index, std::uint64_t serial, std::uint32_t offset);
   /// Marks the payload that frame `serial` wrote at `index` as damaged, and drops it so that it is never returned.
   void mark_damaged(GroupId group, LogIndex index, std::uint64_t serial);
@@ -75,9 +75,9 @@ class LogTable {
   /// Plans one read for the first run of entries from `first` on that are not in memory: about `max_bytes` at most, but
   /// at least one entry.
   [[nodiscard]] FetchPlan plan_fetch(GroupId group, LogIndex first, LogIndex last, std::size_t max_bytes) const;
-  /// Plans one read of about `max_bytes` for verifying payloads, whether they are in memory or not. It begins after
-  /// `last_checked`, in that group or a later one, and covers only frames up to `durable`. The next read continues
-  /// after `last`. If `last` is none, no payloads are left.
+  /// plan_check() plans one disk read of about `max_bytes`, to verify stored payloads, including cached ones. The read
+  /// begins after `last_checked` in (group, index) order, and covers only frames up to `durable`. Pass the result's
+  /// `last` as the next `last_checked`. If `last` is unset, no payloads are left.
   struct CheckPlan {
     FetchPlan read;
     std::optional<std::pair<GroupId, LogIndex>> last;
@@ -105,16 +105,16 @@ class LogTable {
  private:
   struct Record {
     Buffer blob;
-    std::uint64_t serial = 0;  ///< 0: no record
+    std::uint64_t serial = 0;  ///< serial number of the frame that holds the record; 0: no record
   };
   struct Group {
     Record state;
-    Record base;  ///< the `blob` of the last discard or reset
+    Record base;  ///< the membership at the start of the log: the `blob` of the last discard_below or reset_to
     EntryId base_id;
     /// The serial of the last frame that emptied the log, if that is still in effect; else 0.
     std::uint64_t reset_serial = 0;
     Generation generation;
-    bool is_removed = false;  ///< the group was removed; only its `generation` is kept, in the `base` record
+    bool is_removed = false;  ///< true if the group was removed; the log then keeps only its generation, in `base`
     EntryWindow entries;
     /// The highest index that was omitted from `entries` because a very large gap separated it from the other indexes;
     /// usually none.

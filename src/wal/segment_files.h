@@ -60,9 +60,9 @@ class SegmentFiles {
   /// True if a header could not be written: the file cannot be used, and the log cannot continue.
   [[nodiscard]] bool header_failed() const { return header_failed_; }
 
-  /// Prepares the next segment and the spares if they are missing. `first_live` goes into new headers, and must already
-  /// be durable. `needed` means that the log is waiting for the next segment. If `needed` is false, the call does not
-  /// retry after a failure (disk full), and creates no file if an old segment will probably be free soon.
+  /// Prepares the next segment and the spare files if they are missing. `first_live`, the oldest segment still in use,
+  /// goes into new headers and must already be durable. Unless the log is waiting for the next segment (`needed`), the
+  /// call does not retry after a failure (disk full), and creates no file if an old one can probably be reused soon.
   void prepare(std::uint64_t first_live, bool needed = false);
   /// Activates the next segment, which must be ready.
   void activate_next();

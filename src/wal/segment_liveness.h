@@ -42,7 +42,7 @@ class Liveness {
   void open_segment(std::uint64_t sequence) {
     segments_.push_back({.sequence = sequence, .first_serial = first_unappended(), .live = {}});
   }
-  /// Places every frame up to and including `serial` in the newest segment.
+  /// Assigns the frames up to and including `serial` that have no segment yet to the newest segment.
   void append_up_to(std::uint64_t serial);
 
   /// The sequence number of the oldest segment that will still be needed once all current frames are durable.

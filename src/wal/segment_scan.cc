@@ -21,7 +21,7 @@ std::uint64_t next_valid_head(ByteView segment, const SegmentIdentity& identity,
                               std::uint64_t& budget) {
   for (std::uint64_t at = from; at + kFrameHeadBytes < segment.size();) {
     if (at % kBlock == 0 && all_zero(segment.substr(at, kBlock))) {
-      at += kBlock - 3;  // a head may begin with up to three zero bytes of this block
+      at += kBlock - 3;  // skip the zero block, except its last three bytes, where a frame head could begin
       continue;
     }
     const FrameHead head = read_frame_head(segment.substr(at, kFrameHeadBytes));

@@ -42,7 +42,7 @@ struct SegmentBounds {
 class FrameVisitor {
  public:
   virtual ~FrameVisitor() = default;
-  /// `bytes` is the frame at `offset` of the segment. Its damaged payloads are marked.
+  /// Called for each frame. `bytes` is its encoding, at `offset` in the segment. `frame` marks damaged payloads.
   virtual void visit(std::uint64_t offset, Frame& frame, ByteView bytes) = 0;
   /// The bytes from `from` to `to` held durable frames, and cannot be read. `proof` is the offset of a later frame that
   /// shows that they were durable.

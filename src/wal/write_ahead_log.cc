@@ -16,11 +16,11 @@ constexpr std::uint64_t kBatchesPerSegment = 4;
 constexpr std::uint64_t kNearlyFull = 16;
 /// The live records of the oldest segment are moved if they fill at most 1/8 of a segment.
 constexpr std::uint64_t kFewRecords = 8;
-/// The oldest segment's live records are also moved if their size is at most 1/24 of the log's wasted space. So the log
-/// wastes at most 24 segments.
+/// The oldest segment's live records are also moved to the tail once the log's wasted space is 24 times their size.
+/// They fill at most one segment, so the log wastes at most 24 segments.
 constexpr std::uint64_t kMaxWasted = 24;
-/// A segment whose live records fill at most 1/256 of it, such as the vote of an idle group, is emptied early: when the
-/// log is still one segment short of LogOptions::rewrite_from_segments.
+/// If a segment's live records (such as an idle group's vote) fill at most 1/256 of it, they are moved early: one
+/// segment before the log reaches LogOptions::rewrite_from_segments.
 constexpr std::uint64_t kVeryFewRecords = 256;
 /// Records are moved in frames of at most 1/4 of a batch, so that other writes do not wait long.
 constexpr std::uint64_t kMovesPerBatch = 4;
@@ -152,8 +152,8 @@ void WriteAheadLog::schedule(bool gives_way) {
   }
 }
 
-/// If `gives_way` is set, this function defers itself once more, so that the iteration's messages are sent before the
-/// disk write starts. The followers' disks take longer to reach than the local one (Ongaro's thesis, section 10.2.1).
+/// Starts the disk write. If `gives_way` is set, it first lets this loop iteration's messages go out, because the
+/// followers' disks take longer to reach than the local one (Ongaro's thesis, section 10.2.1).
 void WriteAheadLog::on_iteration_end(std::uint64_t gives_way) {
   if (gives_way != 0) {
     loop_.defer(Callback<>::to<&WriteAheadLog::on_iteration_end>(this, 0));
@@ -490,9 +490,9 @@ void WriteAheadLog::end_verification(const Status& status) {
 
 // ---- recycling segments -----------------------------------------------------------------------------------
 
-/// Releases obsolete segments, one batch later than the batch that made them obsolete. That batch may hold the only
-/// other copy of their records. While it is the last batch of the log, recovery cannot tell damage to it from an
-/// incomplete write, and would silently drop those records.
+/// Releases obsolete segments, but only once another batch follows the one that made them obsolete. The latter may hold
+/// records moved out of these segments. If it were damaged while it is the log's last batch, recovery could mistake it
+/// for an incomplete write, and silently drop those records.
 void WriteAheadLog::release_segments() {
   kept_from_ = first_live_;
   liveness_.drop_below(kept_from_);
@@ -502,9 +502,9 @@ void WriteAheadLog::release_segments() {
   segments_.prepare(kept_from_);
 }
 
-/// Returns the position in Liveness::segments() of the oldest needed segment if its live records should be rewritten at
-/// the tail, so that it can be dropped. That is the case if the log has many segments and this one has only a few live
-/// bytes. The more space the log wastes, the more bytes count as few, which bounds the size of the log.
+/// Decides whether to free the oldest needed segment by rewriting its live records at the tail. If so, returns its
+/// position in Liveness::segments(). The log must have many segments, and that segment's live bytes must be below a
+/// threshold. The threshold grows with the log's wasted space, which bounds the size of the log.
 std::optional<std::size_t> WriteAheadLog::oldest_to_empty() const {
   if (pinned_from_ != kNoSegment) {
     return std::nullopt;

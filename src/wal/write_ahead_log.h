@@ -4,7 +4,7 @@
 // Invariants:
 // 1. At most one batch is being written. The next one begins where it ends.
 // 2. Only durable frames are confirmed. After a failure nothing is confirmed.
-// 3. `first_live` in an end frame depends only on its own batch and earlier ones.
+// 3. A batch's end frame declares segments obsolete (`first_live`) only on the basis of that batch and earlier ones.
 // 4. At most one mark (an empty batch that proves the previous batch durable) is written per idle period.
 // Owned by the node's host, on the loop.
 
@@ -59,7 +59,7 @@ class WriteAheadLog final : public Log {
   struct Fetch {
     GroupId group;
     FetchPlan plan;
-    Callback<Status> done;  ///< not set for the log's internal fetches
+    Callback<Status> done;  ///< unset if the log reads the payloads itself, to move them to a newer segment
   };
 
   /// Progress of verify().
@@ -69,7 +69,7 @@ class WriteAheadLog final : public Log {
     FetchPlan read;  ///< the read in progress
   };
 
-  // Verifying.
+  // The steps of verify().
   void verify_next(std::uint64_t);
   void on_verified(std::uint64_t, Result<Buffer> bytes);
   void end_verification(const Status& status);
@@ -89,7 +89,7 @@ class WriteAheadLog final : public Log {
   void on_report_failure(std::uint64_t);
   void on_segments_changed(std::uint64_t, Status status);
 
-  // Idle marks.
+  // Writing a mark (an empty batch) once the log is idle.
   void note_activity();
   void on_quiet(std::uint64_t);
 

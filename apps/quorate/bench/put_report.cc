@@ -69,7 +69,8 @@ std::string stage_table(const std::vector<StageStats>& before, const std::vector
   const double receive = mean_us(before[leader].receive, after[leader].receive);
   const double sync = mean_us(before[leader].sync, after[leader].sync);
   const double replication = mean_us(before[leader].replication, after[leader].replication);
-  // A commit waits only for the faster follower, so the followers' mean sync time can exceed the replication time.
+  // Cap the followers' mean sync time: it can exceed the replication time, because a commit waits only for the faster
+  // follower.
   followers_sync = std::min(followers_sync, replication);
   const double apply = mean_us(before[leader].apply, after[leader].apply);
   const double travel = replication - followers_sync;

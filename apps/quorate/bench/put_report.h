@@ -25,7 +25,7 @@ struct StageStats {
 
 [[nodiscard]] std::string latency_line(std::vector<Duration> took);
 
-/// One line per stage, in microseconds per put. `leader` is the index of the node that received the puts.
+/// Formats the microseconds that a put spends in each stage. `leader` is the index of the node that received the puts.
 [[nodiscard]] std::string stage_table(const std::vector<StageStats>& before, const std::vector<StageStats>& after,
                                       std::size_t leader, const std::vector<Duration>& took);
 

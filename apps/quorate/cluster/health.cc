@@ -120,8 +120,8 @@ void check_endpoint(const MembershipView& view, const std::vector<NodeResponse>&
     if (std::ranges::none_of(view.members, is_known)) {
       findings.push_back({.urgency = Urgency::later,
                           .kind = "wrong_endpoint",
-                          // Show only the connection error. The endpoint matches no member's URLs, but it may still
-                          // belong to a member that does not advertise it.
+                          // Show the connection error without claiming that this is not a member: a member may listen
+                          // on an address that it does not advertise.
                           .headline = response.view.error().text,
                           .impact = "clients cannot connect to this address",
                           .advice = "correct --endpoints"});

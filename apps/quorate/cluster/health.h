@@ -17,7 +17,7 @@ struct ClusterHealth {
   std::vector<Finding> findings;  ///< the most urgent first
 };
 
-/// `responses` must have at least one view.
+/// Evaluates the cluster's health from the nodes' responses. At least one of them must contain a MembershipView.
 [[nodiscard]] ClusterHealth evaluate_health(const std::vector<NodeResponse>& responses);
 
 /// Returns the response from the member with the given id, or null if it did not respond.

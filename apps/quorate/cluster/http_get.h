@@ -13,8 +13,8 @@ struct HttpResult {
   std::string body;
 };
 
-/// Returns nullopt if the node does not respond within `timeout_ms`. `headers`: extra header lines, each ending in
-/// CRLF.
+/// Sends an HTTP GET. Returns nullopt if the node does not respond within `timeout_ms`. `headers`: extra header lines,
+/// each ending in CRLF.
 [[nodiscard]] std::optional<HttpResult> http_get(const client::Endpoint& endpoint, const std::string& path,
                                                  int timeout_ms, const std::string& headers = "");
 

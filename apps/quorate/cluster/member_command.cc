@@ -46,7 +46,7 @@ struct MemberOptions {
   std::string peer_urls;
   bool dry_run = false;
   int timeout = 60;   ///< seconds
-  int stop_wait = 0;  ///< seconds
+  int stop_wait = 0;  ///< seconds to wait for the member to become safe to stop
 
   [[nodiscard]] bool is_json() const { return format == "json"; }
 };

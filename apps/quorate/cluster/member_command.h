@@ -6,7 +6,7 @@
 
 namespace quorate {
 
-/// Exit codes: 0 success, 1 rejected or no response, 2 usage error.
+/// Runs `quorate member`. Exit codes: 0 success, 1 rejected or no response, 2 usage error.
 [[nodiscard]] int member_command(std::span<const std::string> arguments);
 
 }  // namespace quorate

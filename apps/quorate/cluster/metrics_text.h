@@ -7,7 +7,7 @@
 
 namespace quorate {
 
-/// `series`: the metric name with any labels, such as `up{To="1"}`. Returns nullopt if the series is missing.
+/// Returns the value of `series`, such as `up{To="1"}`, in the Prometheus text `metrics`; nullopt if it is missing.
 [[nodiscard]] std::optional<double> value_of_metric(std::string_view metrics, const std::string& series);
 
 /// The number of histogram observations known to be at most `bound`. `labels`: all except `le`, such as `To="1"`.

@@ -6,7 +6,7 @@
 
 namespace quorate {
 
-/// Exit codes: 0 healthy, 1 unhealthy, 2 usage error.
+/// Runs `quorate status`, and returns its exit code: 0 healthy, 1 unhealthy, 2 usage error.
 [[nodiscard]] int status_command(std::span<const std::string> arguments);
 
 }  // namespace quorate

@@ -6,7 +6,7 @@
 
 namespace quorate {
 
-/// Returns the exit code.
+/// Runs `quorate export`, and returns its exit code.
 [[nodiscard]] int export_command(std::span<const std::string> args);
 
 }  // namespace quorate

@@ -6,7 +6,7 @@
 
 namespace quorate {
 
-/// Returns the exit code.
+/// Runs `quorate import`, and returns its exit code.
 [[nodiscard]] int import_command(std::span<const std::string> args);
 
 }  // namespace quorate

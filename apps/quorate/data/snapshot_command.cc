@@ -61,7 +61,7 @@ void print_text(const std::string& file, const etcd::SnapshotStatus& status) {
   }
 }
 
-/// The backup does not contain ZooKeeper's tree. Prints a warning if clients have created znodes in it.
+/// Prints a warning if the cluster holds znodes that clients created, because the backup does not include them.
 void warn_of_tree(const std::string& file, const std::vector<client::Endpoint>& endpoints) {
   constexpr int kMetricsTimeoutMs = 5000;
   constexpr double kNodesOfNewTree = 4;

@@ -7,7 +7,7 @@
 
 namespace quorate {
 
-/// Exit codes: 0 success, 1 failure, 2 usage error.
+/// Runs `quorate snapshot`. Exit codes: 0 success, 1 failure, 2 usage error.
 int snapshot_command(std::span<const std::string> args);
 
 }  // namespace quorate

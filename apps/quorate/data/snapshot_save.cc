@@ -20,7 +20,7 @@ namespace quorate {
 namespace {
 
 constexpr int kConnectTimeoutMs = 5000;
-/// A node computes the size of its state before it sends the first byte, which can take a long time.
+/// How long to wait for data. It is long because a node computes the size of its state before sending the first byte.
 constexpr int kSilenceTimeoutMs = 600'000;
 constexpr off_t kWrittenBackAtOnce = 4 << 20;
 constexpr int kNiceness = 10;

@@ -10,8 +10,8 @@
 
 namespace quorate {
 
-/// Uses the first endpoint that accepts a connection. The file is renamed to `path` only when it is complete, durable
-/// and verified. It then replaces any existing file.
+/// Downloads a snapshot from the first endpoint that accepts a connection. The download is renamed to `path`, replacing
+/// any existing file, only when it is complete, durable and verified.
 [[nodiscard]] Result<etcd::SnapshotStatus> save_snapshot(const std::string& path,
                                                          const std::vector<client::Endpoint>& endpoints);
 

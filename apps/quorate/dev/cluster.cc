@@ -21,7 +21,7 @@ namespace quorate::dev {
 namespace {
 
 constexpr int kHttpTimeoutMs = 1000;  // long enough that a busy node is not reported as frozen
-constexpr int kZookeeperPort = 2181;  // default ports of the first node, here and in the next two lines
+constexpr int kZookeeperPort = 2181;  // this and the next two are the first node's default ports
 constexpr int kTikvPort = 20'160;
 constexpr int kTxnPort = 21'160;
 
@@ -93,7 +93,8 @@ Result<NodePlan> plan_node(int index, std::vector<std::string>& notes) {
                                    "; run `ss -ltnp` to see which processes use them");
 }
 
-/// Sets `planned` to `usual`, or to another port if that one is in use. `product` is for errors, such as "ZooKeeper".
+/// Sets `planned` to the port `usual`, or to another port if that one is in use. `product`, such as "ZooKeeper",
+/// appears in the error text.
 Status plan_port(int usual, const std::string& product, const std::string& node, std::uint16_t& planned,
                  std::vector<std::string>& notes) {
   for (int port = usual; port < usual + 1000; port += 10) {

@@ -41,7 +41,7 @@ int no_cluster(const DevOptions& options) {
                    ". Start one with `quorate dev up`, or select another with --data-dir DIR");
 }
 
-/// A signal only sets a flag, which the wait loops check, so no node is left half started.
+/// Installs signal handlers. They only set a flag, which the wait loops check, so no node is left half started.
 void catch_interrupts() {
   for (const int signal : {SIGINT, SIGTERM, SIGHUP}) {
     std::signal(signal, [](int) { g_interrupted = true; });

@@ -13,7 +13,7 @@
 //   2. Only files that `quorate dev` and its nodes created are deleted. Other files and their parent directories are
 //      kept.
 //   3. Only one command at a time changes the directory.
-// The previous version wrote the marker file without its first line, and also into directories with other files.
+// An older `quorate dev` wrote marker files without the fixed first line, and did so even in non-empty directories.
 
 #include <cstddef>
 #include <cstdint>
@@ -90,11 +90,11 @@ class DevFolder {
  private:
   explicit DevFolder(std::string path) : path_(std::move(path)) {}
 
-  /// The names of the folder's nodes, and at least kMinNodes names. A failed first start may have left files under
-  /// these names without listing the nodes.
+  /// The node names under which the folder may hold files. There are at least kMinNodes, because a failed first start
+  /// may have left files without recording its nodes.
   [[nodiscard]] std::vector<std::string> node_names() const;
 
-  std::string path_;  ///< absolute
+  std::string path_;  ///< the folder's absolute path
   std::vector<NodePlan> nodes_;
   posix::Descriptor lock_;  ///< locks the folder itself, so that no lock file is left
 };

@@ -33,8 +33,8 @@ std::string address_in(const std::string& log_file) {
   return {};
 }
 
-/// Returns the --serve flag of this folder's playground server. The flag contains the port, so it distinguishes that
-/// process from other playground servers.
+/// Returns the --serve argument of the playground server that writes `log_file`. The argument contains the port, so it
+/// tells that server's process apart from other playground servers.
 std::string mark_in(const std::string& log_file) {
   const std::string address = address_in(log_file);
   constexpr std::string_view kScheme = "http://";

@@ -80,7 +80,7 @@ void print_as_json(const Cluster& cluster) {
 void print_what_next(const Cluster& cluster, const std::string& program) {
   std::string endpoints;
   std::string trees;  // the addresses for ZooKeeper clients
-  std::string page;   // the web UI URL of a follower, which survives when the user kills the leader
+  std::string page;   // web UI URL; a follower's, so that it still works after the user kills the leader
   for (const NodePlan& node : cluster.nodes()) {
     endpoints += (endpoints.empty() ? "" : ",") + endpoint_of(node);
     if (node.zookeeper_port != 0) {
@@ -174,7 +174,7 @@ std::string default_endpoints() {
   return endpoints;
 }
 
-/// Uses a host name that ends in .invalid, which never resolves (RFC 2606).
+/// Prints exports that point clients to a host name that never resolves (.invalid, RFC 2606).
 void print_empty_environment() { print_exports("no-node-of-quorate-dev-runs.invalid:2379"); }
 
 }  // namespace quorate::dev

@@ -7,7 +7,7 @@
 
 namespace quorate::dev {
 
-/// False if the cluster serves the write-once register instead of the etcd API.
+/// True if the cluster's protocol has a log. Without one, the cluster serves the write-once register, not the etcd API.
 [[nodiscard]] bool keeps_log(const Cluster& cluster);
 
 /// "leader", "follower", "no-leader", "starting", "frozen" or "down".
@@ -21,8 +21,8 @@ void print_as_json(const Cluster& cluster);
 /// Prints commands to try. `program`: the command that runs `quorate dev` on this cluster.
 void print_what_next(const Cluster& cluster, const std::string& program);
 
-/// The `quorate dev` command line that selects the cluster in `directory`, an absolute path, from the current
-/// directory.
+/// Returns the `quorate dev` command that a user in the current directory must type to reach the cluster in
+/// `directory`, which must be an absolute path.
 [[nodiscard]] std::string command_for(const std::string& directory);
 
 /// The client endpoints of the nodes that are running, separated by commas.
@@ -32,7 +32,8 @@ void print_what_next(const Cluster& cluster, const std::string& program);
 /// returns false.
 [[nodiscard]] bool print_environment(const Cluster& cluster);
 
-/// Points etcdctl to an invalid address. Otherwise it would use an earlier setting, or any process on the default port.
+/// Prints shell settings that point etcdctl to an invalid address. Otherwise etcdctl would use an earlier setting, or
+/// talk to whatever listens on the default port.
 void print_empty_environment();
 
 /// The default of --endpoints: port 2379 on this machine. If the `quorate dev` cluster in the current directory uses

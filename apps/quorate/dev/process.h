@@ -26,7 +26,7 @@ struct ProcessPlan {
 /// is needed because the pid may have been reused.
 [[nodiscard]] pid_t process_of(const std::string& pid_file, const std::string& word);
 
-/// Sends SIGTERM, and SIGKILL after ten seconds. Returns false if the process was not running.
+/// Sends SIGTERM, then SIGKILL if the process is alive ten seconds later. Returns false if the process was not running.
 [[nodiscard]] Result<bool> stop_process(const std::string& name, const std::string& pid_file, const std::string& word);
 
 }  // namespace quorate::dev

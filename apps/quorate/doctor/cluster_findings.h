@@ -28,7 +28,7 @@ struct ClusterObservations {
   double now = 0;                               ///< Unix time in seconds
 };
 
-/// Returns the most urgent findings first. `observed` must contain a response from at least one node.
+/// Returns the cluster's problems, most urgent first. `observed` must contain a response from at least one node.
 [[nodiscard]] std::vector<Finding> examine_cluster(const ClusterObservations& observed);
 
 }  // namespace quorate

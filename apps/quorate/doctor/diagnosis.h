@@ -25,7 +25,7 @@ struct Diagnosis {
 /// Diagnoses a running cluster. Blocking. `link_timeout`: how long to wait for responsive members to connect to each
 /// other.
 [[nodiscard]] Diagnosis examine_running(ClusterClient& cluster, std::chrono::seconds link_timeout);
-/// Like examine_running(), but uses responses that the caller already has. At least one of them must have a view.
+/// Like examine_running(), but uses responses that the caller already has. At least one must have a MembershipView.
 [[nodiscard]] Diagnosis examine_responses(const ClusterClient& cluster, std::vector<NodeResponse> responses);
 
 }  // namespace quorate

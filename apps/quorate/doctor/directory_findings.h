@@ -9,7 +9,7 @@
 
 namespace quorate {
 
-/// Returns the most urgent findings first. Directories are also compared with each other.
+/// Checks each data directory, and compares them with each other. Returns the problems found, most urgent first.
 [[nodiscard]] std::vector<Finding> examine_directories(const std::vector<server::StoppedDirectory>& directories);
 
 /// A table with each directory's member and last log entry.

@@ -19,8 +19,8 @@
 namespace quorate::range_cli {
 namespace {
 
-/// Holds a service safe point at the backup's timestamp until it is destroyed. If the process is killed, the service
-/// safe point expires. Correctness does not depend on it: a range rejects a read whose versions may be missing.
+/// Holds back GC with a service safe point at the backup's timestamp, which expires if the process is killed. Losing it
+/// cannot corrupt the backup: a range rejects a read whose versions may have been collected.
 class ServiceSafePointGuard {
  public:
   explicit ServiceSafePointGuard(RangeClient& client)
@@ -105,7 +105,7 @@ class Saver {
     Result<ranges::Reply> page = read_first_page(client_, from_);
     QUORATE_TRY(page);
     const ranges::Descriptor range = page->ranges.front();
-    const std::uint64_t moment = unix_seconds();  // the TTLs of all pages are relative to this
+    const std::uint64_t moment = unix_seconds();  // the remaining TTLs in all pages count from this time
     QUORATE_TRY(file_.begin_range(from_, range.is_manual_split && range.start == from_));
     for (;;) {
       for (ranges::Pair& pair : page->pairs) {

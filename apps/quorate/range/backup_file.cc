@@ -33,12 +33,12 @@ Status check_call(bool is_done, const std::string& what) {
   return is_done ? Status() : std::unexpected(posix::system_error(what, errno));
 }
 
-/// Each checksum is chained to the previous one, so missing or reordered frames are detected too.
+/// A frame's CRC-32C, seeded with the previous checksum (`before`), so missing or reordered frames are detected too.
 std::uint32_t checksum_of_frame(char kind, ByteView content, std::uint32_t before) {
   return codec::crc32c(content, codec::crc32c({&kind, 1}, before));
 }
 
-/// Returns nullopt if the file ends, or the frame is damaged. Updates `checksum`.
+/// Reads the next frame and updates `checksum`. Returns nullopt at the end of the file, or if the frame is damaged.
 std::optional<std::pair<char, Buffer>> read_frame(std::istream& file, std::uint32_t& checksum) {
   char head[kFrameHeadBytes] = {};
   file.read(head, sizeof head);

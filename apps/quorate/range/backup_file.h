@@ -32,7 +32,7 @@ struct BackupTotals {
   }
   /// Adds `pairs` to the totals. Returns false unless the keys are strictly ascending.
   [[nodiscard]] bool add(std::span<const ranges::Pair> pairs);
-  /// As in "7 keys (1.5 MiB) in 3 ranges".
+  /// Formats the totals, as in "7 keys (1.5 MiB) in 3 ranges".
   [[nodiscard]] std::string text() const;
   [[nodiscard]] json::Object as_json() const;
 };
@@ -74,13 +74,14 @@ class BackupWriter {
   Place ended_;
 };
 
-/// Both callbacks are optional. An error from either stops the read.
+/// Receives the contents of a backup file. Both callbacks are optional. An error from either stops the read.
 struct BackupVisitor {
   std::function<Status(ByteView start, bool is_manual_split)> on_range{};
   std::function<Status(std::vector<ranges::Pair> pairs)> on_pairs{};
 };
 
-/// ErrorCode::corrupt: the file is damaged or incomplete. The visitor has then seen the part before the damage.
+/// Passes a backup file's content to `visitor`. Fails with ErrorCode::corrupt if the file is damaged or incomplete; the
+/// visitor has then seen the part before the damage.
 [[nodiscard]] Result<BackupTotals> read_backup(const std::string& path, const BackupVisitor& visitor);
 
 }  // namespace quorate::range_cli

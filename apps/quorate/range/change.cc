@@ -16,7 +16,7 @@ namespace {
 
 using ranges::Step;
 
-/// Limits the size of a split command, because each of its keys creates a consensus group on three nodes at once.
+/// The maximum number of keys per split command. Each key creates a consensus group on three nodes at once.
 constexpr std::size_t kKeysPerCommand = 250;
 constexpr const char* kByOperator = "an operator asked for it";
 

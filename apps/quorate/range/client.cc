@@ -14,7 +14,7 @@ namespace quorate::range_cli {
 namespace {
 
 constexpr int kConnectTimeoutMs = 5000;
-constexpr int kCallTimeoutMs = 15'000;  // a member needs at most its request timeout plus the call's own timeout
+constexpr int kCallTimeoutMs = 15'000;  // must cover the server's request timeout plus the call's own timeout
 constexpr auto kLongestPause = std::chrono::milliseconds(250);
 
 volatile std::sig_atomic_t g_is_range_command_interrupted = 0;

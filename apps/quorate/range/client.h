@@ -32,7 +32,7 @@ class RangeClient {
   /// Call it first. Tries each endpoint once, until one serves the `wanted` key space (any key space if `wanted` is
   /// unset). Also discovers the nodes and the other endpoints.
   [[nodiscard]] Status connect(std::optional<ranges::KeySpaceKind> wanted);
-  /// The wanted key space, or all that the member serves. Not empty.
+  /// The key space that was passed to connect(), or if none was, all that the member serves. Never empty.
   [[nodiscard]] const std::vector<ranges::KeySpaceKind>& key_spaces() const { return key_spaces_; }
   /// Selects which of key_spaces() all later calls use. The default is the first.
   void use(ranges::KeySpaceKind kind) { kind_ = kind; }
@@ -57,7 +57,7 @@ class RangeClient {
   [[nodiscard]] const ranges::NodeList& nodes() const { return nodes_[std::to_underlying(kind_)]; }
   /// Finds a node by name or id. Valid until refresh_nodes().
   [[nodiscard]] Result<const ranges::NodeTotals*> find_node(std::string_view name) const;
-  /// `names`: separated by commas. The result is sorted.
+  /// Resolves a comma-separated list of node names to sorted ids.
   [[nodiscard]] Result<std::vector<NodeId>> find_nodes(std::string_view names) const;
   [[nodiscard]] std::string name_of(NodeId node) const;
   [[nodiscard]] std::string names_of(const std::vector<NodeId>& nodes) const;
@@ -67,7 +67,7 @@ class RangeClient {
 
  private:
   [[nodiscard]] Result<std::string> send(std::string_view path, std::string_view message);
-  /// Like call(), but ErrorCode::foreign if the member lacks the key space.
+  /// Like call(), but fails with ErrorCode::foreign if the current member does not serve the key space.
   [[nodiscard]] Result<std::string> call_this_member(Access access, std::string_view name, std::string_view request);
   [[nodiscard]] std::unexpected<Error> leave_member_without(std::optional<ranges::KeySpaceKind> kind);
   [[nodiscard]] Status fetch_key_spaces(std::optional<ranges::KeySpaceKind> wanted);

@@ -12,7 +12,7 @@ namespace quorate::range_cli {
 
 struct Options {
   std::string format = "simple";
-  std::optional<ranges::KeySpaceKind> key_space;  ///< from the flag or the range id; unset: all
+  std::optional<ranges::KeySpaceKind> key_space;  ///< given by a flag or implied by the range id; unset: all
   bool is_hex = false;                            ///< keys in arguments are hexadecimal
   std::uint64_t range = 0;                        ///< the range id for show, merge and move
   std::string key;                                ///< the value of `show --at`, `list --from` or `split --prefix`
@@ -21,11 +21,11 @@ struct Options {
   std::string file;                               ///< the file of `split --file`, `backup` or `restore`
   std::uint32_t count = 0;                        ///< the value of `split --count`
   bool uses_digits = false;                       ///< set by `split --digits`
-  std::string voters;                             ///< `voters`, `from`, `to` and `leader` are for move
+  std::string voters;                             ///< this field and the next three are options of `move`
   std::string from;
   std::string to;
   std::string leader;
-  std::string node;  ///< `node`, `removes`, `undoes` and `returns_at_once` are for drain
+  std::string node;  ///< this field, `removes`, `undoes` and `returns_at_once` are options of `drain`
   bool removes = false;
   bool undoes = false;
   bool returns_at_once = false;
@@ -33,7 +33,7 @@ struct Options {
   std::string lost;
   bool accepts_loss = false;
   std::string released_service_id;  ///< the value of `transactions --release`
-  bool overwrites = false;          ///< for `restore`
+  bool overwrites = false;          ///< set by `restore --overwrite`
   bool is_dry_run = false;          ///< for `restore`
 
   [[nodiscard]] bool is_json() const { return format == "json"; }
@@ -46,7 +46,7 @@ struct Options {
 [[nodiscard]] Status list_nodes(RangeClient& client, const Options& options);
 /// Parses a key from the command line.
 [[nodiscard]] Result<std::string> parse_key(std::string_view text, const Options& options);
-/// As in "[a, b)" or "[b, the end)".
+/// Formats the range's bounds, as in "[a, b)" or "[b, the end)".
 [[nodiscard]] std::string interval_text(const ranges::Descriptor& range);
 
 // change.cc
@@ -56,7 +56,7 @@ struct Options {
 /// Splits at all keys of `all`, in batches. The keys must be sorted.
 [[nodiscard]] Status split_at(RangeClient& client, const ranges::SplitCommand& all);
 
-// These cover all key spaces of the client.
+// These two commands act on each key space in `client.key_spaces()`.
 [[nodiscard]] Status drain_node(RangeClient& client, const Options& options);
 [[nodiscard]] Status recover_ranges(RangeClient& client, const Options& options);
 
@@ -66,7 +66,7 @@ struct Options {
 [[nodiscard]] std::string timestamp_text(ranges::mvcc::Timestamp ts);
 
 [[nodiscard]] Status back_up(RangeClient& client, const Options& options);
-/// Unlike the other commands, takes an unconnected `client`: it checks the backup file first, and then connects.
+/// Restores a backup. `client` must not be connected yet: this command checks the backup file first, and then connects.
 [[nodiscard]] Status restore(RangeClient& client, const Options& options);
 
 }  // namespace quorate::range_cli

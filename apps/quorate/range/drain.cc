@@ -14,7 +14,7 @@
 namespace quorate::range_cli {
 namespace {
 
-/// As in "transactional replicas". The adjective is omitted if there is only one key space.
+/// Returns "replicas" or, if there are several key spaces, a phrase such as "transactional replicas".
 std::string replicas_word(const RangeClient& client) {
   return (client.key_spaces().size() > 1 ? std::string(ranges::adjective_of(client.kind())) + " " : "") + "replicas";
 }
@@ -144,7 +144,7 @@ Status drain_node(RangeClient& client, const Options& options) {
   }
   for (const Share& share : *shares) {
     client.use(share.kind);
-    // A count of 0 would skip the check. Pass at least 1, because replicas may have arrived since they were counted.
+    // Pass a replica count of at least 1, because 0 would skip the wait, and replicas may have arrived since the count.
     const Status empty = wait_until_empty(client, id, std::max<std::uint64_t>(share.totals.replicas, 1));
     if (!empty) {
       return fail(empty.error().code,

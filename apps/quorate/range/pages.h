@@ -11,7 +11,7 @@ namespace quorate::range_cli {
 
 // Each function reads a page from the range that contains the key `from`, and returns that range in Reply::ranges.
 
-/// For a raw key space: opens a point-in-time view of the range. See ranges::Dump.
+/// For a raw key space: opens a snapshot of the range that holds `from`, and reads its first page (ranges::Dump).
 [[nodiscard]] Result<ranges::Reply> read_first_page(RangeClient& client, const std::string& from);
 /// For a raw key space: reads the page after `last`. `last.view` must not be 0.
 [[nodiscard]] Result<ranges::Reply> read_next_page(RangeClient& client, const ranges::Reply& last,
@@ -22,7 +22,7 @@ namespace quorate::range_cli {
 
 /// For a transactional key space: returns a new timestamp, which is also above `floor`.
 [[nodiscard]] Result<ranges::mvcc::Timestamp> take_timestamp(RangeClient& client, ranges::mvcc::Timestamp floor = 0);
-/// For a transactional key space: see ranges::Transactions::set_service_safe_point().
+/// For a transactional key space: holds back GC for a time; see ranges::Transactions::set_service_safe_point().
 [[nodiscard]] Result<ranges::mvcc::Timestamp> set_service_safe_point(RangeClient& client,
                                                                      const ranges::ServiceSafePointCommand& command);
 

@@ -14,7 +14,7 @@ namespace quorate::range_cli {
 namespace {
 
 struct Recovery {
-  ranges::Descriptor named;  ///< the lost range, or the parent of a split child that was never reported
+  ranges::Descriptor named;  ///< the lost range, or the one it was split from if the range table never learned of it
   ranges::RecoveryPlan plan;
 
   [[nodiscard]] std::string_view loss_of(const ranges::Copy& copy) const {
@@ -94,7 +94,7 @@ Result<std::vector<Recovery>> plan_recoveries(RangeClient& client, const Options
   return recoveries;
 }
 
-/// Call it if no recovery was planned. Fails if a named range does not exist, or if any range cannot serve.
+/// Confirms that an empty recovery plan is right. Fails if a named range does not exist, or any range is unavailable.
 Status check_nothing_to_do(RangeClient& client, const Options& options) {
   std::vector<std::uint64_t> unknown = options.ranges;
   std::string stalled;

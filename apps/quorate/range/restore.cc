@@ -101,7 +101,7 @@ class Loader {
     return living;
   }
   Status upload(ByteView bytes) {
-    // Timestamps must not go back, even from the old cluster to this one, because an application may have stored some.
+    // Move this cluster's timestamps past the backup's, because an application may have stored old ones in its data.
     const Result<ranges::mvcc::Timestamp> start_ts =
         all_.timestamp == 0 ? Result<ranges::mvcc::Timestamp>() : take_timestamp(client_, all_.timestamp);
     QUORATE_TRY(start_ts);

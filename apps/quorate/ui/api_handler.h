@@ -14,8 +14,8 @@ namespace quorate {
 
 struct ApiHandlerConfig {
   std::string endpoints;  ///< as for ClusterClient; keys are read from the first endpoint
-  /// A request without a token uses these credentials if they include a login or `certificate_counts` is set. Otherwise
-  /// the request is sent unauthenticated.
+  /// The credentials for requests that carry no token. They are used only if they include a login, or if
+  /// `certificate_counts` lets the client certificate identify the user. Otherwise such requests are unauthenticated.
   client::Security security;
   bool certificate_counts = false;
   bool may_write = false;  ///< the web UI may offer writes; not used by a member's built-in web UI

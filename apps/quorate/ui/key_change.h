@@ -18,7 +18,8 @@ struct KeyChange {
   std::int64_t revision = 0;         ///< the mod revision that the user last saw; 0: the key did not exist
 };
 
-/// Preserves the key's lease. Returns false, and changes nothing, if the key was modified after `change.revision`.
+/// Puts or deletes the key; a put keeps its lease. Returns false, and changes nothing, if the key was modified after
+/// `change.revision`.
 [[nodiscard]] Result<bool> change_key(const std::string& endpoint, const client::Security& security, int timeout_ms,
                                       const KeyChange& change);
 

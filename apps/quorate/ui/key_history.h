@@ -34,8 +34,8 @@ class KeyReader {
   /// Keys with another slash after the prefix are grouped into folders. "next" is empty on the last page.
   /// {"revision", "count", "next", "entries": [{"key", "revision"} or {"folder", "count"}]}
   [[nodiscard]] Result<std::string> list(const KeyList& wanted) const;
-  /// The versions since the key was last created, newest first, as of `revision` (0: the current one). "ended" explains
-  /// why the list ends.
+  /// Lists the key's versions since it was last created, newest first, as of `revision` (0: the current one). Returns
+  /// the following JSON, in which "ended" says why there are no older versions:
   /// {"revision", "versions": [{"revision", "created", "version", "lease", "value", "bytes"}], "ended"}
   [[nodiscard]] Result<std::string> history(const std::string& key, std::int64_t revision) const;
 

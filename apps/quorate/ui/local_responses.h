@@ -1,6 +1,6 @@
 #pragma once
-// Handles the web UI requests that concern only this member. The request "page" returns {"writes", "znodes"}, the
-// features that the UI may offer. The member's services handle the other requests.
+// Handles the web UI requests that concern only this member. The request "page" returns which features ("writes",
+// "znodes") the UI may offer. The member's services handle the other requests.
 
 #include <optional>
 #include <string>
@@ -11,7 +11,7 @@
 
 namespace quorate {
 
-/// Returns nullopt if the request cannot be handled locally. Called on the event loop.
+/// Handles a web UI request that concerns only this member; returns nullopt for any other. Called on the event loop.
 [[nodiscard]] std::optional<ui::ApiResponse> local_response(const server::MemberView& member,
                                                             const ui::ApiRequest& api_request);
 

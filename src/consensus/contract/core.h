@@ -57,11 +57,11 @@ struct CoreConfig {
   /// any replica wakes the group. All members must use the same setting. Only protocols with ids_identify_prefix
   /// quiesce.
   bool may_quiesce = false;
-  /// The replica starts an election as soon as enough voters are connected, unless it has seen an election already. Set
-  /// this on one member of a new group. Only protocols with ids_identify_prefix do this.
+  /// If true, the replica campaigns as soon as enough voters are connected, unless it has seen an election already. Set
+  /// this on one member of a new group. Ignored unless CoreFactory::ids_identify_prefix is set.
   bool campaigns_at_once = false;
   /// If true, even a change of a single voter goes through joint consensus. This ensures that a majority of the old
-  /// voters has every entry that precedes the change. Only protocols with ids_identify_prefix do this.
+  /// voters has every entry that precedes the change. Ignored unless CoreFactory::ids_identify_prefix is set.
   bool always_joint = false;
 };
 
@@ -153,10 +153,10 @@ class Core {
   virtual void hash_into(Hasher& hasher) const = 0;
 };
 
-/// The promise that a message implies for its sender.
+/// The obligation that a node takes on by sending a message.
 struct ImpliedPromise {
   enum class Kind : std::uint8_t {
-    promised,  ///< the sender accepts nothing more from proposers below `term`
+    promised,  ///< the sender will reject all proposals with a term below `term`
     accepted,  ///< the sender has durably accepted what the proposer of `term` sent
     proposed,  ///< protocols without a log: the sender asks others to accept `value` in `term`
   };
@@ -164,7 +164,7 @@ struct ImpliedPromise {
   Term term;
   ByteView cell{};   ///< the cell that the promise is about (points into the message); empty: all cells
   ByteView value{};  ///< set only if `kind` is `proposed`
-  /// The incarnation that uses `term`, if two incarnations of a node may use the same term; else none.
+  /// The incarnation of the proposer of `term`. Set only in protocols where a restarted node may reuse a term.
   Incarnation incarnation{};
 };
 
@@ -193,7 +193,7 @@ struct CoreFactory {
   bool supports_quorum_sizes = false;
   /// The voters may have weights (Membership::weights).
   bool supports_weights = false;
-  /// Node ids break ties (in ballots), so a run is not symmetric under renaming of nodes. For the model checker.
+  /// True if node ids break ties, as in ballots. The model checker then cannot treat nodes as interchangeable.
   bool node_ids_break_ties = false;
   /// True if the protocol has these properties: two logs that share an entry id are equal up to that entry; a leader
   /// commits by counting replicas only for entries of its own term; and all logs converge to the leader's. Enables the

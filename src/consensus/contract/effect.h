@@ -98,7 +98,7 @@ enum class ReconfigureRefusal : std::uint8_t {
   no_own_entry_committed,  ///< the leader has committed no entry of its own term yet (M-01)
   change_in_progress,      ///< the last change is not committed, or the group is in the joint state (M-03)
   learner_behind,          ///< a learner that would become a voter has not caught up (M-12)
-  voters_in_repair,        ///< too many of the new voters lost their promises to disk damage; the rest are no quorum
+  voters_in_repair,        ///< without those still repairing disk damage, the new voters cannot form a quorum
   fixed,                   ///< the protocol does not support membership changes
   quorums_do_not_fit,      ///< CoreConfig::quorum_sizes is invalid for the new number of voters
 };
@@ -130,7 +130,7 @@ struct InstallSnapshot {
   NodeId from;
   EntryId id;
 };
-/// `membership` is in effect from entry `id` on. If not `committed`, it can still be rolled back.
+/// Reports that `membership` is in effect from entry `id` on. If not `committed`, it can still be rolled back.
 struct ConfigurationChanged {
   Membership membership;
   EntryId id;

@@ -23,7 +23,7 @@ class Executor {
   /// The write `write_seq` and all before it are durable. Appends to `ready` the Sends that waited for it.
   void confirm(WriteSeq write_seq, std::vector<Effect>& ready);
 
-  /// The sequence numbers of the last Persist that was released, and of the last one that was confirmed as durable.
+  /// The sequence number of the last Persist effect passed on for execution, and of the last one confirmed as durable.
   [[nodiscard]] WriteSeq issued() const { return issued_; }
   [[nodiscard]] WriteSeq durable() const { return durable_; }
   [[nodiscard]] std::size_t held() const { return held_.size(); }

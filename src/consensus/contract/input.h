@@ -28,8 +28,8 @@ struct TimerFired {
 
 /// A message from the same group's core on another node. It may be delayed, duplicated or from an earlier incarnation.
 /// `entries` are the attached entries, with consecutive indexes. They may be only a prefix of what the sender attached.
-/// In a protocol whose entry ids do not identify the log prefix, the sender may have replaced some of the entries after
-/// it built the message. The runtime detects such a replacement only for the last attached entry.
+/// Entries are attached at send time. So in a protocol that can overwrite individual log slots, some may have been
+/// replaced since the sending core built the message. The runtime detects this only for the last attached entry.
 struct Receive {
   NodeId from;
   ByteView message;
@@ -91,7 +91,7 @@ struct SnapshotOffered {
 /// core switches to it with Persist{ResetTo}, or ignores it if its own log has caught up meanwhile.
 struct SnapshotReceived {
   EntryId id;
-  Membership membership;  ///< in effect at `id`
+  Membership membership;  ///< the membership as of entry `id`
   Generation generation;
 };
 

@@ -134,7 +134,7 @@ std::string member_urls_text(const MemberUrls& member) {
   return member.urls + (member.will_vote ? std::string(kJoins) : std::string());
 }
 
-/// URLs have no spaces, so later versions may append space-separated tokens.
+/// The URLs end at the first space. Unknown words after them are ignored, so that later versions can add some.
 MemberUrls member_urls_from_text(NodeId node, std::string_view text) {
   const std::size_t end = std::min(text.find(' '), text.size());
   const std::string_view words = text.substr(end);

@@ -49,7 +49,7 @@ inline constexpr std::size_t kMaxMemberUrlsBytes = 2048;
 [[nodiscard]] MemberUrls member_urls_from_text(NodeId node, std::string_view text);
 
 [[nodiscard]] Buffer encode_configuration(const Configuration& configuration);
-/// Fails in the same cases as decode_membership().
+/// The inverse of encode_configuration(). Fails in the same cases as decode_membership().
 [[nodiscard]] std::optional<Configuration> decode_configuration(ByteView bytes, codec::UnknownField* unknown = nullptr);
 
 }  // namespace quorate::consensus

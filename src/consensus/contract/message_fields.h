@@ -1,14 +1,15 @@
 #pragma once
-// Encodes a protocol's messages: layout, type, then the fields of one struct of a variant, in order.
+// Encodes and decodes a protocol's messages, which are the structs of a std::variant.
 //
 // A protocol has one function object `fields(io, message)` that names every field once. It is used for both encoding
-// and decoding. To add a field to a message, append a line to that message's branch: io.added(number, version that adds
-// it, field).
-// Layout: layout (1 byte, 1), type (1 byte, index in the variant + 1), numbers as varints, flags as one byte, then the
-// fields that later versions added (codec/added_fields.h).
-// Invariants: 1. decode_message reads what encode_message wrote.
-//             2. a decoder accepts only what an encoder of this or a later version can write: known layout and type,
-//                numbers up to kLargestNumber, after the last field only added fields, and no unknown critical one.
+// and decoding. To add a field to a message, append `io.added(number, version, field)` to that message's branch, where
+// `version` is the one that adds the field.
+// Format: a format version byte (1), a type byte (index in the variant + 1), the fields in order (numbers as varints,
+// flags as one byte), then the fields that later versions added (codec/added_fields.h).
+// Invariants:
+//   1. decode_message reads what encode_message wrote.
+//   2. Decoding rejects an unknown format version or type, a number above kLargestNumber, trailing bytes that are not
+//      added fields, and an unknown critical field.
 // Pure; one allocation per message, for the returned buffer.
 
 #include <array>
@@ -32,7 +33,7 @@ namespace quorate::consensus {
 /// values never get this large.
 inline constexpr std::uint64_t kLargestNumber = 1ULL << 62;
 
-/// The field number of the added field `has_readers` in a follower's heartbeat response.
+/// The number of the optional field `has_readers` in a follower's heartbeat response.
 inline constexpr std::uint64_t kHasReadersField = 3;
 /// The number of a dummy field of the next version, for upgrade tests. No released version uses this number.
 inline constexpr std::uint64_t kNextVersionField = 63;

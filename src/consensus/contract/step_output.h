@@ -20,23 +20,23 @@ class StepOutput {
   void emit(Effect effect) { effects_.push_back(std::move(effect)); }
   void trace(std::string_view name, std::uint64_t a, std::uint64_t b) { emit(Trace{{.name = name, .a = a, .b = b}}); }
   void set_timer(TimerKind kind, Duration min, Duration max);
-  /// Sends the message once `after` and the hard state are durable.
+  /// Sends the message once the write `after` and the hard state are durable.
   void send(NodeId to, Buffer message, std::optional<Attach> attach = std::nullopt, WriteSeq after = {});
   /// Returns the operation list of this step's Persist, for the caller to append to. The first call in a step creates
   /// the Persist.
   [[nodiscard]] std::vector<PersistOp>& write();
   void write_state(Buffer blob);
 
-  /// For injected bugs: sets the write that messages wait for.
+  /// For injected bugs: overrides which hard state write must be durable before messages are sent.
   void injected_bug_state_write(WriteSeq write_seq) { state_write_seq_ = write_seq; }
 
   /// Begins a new step. Its writes go into a new Persist.
   void begin_step() { open_write_.reset(); }
-  /// Every write up to `write_seq` is durable.
+  /// Records that every write up to `write_seq` is durable.
   void confirm(WriteSeq write_seq);
   /// Reserves memory for `count` more effects.
   void reserve(std::size_t count) { effects_.reserve(effects_.size() + count); }
-  /// Appends the effects since the last call, in order.
+  /// Moves the collected effects to the end of `out`, in order.
   void take(std::vector<Effect>& out);
 
   [[nodiscard]] WriteSeq issued() const { return issued_; }                ///< the last write that was emitted

@@ -1,5 +1,5 @@
 #pragma once
-// Defines the one RoleChanged::reason that services react to.
+// Defines kLeaderSuspected, the only value of RoleChanged::reason that services check for.
 
 #include <string_view>
 

@@ -6,9 +6,9 @@
 namespace quorate::consensus {
 
 /// The election timer runs in two steps. After one timeout without a leader, a voter stops rejecting other candidates.
-/// After a further random delay, it campaigns itself. So the random delay does not lengthen the time for which voters
-/// protect a dead leader. In the second step a learner only forgets the leader, so that it does not send clients to a
-/// dead node.
+/// After a further random delay, it campaigns itself. With a single step, voters would keep rejecting candidates during
+/// the random delay too. A learner cannot campaign: in the second step it only forgets the leader, so that it does not
+/// send clients to a dead node.
 template <class Self, class Point, class Leadership>
 void LeaderBasedCore<Self, Point, Leadership>::on_election_timer() {
   const bool stands_by_leader = leader_contact_ == LeaderContact::fresh;

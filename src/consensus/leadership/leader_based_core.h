@@ -6,8 +6,9 @@
 // A protocol derives its core from this class. The template arguments are the derived class, its trace points, and its
 // leader state. The leader state extends LeaderState, and has `followers` (sorted by node) and `own_writes`. This class
 // calls the protocol's own functions as self().function(). The trace points have the same names in each protocol.
-// Invariants: 1. at most one heartbeat round for reads is in flight; reads that arrive meanwhile share the next round.
-//             2. a follower that is in touch with its leader supports no other candidate (thesis 4.2.3).
+// Invariants:
+//   1. At most one heartbeat round for reads is in flight; reads that arrive meanwhile share the next round.
+//   2. A follower that is in touch with its leader supports no other candidate (thesis 4.2.3).
 // Part of a core. The definitions are in election_timeout.h, leader_timeouts.h, deferred_appends.h,
 // local_readers.h, read_index.h and here.
 
@@ -105,7 +106,7 @@ class LeaderBasedCore : public Core {
   void shorten_timeout_after_peer_down(NodeId node);
   void shorten_timeout_when_connected();
   [[nodiscard]] bool suspects_leader() const { return !leader_.is_none() && leader_ == suspicion_.leader; }
-  /// True while this node must not help to replace a leader that it believes to be alive.
+  /// True if this node is the leader or has heard from it recently. It must then not help to elect another leader.
   [[nodiscard]] bool trusts_leader() const {
     return is_leader() || (!leader_.is_none() && leader_contact_ == LeaderContact::fresh);
   }
@@ -123,7 +124,8 @@ class LeaderBasedCore : public Core {
   /// Sends the new entries from index `first` on to each follower, or defers them. `commands` is empty if the new
   /// entries are not commands.
   void replicate_new(LogIndex first, std::span<const Proposal> commands);
-  /// Marks the followers that lack entry `index` as spare. Called when a quorum has all entries up to `index`.
+  /// Called when a quorum has all entries up to `index`. Marks the followers that lack that entry as spare: the quorum
+  /// did not need them, so appends to them may be deferred.
   void find_spare_followers(LogIndex index);
   void send_deferred();
   /// Sends all deferred entries, and defers no more until the next commit.
@@ -135,7 +137,7 @@ class LeaderBasedCore : public Core {
   void count_commit();
   /// Halves the count of recent commits. Called with each regular heartbeat.
   void age_commit_count() { leader_state_->recent_commits /= 2; }
-  /// True if a client could notice a delay in this follower learning of a commit.
+  /// True if a client could notice it when commit notifications to this follower are delayed.
   [[nodiscard]] bool is_delay_visible(const Follower& follower) const;
 
   // ---- the log
@@ -170,7 +172,7 @@ class LeaderBasedCore : public Core {
   [[nodiscard]] Follower* find_follower(NodeId node) {
     return const_cast<Follower*>(std::as_const(*this).find_follower(node));  // NOLINT: the object is not const
   }
-  /// For Core::hash_into(): hashes the members below, except the parts that the protocol defines.
+  /// For Core::hash_into(): hashes this base class's fields, except their protocol-specific parts.
   void hash_shared(Hasher& hasher) const;
   [[nodiscard]] Self& self() { return static_cast<Self&>(*this); }
   [[nodiscard]] const Self& self() const { return static_cast<const Self&>(*this); }
@@ -184,7 +186,7 @@ class LeaderBasedCore : public Core {
   NodeId leader_;
   LeaderContact leader_contact_ = LeaderContact::none;
   bool heard_any_leader_ = false;  ///< true if this incarnation has heard from any leader
-  bool has_readers_ = false;       ///< see LocalReaders
+  bool has_readers_ = false;       ///< clients read this replica's state without asking the leader (LocalReaders)
   Suspicion suspicion_;
   LogIndex commit_;
   LogIndex min_match_;
@@ -211,8 +213,8 @@ void LeaderBasedCore<Self, Point, Leadership>::handle(const TimerFired& input) {
     case TimerKind::notice:
       if (leader_state_ && !leader_state_->notice_for.is_none()) {
         send_deferred();
-        // Clear `notice_for`, so that the next commit notification is delayed too. Under steady load another message
-        // carries the commit index before the timer fires.
+        // Send the delayed commit notifications. Clearing `notice_for` makes the next one wait for a new timer, so that
+        // under steady load another message can carry the commit index instead.
         self().send_notices(std::exchange(leader_state_->notice_for, LogIndex()));
       }
       break;

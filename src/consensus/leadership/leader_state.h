@@ -30,10 +30,10 @@ struct LeaderState {
   std::uint64_t silent_ticks = 0;       ///< regular heartbeats in a row without a confirmed round
   ReadQueue reads;
   std::optional<Transfer> transfer;
-  /// A commit index whose notification to some follower is being delayed. None while the notice timer is off.
+  /// The commit index for which the timer for delayed commit notifications was armed. None while that timer is off.
   LogIndex notice_for;
-  /// Followers that the last commit did not need get their entries in delayed batches (deferred_appends.h). This is the
-  /// number of payload bytes appended since the last such batch.
+  /// Payload bytes appended since the last deferred batch. Followers that were not in the last commit's quorum get
+  /// their entries in such batches (deferred_appends.h).
   std::size_t deferred_bytes = 0;
   std::uint64_t recent_commits = 0;  ///< increases with each commit, and is halved with each regular heartbeat
 

@@ -5,8 +5,8 @@
 
 namespace quorate::consensus {
 
-/// A leader that is partitioned away steps down within one election timeout after the last round that a quorum
-/// acknowledged. Its waiting clients then get a response, and it stops rejecting other candidates.
+/// Steps down and returns false if no quorum has acknowledged a heartbeat round for nearly an election timeout.
+/// A partitioned leader thus responds to its waiting clients, and stops rejecting other candidates.
 template <class Self, class Point, class Leadership>
 bool LeaderBasedCore<Self, Point, Leadership>::check_quorum() {
   const bool has_responses = leader_state_->confirmed_round > leader_state_->confirmed_at_tick;
@@ -36,8 +36,8 @@ NodeId LeaderBasedCore<Self, Point, Leadership>::most_up_to_date_voter() const {
   return best == nullptr ? NodeId() : best->node();
 }
 
-/// If one write of the leader takes a whole election timeout, every client is delayed. So the leader transfers
-/// leadership. The transfer is safe even if the stalled write completes later.
+/// Transfers leadership if one of the leader's disk writes takes a whole election timeout, because that delays every
+/// client. The transfer is safe even if the stalled write completes later.
 template <class Self, class Point, class Leadership>
 void LeaderBasedCore<Self, Point, Leadership>::transfer_if_disk_stalls() {
   if (!is_leader()) {

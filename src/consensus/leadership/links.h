@@ -1,7 +1,7 @@
 #pragma once
 // The state of a core's links to other nodes. It is only a hint for elections and catch-up, and may be wrong.
 //
-// Invariants: 1. sorted by node.
+// Invariants: 1. the links are sorted by node.
 //             2. a node's incarnation never decreases.
 // Owned by a core.
 

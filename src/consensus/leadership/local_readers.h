@@ -40,8 +40,8 @@ void LeaderBasedCore<Self, Point, Leadership>::count_commit() {
   }
 }
 
-/// True if a client could notice a delayed commit notification to `follower`. In a nearly idle group this holds for
-/// every follower, because one may get its first local reader before the leader sends the next message.
+/// True if delaying a commit notification could affect clients that read from `follower`. In a nearly idle group this
+/// holds for every follower, because such a client may connect before the leader's next message.
 template <class Self, class Point, class Leadership>
 bool LeaderBasedCore<Self, Point, Leadership>::is_delay_visible(const Follower& follower) const {
   return config_.notifies_readers && !config_.may_quiesce &&

@@ -30,7 +30,7 @@ class MembershipHistory {
   void add(Membership membership, EntryId id);
   /// Called when the log is truncated from `index` on. Returns true if the current membership changed.
   bool truncate_from(LogIndex index);
-  /// Called when the log is discarded up to `index`.
+  /// Drops the memberships that were superseded at or before `index`. Called when the log is discarded up to there.
   void discard_below(LogIndex index);
 
   /// Calls `visit` with each membership version whose log index is in (from, to].

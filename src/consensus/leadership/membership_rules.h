@@ -7,7 +7,7 @@
 
 namespace quorate::consensus {
 
-/// True if `target` has a voter, no node is in two lists, and it is not joint.
+/// True if `target` has a voter, is not a joint configuration, and has no node in two of its lists.
 [[nodiscard]] bool is_valid_target(const Membership& target);
 
 /// Checks the weights of a membership change. True if neither membership has weights, or if the voters of `from` keep

@@ -53,7 +53,7 @@ void MultiPaxosCore::on(NodeId from, const Prepare& message) {
 
 /// Sends a Promise and the slots accepted from `first` on. Decided slots are omitted, because the candidate can request
 /// them. Sometimes this node must not reveal yet that a slot is decided (see decided_reported_to()). It then reports
-/// the value as accepted in the highest ballot, because no other value may now be proposed.
+/// the value as accepted in the ballot just promised, which forces the candidate to propose that value.
 void MultiPaxosCore::promise(NodeId to, LogIndex first) {
   const LogIndex decided = decided_reported_to(to);
   QUORATE_ASSERT(decided >= log_.discarded().index || QUORATE_INJECTED_BUG(cut_slots_reported_open),
@@ -139,7 +139,8 @@ bool MultiPaxosCore::are_valid_entries(LogIndex first, Entries entries, Term hig
   return true;
 }
 
-/// Skips slots that are already decided, because every later ballot proposes the decided value for them anyway.
+/// Accepts the values; returns false if a slot already has a different value in this ballot. Skips decided slots,
+/// because every later ballot proposes the decided value for them anyway.
 bool MultiPaxosCore::accept(Entries entries, Term term) {
   while (!entries.empty() && entries.front().id.index <= chosen_) {
     entries = entries.subspan(1);

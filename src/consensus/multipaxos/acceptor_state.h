@@ -1,6 +1,6 @@
 #pragma once
-// The acceptor's durable state besides its slots: the blob of SetState. The promised ballot and the ballots of accepted
-// slots are stored separately (P-02).
+// The acceptor's durable state other than the slots' values; written with SetState. It holds the promised ballot and,
+// in separate fields, the ballots in which slots were accepted, called votes (P-02).
 //
 // Layout: a layout byte (1), then varints: promised, proposer, the number of votes, and for each vote its first slot,
 // last slot and ballot. The votes are sorted by slot. Added fields follow (codec/added_fields.h).
@@ -23,14 +23,14 @@ namespace quorate::multipaxos {
 struct AcceptorState {
   Term promised;
   NodeId proposer;  ///< the promise was made to this node; none: the ballot is known, but not promised to anyone
-  /// The slots whose value was accepted again in a ballot above the term of its log entry, each with that ballot.
+  /// Slots re-accepted in a higher ballot than the one stored in their log entry, each with the higher ballot.
   std::vector<TermRuns::Run> votes;
   friend bool operator==(const AcceptorState&, const AcceptorState&) = default;
 };
 
 [[nodiscard]] Buffer encode(const AcceptorState& state);
-/// Returns nullopt if the bytes are invalid, or have a critical field that this version does not know. Such a field is
-/// stored in `unknown`. Empty bytes give the state of a new replica.
+/// Decodes the state. Returns nullopt if the bytes are invalid, or have a critical field that this version does not
+/// know. Such a field is reported in `unknown`. Empty bytes give the state of a new replica.
 [[nodiscard]] std::optional<AcceptorState> decode_acceptor_state(ByteView bytes,
                                                                  codec::UnknownField* unknown = nullptr);
 

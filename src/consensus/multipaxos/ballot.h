@@ -30,8 +30,8 @@ struct Ballot {
   friend constexpr auto operator<=>(const Ballot&, const Ballot&) = default;
 };
 
-/// A member's number is the XOR of the two halves of its node id, so a small id is its own number. Two members of a
-/// group never have the same number, because such a membership change is refused.
+/// The 32-bit number that identifies a member in ballots: the XOR of the two halves of its node id, so a small id is
+/// unchanged. A membership change that would give two members the same number is refused.
 [[nodiscard]] constexpr std::uint32_t number_of(NodeId node) {
   return static_cast<std::uint32_t>(node.value() ^ (node.value() >> 32));
 }

@@ -242,8 +242,9 @@ bool MultiPaxosCore::admit(NodeId from, const Message& message) {
   return true;
 }
 
-/// An Accept or a Heartbeat with an outdated ballot gets a refusal that names the promised ballot. The sender may still
-/// be the only leader, and unless it learns of the higher ballot, this node could never follow it again.
+/// Checks the ballot of a leader's message, and returns whether to process the message. An outdated Accept or Heartbeat
+/// gets a refusal that names the promised ballot: the sender may still be the only leader, and this node cannot follow
+/// it until it learns of that ballot.
 bool MultiPaxosCore::admit_from_leader(NodeId from, const Message& message) {
   const Term ballot = std::visit([](const auto& one) { return one.ballot; }, message);
   if (Ballot::of(ballot).member != number_of(from)) {
@@ -276,8 +277,8 @@ void MultiPaxosCore::write_state() {
   state_.votes.clear();
 }
 
-/// A leader that removes itself from the voters does not persist that change as decided until the change is committed.
-/// Until the other voters have recorded the decision, the leader must still be a voter after a restart.
+/// Persists the decided index. A leader that is removing itself from the voters stops short of that change until the
+/// other voters have recorded it as decided, because until then the leader must still be a voter after a restart.
 void MultiPaxosCore::write_decided() {
   const LogIndex decided =
       leader_state_ && leader_state_->change && !target_membership().is_voter(config_.self) ? commit_ : chosen_;

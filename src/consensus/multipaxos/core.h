@@ -75,7 +75,7 @@ class MultiPaxosCore final : public consensus::LeaderBasedCore<MultiPaxosCore, T
   void write_state();
   /// Persists the decided index, if it has advanced since it was last written.
   void write_decided();
-  /// Sends once `after` and the promise are durable.
+  /// Sends `message` once the write `after` and this node's promised ballot are durable.
   void send(NodeId to, const Message& message, WriteSeq after = {});
 
   // ---- election.cc
@@ -115,7 +115,7 @@ class MultiPaxosCore final : public consensus::LeaderBasedCore<MultiPaxosCore, T
   void promise(NodeId to, LogIndex first);
   void on(NodeId from, const Accept& message, Entries entries);
   [[nodiscard]] bool are_valid_entries(LogIndex first, Entries entries, Term highest) const;
-  /// Writes the entries that are not accepted yet. False if another value was accepted in the same ballot.
+  /// Accepts the entries, skipping duplicates. Returns false if a slot already has another value from the same ballot.
   [[nodiscard]] bool accept(Entries entries, Term term);
   void put(const consensus::Entry& entry);
   void record_change(const consensus::Entry& entry);
@@ -186,7 +186,7 @@ class MultiPaxosCore final : public consensus::LeaderBasedCore<MultiPaxosCore, T
 
   // ---- leadership_transfer.cc
   void begin_transfer(NodeId to);
-  /// True if enough voters for phase 1 have links that are not known to be down, so that one of them can be elected.
+  /// True if the voters that are not known to be disconnected form a phase 1 quorum, so one of them can be elected.
   [[nodiscard]] bool can_transfer_leadership() const;
   [[nodiscard]] static bool counts(const Follower& /*follower*/) { return true; }
   /// A leader that is no longer a voter steps down once its leadership transfer has succeeded or failed.

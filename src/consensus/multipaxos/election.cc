@@ -25,9 +25,9 @@ void MultiPaxosCore::change_role(Role role, NodeId leader, RoleCause cause) {
     drop(leader_state_->waiting);
     snapshots_to_.clear();  // the runtime cancels these transfers when the leader steps down
     if (written_decided_ < chosen_) {
-      // The old leader forgets that the slots after `commit_` are chosen, because it has not persisted that. They may
-      // include its own removal, and the others may still need its vote to decide that change again. It keeps taking
-      // part until a leader tells it that the change is decided.
+      // On stepping down, forget that the slots after `commit_` are chosen, since that was never persisted. One of them
+      // may remove this node, yet the others may need its vote to decide that slot again. So this node keeps voting
+      // until a leader tells it that the removal is decided.
       chosen_ = commit_;
     }
   }

@@ -55,7 +55,7 @@ class Follower {
   [[nodiscard]] std::uint64_t room(const Window& window) const;
 
   void on_sent(LogIndex first, LogIndex last);
-  /// Returns false if all of these slots were already known to be accepted.
+  /// Records that the follower has accepted these slots. Returns false if that was already known for all of them.
   bool on_accepted(LogIndex first, LogIndex last);
   void on_decided(LogIndex decided);
   /// Records that the slots from `first` to `last` were not sent. If the message was only shortened, they may be resent

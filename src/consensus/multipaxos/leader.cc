@@ -66,7 +66,8 @@ void MultiPaxosCore::append_waiting() {
   append(batch);
 }
 
-/// An Accept does not wait for the leader's own write, so all disks write at the same time.
+/// Tracks and replicates the slots that the leader has just written. The Accepts do not wait for that write to become
+/// durable, so all disks write in parallel.
 void MultiPaxosCore::finish_own_write(LogIndex first, LogIndex last, std::span<const Proposal> commands) {
   log_write_seq_ = output_.issued();
   leader_state_->own_writes.push_back({output_.issued(), first, last});
@@ -195,8 +196,9 @@ void MultiPaxosCore::trace_out_of_order(LogIndex first) {
   }
 }
 
-/// Returns the decided index that may be sent to `follower`. A removed voter learns of its removal last, after the new
-/// voters have durably recorded the change.
+/// Returns the decided index that may be sent to `follower`. A node that is not a voter of the target membership gets
+/// only the commit index. So a removed voter learns of its removal only after the new voters have durably recorded the
+/// change.
 LogIndex MultiPaxosCore::decided_for(const Follower& follower) const {
   return target_membership().is_voter(follower.node()) ? chosen_ : commit_;
 }

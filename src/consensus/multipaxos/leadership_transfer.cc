@@ -22,8 +22,8 @@ void MultiPaxosCore::handle(const TransferLeadership& input) {
   begin_transfer(to);
 }
 
-/// If phase 2 needs fewer voters than phase 1, a leader may still be able to commit although too few voters are left
-/// for an election. A transfer would then leave the group without a leader.
+/// True if enough voters are reachable for an election. If phase 2 needs fewer voters than phase 1, a leader may still
+/// commit with too few voters for an election. A transfer would then leave the group without a leader.
 bool MultiPaxosCore::can_transfer_leadership() const {
   const auto reachable = std::ranges::count_if(voters(), [this](NodeId node) { return !links_.is_down(node); });
   return static_cast<std::size_t>(reachable) >= needed(Phase::one, voters().size());

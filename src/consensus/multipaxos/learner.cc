@@ -87,8 +87,8 @@ void MultiPaxosCore::set_commit(LogIndex index) {
   if (leader_state_) {
     for (const Follower& follower : leader_state_->followers) {
       if (!target_membership().contains(follower.node()) && follower.decided_sent < commit_) {
-        send(follower.node(),
-             Decide{.ballot = state_.promised, .decided = commit_});  // this leader's last message to the follower
+        // The follower is being removed, so this may be the last message that it gets from this leader.
+        send(follower.node(), Decide{.ballot = state_.promised, .decided = commit_});
       }
     }
   }
@@ -100,8 +100,8 @@ void MultiPaxosCore::set_commit(LogIndex index) {
   }
 }
 
-/// Runs once per heartbeat, and writes the decided index if it has not changed since the previous heartbeat. So a node
-/// that restarts while the group is idle need not ask for any slots.
+/// Called once per heartbeat. Persists the decided index if the group has been idle since the previous heartbeat, so
+/// that a node that restarts in an idle group need not learn any slots again.
 void MultiPaxosCore::write_decided_if_idle() {
   if (idle_at_ == chosen_) {
     write_decided();
@@ -168,8 +168,8 @@ void MultiPaxosCore::on(NodeId from, const LearnRequest& message) {
     send_snapshot(from, message.first);
     return;
   }
-  // A chosen membership change is not committed until the new voters have recorded it. A new voter may have missed the
-  // Accept, so the leader lets it learn the change before the commit.
+  // The leader lets a follower learn a membership change that is chosen but not yet committed: the commit waits until
+  // the new voters have recorded the change, and one of them may have missed the Accept.
   const Follower* const follower = leader_state_ ? find_follower(from) : nullptr;
   const LogIndex end = std::min(message.last, follower != nullptr ? decided_for(*follower) : decided_reported_to(from));
   if (message.first > end) {

@@ -103,7 +103,7 @@ void MultiPaxosCore::on(NodeId from, const Promise& message) {
   acceptor.decided = std::max(acceptor.decided, message.decided);
   acceptor.last = std::max(acceptor.last, message.last);
   if (message.decided >= campaign_->first) {
-    // The acceptor does not report decided slots. They count as reported, because the candidate can ask for them.
+    // An acceptor omits decided slots from its promise. Mark them as reported anyway: the candidate can fetch them.
     acceptor.reported.set(campaign_->first, message.decided, kReported);
   }
   check_phase_1();
@@ -140,8 +140,8 @@ void MultiPaxosCore::on(NodeId from, const PromisedRun& message, Entries entries
   check_phase_1();
 }
 
-/// admit() has already adopted the higher ballot. A candidate that lost to another one waits a random timeout before it
-/// retries, so that one of the two succeeds (P-04).
+/// Only traces the refusal, because admit() has already adopted the higher ballot. The losing candidate retries after a
+/// random timeout, so that two candidates do not preempt each other forever (P-04).
 void MultiPaxosCore::on(NodeId from, const Refused& message) {
   trace(TracePoint::refusal_heard, from.value(), Ballot::of(message.requested).round);
 }
@@ -183,7 +183,7 @@ void MultiPaxosCore::check_phase_1() {
     return;
   }
   if (!has_unconditional_quorum) {
-    // All voters have responded: whatever the damaged disks have lost, every accepted value is known.
+    // The quorum includes voters with damaged disks. That is allowed here, because all voters have responded.
     trace(TracePoint::elected_unanimously, round());
   }
   become_leader();

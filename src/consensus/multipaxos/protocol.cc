@@ -40,8 +40,8 @@ std::optional<consensus::ImpliedPromise> promise_in(ByteView message) {
 
 std::uint64_t round_of(Term term) { return Ballot::of(term).round; }
 
-/// Implements Protocol::ignores. It relies on two facts: a replica's promised ballot never decreases, even across
-/// restarts, and no node campaigns twice in one ballot.
+/// True if `message` can never again affect the replica (Protocol::ignores). This relies on two facts: a replica's
+/// promised ballot never decreases, even across restarts, and no node campaigns twice in one ballot.
 bool ignores(const consensus::CoreStatus& replica, ByteView message) {
   using consensus::is_one_of;
   using consensus::Role;

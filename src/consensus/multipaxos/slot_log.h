@@ -30,9 +30,9 @@ class SlotLog {
   [[nodiscard]] bool has(EntryId id) const { return term_at(id.index) == id.term; }
   /// The ballot in which the value at `index` was accepted; none if there is no value.
   [[nodiscard]] Term accepted_at(LogIndex index) const;
-  /// Returns the end of the run of slots from `from` on that were accepted in `ballot`; `from` - 1 if there are none.
+  /// Returns the highest index such that all slots in [from, index] were accepted in `ballot`; `from` - 1 if none.
   [[nodiscard]] LogIndex accepted_until(LogIndex from, Term ballot) const;
-  /// The last index up to which there is no gap from `from` on.
+  /// The last index of the contiguous run of slots that starts at `from`.
   [[nodiscard]] LogIndex end_from(LogIndex from) const { return slots_.end_from(from); }
 
   /// Consecutive slots whose values have one term and were accepted in one ballot.
@@ -42,7 +42,7 @@ class SlotLog {
     Term term;
     Term accepted;
   };
-  /// The first segment at or after `from`, without the slots before `from`.
+  /// The first Segment that has slots at or after `from`, trimmed so that it does not start before `from`.
   [[nodiscard]] std::optional<Segment> segment_from(LogIndex from) const;
 
   void put(LogIndex first, LogIndex last, Term term) { slots_.set(first, last, term); }

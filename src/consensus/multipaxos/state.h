@@ -25,7 +25,7 @@ struct PromiseProgress {
 
   NodeId node;
   bool has_reported = false;  ///< true once the node's Promise has arrived, which fills the next three fields
-  bool conditional = false;   ///< the node may have lost its log tail, so its promise counts only if all promise
+  bool conditional = false;   ///< the node may have lost its log tail; its promise counts only if all voters promise
   LogIndex decided;
   LogIndex last;
   TermRuns reported;  ///< slots for which the node has reported either a value or the absence of one
@@ -64,7 +64,7 @@ struct Leadership : consensus::LeaderState {
   /// The first slot with a new value from this leader, rather than a recovered one. It is none if phase 1 found a
   /// membership change.
   LogIndex own_from;
-  /// A membership change that is proposed but not committed: nothing is proposed after it.
+  /// The slot of a proposed membership change. Nothing else is proposed until it is committed.
   std::optional<LogIndex> change;
   std::vector<consensus::Proposal> waiting;  ///< proposals that wait for `change` or for room in the window
   std::vector<Follower> followers;           ///< sorted by node, without self
@@ -84,7 +84,7 @@ struct Learning {
   NodeId from;
   LogIndex target;          ///< the index that this replica wants to reach
   LogIndex requested;       ///< the last slot of the most recent LearnRequest
-  LogIndex chosen_at_tick;  ///< chosen_ at the last check; if it is unchanged, no response has arrived
+  LogIndex chosen_at_tick;  ///< `chosen_` at the last timer tick; if it has not advanced, no response has arrived
 };
 
 /// A membership change that is accepted but not committed.

@@ -1,9 +1,9 @@
 #pragma once
-// A map from indexes to terms, stored as runs. It stores the ballot of each slot. With one term for all slots, it
-// serves as a set of slots. Gaps are allowed.
-//
-// Invariants: 1. runs are sorted and never empty, and adjacent runs have different terms.
-//             2. appending to the last run takes no memory: without leader changes a log is one run.
+// A run-length encoded map from log indexes to terms, with gaps allowed. It is used to store the ballot of each slot,
+// and also as a plain set of slots, by giving them all the same term.
+// Invariants:
+//   1. Runs are sorted and never empty, and adjacent runs have different terms.
+//   2. Extending the last run takes no memory. Without leader changes, a log is one run.
 // A value inside a core.
 
 #include <optional>

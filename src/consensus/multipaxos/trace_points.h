@@ -25,7 +25,7 @@ QUORATE_TRACE_POINTS(TracePoint,
                      prepare_ignored_leader_alive,   ///< a: the sender, b: round
                      promise_late,                   ///< a: the sender, b: round
                      promise_requested_again,        ///< a: the acceptor, b: first slot
-                     promise_lacks_decided,          ///< decided slots must be fetched first;
+                     promise_lacks_decided,          ///< a Promise reports decided slots that this node must fetch;
                                                      ///< a: the node to fetch from, b: last slot
                      refusal_heard,                  ///< a: the sender, b: round of the refused ballot
                      duel_lost,         ///< a higher ballot appeared during phase 1 (P-04); a: own round, b: that round
@@ -57,7 +57,7 @@ QUORATE_TRACE_POINTS(TracePoint,
                      follower_restarted,       ///< on the leader; a: the follower
                      decide_sent,              ///< on the leader; a: decided index
                      decide_delayed,           ///< on the leader; a: decided index, which a later message may carry
-                     append_deferred,          ///< on the leader; a: the spare follower, b: first deferred index
+                     append_deferred,          ///< on the leader; a: the follower, b: first deferred slot
                      stale_message_ignored,    ///< a: the sender, b: round
                      proposals_refused,        ///< this node is not the leader, or is transferring;
                                                ///< a: number of proposals
@@ -98,7 +98,7 @@ QUORATE_TRACE_POINTS(TracePoint,
                      slots_kept_behind_snapshot,     ///< the slots after an installed snapshot are kept (P-10);
                                                      ///< a: slot of the snapshot, b: last slot of the log
                      late_snapshot_outcome_ignored,  ///< a: the receiver of the snapshot
-                     snapshot_outrun_by_log,         ///< the log caught up first;
+                     snapshot_outrun_by_log,         ///< the log caught up before the snapshot arrived;
                                                      ///< a: the snapshot's index, b: commit index
                      malformed_message,              ///< a: the sender, b: size in bytes
                      critical_field_unknown,         ///< a: the sender, which runs a later version, b: field number

@@ -73,7 +73,8 @@ constexpr auto kFields = [](auto& io, auto& m) {
   }
 };
 
-/// Only a node that has never promised anything has no ballot. Such a node sends only PreVoteResponse.
+/// True if the message's ballot may be none. A node has no ballot until its first promise, and until then it sends only
+/// PreVoteResponse.
 bool may_lack_ballot(const Message& message) { return std::holds_alternative<PreVoteResponse>(message); }
 
 }  // namespace

@@ -44,7 +44,7 @@ struct Prepare {
 /// accepted values from `first` on, except those that it knows to be decided.
 struct Promise {
   Term ballot;
-  LogIndex first;    ///< the first slot of the Prepare
+  LogIndex first;    ///< the first slot that the Prepare asked about
   LogIndex decided;  ///< the sender knows all slots up to here to be decided, and sends them on request
   LogIndex last;     ///< the last accepted slot
   bool conditional = false;
@@ -118,7 +118,7 @@ struct Heartbeat {
   Term ballot;
   std::uint64_t round = 0;
   LogIndex decided;
-  /// The first slot with a new value from this leader. Earlier slots were decided or proposed before its election.
+  /// The first slot for this leader's own proposals. Earlier slots were decided or proposed before its election.
   LogIndex own_from;
   LogIndex min_match;
   bool regular = false;            ///< true if sent by the heartbeat timer, false if sent for a read

@@ -1,12 +1,10 @@
 #pragma once
 // Ballots ("Paxos Made Simple", section 2.2: "different proposers choose their numbers from disjoint sets").
-//
-// Invariants: 1. a ballot contains its proposer and the proposer's incarnation. So no two proposers use the same
-//                ballot. A restarted proposer never reuses a ballot either, although ballots are not written before use
-//                (P-11).
-//             2. ballots are ordered by round first: a proposer whose node was restarted less often can still choose a
-//                higher one.
-// A value.
+// Invariants:
+//   1. A ballot contains its proposer's id and incarnation. So no two proposers use the same ballot, and a restarted
+//      proposer never reuses one, although ballots are not persisted before use (P-11).
+//   2. Ballots are ordered by round first, so a proposer with a lower incarnation can still choose a higher ballot.
+// A value type.
 
 #include <compare>
 #include <cstdint>

@@ -19,7 +19,7 @@ namespace quorate::paxos {
 struct AcceptorCell {
   Ballot promised;
   Ballot accepted;       ///< the ballot of `value`; none: nothing was accepted
-  Buffer value;          ///< shares memory with the blob that contains it
+  Buffer value;          ///< the accepted value; shares memory with the encoded cell
   bool decided = false;  ///< `value` is chosen; the promised and accepted ballots no longer matter
 
   friend bool operator==(const AcceptorCell&, const AcceptorCell&) = default;

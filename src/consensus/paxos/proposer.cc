@@ -229,7 +229,7 @@ void PaxosCore::on(NodeId from, const Refused& message) {
   count(from, at->first, at->second, false);
 }
 
-/// The votes of this replica's own acceptor count only once they are durable, like all other votes.
+/// Counts the votes of this replica's own acceptor that have become durable. Like any vote, they must not count sooner.
 void PaxosCore::count_own_votes() {
   while (!own_votes_.empty() && own_votes_.front().write_seq <= output_.durable()) {
     const OwnVote vote = std::move(own_votes_.front());

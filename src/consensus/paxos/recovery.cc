@@ -111,8 +111,8 @@ void PaxosCore::check_recovery() {
     all += reported.complete ? 1U : 0U;
     sure += reported.complete && !reported.conditional ? 1U : 0U;
   }
-  // Even if every node has an uncertain tail, responses from all voters are enough, because at least one voter still
-  // has each chosen value. That does not hold if this node has lost durable data.
+  // Responses from all voters suffice even if each may have lost its last write: at least one voter still has each
+  // chosen value. That does not hold if this node has lost durable data.
   const bool is_unanimous = !is_damaged() && all + 1 == voters().size();
   if (sure >= needed(Phase::preparing) || is_unanimous || QUORATE_INJECTED_BUG(recovered_without_quorum)) {
     write_recovered_state();
@@ -139,7 +139,7 @@ void PaxosCore::write_recovered_state() {
   trace(TracePoint::state_recovered, recovery.ballot.round);
 }
 
-/// The replica votes again once the recovered state is durable.
+/// Ends recovery if the recovered state is durable. The replica may then vote again.
 void PaxosCore::finish_recovery() {
   if (!recovery_write_.is_none() && recovery_write_ <= output_.durable()) {
     recovery_write_ = WriteSeq();

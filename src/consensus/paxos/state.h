@@ -31,7 +31,7 @@ using ByCell = std::map<Buffer, Value, ByName>;
 
 /// The acceptor's state of a cell (acceptor.cc).
 struct Cell : AcceptorCell {
-  WriteSeq written;  ///< the last write of the cell: messages that reveal it wait for this write
+  WriteSeq written;  ///< the cell's last write; messages that report the cell's state wait until it is durable
 };
 
 /// An attempt of this replica, as proposer, to decide one cell (proposer.cc).

@@ -34,7 +34,7 @@ QUORATE_TRACE_POINTS(
     acceptance_repeated,    ///< a: the requester, b: round
     accept_refused,         ///< a: the requester, b: round (P-05)
     own_promise_overtaken,  ///< this node's own acceptor has since promised a higher ballot; a: round
-    decision_sent,          ///< a: the node that sent a message about a decided cell
+    decision_sent,          ///< a message about a decided cell is answered with the decision; a: its sender
     // learners
     learnt,          ///< a Decided message brought a new decision; a: the sender
     decision_known,  ///< a Decided message repeated a known decision; a: the sender
@@ -54,9 +54,9 @@ QUORATE_TRACE_POINTS(
     damaged_votes_not,            ///< this node lost its state and does not vote (P-06); a: the sender, b: round
     recovery_started,             ///< a: round
     recovery_refused,             ///< a: the requester, b: round
-    recovery_refusal_heard,       ///< a: the sender, b: round
+    recovery_refusal_heard,       ///< a voter refused this node's recovery; a: the voter, b: its promised round
     survey_served,                ///< a RecoveryResponse is sent; a: the requester, b: number of cells
-    survey_served_conditionally,  ///< like survey_served (same a, b), but this node's log tail may be lost
+    survey_served_conditionally,  ///< like survey_served (same a, b), but this node may have lost its last writes
     recovery_ignored,             ///< a: the sender; this node has lost its state too
     recovery_page,                ///< a RecoveryResponse arrived; a: the sender, b: number of cells
     state_recovered,              ///< a: round

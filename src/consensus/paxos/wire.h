@@ -79,7 +79,7 @@ struct ReportedCell {
 /// accepted values, sorted by cell name.
 struct RecoveryResponse {
   Ballot ballot;
-  ByteView after;            ///< copied from the RecoveryRequest
+  ByteView after;            ///< the cell name after which this page begins; copied from the RecoveryRequest
   bool conditional = false;  ///< the sender may have lost state itself: the response counts only if all voters respond
   bool last = false;         ///< true in the final response: no later cell has an accepted value
   std::vector<ReportedCell> cells;

@@ -1,6 +1,6 @@
 #pragma once
-// Finds a voter that forms a quorum alone. Such weights must not be used. Losing that voter's disk could lose all data,
-// and starting it from an old copy of its data directory would fork the history.
+// Finds a voter whose weight alone forms a quorum. Such a configuration must not be used. Losing that voter's disk
+// could lose all data, and starting it from an old copy of its data directory would fork the history.
 //
 // A pure function.
 

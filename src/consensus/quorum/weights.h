@@ -26,7 +26,7 @@ struct VoterWeight {
   friend auto operator<=>(const VoterWeight&, const VoterWeight&) = default;
 };
 
-/// Returns null if the node has no weight.
+/// Returns the entry of `node` in `weights`, or null if it has none.
 [[nodiscard]] inline const VoterWeight* find_weight(std::span<const VoterWeight> weights, NodeId node) {
   const auto found = std::ranges::find(weights, node, &VoterWeight::node);
   return found == weights.end() ? nullptr : &*found;

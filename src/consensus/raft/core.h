@@ -20,8 +20,8 @@ struct Types {
   using Core = RaftCore;
   using Message = raft::Message;
   static constexpr auto* kDecode = &raft::decode;
-  /// The handlers of these messages decide whether to adopt a higher term: a request alone must not depose a live
-  /// leader.
+  /// True for the messages whose handlers decide for themselves whether to adopt a higher term. A mere vote request
+  /// must not depose a live leader.
   template <class One>
   static constexpr bool kHandlesTerm = consensus::is_one_of<One, PreVoteRequest, VoteRequest>;
   template <class One>

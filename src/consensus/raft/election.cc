@@ -55,13 +55,13 @@ void RaftCore::on(NodeId from, const PreVoteRequest& message) {
   }
 }
 
-/// When a node with thousands of leaders fails, messages take longer than the random delays of the followers. To avoid
-/// split votes, a voter that has granted a pre-vote postpones or abandons its own campaign. Of two pre-candidates with
-/// equal logs, the one with the higher id continues.
+/// Postpones or abandons this node's campaign after it has granted a pre-vote. Of two pre-candidates with equal logs,
+/// the one with the higher id continues. Random timeouts alone do not prevent split votes when a node that led
+/// thousands of groups fails, because messages then take longer than the spread of the timeouts.
 void RaftCore::yield_to(NodeId from, const PreVoteRequest& message) {
   if (role_ == Role::follower && leader_contact_ == LeaderContact::silent) {
-    // Postpone this node's campaign only once (the state changes from `silent` to `none`), so that a candidate that
-    // cannot win does not delay it forever.
+    // Postpone this node's campaign, but only once (leader_contact_ is no longer `silent` afterwards). Otherwise a
+    // candidate that cannot win could delay the campaign forever.
     reset_election_timer(LeaderContact::none);
   } else if (role_ == Role::pre_candidate && (message.last != log_.last() || from > config_.self)) {
     become_follower(NodeId(), RoleCause::would_not_be_elected);

@@ -9,7 +9,7 @@
 namespace quorate::raft {
 namespace {
 
-/// Returns the promise that a granted vote or an acknowledgement implies.
+/// Returns the term in which the message's sender has granted a vote or accepted entries; nullopt for other messages.
 std::optional<consensus::ImpliedPromise> promise_in(ByteView message) {
   const std::optional<Message> decoded = decode(message);
   if (!decoded) {

@@ -1,9 +1,8 @@
 #pragma once
 // The messages between two replicas of a Raft group, one struct each, and their encoding.
 // ../replicated_log/common_messages.h has the messages shared with ZAB.
-//
-// Layout: layout (1 byte), type (1 byte), then the struct's fields as varints in their order. Flags are one byte; the
-// rare flag `uncounted` is the last field, and is only there if true. Later versions add fields after these
+// Encoding: layout version (1 byte), type (1 byte), then the struct's fields in order, as varints. Flags are one byte;
+// the rare flag `uncounted` is the last field, and is only there if true. Later versions add fields after these
 // (contract/message_fields.h).
 // Invariants: 1. decode reads what encode wrote.
 //             2. decode accepts only complete messages of a known layout and type with plausible numbers; it allocates

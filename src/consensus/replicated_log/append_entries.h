@@ -104,8 +104,8 @@ void ReplicatedLogCore<Types>::on(NodeId from, const AppendRejected& message) {
   Progress* follower = leader_state_ ? find_follower(from) : nullptr;
   if (follower != nullptr && message.loss != 0) {
     follower->has_loss = true;
-    // The follower rejects entries that it had acknowledged. Handle that here: below, the rejection would be ignored as
-    // stale, and the follower would never get its snapshot.
+    // A follower that has lost its log rejects entries that it had acknowledged. The code below would ignore such a
+    // rejection as stale, and the follower would never be sent a snapshot.
     if (follower->has_lost_log(message.hint.index) && !QUORATE_INJECTED_BUG(uninitialized_rejection_ignored)) {
       trace(Point::follower_lost_log, from.value(), follower->match().value());
       follower->on_restarted();

@@ -18,16 +18,18 @@ namespace quorate::consensus {
 struct AppendAccepted {
   Term term;
   LogIndex match;
-  bool uncounted = false;  ///< the sender lost promises to disk damage; it gets entries, but counts toward no quorum
+  /// Disk damage destroyed the sender's record of its votes and acknowledgements. It still receives entries, but does
+  /// not count toward a quorum.
+  bool uncounted = false;
   std::uint64_t loss = 0;  ///< the Loss::Kind of data that the sender has lost; sent only with CoreConfig::may_quiesce
 };
 struct AppendRejected {
   Term term;
   LogIndex rejected;  ///< the index of the append's previous entry
-  /// The logs cannot agree after this entry. It is the sender's last entry up to `rejected` whose term is at most that
-  /// of the append's previous entry.
+  /// The last entry at which the two logs may still match, so the leader can retry from there. It is the sender's last
+  /// entry up to `rejected` whose term is not above the leader's term at `rejected`.
   EntryId hint;
-  std::uint64_t loss = 0;  ///< the Loss::Kind of data that the sender has lost; see AppendAccepted
+  std::uint64_t loss = 0;  ///< a Loss::Kind: which data the sender has lost; see AppendAccepted
 };
 
 /// Sent by the leader at regular intervals, and to start each round that confirms linearizable reads.
@@ -44,8 +46,8 @@ struct HeartbeatResponse {
   std::uint64_t round = 0;
   LogIndex verified;              ///< up to here the sender's log equals the leader's
   bool regular = false;           ///< copied from the heartbeat
-  bool uncounted = false;         ///< the sender lost promises to disk damage, and counts toward no quorum
-  std::uint64_t loss = 0;         ///< the Loss::Kind of data that the sender has lost; see AppendAccepted
+  bool uncounted = false;         ///< a damaged disk may have lost the sender's votes; it counts toward no quorum
+  std::uint64_t loss = 0;         ///< a Loss::Kind: which data the sender has lost; see AppendAccepted
   std::uint64_t has_readers = 0;  ///< 1 if clients read or watch the sender's local state (LocalReaders)
 };
 /// Carries only the commit index, so that a follower with waiting clients need not wait for the next heartbeat.
@@ -81,7 +83,7 @@ struct Quiesce {
   LogIndex commit;     ///< the leader's commit index, which is also its last index
   LogIndex min_match;  ///< the minimum match index; see Heartbeat
 };
-/// The sender is not quiesced: its election timer is running, and it requests a message from the leader.
+/// Wakes a quiesced group: the sender's election timer is running, and it asks for a message from the leader.
 struct Wake {
   Term term;
 };

@@ -92,7 +92,7 @@ class ReplicatedLogCore : public LeaderBasedCore<typename Types::Core, Replicate
 
   // ---- effects
   void write_state() { output_.write_state(encode(hard_)); }
-  /// Sends once `after` and the hard state are durable.
+  /// Sends `message` as soon as the write `after` and the hard state are durable.
   void send(NodeId to, const Message& message, WriteSeq after = {}) {
     output_.send(to, encode(message), std::nullopt, after);
   }
@@ -115,7 +115,7 @@ class ReplicatedLogCore : public LeaderBasedCore<typename Types::Core, Replicate
   void count_vote(NodeId from, bool granted, bool conditional);
   void check_campaign();
   void retry_split_vote();
-  /// Arms the election timer with the short `delay`, if CoreConfig::campaigns_at_once still applies.
+  /// Arms the election timer with a short `delay` for a new group's first campaigns (CoreConfig::campaigns_at_once).
   void hasten_first_election(Duration delay);
   /// True if the voters for which `is_there(node)` holds are enough to elect a leader.
   template <class Condition>
@@ -161,7 +161,7 @@ class ReplicatedLogCore : public LeaderBasedCore<typename Types::Core, Replicate
   void advance_commit();
   /// Records whether a follower counts toward quorums. Returns true if it did not count before and does now.
   [[nodiscard]] bool update_counts_for_quorum(Progress& follower, bool uncounted);
-  /// Sends a CommitNotice to the followers that need one now. Commit indexes up to `due` may not be delayed any longer.
+  /// Sends a CommitNotice to the followers that need one now. Notices for indexes up to `due` must not be delayed.
   void send_notices(LogIndex due);
   void start_heartbeats();
   void on_heartbeat_timer();
@@ -286,7 +286,8 @@ class ReplicatedLogCore : public LeaderBasedCore<typename Types::Core, Replicate
   HardState hard_;
   LogView log_;
 
-  // ---- volatile. While the end of the log is uncertain, votes are conditional until a leader has confirmed the log.
+  // ---- volatile state. While the end of the log is uncertain, votes are conditional until a leader has confirmed the
+  // log.
   /// The log is known to match that of the current term's leader up to this index, which is at least commit_. A
   /// follower never commits beyond this index, and never truncates at or below it.
   LogIndex verified_;
@@ -554,8 +555,8 @@ bool ReplicatedLogCore<Types>::admit(NodeId from, const One& message) {
   return false;
 }
 
-/// The leader of an old term must be notified of the new term, even if no node campaigns. Otherwise a node that has
-/// seen a higher term could never follow that leader again.
+/// Responds to a leader of an older term with this replica's term, so that it steps down. Otherwise, as long as no node
+/// campaigns, that leader would stay in office and this replica could never follow it.
 template <class Types>
 template <class One>
 void ReplicatedLogCore<Types>::notify_deposed_leader(NodeId from, const One& message) {

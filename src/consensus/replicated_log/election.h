@@ -45,8 +45,8 @@ void ReplicatedLogCore<Types>::adopt_term(Term term, NodeId leader, RoleCause ca
   write_state();
   verified_ = commit_;  // the new leader's log may differ: only committed entries are known to be in it
   repair_.on_new_term();
-  quiescence_.set_quiesced(config_.may_quiesce &&
-                           !may_campaign());  // reset_election_timer() starts no timer for a learner
+  // A learner stays quiesced, so that reset_election_timer() starts no timer for it.
+  quiescence_.set_quiesced(config_.may_quiesce && !may_campaign());
   become_follower(leader, cause);
   reset_election_timer(LeaderContact::none);
 }
@@ -108,7 +108,7 @@ void ReplicatedLogCore<Types>::become_leader() {
   append_noop();
 }
 
-/// The other members of a new group may not exist yet, so the first attempts are retried quickly.
+/// Retries a new group's first campaigns quickly. They often fail just because the other replicas do not exist yet.
 template <class Types>
 void ReplicatedLogCore<Types>::hasten_first_election(Duration delay) {
   if (quick_campaigns_ > 0 && !heard_any_leader_ && hard_.vote.is_none() && may_campaign() &&
@@ -118,8 +118,8 @@ void ReplicatedLogCore<Types>::hasten_first_election(Duration delay) {
   }
 }
 
-/// With quiescence, each term that has committed nothing widens the election timeout. When a node with many groups is
-/// too busy to finish their elections in time, the elections therefore become less frequent.
+/// The back-off factor for the election timeout. If quiescence is enabled, it grows with each term that commits
+/// nothing, so that a node that is overloaded by the elections of many groups starts them less often.
 template <class Types>
 Duration::rep ReplicatedLogCore<Types>::election_back_off() const {
   if (!config_.may_quiesce) {
@@ -156,8 +156,8 @@ void ReplicatedLogCore<Types>::check_campaign() {
   const bool is_unanimous = campaign_->votes.is_unanimous(voters());
   if (has_unconditional_quorum || is_unanimous || injected_election_by_learners()) {
     if (!has_unconditional_quorum) {
-      // All voters have granted their votes, so no surviving log is more up to date than this one, whatever the damaged
-      // disks have lost.
+      // All voters have granted their votes, so no voter's log is more up to date than this node's. Conditional votes
+      // (from damaged disks) therefore count too.
       trace(Point::elected_unanimously, hard_.term.value());
     }
     if (role_ == Role::pre_candidate) {

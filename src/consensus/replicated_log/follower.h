@@ -74,17 +74,16 @@ void ReplicatedLogCore<Types>::on(NodeId from, const Quiesce& message) {
   }
 }
 
-/// A replica with an uncertain tail may have lost entries that it had acknowledged. The uncertainty ends when its whole
-/// log matches the leader's and no committed entry can be missing. This requires the log to reach the leader's commit
-/// index, and the entry at that index to be of the leader's term. Such an index covers all earlier commits (Raft paper,
-/// 5.4.3).
+/// Clears `uncertain_tail_` (acknowledged entries may have been lost) once no committed entry can be missing. The whole
+/// log must match the leader's and reach the leader's commit index. The entry at that index must be of the leader's
+/// term, because only then does the index cover all earlier commits (Raft paper, 5.4.3).
 template <class Types>
 void ReplicatedLogCore<Types>::settle_tail(LogIndex leader_commit) {
   if (!uncertain_tail_ || verified_ != log_.last_index() || leader_commit > verified_ ||
       log_.term_at(leader_commit) != hard_.term) {
     return;
   }
-  // The lost tail may have held a vote in this term. To avoid a second vote, this node records a vote for this leader.
+  // The lost end of the log may have held a vote in this term. Record a vote for the leader, to rule out voting twice.
   uncertain_tail_ = false;
   trace(Point::uncertain_tail_settled, verified_.value());
   if (hard_.vote.is_none()) {
@@ -97,8 +96,8 @@ template <class Types>
 void ReplicatedLogCore<Types>::finish_repair() {
   trace(Point::damage_repaired, log_.last_index().value());
   if (!repair_.may_vote()) {
-    // This node may have voted in this term before it lost its data, and must not vote twice. If that vote affected the
-    // election, it was for the current leader, so record a vote for that leader.
+    // This node may have voted in this term before it lost its data, and must not vote twice. Recording a vote for the
+    // current leader is safe: a lost vote for another candidate did not affect the election.
     hard_.vote = leader_;
     write_state();
   }

@@ -1,5 +1,5 @@
 #pragma once
-// Part of core.h: the injected bugs (base/injected_bug.h) that would obscure the rule if they were written inline.
+// Part of core.h: the injected bugs (base/injected_bug.h) that would clutter the protocol code if written inline.
 // Without an active bug, these functions change nothing.
 
 #include "consensus/replicated_log/core.h"

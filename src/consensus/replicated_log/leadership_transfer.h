@@ -29,7 +29,8 @@ void ReplicatedLogCore<Types>::step_down_if_removed() {
   }
 }
 
-/// The leader accepts no proposals during a transfer, so the target can catch up.
+/// Sends TimeoutNow to the transfer's target once it has the whole log. It can catch up, because the leader accepts no
+/// proposals during a transfer.
 template <class Types>
 void ReplicatedLogCore<Types>::try_transfer() {
   if (!leader_state_->transfer || leader_state_->transfer->notified) {

@@ -7,8 +7,8 @@ namespace quorate::consensus {
 
 LogRepair::LogRepair(const Loss& loss) : loss_(QUORATE_INJECTED_BUG(damaged_replica_counts) ? Loss() : loss) {}
 
-/// Asks other voters for their current terms, and retries on a timer. It uses a ReadRequest for this, because responses
-/// to one that an earlier incarnation sent are recognized and ignored (L-03).
+/// Asks other voters for their current terms, and retries on a timer. It sends a ReadRequest, because that message
+/// type already guards against stale responses that were meant for an earlier incarnation (L-03).
 void LogRepair::request_terms(const StepContext& replica) const {
   if (may_vote()) {
     return;
@@ -37,8 +37,8 @@ void LogRepair::on_read_response(const StepContext& replica, NodeId from, const 
   }
 }
 
-/// Considers the voters of the last committed membership and of all later memberships in the log, because a member
-/// whose removal is not committed may still be elected.
+/// Returns the other voters that have yet to report their term. They come from the last committed membership and all
+/// later ones in the log, because a member whose removal is not committed may still be elected.
 std::vector<NodeId> LogRepair::voters_to_query(const StepContext& replica) const {
   std::vector<NodeId> nodes;
   const auto add_voters = [&](const MembershipHistory::Version& version) {

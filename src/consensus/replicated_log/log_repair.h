@@ -3,8 +3,8 @@
 //
 // The replica never claims entries that it does not have, and it does not campaign. If it lost only the log's end and
 // knows where the log ended (Loss::tail), it still votes, but only for logs that reach that far. If it may have lost
-// promises (Loss::promises), it grants no vote and counts for no majority, because each response could contradict a
-// lost promise. So a majority without this replica decides whether a lost entry was committed.
+// the record of its votes and acknowledgements (Loss::promises), it grants no vote and counts for no majority, because
+// any response could contradict an earlier one. So a majority without it decides whether a lost entry was committed.
 //
 // The replica is repaired when it has all entries up to its leader's commit index, including one of the leader's term.
 //  - Such a leader has all commits of earlier terms (paper 5.4.3).
@@ -16,7 +16,7 @@
 // replica reports its loss in its responses. As long as the current term is the term of its former last entry, the
 // replica counts as repaired only once it has that entry again.
 //
-// A replica that lost promises must also be sure that no candidate of a later term still holds a vote from its earlier
+// With Loss::promises, the replica must also be sure that no candidate of a later term holds a vote from its earlier
 // incarnation. Only such a candidate would know about the vote, so the replica asks every other voter for its term.
 // Scenarios C-01, C-02, C-16, F-D6. "Protocol-Aware Recovery for Consensus-Based Storage" (FAST '18) shows the errors
 // that this avoids.
@@ -39,7 +39,8 @@ class LogRepair {
 
   [[nodiscard]] const Loss& loss() const { return loss_; }
   [[nodiscard]] bool is_damaged() const { return loss_.kind != Loss::Kind::none; }
-  /// False if the replica lost promises to disk damage. Such a replica grants no votes and counts toward no quorum.
+  /// False if disk damage destroyed the record of the replica's votes and acknowledgements. Such a replica grants no
+  /// votes and counts toward no quorum.
   [[nodiscard]] bool may_vote() const {
     return loss_.kind != Loss::Kind::promises || QUORATE_INJECTED_BUG(damaged_replica_counts);
   }
@@ -47,12 +48,13 @@ class LogRepair {
   [[nodiscard]] std::uint64_t loss_to_report(const CoreConfig& config) const {
     return config.may_quiesce ? static_cast<std::uint64_t>(loss_.kind) : 0;
   }
-  /// If the replica has lost promises, returns the highest term that it is known to have seen. Otherwise returns none.
+  /// If the replica has lost the record of its votes and acknowledgements, returns the highest term that it is known to
+  /// have seen. Otherwise returns none.
   [[nodiscard]] Term min_term(const LogView& log) const {
     return loss_.kind == Loss::Kind::promises ? std::max(log.last().term, loss_.end.term) : Term();
   }
 
-  /// If the replica has lost promises, asks the other voters for their current terms and sets the retry timer.
+  /// If the replica has lost the record of its votes, asks the other voters for their terms and sets the retry timer.
   void request_terms(const StepContext& replica) const;
   void on_read_response(const StepContext& replica, NodeId from, const ReadResponse& message);
   void on_leader_commit(LogIndex index) { leader_commit_ = std::max(leader_commit_, index); }

@@ -52,8 +52,8 @@ ReconfigureRefusal ReplicatedLogCore<Types>::why_not_reconfigure(const Membershi
   return ReconfigureRefusal::none;
 }
 
-/// True if the voters of `target` that have not lost promises form a quorum, as far as this leader knows
-/// (log_repair.h).
+/// True if `target` has a quorum without the voters that, as far as this leader knows, have lost the record of their
+/// votes and acknowledgements (log_repair.h).
 template <class Types>
 bool ReplicatedLogCore<Types>::can_commit_among(const Membership& target) const {
   const auto vote_of = [this](NodeId node) {
@@ -63,8 +63,8 @@ bool ReplicatedLogCore<Types>::can_commit_among(const Membership& target) const 
   return quorum::outcome_of({target.voters, {}, target.weights}, vote_of) == quorum::Outcome::won;
 }
 
-/// A learner may become a voter only when it is at most one window of entries behind. Otherwise a majority might have
-/// to wait for it (M-12).
+/// False for a learner that is more than `window_entries` behind, or not replicating normally. As a voter it could
+/// stall commits (M-12).
 template <class Types>
 bool ReplicatedLogCore<Types>::is_ready_to_vote(NodeId node) const {
   if (!std::ranges::binary_search(membership().learners, node) || membership().is_voter(node)) {
@@ -106,8 +106,8 @@ void ReplicatedLogCore<Types>::add_new_followers() {
   }
 }
 
-/// A removed member may still be needed to commit its removal. Until then it may campaign, but its own vote does not
-/// count (thesis 4.2.2). Only the last change in a log can be uncommitted.
+/// True for a voter, and for a removed voter whose removal is not committed yet: it may be needed to commit that
+/// change, although its own vote does not count (thesis 4.2.2). Only the last change in a log can be uncommitted.
 template <class Types>
 bool ReplicatedLogCore<Types>::may_campaign() const {
   const EntryId& latest = memberships_.latest().id;

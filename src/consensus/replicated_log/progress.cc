@@ -82,7 +82,7 @@ void Progress::on_send_dropped(LogIndex first) {
     paused_ = true;
   }
   if (!in_flight_.empty() && in_flight_.back().last >= first) {
-    paused_ = false;  // the message was only shortened, so the link works
+    paused_ = false;  // the first part of this append was sent, so the link works
     in_flight_.back().last = first.previous();
     if (in_flight_.back().last <= match_) {
       in_flight_.pop_back();

@@ -80,14 +80,14 @@ class Progress {
   /// Returns true if the appends in flight made no progress between the last two heartbeats, and clears that flag.
   [[nodiscard]] bool take_stalled();
 
-  bool counts = true;                    ///< false if the follower lost promises and counts toward no quorum
+  bool counts = true;                    ///< counts toward quorums; false if it lost its votes and acks to disk damage
   bool has_loss = false;                 ///< the follower's last response reported data lost to disk damage
   LogIndex quiesced_at;                  ///< the index in the last Quiesce sent; none if the follower woke since
   std::uint64_t acknowledged_round = 0;  ///< the last heartbeat round that the follower acknowledged
   LogIndex commit_sent;                  ///< the last commit index that was sent to the follower
   LogIndex awaited;                      ///< the last index proposed on behalf of a client of this follower
-  bool has_readers = false;              ///< its clients read or watch locally (leadership/local_readers.h)
-  bool is_spare = false;                 ///< the last commit was reached without this follower's acknowledgement
+  bool has_readers = false;              ///< the follower serves local reads or watches (leadership/local_readers.h)
+  bool is_spare = false;                 ///< the last commit did not need this follower's acknowledgement
   bool has_deferred = false;  ///< the entries from next() on are held back for a batch (leadership/deferred_appends.h)
 
   void hash_into(Hasher& hasher) const;

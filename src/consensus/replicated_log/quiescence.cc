@@ -231,8 +231,8 @@ bool Quiescence::on_peer_without_leader(const StepContext& replica, NodeId node)
   return false;
 }
 
-/// If the link to the leader comes back and the leader has restarted, it no longer leads. If it has not restarted, it
-/// gets one election timeout to respond, so that a brief link failure causes no election.
+/// Handles a link that has come up. Returns true if `node` was the leader and has restarted, so it no longer leads. A
+/// leader that has not restarted gets one election timeout to respond, so that a brief link failure causes no election.
 bool Quiescence::on_peer_up(const StepContext& replica, NodeId node, bool has_restarted) {
   if (node != replica.leader) {
     return false;

@@ -14,9 +14,9 @@
 // 2. A connected follower that lags gets heartbeats, at growing intervals. These heartbeats wake no other follower.
 // 3. A replica that wakes has an election timer. So a lost message causes only a delay.
 // 4. Every request wakes a replica, and so does every sign that another member has no leader.
-// 5. A replica starts no timer before its first PeerUp. So the runtime paces the groups of a starting node.
+// 5. A replica starts no timer before its first PeerUp. This lets the runtime stagger the groups at startup.
 // 6. Safety does not depend on quiescence: commits and reads need the responses of a quorum, as always.
-// A value inside a core.
+// Owned by a core.
 
 #include <cstdint>
 
@@ -67,7 +67,7 @@ class Quiescence {
 
   // ---- leader failure detection. These functions return true if `node` is the leader and is no longer trusted; the
   // core then shortens its election timeout.
-  /// Called when `node` has sent Wake or has requested a vote, which shows that it is awake and is not the leader.
+  /// Called when `node` has sent Wake or has requested a vote, which shows that `node` is awake and is not leading.
   [[nodiscard]] bool on_peer_without_leader(const StepContext& replica, NodeId node);
   [[nodiscard]] bool on_peer_up(const StepContext& replica, NodeId node, bool has_restarted);
   [[nodiscard]] bool on_peer_down(const StepContext& replica, NodeId node);

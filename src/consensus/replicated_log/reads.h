@@ -5,7 +5,7 @@
 
 namespace quorate::consensus {
 
-/// A new leader does not know which entries are committed until it has committed one of its own term (L-02).
+/// True if an entry of the current term is committed. Until then, a new leader's commit index may be stale (L-02).
 template <class Types>
 bool ReplicatedLogCore<Types>::has_committed_in_term() const {
   return log_.term_at(commit_) == hard_.term || QUORATE_INJECTED_BUG(read_before_own_term);

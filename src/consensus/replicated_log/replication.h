@@ -38,7 +38,8 @@ void ReplicatedLogCore<Types>::append_noop() {
   finish_own_append();
 }
 
-/// Appends do not wait for the leader's own write, so all disks write at the same time (thesis 10.2.1).
+/// Replicates the entries that the leader has just appended. It does not wait for the leader's own write, so all disks
+/// write at the same time (thesis 10.2.1).
 template <class Types>
 void ReplicatedLogCore<Types>::finish_own_append(std::span<const Proposal> commands) {
   log_write_seq_ = output_.issued();
@@ -100,10 +101,9 @@ bool ReplicatedLogCore<Types>::update_counts_for_quorum(Progress& follower, bool
   return true;
 }
 
-/// A follower responds to its clients only after it has applied their entries. So if a follower has a waiting client or
-/// local readers, and no append carries the commit index, the leader sends the index at once. Otherwise the leader
-/// waits for up to `commit_notice_delay`, because another message may carry the index. Indexes up to `due` have already
-/// been delayed that long.
+/// Sends the commit index to followers that did not get it with an append. A follower with a waiting client or local
+/// readers gets it at once, because it can respond only after applying the entries. For the others, the leader waits up
+/// to `commit_notice_delay`, because another message may carry the index. Indexes up to `due` have waited that long.
 template <class Types>
 void ReplicatedLogCore<Types>::send_notices(LogIndex due) {
   const bool at_once = config_.commit_notice_delay == Duration::zero();

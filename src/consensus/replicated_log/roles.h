@@ -2,9 +2,9 @@
 // The table of a replica's role changes and their causes. A replica starts as a follower, or as a learner if it has no
 // vote.
 //
-// Invariants: 1. a core makes only the changes in this table (asserted in change_role()).
-//             2. tests observe every row, and no other change (raft/roles_test.cc,
-//                src/consensus/protocols/raft_roles_seen_test.cc).
+// Invariants:
+//   1. A core makes only the changes in this table (asserted in change_role()).
+//   2. Tests observe every row, and no other change (raft/roles_test.cc, protocols/raft_roles_seen_test.cc).
 // The diagram in ../raft/README.md is drawn from this table.
 
 #include <algorithm>
@@ -110,7 +110,7 @@ inline constexpr auto kRoleTransitions = [] {
   });
 }();
 
-/// True if the table has a change from `from` to `to`. A replica may always keep its role under another leader.
+/// True if kRoleTransitions allows the change. Keeping the same role, as under a new leader, is always allowed.
 [[nodiscard]] constexpr bool is_role_transition(Role from, Role to) {
   return from == to || std::ranges::any_of(kRoleTransitions,
                                            [&](const RoleTransition& one) { return one.from == from && one.to == to; });

@@ -1,7 +1,7 @@
 #pragma once
 // The parts of a replica's volatile state that exist only in one role. A crash loses all of it, by design.
 //
-// Values inside ReplicatedLogCore. Each comment names the file that changes the value.
+// These structs are members of ReplicatedLogCore. The comment on each names the file that modifies it.
 
 #include <algorithm>
 #include <optional>
@@ -18,7 +18,7 @@ namespace quorate::consensus {
 
 /// An election in which this node is the pre-candidate or candidate (election.h).
 struct Campaign {
-  quorum::Tally votes;  ///< all votes
+  quorum::Tally votes;  ///< the votes granted and rejected so far
   /// Like `votes`, without the grants of voters that may have lost the end of their log.
   quorum::Tally unconditional_votes;
   WriteSeq own_vote;  ///< this node's own vote counts once this write is durable

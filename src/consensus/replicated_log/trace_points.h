@@ -84,12 +84,12 @@ QUORATE_TRACE_POINTS(ReplicatedLogPoint,
                      membership_rolled_back,   ///< a: index of the truncated configuration entry
                      // a damaged disk
                      damaged_waits_for_leader,  ///< a damaged replica declines to campaign; a: term
-                     vote_refused_damaged,      ///< this node lost its promises and cannot vote;
+                     vote_refused_damaged,      ///< this node lost its record of past votes, so it cannot vote;
                                                 ///< a: the candidate, b: term
                      terms_requested,           ///< a: number of voters that a damaged replica asks for their term
                      term_reported,             ///< a: the voter that responded to a damaged replica, b: its term
                      damage_repaired,           ///< a: the index up to which the log is repaired
-                     follower_uncounted,        ///< on the leader; a: the follower that has lost its promises
+                     follower_uncounted,        ///< on the leader; a: a damaged follower, now left out of quorums
                      follower_counts_again,     ///< on the leader; a: the repaired follower, b: its match index
 
                      // The following points are rare. They need a malformed message, an uncertain tail, a runtime that
@@ -103,7 +103,7 @@ QUORATE_TRACE_POINTS(ReplicatedLogPoint,
                      unexpected_leader,              ///< a second leader in one term; a: the sender, b: the term
                      append_conflicts_with_commit,   ///< a: index of the conflict
                      uncertain_tail_settled,         ///< a leader has confirmed the log; a: last index
-                     elected_unanimously,            ///< won only with conditional votes; a: term
+                     elected_unanimously,            ///< needed all votes, as some voters may have lost data; a: term
                      too_many_reads,                 ///< a: number of waiting reads
                      stale_read_response,            ///< a: the sender, b: number of the read request
                      membership_from_snapshot,       ///< a: index of the snapshot that changed the membership

@@ -7,7 +7,8 @@
 namespace quorate::zab {
 namespace {
 
-/// Returns the promise that an AckEpoch or an acknowledgement implies.
+/// Returns the epoch that the sender of an AckEpoch has promised, or in which the sender of an AppendAccepted has
+/// accepted entries.
 std::optional<consensus::ImpliedPromise> promise_in(ByteView message) {
   const std::optional<Message> decoded = decode(message);
   if (!decoded) {

@@ -1,12 +1,11 @@
 #pragma once
 // The messages between two replicas of a ZAB group, one struct each, and their encoding.
 // ../replicated_log/common_messages.h has the messages shared with Raft. `term` is the epoch.
-//
-// Layout: layout (1 byte), type (1 byte), then the struct's fields as varints in their order. Flags are one byte. Later
+// Format: a format version byte, a type byte, then the struct's fields in order, as varints. Flags are one byte. Later
 // versions add fields after these (contract/message_fields.h).
-// Invariants: 1. decode reads what encode wrote.
-//             2. decode accepts only complete messages of a known layout and type with plausible numbers; it allocates
-//                nothing.
+// Invariants:
+//   1. decode() reads what encode() wrote, and allocates nothing.
+//   2. It accepts only complete messages with a known format version and type, and with numbers in range.
 // Transactions are not included: the runtime attaches them (consensus::Attach). Pure functions.
 
 #include <optional>
@@ -62,7 +61,7 @@ struct Broadcast {
 };
 
 [[nodiscard]] inline EntryId previous_of(const Sync& message) { return message.previous; }
-/// The first transaction of an epoch is sent in a Sync. So the transaction before a Broadcast is in the same epoch.
+/// The transaction before a Broadcast has the Broadcast's epoch, because an epoch's first one is always sent in a Sync.
 [[nodiscard]] inline EntryId previous_of(const Broadcast& message) { return {message.previous, message.term}; }
 
 using consensus::AppendAccepted;

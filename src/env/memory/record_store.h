@@ -26,7 +26,7 @@ namespace quorate::env {
 
 /// Delays and failures of the store.
 struct MemoryStoreBehaviour {
-  std::uint64_t pending_per_million = 0;  ///< rate at which a lookup first returns "pending", or a selection blocks
+  std::uint64_t pending_per_million = 0;  ///< rate of simulated cache misses in lookups and select() calls
   Duration lookup_delay{};                ///< maximum delay until a pending lookup is ready
   Duration flush_delay{};                 ///< longest delay of a flush
   std::uint64_t fail_flushes_per_million = 0;
@@ -83,7 +83,7 @@ class MemoryRecordStore final : public RecordStore {
   };
 
   struct Drain {
-    std::uint64_t last_token = 0;  ///< the token of the last call that the drain waits for
+    std::uint64_t last_token = 0;  ///< the drain is done when all store calls up to this token have completed
     Callback<> done;
   };
 

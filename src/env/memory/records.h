@@ -39,7 +39,7 @@ class MemoryRecords {
   [[nodiscard]] std::uint64_t applied() const { return applied_; }
   /// Batches applied but not flushed: a crash may remove them.
   [[nodiscard]] std::size_t unflushed() const { return undo_.size(); }
-  /// Marks the first `batches` batches, counted like applied(), as durable.
+  /// Marks the first `batches` of all batches ever applied as durable.
   void set_flushed(std::uint64_t batches);
   /// Undoes all but the first `surviving` unflushed batches; the rest is then durable. No cursor may be open.
   void crash(std::size_t surviving);

@@ -2,7 +2,7 @@
 // Parses "host:port", and converts to and from the system's socket addresses.
 //
 // Hosts are names, IPv4 or bracketed IPv6 addresses; an empty host means every address of this machine.
-// Values; any thread.
+// Value types, usable on any thread.
 
 #include <cstdint>
 #include <string>

@@ -26,15 +26,15 @@ constexpr std::string_view kMagic = "quorate-data";
 constexpr std::size_t kLargestIdentity = 1U << 20;
 constexpr std::uint64_t kVersionWithSizes = 3;  // the first format version that stores quorum sizes
 constexpr std::uint64_t kVersionWithDataDirId = 4;
-// The placeholder file in kMarkerFolder. It has this name because older versions ignore it, whereas they take most
-// other files in that folder for part of a restore.
+// The placeholder file in kMarkerFolder. Older versions ignore a file of this name, but would mistake most other files
+// in that folder for part of a restore.
 constexpr std::string_view kMarkerFile = "restore.log";
 
 std::unexpected<Error> refused(const std::string& what, int number) {
   return std::unexpected(system_error(what, number));
 }
 
-/// FNV-1a. It detects an edited or incomplete line; it need not protect against damage of the disk.
+/// An FNV-1a checksum. It only has to detect an edited or incomplete line, not disk corruption.
 std::uint64_t checksum_of(std::string_view text) {
   std::uint64_t sum = 0xCBF29CE484222325ULL;
   for (const char byte : text) {
@@ -64,7 +64,7 @@ std::string line_of_weight(const quorum::VoterWeight& one) {
   return "!weight " + hex(one.node.value()) + " " + hex(one.group) + " " + hex(one.weight) + "\n";
 }
 
-/// Returns nullopt if `line` is not a weight line.
+/// Parses the line of the identity file that gives a voter's weight. Returns nullopt for any other line.
 std::optional<quorum::VoterWeight> read_weight(std::string_view line) {
   std::array<std::uint64_t, 3> numbers{};
   std::size_t at = line.find(' ');
@@ -182,7 +182,7 @@ void take_added_lines(std::string_view& text, Identity& identity) {
   }
 }
 
-/// Returns nullopt if the text is damaged. If a later format version wrote it, only the result's version is set.
+/// Parses the identity file; nullopt if it is damaged. If it has a newer format, only the result's version is set.
 std::optional<Identity> decode(std::string_view text) {
   const std::string_view whole = text;
   Identity identity;
@@ -322,9 +322,9 @@ Result<std::optional<StoredIdentity>> DataDirectory::look(const std::string& pat
   return StoredIdentity{found->who, found->origin, found->data_dir_id};
 }
 
-/// The "+marker" line of the identity file counts only if it names the current incarnation. An older version keeps the
-/// line, but ignores kMarkerFolder and may have gone on using the data after that folder was removed. Its start
-/// increments the incarnation, so the line no longer matches.
+/// True if kMarkerFolder is missing although the identity file's "+marker" line says that it was created. The line
+/// counts only if it names the current incarnation. Otherwise an older version, which ignores the folder, has run
+/// since, and may have gone on using the data after the folder was removed.
 bool DataDirectory::has_lost_marker(const std::string& path) {
   const Descriptor directory(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   const Result<std::optional<std::string>> text = read_small(directory.get(), "identity", path);

@@ -108,9 +108,9 @@ int write_back(int descriptor, std::uint64_t offset, std::size_t size) {
   return errno == ENOSYS || errno == EPERM || errno == EOPNOTSUPP ? 0 : errno;
 }
 
-/// Fills a file with zeros. Waits for writeback after each chunk, so that WAL writes can interleave. Waiting slows the
-/// fill down, so it is skipped while the file may be needed soon: when the WAL grows nearly as fast as the zeros are
-/// written, or does not grow at all, as when it is already waiting for this file. Returns 0 or an errno value.
+/// Fills a file with zeros. Returns 0 or an errno value. Waits for writeback after each chunk, so that WAL writes can
+/// interleave. It skips this wait if the WAL may need the file soon: if the WAL grows at least half as fast as this
+/// file, or has stopped growing (perhaps because it is waiting for this file).
 int write_zeros(int descriptor, std::uint64_t size, const FileStats& stats) {
   const std::string zeros(static_cast<std::size_t>(std::min<std::uint64_t>(kZeroChunk, size)), '\0');
   std::uint64_t logged_before = stats.written_bytes;
@@ -310,7 +310,7 @@ class PosixFiles::OpenFile final : public env::File {
   PosixFiles& owner_;
   std::shared_ptr<Descriptor> descriptor_;
   const std::string path_;
-  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  ///< used on the loop only
+  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  ///< false after destruction; loop only
   bool writing_ = false;
 };
 

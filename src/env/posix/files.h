@@ -60,7 +60,7 @@ class Descriptor {
 
 class PosixFiles final : public env::FileSystem {
  public:
-  /// `root` must exist: DataDirectory has created and checked it. `loop` outlives the result.
+  /// Opens the directory `root`, which DataDirectory must have created and checked. `loop` outlives the result.
   [[nodiscard]] static Result<std::unique_ptr<PosixFiles>> open(const std::string& root, EventLoop& loop,
                                                                 SyncPolicy policy = SyncPolicy());
   ~PosixFiles() override;
@@ -89,7 +89,7 @@ class PosixFiles final : public env::FileSystem {
   const Descriptor root_;
   EventLoop& loop_;
   const std::shared_ptr<TaskRunner> task_runner_;
-  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  ///< read and written on the loop only
+  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  ///< false after destruction; loop only
   const std::shared_ptr<FileStats> stats_ = std::make_shared<FileStats>();
   WriteTimes write_times_;
   SyncPolicy sync_policy_;

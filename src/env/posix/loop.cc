@@ -221,7 +221,8 @@ void EventLoop::State::fire_timers(Instant now) {
     until = until ? until : monotonic_now() + kLongTimers;
     fired();
     if (monotonic_now() > *until) {
-      // Read the sockets first, or the next timer could start an election while the leader's messages are unread.
+      // The timers have run for too long. Read the sockets before firing more, or an election timer could fire while
+      // the leader's messages are unread.
       return;
     }
   }

@@ -41,7 +41,7 @@ struct Readiness {
 /// Identifies an attached source; never used again after detach().
 using SourceId = std::uint64_t;
 
-/// An object with a descriptor. Called on the loop, only while attached.
+/// Receives the readiness events of a file descriptor. Called on the loop, only while attached to it.
 class Source {
  public:
   virtual ~Source() = default;
@@ -89,7 +89,7 @@ class EventLoop final : public env::Loop, public env::Clock, public TaskRunner {
   void detach(SourceId source);
   /// The source, or null if it was detached.
   [[nodiscard]] Source* find(SourceId source) const;
-  /// Calls on_ready(readable) in the next loop iteration: for a source that stopped reading early.
+  /// Calls on_ready(readable) in the next loop iteration. A source uses this if it left some of its input unread.
   void request_ready(SourceId source);
   /// Calls on_iteration_end() after this iteration's deferred work. A request from inside on_iteration_end() is served
   /// in the next iteration at the latest.

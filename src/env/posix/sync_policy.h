@@ -32,7 +32,7 @@ class SyncPolicy {
     }
     return fast_writes_ >= kMinFastWrites && average_ <= quick_;
   }
-  /// Called after the write. `took` includes the sync.
+  /// Records the latency of a completed write, including its sync.
   void on_written(Duration took) {
     fast_writes_ += fast_writes_ < kMinFastWrites ? 1 : 0;
     average_ += (took - average_) / 8;

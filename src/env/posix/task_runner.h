@@ -1,8 +1,8 @@
 #pragma once
 // Runs work from other threads on a node's loop, for example the results of disk operations and name lookups.
-//
-// Invariants: 1. work runs on the loop, in the order in which each thread posted it. 2. post() never waits for the
-// loop.
+// Invariants:
+//   1. Work runs on the loop, in the order in which each thread posted it.
+//   2. post() never waits for the loop.
 // Implemented by the event loop; called on any thread.
 
 #include <functional>

@@ -274,8 +274,8 @@ void TcpStream::send(std::span<const Buffer> chunks) {
   }
 }
 
-/// Any bytes that cannot be sent now stay queued for the loop's next write. Errors are ignored here, because that write
-/// detects them again.
+/// Writes `chunk` to the socket at once. Bytes that do not fit stay queued for the loop's next write. Errors are
+/// ignored here, because that write detects them again.
 void TcpStream::send_now(const Buffer& chunk) {
   const std::lock_guard lock(output_mutex_);
   if (!has_output_ended_ && !chunk.empty()) {

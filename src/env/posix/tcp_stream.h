@@ -105,7 +105,7 @@ class TcpStream final : public env::Stream, private Source {
   bool blocked_ = false;  ///< the system's buffer is full: wait until writable
   bool paused_ = false;   ///< see set_reading()
   bool hung_up_ = false;  ///< epoll reported a hang-up or an error: read until recv() reports it too
-  int write_error_ = 0;   ///< writing failed: nothing more is sent
+  int write_error_ = 0;   ///< errno of a failed write, after which nothing more is sent
   /// The reason to report to on_closed; set in State::closing.
   env::CloseReason pending_reason_ = env::CloseReason::local;
 

@@ -34,9 +34,8 @@ class TcpTransport final : public env::Transport {
 
   [[nodiscard]] std::unique_ptr<env::Stream> connect(std::string_view address, env::StreamEvents& events) override;
 
-  /// `address`: "host:port" or "unix:path". Port 0 picks a free port: see last_port(). ErrorCode::busy: the port is in
-  /// use; the text names the process if it can be identified. ErrorCode::not_found: the host does not resolve.
-  /// ErrorCode::io: any other system error.
+  /// Listens on "host:port" or "unix:path". Port 0 picks a free port; see last_port(). Fails with `busy` if the port is
+  /// in use (naming the process, if known), `not_found` if the host does not resolve, and `io` on other system errors.
   [[nodiscard]] Status listen(std::string_view address, env::AcceptEvents& events) override;
 
   /// The port of the last successful listen() on a TCP address.

@@ -16,8 +16,8 @@ namespace quorate::posix {
 inline constexpr std::string_view kUnixPrefix = "unix:";
 inline constexpr std::size_t kMaxSocketPathBytes = sizeof(sockaddr_un::sun_path) - 1;
 
-/// Replaces a socket file that a dead process left behind. ErrorCode::busy: a process listens there, or the path is not
-/// a socket. ErrorCode::invalid: the path is too long. ErrorCode::io: any other system error.
+/// Listens at `path`, replacing any socket file that a dead process left behind. ErrorCode::busy: a process listens
+/// there, or the path is not a socket. ErrorCode::invalid: the path is too long. ErrorCode::io: any other system error.
 [[nodiscard]] Result<Descriptor> listen_on_unix_socket(const std::string& path);
 
 }  // namespace quorate::posix

@@ -51,11 +51,12 @@ rocksdb::Options make_rocksdb_options(const EngineOptions& options) {
   out.soft_pending_compaction_bytes_limit = 0;  // the number of files in level 0 shows an overload early enough
   out.hard_pending_compaction_bytes_limit = 0;
 
-  // Ascending keys produce non-overlapping files, which move down a level without being rewritten.
+  // Leveled compaction is cheap for ascending keys: their files do not overlap, so they move down without a rewrite.
   out.compaction_style = rocksdb::kCompactionStyleLevel;
   out.level_compaction_dynamic_level_bytes = true;
   out.target_file_size_base = options.memtable_bytes;
-  // Each flushed file also contains the meta record and thus overlaps the whole base level. Keep that level small.
+  // Keep the base level small, because each compaction from level 0 rewrites all of it: every flushed file also holds
+  // the meta record, so its key range spans the whole level.
   out.max_bytes_for_level_base = (options.has_scattered_writes ? 4 : 1) * options.memtable_bytes;
   out.bytes_per_sync = 1U << 20;  // write-back in small steps, because WAL syncs use the same disk
   out.compression = light_compression();

@@ -17,7 +17,7 @@ namespace quorate::env {
 inline constexpr int kBackpressureFiles = 24;  ///< files in level 0
 inline constexpr int kSlowdownFiles = 64;
 inline constexpr int kStopFiles = 128;
-inline constexpr int kBackpressureMemtables = 3;  ///< memtables that wait for a flush
+inline constexpr int kBackpressureMemtables = 3;  ///< stalled() is true once this many memtables await a flush
 inline constexpr int kMaxMemtables = 8;
 
 [[nodiscard]] rocksdb::Options make_rocksdb_options(const EngineOptions& options);

@@ -13,7 +13,7 @@ namespace {
 /// A read on the event loop skips at most this many erased or overwritten records while it looks for the next live one.
 constexpr std::uint64_t kMaxSkippedOnTheLoop = 1000;
 
-/// This thread's block cache misses minus its insertions: the number of data blocks that it needed but did not load.
+/// The number of data blocks that this thread needed but did not load: block cache misses minus insertions.
 thread_local std::uint64_t blocks_not_loaded = 0;
 
 /// An iterator's status should report a block that it could not get from the cache or the disk. RocksDB 7.8 can lose
@@ -82,7 +82,7 @@ class SelectionWalk {
         passed_key_.clear();
         ++at_;
       } else if (!may_wait) {
-        return false;  // also after an error: the reader thread retries the read and reports the error
+        return false;  // a cache miss or an error; the reader thread retries the read and reports any error
       } else {
         status_ = std::unexpected(engine_error("read", status));
         at_ = selection_.intervals.size();
@@ -188,9 +188,9 @@ class SelectionCursor final : public RecordCursor {
   mutable SelectionWalk walk_;
 };
 
-/// The iterator alone gives this cursor a consistent view, so it takes no RocksDB snapshot. Releasing a snapshot makes
-/// RocksDB rewrite all files that were trivially moved to the last level. In a store that is keyed by revision, that
-/// would be nearly all files.
+/// A cursor over a key interval, whose consistent view comes from the iterator alone. It avoids a RocksDB snapshot,
+/// because releasing one makes RocksDB rewrite all files that were trivially moved to the last level. In a store that
+/// is keyed by revision, that would be nearly all files.
 class ScanCursor final : public RecordCursor {
  public:
   ScanCursor(rocksdb::DB& db, ByteView from, ByteView to) : from_(from), to_(to) {

@@ -18,7 +18,7 @@ namespace quorate::env {
 [[nodiscard]] std::shared_ptr<rocksdb::Statistics> make_miss_counter();
 
 [[nodiscard]] std::unique_ptr<RecordCursor> open_selection(rocksdb::DB& db, Selection selection);
-/// See RecordStore::scan(). It reads nothing before the first valid(), and is_cached() is always false.
+/// Opens a point-in-time cursor over [from, to). It reads nothing before the first valid(); is_cached() is never true.
 [[nodiscard]] std::unique_ptr<RecordCursor> open_scan(rocksdb::DB& db, ByteView from, ByteView to);
 
 }  // namespace quorate::env

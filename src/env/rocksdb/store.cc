@@ -237,14 +237,14 @@ class RocksDbStore final : public RecordStore {
   rocksdb::WriteOptions write_options_;
   rocksdb::WriteBatch write_batch_;  ///< reused, because allocating each batch causes many page faults
   rocksdb::ReadOptions cached_only_;
-  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  ///< used on the loop only
+  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  ///< false after destruction; loop thread only
   std::shared_ptr<Watcher> watcher_;
   std::unique_ptr<rocksdb::DB> db_;
   std::map<std::string, Fetch, std::less<>> fetches_;
   std::uint64_t unflushed_bytes_ = 0;
   std::unique_ptr<posix::WorkerThread> reader_;
   std::unique_ptr<posix::WorkerThread> scanner_;
-  std::vector<std::unique_ptr<posix::WorkerThread>> client_readers_;  ///< started lazily
+  std::vector<std::unique_ptr<posix::WorkerThread>> client_readers_;  ///< threads for client reads; started lazily
   std::size_t client_pages_ = 0;
   std::vector<std::unique_ptr<posix::WorkerThread>> prefetchers_;  ///< started lazily
   std::size_t prefetches_ = 0;
@@ -310,7 +310,7 @@ void RocksDbStore::on_fetched(const std::string& key, const Result<std::optional
   }
 }
 
-/// Prefetching only warms the block cache. Errors are ignored: a later get() hits them again and reports them.
+/// Warms the block cache for `keys`. Errors are ignored: a later get() hits them again and reports them.
 void RocksDbStore::prefetch(std::vector<std::string> keys) {
   while (!keys.empty() && keys_to_prefetch_ < kMaxPrefetchedKeys) {
     const auto end = keys.begin() + static_cast<std::ptrdiff_t>(std::min(keys.size(), kKeysOfAPrefetch));
@@ -354,7 +354,7 @@ Result<std::optional<Buffer>> RocksDbStore::get_blocking(ByteView key) {
   return std::unexpected(engine_error("read", status));
 }
 
-/// Runs on a dedicated thread, so that lookups do not wait for a long scan.
+/// Reads the cursor's next page on a dedicated thread, so that lookups do not wait for a long scan.
 void RocksDbStore::read_page_async(std::shared_ptr<RecordCursor> cursor, std::size_t max_bytes,
                                    Callback<Result<RecordPage>> done) {
   scanner_->add([this, cursor = std::move(cursor), max_bytes, done, alive = alive_] {
@@ -411,8 +411,8 @@ void RocksDbStore::read_async(std::vector<Buffer> keys, Callback<Result<RecordPa
   }
 }
 
-/// Records that were written consecutively are adjacent, so Next() often finds the wanted record. But a seek reads one
-/// block per level, and a point lookup only one block. So scattered records are read with point lookups.
+/// Reads the records of `keys`. Starts with an iterator, because the keys are often adjacent. If that needs too many
+/// seeks, switches to point lookups: a seek reads one block per level, a point lookup only one block.
 Result<RecordPage> RocksDbStore::read_records(std::span<const Buffer> keys) const {
   constexpr std::size_t kRecordsPerSeek = 4;
   constexpr std::size_t kFreeSeeks = 2;
@@ -491,7 +491,7 @@ Status RocksDbStore::write(RecordBatch batch) {
   return {};
 }
 
-/// `done` may be empty, in which case a failure is reported only by the Watcher.
+/// Starts a flush. `done` may be empty, in which case a failure is reported only by the Watcher.
 void RocksDbStore::flush(Callback<Status> done) {
   erased_ranges_ = 0;
   flusher_->add([this, done, covered = unflushed_bytes_, alive = alive_] {

@@ -17,7 +17,7 @@ struct Authentication {
 
   Client client;
   RpcStatus refusal;  ///< the error for an invalid token
-  /// The wait that this member must complete first. Afterwards, identify() must be called again.
+  /// Unless `none`, the client cannot be identified yet: wait as indicated, then call identify() again.
   Wait wait = Wait::none;
 };
 

@@ -4,8 +4,8 @@
 
 namespace quorate::etcd {
 
-/// Elections are short, so a unary call tolerates one election timeout without a leader. A stream tolerates three, as
-/// in etcd.
+/// True if the group has had no leader for too long: one election timeout for a unary call, so that it can outlast a
+/// normal election, and three for a stream, as in etcd.
 bool has_lost_leader(const ApiContext& api, const rpc::Call& call, const Group& group) {
   return group.service->time_without_leader() >= (call.method().client_streams ? 3 : 1) * api.config.election_timeout;
 }

@@ -47,7 +47,7 @@ class BidiStream : public rpc::CallOwner {
   void on_state(std::uint64_t, const service::Response& response);
 
   const bool needs_leader_;
-  Ticket ticket_ = 0;  ///< the pending wait for a newer state
+  Ticket ticket_ = 0;  ///< nonzero while authentication waits for this member to catch up
 };
 
 class BidiStreams {

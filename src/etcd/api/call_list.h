@@ -20,7 +20,7 @@ class CallList {
     item->list_index = items_.size();
     return *items_.emplace_back(std::move(item));
   }
-  /// The last item moves into the freed position. So a loop that removes items must run backwards.
+  /// Removes and returns `item`. The last item takes its position, so a loop that removes items must run backwards.
   std::unique_ptr<Item> remove(const Item& item) {
     const std::size_t list_index = item.list_index;
     QUORATE_ASSERT(list_index < items_.size() && items_[list_index].get() == &item, "a call ends once", list_index);

@@ -59,12 +59,12 @@ struct ApiConfig {
   std::function<NodeReport()> report_node;     ///< builds the NodeReport; may be empty
   service::OperatorCalls operator_calls;       ///< handlers for operator calls to this member's other services
   const history::NodeHistory* history = nullptr;
-  history::SentMessages* sent_messages = nullptr;  ///< if null, sent messages cannot be watched
+  history::SentMessages* sent_messages = nullptr;  ///< records sent peer messages for inspection; may be null
   PasswordHasher* passwords = nullptr;             ///< needed, with `entropy`, to support password logins
   env::Entropy* entropy = nullptr;
   rpc::ClientMemory* client_memory = nullptr;  ///< accounts for large responses in memory; null means no limit
   TokenSigner* token_signer = nullptr;         ///< --auth-token=jwt; null for simple tokens
-  bool has_certificate_users = false;          ///< --client-cert-auth: the common name of a certificate is a user
+  bool has_certificate_users = false;          ///< --client-cert-auth: a certificate's common name is the user name
   Duration slow_call = Duration::max();        ///< unary calls that take longer are reported to `on_slow_call`
   std::function<void(const SlowCall&)> on_slow_call;
   std::function<void(const rpc::Call&, rpc::Code)> on_call_end;  ///< optional; called whenever a call ends

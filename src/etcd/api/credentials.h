@@ -34,9 +34,9 @@ class TokenSigner {
     std::uint64_t revision = 0;  ///< the auth revision at which the token was issued
   };
   virtual ~TokenSigner() = default;
-  /// Fails if this node has only the public key.
+  /// Returns a signed token for `user`. Fails if this node has only the public key.
   [[nodiscard]] virtual Result<std::string> sign(std::string_view user, std::uint64_t revision) = 0;
-  /// Returns nullopt if the signature is invalid or the token has expired.
+  /// Returns the token's claims, or nullopt if the signature is invalid or the token has expired.
   [[nodiscard]] virtual std::optional<Claims> verify(std::string_view token) = 0;
 };
 

@@ -32,10 +32,10 @@ enum class AuthPolicy : std::uint8_t {
   status,
   members,
   maintenance,
-  /// The call reports why a member is not serving, so it does not wait for the member to catch up. A handler that
+  /// For calls that report why a member is not serving, and so must not wait for it to catch up. A handler that
   /// returns data must consult the Authorizer itself.
   diagnosis,
-  /// Token and certificate are ignored. The handler checks the password, after a ReadIndex.
+  /// For logging in: the token and certificate are ignored, and the handler checks the password after a ReadIndex.
   login,
 };
 
@@ -46,7 +46,7 @@ enum class Timing : std::uint8_t { none, range, txn, hash, hash_kv, backup };
 
 struct MethodTraits {
   CallKind kind = CallKind::unary;
-  bool is_long_lived = false;  ///< see rpc::Method
+  bool is_long_lived = false;  ///< a call may last as long as its client wants, such as a wait for a lock
   OnLearner on_learner = OnLearner::refused;
   Timing timing = Timing::none;
 };
@@ -87,7 +87,7 @@ class Methods {
 
  private:
   const std::span<const Method> table_;
-  std::vector<rpc::Method> methods_;  ///< Method::id is the row's index
+  std::vector<rpc::Method> methods_;  ///< one per row of `table_`; each one's id is the index of its row
   std::vector<MethodStats> stats_;    ///< indexed like methods_
   std::unordered_map<std::string_view, const rpc::Method*> by_path_;
 };

@@ -10,7 +10,7 @@
 
 namespace quorate::etcd {
 
-/// Returns an anonymous client if the token is invalid. `token_signer` is null for simple tokens.
+/// Returns the client that `token` identifies; anonymous if it is invalid. `token_signer` is null unless JWT is used.
 [[nodiscard]] inline Client client_of_token(std::string_view token, KvService& service, TokenSigner* token_signer,
                                             Instant now, Instant deadline) {
   if (token_signer != nullptr) {

@@ -96,7 +96,7 @@ class AuthState {
  private:
   /// The keys that a user may read and write. Built at the first check after a change.
   struct RangePermissions {
-    std::uint64_t revision = 0;  ///< 0 if not built yet
+    std::uint64_t revision = 0;  ///< the auth revision at which this was built; 0: not built yet
     bool is_root = false;
     KeyIntervals read;
     KeyIntervals write;

@@ -32,7 +32,7 @@ struct AuthenticatedRequest {
   ByteView request;
 };
 
-/// `caller` must not be anonymous. Anonymous requests are sent without this encoding.
+/// Encodes a request together with its caller, who must not be anonymous: anonymous requests are sent unwrapped.
 [[nodiscard]] Buffer encode(const AuthenticatedRequest& request);
 /// Returns nullopt if the bytes are malformed.
 [[nodiscard]] std::optional<AuthenticatedRequest> read_authenticated_request(ByteView bytes);
@@ -40,7 +40,7 @@ struct AuthenticatedRequest {
 /// Encodes a caller of any kind without a request, for a query to the leader: the kind (1 byte), the auth revision
 /// (varint), and the user name (length-prefixed).
 [[nodiscard]] std::string encode_caller(const Caller& caller);
-/// Returns an anonymous caller if the bytes are malformed.
+/// The inverse of encode_caller(). Returns an anonymous caller if the bytes are malformed.
 [[nodiscard]] Caller read_caller(ByteView bytes);
 
 }  // namespace quorate::etcd::auth

@@ -10,7 +10,8 @@
 
 namespace quorate::etcd::auth {
 
-/// Like read_status(), but returns an error. For ErrorCode::newer_format, the text names the unknown critical field.
+/// Decodes the stored auth status. Unlike read_status(), it says why it failed: the text of ErrorCode::newer_format
+/// names the unknown critical field.
 [[nodiscard]] Result<AuthStatus> decode_status(ByteView value);
 
 }  // namespace quorate::etcd::auth

@@ -31,7 +31,7 @@ namespace fs = std::filesystem;
 
 constexpr std::uint32_t kEtcdBcryptCost = 10;  // etcd's default
 
-/// While etcd runs, it holds a lock on its database.
+/// Fails if etcd is still running, which shows in the lock that it holds on its database.
 Status check_stopped(const std::string& database) {
   const posix::Descriptor file(::open(database.c_str(), O_RDONLY | O_CLOEXEC));
   if (!file.is_open()) {
@@ -43,7 +43,7 @@ Status check_stopped(const std::string& database) {
   return {};
 }
 
-/// A WAL file is named after the first index that it may contain: SEQUENCE-INDEX.wal, in hexadecimal.
+/// Parses the first log index that a WAL file may contain from its name: SEQUENCE-INDEX.wal, in hexadecimal.
 std::optional<std::uint64_t> first_index(const fs::path& file) {
   const std::string name = file.filename().string();
   constexpr std::size_t kDigits = 16;

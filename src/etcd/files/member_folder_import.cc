@@ -22,7 +22,7 @@ namespace fs = std::filesystem;
 
 // The new member is staged in a folder whose name indicates the next step.
 constexpr const char* kUnfinishedFolder = "restore.built.restoring";  // still being written by create_member()
-constexpr const char* kBuiltFolder = "restore.built";                 // the old data is being set aside
+constexpr const char* kBuiltFolder = "restore.built";                 // complete; the old data is being set aside
 constexpr const char* kMovingFolder = "restore.moving";               // the new data is being moved into place
 
 bool is_etcd_log_name(std::string_view name) { return name.ends_with(".wal") || name.ends_with(".tmp"); }
@@ -38,7 +38,7 @@ class RestoredFolder {
  public:
   RestoredFolder(const server::MemberOptions& options, const OtherServices& others, server::EventLog& log)
       : options_(options), others_(others), log_(log), data_(options.data_dir) {
-    // As at any start, a log on a separate disk stays there even if --wal-dir is not given.
+    // Without --wal-dir, follow the `log` symlink, so that a WAL on a separate disk stays there, as at any other start.
     std::error_code error;
     wal_ = options.wal_dir;
     if (wal_.empty() && fs::is_symlink(data_ / "log", error)) {
@@ -275,7 +275,7 @@ class RestoredFolder {
     std::erase_if(*of_node, [](const std::string& name) { return !posix::is_node_data_name(name); });
     QUORATE_TRY(move_entries(data_ / "member", *of_etcd, data_ / "member" / aside_));
     QUORATE_TRY(move_entries(data_, *of_node, data_ / aside_));
-    // Add the marker folder, or the data that was set aside could not be started again.
+    // Add the marker folder to the data that was set aside; without it, no node could start from that data again.
     if (path_exists(data_ / aside_)) {
       QUORATE_TRY(make_folder_durably(data_ / aside_ / posix::kMarkerFolder));
     }

@@ -17,7 +17,7 @@ namespace fs = std::filesystem;
 
 constexpr const char* kLeavingFolder = "removed-member.moving";
 
-/// Returns the names of the node's own files and folders in `data`, with `identity` first.
+/// Returns the names of the files and folders in `data` that belong to the Quorate node. The file "identity" is first.
 Result<std::vector<std::string>> node_data_in(const fs::path& data) {
   Result<std::vector<std::string>> names = movable_names(data);
   if (names) {
@@ -84,8 +84,8 @@ Status set_aside_if_removed(const server::MemberOptions& options, const OtherSer
     aside += "-again";
   }
   QUORATE_TRY(set_log_aside(leaving, data_dir_id, aside));
-  // Create a `member` folder in the set-aside data. Without it, a later start on that data would take the missing
-  // folder as another request to start empty.
+  // Deleting the `member` folder is how an operator asks for an empty start. So recreate that folder in the set-aside
+  // data, or a later start on that data would set it aside again.
   QUORATE_TRY(make_folder_durably(leaving / posix::kMarkerFolder));
   QUORATE_TRY(rename_durably(leaving, data / aside));
   log.warn("the folder `member` was removed, so this member starts without data, as etcd would",

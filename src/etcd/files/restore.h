@@ -23,15 +23,15 @@ inline constexpr GroupId kRestoredGroup = node::kFirstGroup;  ///< a backup cont
 struct RestoreOptions {
   std::string file;
   bool needs_checksum = true;
-  /// Added to the revision; all earlier revisions are marked as compacted. So clients that saw later revisions of the
-  /// lost cluster get a compaction error. If 0, revisions continue where the snapshot ends.
+  /// An amount to add to the snapshot's revision; all earlier revisions are marked as compacted. So clients that saw
+  /// later revisions of the lost cluster get a compaction error. If 0, revisions continue where the snapshot ends.
   std::int64_t bump_revision = 0;
   /// Commands that the new cluster applies on top of the snapshot, in order.
   std::vector<Buffer> commands_to_replay;
   server::MemberOptions member;                       ///< with all defaults filled in
   std::optional<server::ClusterIdentity> identity{};  ///< if set, replaces name, initial cluster and token
-  /// If set, used instead of the file's hash, which can differ between equivalent copies that other programs have
-  /// rewritten.
+  /// If set, identifies the restored data instead of the file's hash. Two files with the same data can have different
+  /// hashes if another program has rewritten one.
   std::optional<std::uint32_t> content_hash{};
 };
 

@@ -25,8 +25,8 @@ Status check_single_store(const std::string& data_dir, std::span<const GroupId> 
 
 Status check_single_store_before_upgrade(const server::MemberOptions& options) {
   const std::filesystem::path data(options.data_dir);
-  // Skip directories that a version after 0.2 has opened. Such versions create the marker folder at every start,
-  // unless they run with a zoo.cfg, which 0.2 did not support.
+  // Check only directories that were last used by version 0.2 or older. Later versions either create kMarkerFolder at
+  // every start, or run with a zoo.cfg, which 0.2 did not support.
   if (options.server_file || !path_exists(data / "identity") || path_exists(data / posix::kMarkerFolder)) {
     return {};
   }

@@ -42,7 +42,8 @@ struct SnapshotStatus {
   std::uint64_t database_bytes = 0;
   bool has_checksum = true;
 };
-/// If `needs_checksum` is false, a file without a checksum is accepted too, such as a copy of etcd's member/snap/db.
+/// Reads a snapshot file and summarizes it. If `needs_checksum` is false, a file without a checksum is accepted too,
+/// such as a copy of etcd's member/snap/db.
 [[nodiscard]] Result<SnapshotStatus> read_snapshot_status(const std::string& path, bool needs_checksum);
 
 }  // namespace quorate::etcd

@@ -20,8 +20,8 @@ namespace {
 constexpr std::string_view kPrefix = "/v3/";
 constexpr std::string_view kOldPrefix = "/v3beta/";  // a deprecated prefix that etcd still serves
 
-/// A web page cannot set headers for a WebSocket. So etcd takes the token from the cookie `token`, or else from the
-/// list of subprotocols: "Bearer, TOKEN". Returns null if the request was rejected.
+/// Accepts a WebSocket upgrade. A web page cannot set headers for one, so, as in etcd, the auth token comes from the
+/// cookie `token`, or else from the list of subprotocols: "Bearer, TOKEN". Returns null if the request was rejected.
 std::shared_ptr<rpc::WebSocket> accept_with_token(rpc::HttpRequest& request,
                                                   const std::shared_ptr<rpc::HttpResponder>& responder) {
   constexpr std::string_view kBearer = "Bearer";
@@ -41,7 +41,8 @@ std::shared_ptr<rpc::WebSocket> accept_with_token(rpc::HttpRequest& request,
   return rpc::WebSocket::accept(request, responder, has_bearer ? kBearer : "");
 }
 
-/// Clients that append a path to an endpoint with a trailing slash send "//v3/...". etcd redirects them.
+/// Collapses repeated slashes in an API path. Clients whose endpoint has a trailing slash send "//v3/...", which etcd
+/// accepts through a redirect.
 void merge_slashes(std::string& target) {
   const std::size_t query = std::min(target.find('?'), target.size());
   std::string path = target.substr(0, query);

@@ -18,7 +18,7 @@ class GatewayCall;
 
 class Gateway : public rpc::HttpHandler {
  public:
-  /// `calls` serves the methods. `pages` gets the requests for all other paths.
+  /// `calls` handles the requests that map to gRPC methods; `pages` handles all other paths.
   Gateway(rpc::Handler& calls, rpc::HttpHandler& pages, env::Loop& loop, const env::Clock& clock);
   ~Gateway() override;
   Gateway(const Gateway&) = delete;

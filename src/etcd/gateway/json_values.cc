@@ -14,7 +14,7 @@ class Scanner {
  public:
   explicit Scanner(std::string_view text) : text_(text) {}
 
-  /// On failure, returns false and sets error().
+  /// Scans one JSON value. On failure, returns false and sets error().
   [[nodiscard]] bool value();
   [[nodiscard]] std::size_t size() const { return at_; }
   [[nodiscard]] const std::string& error() const { return error_; }

@@ -72,7 +72,7 @@ bool LongMessage::put_fields(const Fields& fields, std::string& text) {
     return false;
   }
   take(fields.size);
-  std::string_view inner = *whole;  // "{...}"
+  std::string_view inner = *whole;  // a JSON object; its outer braces are removed below
   inner.remove_prefix(1);
   inner.remove_suffix(1);
   text += separator(message, fields.first);

@@ -36,9 +36,9 @@ class LongMessage {
     std::uint32_t list = 0;  ///< number of the repeated field whose JSON array is still open
   };
   struct Fields {
-    std::size_t size = 0;  ///< total size of the complete fields at the start of the input
-    std::uint32_t first = 0;
-    std::uint32_t last = 0;  ///< `first` and `last` are the numbers of the first and last complete field
+    std::size_t size = 0;     ///< total size of the complete fields at the start of the input
+    std::uint32_t first = 0;  ///< field number of the first complete field
+    std::uint32_t last = 0;   ///< field number of the last complete field
   };
   [[nodiscard]] static Fields complete_fields(ByteView bytes);
   [[nodiscard]] static std::string end_of(const Open& message);

@@ -16,10 +16,10 @@ class Descriptor;
 
 namespace quorate::etcd::gateway {
 
-/// Unknown fields are ignored. On failure, returns nullopt and sets `error`.
+/// Converts JSON to an encoded protobuf message, ignoring unknown fields. On failure, returns nullopt and sets `error`.
 [[nodiscard]] std::optional<Buffer> message_from_json(const google::protobuf::Descriptor& type, std::string_view json,
                                                       std::string& error);
-/// Returns nullopt if the bytes cannot be decoded as this type.
+/// Converts a protobuf message to JSON. Returns nullopt if it cannot be decoded as `type`.
 [[nodiscard]] std::optional<std::string> json_from_message(const google::protobuf::Descriptor& type, ByteView message);
 
 }  // namespace quorate::etcd::gateway

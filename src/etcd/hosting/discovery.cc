@@ -65,8 +65,8 @@ Result<std::string> discover_by_token(const DiscoveryOptions& discovery, const s
   const std::string registry = std::string(kRegistry) + discovery.token;
   const Result<std::size_t> size = read_size(discovery, registry);
   QUORATE_TRY(size);
-  const Result<server::ClusterIdentity> identity =
-      server::identify(options);  // as in etcd, the id is computed as if this were the only member
+  // As in etcd, this node's member id is computed as if it were the only member.
+  const Result<server::ClusterIdentity> identity = server::identify(options);
   QUORATE_TRY(identity);
   const std::string own_key = registry + "/members/" + hex(identity->self.value());
   std::string own_value;

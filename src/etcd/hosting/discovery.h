@@ -4,7 +4,8 @@
 //   --discovery-srv       DNS SRV records list all members (srv_discovery.h).
 //   --discovery-token, --discovery-endpoints
 //                         Each member registers with another, running cluster, and waits there for the others.
-//                         /_etcd/registry/TOKEN/_config/size holds their number, and members/ID "name=peer URL,...".
+//                         Under /_etcd/registry/TOKEN/, the key _config/size holds the number of members, and each key
+//                         members/ID holds "name=peer URL,...".
 //
 // A member that already has data skips discovery. Blocking, so it is used only at startup.
 

@@ -18,7 +18,7 @@ struct Feature {
   std::string_view substitute;  ///< what Quorate does instead; empty if the gate works as in etcd
 };
 
-/// All gates of etcd 3.7, by name.
+/// All feature gates of etcd 3.7, sorted by name.
 [[nodiscard]] std::span<const Feature> all_features();
 
 class FeatureGates {

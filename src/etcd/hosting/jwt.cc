@@ -70,7 +70,7 @@ evp_pkey_st* read_pem(const std::string& text, bool is_private) {
   return certificate == nullptr ? nullptr : X509_get_pubkey(certificate.get());
 }
 
-/// A JWT stores an ECDSA signature as two concatenated numbers, but OpenSSL expects DER.
+/// Converts an ECDSA signature from the JWT format, two concatenated numbers, to the DER that OpenSSL expects.
 std::string der_of(const std::string& raw) {
   const int half = static_cast<int>(raw.size() / 2);
   const auto* bytes = reinterpret_cast<const unsigned char*>(raw.data());

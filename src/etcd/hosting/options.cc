@@ -83,7 +83,7 @@ server::Flags monitoring_flags(EtcdOptions& options) {
   const auto set_gates = [&options](std::string_view /*flag*/, std::string_view value) {
     return options.features.parse(value);
   };
-  // Handles the standalone flag that enabled a feature gate before etcd 3.6.
+  // Returns the setter for a flag from before etcd 3.6 that the feature gate `gate` has replaced.
   const auto set_gate = [&options](std::string_view gate) {
     return [&options, gate](std::string_view flag, std::string_view value) {
       bool is_on = false;

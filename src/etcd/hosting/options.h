@@ -48,7 +48,7 @@ struct EtcdOptions {
   [[nodiscard]] Result<AutoCompactionConfig> auto_compaction() const;
 };
 
-/// `options` must outlive the returned flags.
+/// Returns etcd's command-line flags. They store their values in `options`, which must outlive them.
 [[nodiscard]] server::Flags etcd_flags(EtcdOptions& options);
 
 }  // namespace quorate::etcd

@@ -83,7 +83,8 @@ std::string encode_export(const TracingOptions& options, std::string_view spans)
 
 // ---- traceparent
 
-/// Returns an empty string if `digits` is not lower-case hexadecimal, or is all zeros.
+/// Decodes hexadecimal digits to bytes. Returns an empty string if `digits` is not lower-case hexadecimal, or is all
+/// zeros.
 std::string from_hex(std::string_view digits) {
   std::string bytes;
   bool has_value = false;

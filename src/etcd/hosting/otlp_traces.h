@@ -40,7 +40,7 @@ struct TraceParent {
   bool is_sampled = false;
 };
 
-/// Returns nullopt if the header is absent or invalid. The call then starts a new trace.
+/// Parses a `traceparent` header. Returns nullopt if it is absent or invalid; the RPC then starts a new trace.
 [[nodiscard]] std::optional<TraceParent> parse_trace_parent(std::string_view header);
 
 class OtlpTraces {
@@ -68,7 +68,7 @@ class OtlpTraces {
   std::uint64_t sent_ = 0;
   std::uint64_t dropped_ = 0;
   bool is_sending_ = false;
-  /// Armed while spans are queued.
+  /// Sends the next batch; armed while spans are queued.
   env::Timer timer_{loop_, Callback<>::to<&OtlpTraces::send_batch>(this)};
   /// Export results hold a weak pointer to this, so that they are ignored if they arrive after destruction.
   std::shared_ptr<OtlpTraces*> self_ = std::make_shared<OtlpTraces*>(this);

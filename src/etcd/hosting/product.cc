@@ -11,8 +11,8 @@
 namespace quorate::etcd {
 namespace {
 
-/// The log that is retained for slow members may grow as large as the storage quota. These are the lower bound, and the
-/// limit if the quota is disabled.
+/// The log that is retained for slow members is limited to the storage quota, but to no less than kMinCatchUpBytes. If
+/// the quota is disabled, the limit is kCatchUpBytesWithoutQuota.
 constexpr std::uint64_t kMinCatchUpBytes = 512ULL << 20;
 constexpr std::uint64_t kCatchUpBytesWithoutQuota = 8ULL << 30;
 

@@ -41,7 +41,7 @@ struct HealthCounts {
   std::uint64_t successes = 0;  ///< successful checks of /health
   std::uint64_t failures = 0;
   std::uint64_t metrics_reads = 0;  ///< requests for /metrics, including the one in progress
-  /// Keyed by endpoint ("livez" or "readyz") and check name.
+  /// The results of each check, keyed by endpoint ("livez" or "readyz") and check name.
   std::map<std::pair<std::string_view, std::string>, Check> checks;
 };
 
@@ -63,7 +63,7 @@ class HttpEndpoints : public rpc::HttpHandler {
   void serve_stop_check(StopCheck check) { stop_check_ = std::move(check); }
   /// Enables /debug/pprof, which explains what to use instead of Go's profiles.
   void serve_profiles() { serves_profiles_ = true; }
-  /// `metrics` returns the text of /metrics.
+  /// The callback `metrics` returns the response body for /metrics.
   HttpEndpoints(KvService& service, const env::Clock& clock, std::function<std::string()> metrics, Versions versions);
   ~HttpEndpoints() override;
   HttpEndpoints(const HttpEndpoints&) = delete;

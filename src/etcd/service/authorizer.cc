@@ -166,8 +166,8 @@ void Authorizer::on_large_lease(Ticket number, const service::Response& times) {
       service_.lease_keys(times.body, call.client, service::ResponseCallback::to<&Authorizer::finish>(this, number));
 }
 
-/// Called with the leader's response. If it lists keys, a ReadIndex precedes the permission check, so that this
-/// member's state is at least as new as the state that produced the response.
+/// Called with the leader's LeaseTimeToLive response. If it lists keys, a ReadIndex precedes the permission check, so
+/// that this member's state is at least as new as the state that produced the response.
 void Authorizer::on_lease(Ticket number, const service::Response& response) {
   if (response.outcome != service::Outcome::ok || keys_in_time_to_live_reply(response.body.view()).empty()) {
     finish(number, response);

@@ -50,8 +50,8 @@ class Authorizer {
   Ticket back_up(const Client& client, Callback<group::PinnedRecords> pinned, service::ResponseCallback refused);
   Ticket change_members(service::MemberChange change, const Client& client, service::ResponseCallback to);
   Ticket move_leader(NodeId transferee, const Client& client, service::ResponseCallback to);
-  /// Serves LeaseTimeToLive. The response comes from the leader's state; the client must be allowed to read any keys in
-  /// it.
+  /// Serves LeaseTimeToLive. The response comes from the leader's state. If it lists the lease's keys, the client needs
+  /// read permission for all of them.
   Ticket lease_time_to_live(Buffer request, const Client& client, service::ResponseCallback to);
   /// Cancels the callback of a pending request. Accepts tickets of both this class and the KvService.
   void abandon(Ticket ticket);
@@ -66,7 +66,7 @@ class Authorizer {
     Ticket ticket = 0;  ///< the pending service request; 0 if none
     Subject subject = Subject::maintenance;
     std::function<Ticket(service::ResponseCallback)> change;  ///< starts the change once it is authorized
-    Callback<group::PinnedRecords> pinned;                    ///< set for a backup
+    Callback<group::PinnedRecords> pinned;                    ///< for a backup: receives the pinned records
     /// The leader's LeaseTimeToLive response, held until the client's permissions have been checked.
     service::Response lease;
   };

@@ -37,7 +37,7 @@ class AutoCompaction {
     bool done = false;          ///< if false, the compaction will be retried
   };
 
-  /// `reports` is called after each compaction. `config.is_on()` must be true.
+  /// `reports` is called with the result of each compaction attempt. `config.is_on()` must be true.
   AutoCompaction(const AutoCompactionConfig& config, KvService& service, env::Loop& loop, const env::Clock& clock,
                  Callback<const Report&> reports);
   ~AutoCompaction();

@@ -52,7 +52,7 @@ class KvService : public store::StoreObserver {
   /// Serves a LeaseKeepAliveRequest by forwarding it to the leader. The response's TTL is 0 if the lease is unknown or
   /// expired.
   virtual Ticket lease_keep_alive(Buffer request, const Client& client, service::ResponseCallback to) = 0;
-  /// Permissions for the keys in the response are not checked here; see Authorizer.
+  /// Serves LeaseTimeToLive. Permissions for the keys in the response are not checked here; see Authorizer.
   virtual Ticket lease_time_to_live(Buffer request, const Client& client, service::ResponseCallback to) = 0;
   /// Adds the lease's keys to `times`, an encoded LeaseTimeToLiveResponse without keys. This is a linearizable read
   /// that runs in slices.
@@ -102,8 +102,8 @@ class KvService : public store::StoreObserver {
   [[nodiscard]] virtual quorum::PhaseSizes quorum_sizes() const = 0;
   /// How long this node has been without a known leader; 0 if it knows one.
   [[nodiscard]] virtual Duration time_without_leader() const = 0;
-  /// True if this node has no vote until an operator promotes it. A newly added voter has no vote either until it has
-  /// caught up, but it is not a learner.
+  /// True if this node is a learner that only an operator can promote. False for a node that was added as a voter, even
+  /// while it is still catching up and cannot vote yet.
   [[nodiscard]] virtual bool is_learner() const = 0;
 
   /// Cancels the callback, because the client has disconnected. A proposed command may still be applied.

@@ -220,7 +220,8 @@ Ticket KvServiceImpl::hash_kv(Buffer request, const Client& client, service::Res
   return read(ReadKind::hash_kv, std::move(request), ReadConsistency::serializable, client, to);
 }
 
-/// Startup waits for this write, so it is accepted even while this member is far behind.
+/// Replicates this member's name and URLs. Unlike other writes, it is accepted while the member is far behind, because
+/// startup waits for it.
 Ticket KvServiceImpl::publish_member(Buffer member, Instant deadline, service::ResponseCallback to) {
   return engine_.write(std::to_underlying(CommandKind::publish_member),
                        store::with_version(std::move(member), context_.replica->version()), deadline, to,
@@ -310,7 +311,7 @@ service::Outcome KvServiceImpl::check_write(std::uint8_t kind, ByteView request)
   return outcome == service::Outcome::ok ? quota_.check(caller, command, request, cost) : outcome;
 }
 
-/// The leader decides a lease's TTL, because it depends on flags that may differ between members.
+/// Returns the TTL for a lease grant, else 0. The leader picks it, because it depends on per-member flags.
 std::uint64_t KvServiceImpl::decide(std::uint8_t kind, ByteView request) const {
   unpack(kind, request);
   wire::LeaseGrantRequest grant;

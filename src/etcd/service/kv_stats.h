@@ -22,8 +22,8 @@ struct KvStats : service::RequestStats {
   std::uint64_t leases_revoked = 0;
   Histogram lease_ttls{kLeaseTtlBounds};
   std::uint64_t events_sent = 0;  ///< events sent to this node's watchers
-  /// Durations of compaction slices, during which this group does nothing else. Both histograms get the same values,
-  /// because one slice removes versions from both the index and the records.
+  /// Durations of compaction slices, during which this group does nothing else. etcd has two such metrics; here they
+  /// get the same values, because one slice removes versions from both the index and the records.
   Histogram index_pauses{kIndexPauseBounds};
   Histogram compaction_pauses{kCompactionPauseBounds};
   Histogram compactions{kCompactionBounds};  ///< time from applying a Compact to removing its last record

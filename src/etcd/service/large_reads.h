@@ -25,7 +25,7 @@ class LargeReads {
  public:
   static constexpr std::size_t kMaxScans = 8;
   static constexpr std::uint64_t kSliceKeys = 8192;
-  /// Retry delay while kMaxScans scans are in use.
+  /// How long a read waits before retrying if kMaxScans scans are already running.
   static constexpr Duration kPause = std::chrono::milliseconds(10);
 
   explicit LargeReads(KvContext& context) : context_(context) {}

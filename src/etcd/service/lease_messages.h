@@ -12,10 +12,10 @@
 
 namespace quorate::etcd {
 
-/// LeaseKeepAliveRequest and LeaseTimeToLiveRequest have the same first fields.
+/// A LeaseKeepAliveRequest or a LeaseTimeToLiveRequest; the two begin with the same fields.
 struct LeaseQuery {
   std::int64_t id = 0;
-  bool keys = false;  ///< only in LeaseTimeToLiveRequest
+  bool keys = false;  ///< also list the lease's keys; only in LeaseTimeToLiveRequest
   /// The client's identity, added by the node that received the request. A node of an older version omits it, and
   /// checks permissions itself.
   auth::Caller caller = auth::Caller::node();

@@ -16,7 +16,7 @@ constexpr std::uint8_t kHasCaller = 0x80;  ///< flag in the operation byte: the 
 
 constexpr std::uint8_t kOfNode = 0x40;  ///< flag in the operation byte: the caller is another node
 
-/// Listing all leases requires permission to read all their keys, as in etcd.
+/// Checks that the caller may list the leases. As in etcd, that requires permission to read every leased key.
 Failure check_lease_list(const store::Store& store, const auth::Caller& caller) {
   Failure failure = store::failure_of(store.auth().check_user(caller));
   if (store.auth().check_root(caller) == auth::AuthError::none) {

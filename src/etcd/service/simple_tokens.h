@@ -24,7 +24,7 @@ class SimpleTokens {
  public:
   explicit SimpleTokens(Duration time_to_live) : time_to_live_(time_to_live) {}
 
-  /// `age`: the time since the token was issued.
+  /// Registers a token for `user`. `age` is the time since the token was issued.
   void add(ByteView user, ByteView token, Duration age, Instant now);
   /// Returns the user of a valid token, and restarts the token's time to live.
   [[nodiscard]] std::optional<Buffer> use(ByteView token, Instant now);

@@ -18,7 +18,7 @@ class VersionMonitor {
  public:
   VersionMonitor(KvContext& context, service::RequestEngine& engine) : context_(context), engine_(engine) {}
 
-  /// Must be called after any event that may allow the version to be raised.
+  /// Raises the cluster version if all members allow it. Call it after any event that may have made that possible.
   void check();
   void shut_down() { retry_timer_.cancel(); }
 

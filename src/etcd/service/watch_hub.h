@@ -44,7 +44,7 @@ class WatchSink {
   virtual void on_compacted(WatcherId watcher, std::int64_t compact_revision) = 0;
   /// The client lost permission to read the keys; the watcher is removed.
   virtual void on_refused(WatcherId /*watcher*/, auth::AuthError /*auth_error*/) {}
-  /// All events <= revision of this watcher were delivered (progress_notify).
+  /// Reports that all of the watcher's events up to and including `revision` were delivered (progress_notify).
   virtual void on_progress(WatcherId watcher, std::int64_t revision) = 0;
 };
 

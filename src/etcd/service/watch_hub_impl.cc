@@ -176,8 +176,8 @@ void Watchers::on_sink_ready(WatchSink& sink) {
   if (stream == streams_.end()) {
     return;
   }
-  // The first watcher that is served may fill the sink again and starve the others. So watchers that replay history
-  // from before their creation go first every other time.
+  // The first watcher that is served may fill the sink again and starve the others. So alternate which kind goes first:
+  // watchers that replay history from before their creation, or watchers that have merely fallen behind.
   const bool are_replays_first = stream->second.are_replays_first = !stream->second.are_replays_first;
   std::vector<std::tuple<bool, std::int64_t, WatcherId>> order;
   for (const WatcherId id : stream->second.watchers) {
@@ -520,7 +520,8 @@ void Watchers::serve_slice(Watcher& watcher) {
   }
 }
 
-/// If a stream has many unsynced watchers, each gets small slices, so that none of them waits long.
+/// Sets how many past events the watcher reads in its next slice. If a stream has many unsynced watchers, each gets
+/// small slices, so that none of them waits long.
 void Watchers::size_next_slice(Watcher& watcher, const Slice& last) {
   const std::size_t large = kLargeSliceBytes / watcher.unsynced_siblings;
   std::size_t events = watcher.slice_events;
@@ -647,7 +648,7 @@ void Watchers::arm_progress(Stream& stream) {
 void Watchers::on_progress_timer(std::uint64_t number) {
   WatchSink* sink = sinks_.at(number);
   if (!touched_.empty()) {
-    flush(0);  // deliver pending events first, so that the notification does not overtake them
+    flush(0);  // deliver pending events first, so that the progress notification does not overtake them
   }
   const auto stream = streams_.find(sink);
   if (stream == streams_.end() || stream->second.number != number) {

@@ -2,18 +2,18 @@
 // The watchers of one group. A synced watcher gets a loop iteration's events at the end of that iteration. An unsynced
 // watcher reads the store's history, one slice at a time, between loop iterations.
 //
-//                     caught up                 sink full, previous version not in memory
+//                     caught up                 sink full, or prev_kv not in memory
 //   unsynced ----------------------> synced -----------------------------------------> unsynced
 //     | history compacted: removed
 //
 // Invariants: those of watch_hub.h, and:
-//   1. A synced watcher has received everything below `next`, or will at the end of this loop iteration.
+//   1. A synced watcher has received every revision below its `next`, or will at the end of this loop iteration.
 //   2. An unsynced watcher has received every revision below `next`, and none from `next` on. It becomes synced only in
 //      a step in which no command is applied.
 //   3. Sinks may create and cancel watchers while they receive events.
 //   4. When a full sink has capacity again, the watcher that is furthest behind is served first, so the watchers of a
-//      stream lag evenly. On every second such occasion, watchers that replay history from before their creation are
-//      served first instead, round robin.
+//      stream lag evenly. Every other time, however, priority goes to the watchers that were created with a past start
+//      revision and are still catching up, round robin.
 // Owned by the group's service, on the loop.
 
 #include <cstdint>
@@ -72,10 +72,10 @@ class Watchers final : public WatchHub {
     Buffer end;
     std::int64_t from = 0;
     std::int64_t next = 0;
-    std::int64_t next_sub = 0;  ///< > 0 if the last revision is incomplete and cannot be delivered yet
+    std::int64_t next_sub = 0;  ///< next sub-revision to read; if > 0, revision `next` is too incomplete to deliver
     std::size_t bytes = 0;
     std::deque<SharedEvent> events;
-    std::size_t with_previous = 0;  ///< in a large slice, the number of events whose prev_kv is fetched and encoded
+    std::size_t with_previous = 0;  ///< for a large slice: how many of `events` already have their prev_kv encoded
   };
 
   struct Watcher {
@@ -90,8 +90,8 @@ class Watchers final : public WatchHub {
     bool progress_notify = false;
     auth::Caller::Kind caller = auth::Caller::Kind::anonymous;
     std::uint16_t slice_events = kFirstSlice;
-    /// The number of unsynced watchers on the same stream, capped at kMaxUnsyncedSiblings. They share a slice's byte
-    /// budget.
+    /// The number of unsynced watchers on the same stream, capped at kMaxUnsyncedSiblings. The byte limit for one
+    /// slice of history is divided among them.
     std::uint8_t unsynced_siblings = 1;
     std::uint32_t first_hit = kNone;  ///< index in hits_ of the watcher's first event in this loop iteration
     std::uint32_t last_hit = kNone;
@@ -102,7 +102,7 @@ class Watchers final : public WatchHub {
     Buffer key;
     Buffer end;
     Buffer user;
-    std::shared_ptr<Slice> slice;  ///< held while previous versions are being fetched
+    std::shared_ptr<Slice> slice;  ///< events kept while their previous values (prev_kv) are being fetched
   };
 
   struct Hit {
@@ -145,12 +145,12 @@ class Watchers final : public WatchHub {
   void serve_slice(Watcher& watcher);
   static void size_next_slice(Watcher& watcher, const Slice& last);
   [[nodiscard]] std::shared_ptr<Slice> read_slice(Watcher& watcher);
-  /// Reads more of a large revision. False if records are being fetched.
+  /// Reads more events of a large revision. Returns false if it must wait for records from the storage engine.
   [[nodiscard]] bool extend_slice(Watcher& watcher);
   /// For a watcher that requested prev_kv: fetches and encodes the previous values of the next events of its large
   /// slice. Returns true if that was already done for all events.
   [[nodiscard]] bool prepare_previous(Watcher& watcher);
-  /// Detaches the watcher's slice. A large slice is freed incrementally.
+  /// Releases the watcher's batch of history events. A large batch is freed incrementally.
   void release_slice(Watcher& watcher);
   void free_events();
   void add_page(Slice& slice, store::HistoryPage page);
@@ -173,7 +173,7 @@ class Watchers final : public WatchHub {
   std::uint64_t sequence_ = 0;
   std::size_t count_ = 0;
   std::size_t unsynced_count_ = 0;
-  std::int64_t applied_ = 0;  ///< the last revision seen
+  std::int64_t applied_ = 0;  ///< the last revision that the store has reported as applied
 
   std::vector<SharedEvent> new_events_;  ///< events of this loop iteration that some watcher wants
   std::vector<Hit> hits_;
@@ -184,7 +184,7 @@ class Watchers final : public WatchHub {
   bool is_flushing_ = false;
 
   std::deque<WatcherId> queue_;  ///< unsynced watchers that can make progress
-  std::int64_t growing_ = 0;     ///< the large revision that is being applied; 0 if none
+  std::int64_t growing_ = 0;     ///< the revision whose many events are still arriving in parts; 0 if none
   std::vector<WatcherId> late_;  ///< watchers that wait until revision `growing_` is fully applied
   env::Timer sync_timer_{context_.loop, Callback<>::to<&Watchers::sync_watchers>(this)};
   std::int64_t serving_order_ = 0;

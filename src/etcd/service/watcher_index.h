@@ -30,7 +30,7 @@ class WatcherIndex {
 
   /// Adds a watcher. `end` has the meaning of range_end: empty for one key, "\0" for all keys from `key` on.
   void add(ByteView key, ByteView end, WatcherId watcher);
-  /// The watcher must have been added with the same bounds.
+  /// Removes a watcher. `key` and `end` must be the same as in add().
   void remove(ByteView key, ByteView end, WatcherId watcher);
 
   /// Appends the watchers of `key`.

@@ -253,7 +253,7 @@ std::string compare_read(const Operation& op, const State& state) {
   return "";
 }
 
-/// True for a delete that requested the previous values. It must return the values from just before the deletion.
+/// True for a delete that removed keys and requested their previous values. Its response shows the state before it.
 bool shows_previous(const Operation& op) {
   return op.kind == OperationKind::erase && op.argument != 0 && op.response.deleted > 0;
 }

@@ -10,7 +10,7 @@ namespace {
 /// The facts about one lease that can be derived from the clients' operations.
 struct Lease {
   Instant kept_alive{};      ///< when the last acknowledged grant or keep-alive was invoked
-  Instant last_requested{};  ///< when the last renewal that may have succeeded ended; the TTL began no later
+  Instant last_requested{};  ///< the end of the last renewal that may have succeeded: the latest start of the TTL
   bool granted = false;
   bool revoke_requested = false;  ///< a client requested a revoke whose outcome is success or unknown
   Instant revoke_invoked = Instant::max();

@@ -1,5 +1,5 @@
 #pragma once
-// Checks leases in a history: a key is not deleted before its lease may expire, and is eventually deleted.
+// Checks leases in a history: a leased key never expires too early, and does expire eventually.
 
 #include <cstdint>
 #include <string>
@@ -8,7 +8,7 @@
 
 namespace quorate::sim {
 
-/// E-03, E-05, V-07. `ttl_seconds` is the granted time to live.
+/// Checks the lease rules (E-03, E-05, V-07). `ttl_seconds` is the granted time to live.
 /// - No key expires before its TTL has passed since the last acknowledged grant or keep-alive.
 /// - No keep-alive succeeds after the lease was revoked. The keys of a revoked lease are deleted in one revision.
 /// - At the end of the run, no key remains under a lease that was not kept alive.

@@ -41,8 +41,8 @@ std::string check_members(const History& history) {
   const std::vector<Response> responses = responses_of(history);
   struct Moment {
     Instant at;
-    /// True for the response, false for its request. At equal times requests sort first, because the true order is
-    /// unknown.
+    /// True if `at` is when the response arrived, false if it is when the request was sent. On a tie requests sort
+    /// first, because the true order is unknown.
     bool is_shown = false;
     const Response* response = nullptr;
   };

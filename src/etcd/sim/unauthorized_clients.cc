@@ -83,7 +83,7 @@ etcd::Client user_at(const etcd::KvService& service, std::string_view name) {
   return {Instant::max(), Buffer::copy_of(name), service.store().auth().revision()};
 }
 
-/// False if the call failed its permission check, or if that is unknown.
+/// True if the response proves that the call passed its permission check.
 bool has_passed_check(const service::Response& response) {
   using enum service::Outcome;
   switch (response.outcome) {

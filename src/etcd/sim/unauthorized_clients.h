@@ -88,7 +88,7 @@ class UnauthorizedClients {
 
   Step step_{};
   std::uint32_t owner_waits_at_ = 0;     ///< the node that has the admin client's pending request, or 0
-  std::array<Instant, 2> due_{};         ///< by attacker: when its access is to be revoked
+  std::array<Instant, 2> due_{};         ///< for each attacker, when its access is to be revoked
   std::vector<std::int64_t> lock_outs_;  ///< by attacker: the store's revision when it was locked out
   std::uint64_t secrets_ = 0;
 

@@ -56,7 +56,7 @@ Failure AuthStore::check(const ApplyTask& task) const {
                                           : check_permission(task.command.caller, task.kind(), task.command.request);
 }
 
-/// A malformed request passes this check, and is rejected later when it is applied.
+/// Checks that the caller may run the request. A malformed request passes, and is rejected later when it is applied.
 Failure AuthStore::check_permission(const Caller& caller, CommandKind kind, ByteView request) const {
   switch (kind) {
     case CommandKind::put: {
@@ -113,7 +113,7 @@ Failure AuthStore::may_use_lease(const Caller& caller, std::int64_t lease, Acces
   return Failure::none;
 }
 
-/// A user who cannot revoke a lease must not attach a key to it either.
+/// Checks the permissions for a put. Attaching the key to a lease also requires the permission to revoke that lease.
 Failure AuthStore::may_put(const Caller& caller, const wire::PutRequest& request) const {
   auth::AuthError auth_error = auth_.check_range(caller, request.key, {}, Access::write);
   if (auth_error == auth::AuthError::none && request.lease != 0) {

@@ -20,7 +20,7 @@ enum class CommandKind : std::uint8_t {
   compact = 4,       ///< etcdserverpb.CompactionRequest
   /// etcdserverpb.LeaseGrantRequest with its ID filled in. The header's `decided` field holds the TTL in seconds.
   lease_grant = 5,
-  lease_revoke = 6,    ///< etcdserverpb.LeaseRevokeRequest; for the header's `decided` field, see expired_in()
+  lease_revoke = 6,    ///< etcdserverpb.LeaseRevokeRequest; an expiry also carries a term, see expired_in()
   alarm = 7,           ///< etcdserverpb.AlarmRequest (ACTIVATE or DEACTIVATE)
   publish_member = 8,  ///< etcdserverpb.Member: the origin's name, client URLs and running version
   // since version 1
@@ -51,7 +51,7 @@ enum class CommandKind : std::uint8_t {
   return std::nullopt;
 }
 
-/// Like the above, but also checks the command's content: a wrapped command, or an operation on users and roles.
+/// Like first_version_of(kind), but also inspects `request`, which may hold a wrapped command or an auth operation.
 [[nodiscard]] std::optional<quorate::Version> first_version_of(std::uint8_t kind, ByteView request);
 
 struct Command : group::Command {

@@ -27,16 +27,16 @@ namespace quorate::etcd::store {
 
 class LoadedState {
  public:
-  /// `runs_as`: the version that this node runs as. Records that need a newer one are rejected.
+  /// `runs_as`: the format version that this node uses. Records that need a newer one are rejected.
   explicit LoadedState(quorate::Version runs_as) : runs_as_(runs_as) {}
 
-  /// `key` excludes the group and generation prefix.
+  /// Loads one record. `key` excludes the group and generation prefix.
   [[nodiscard]] Status add(ByteView key, ByteView value);
   /// Starts loading the saved index that the meta record refers to. Its rows replace the records up to its revision.
   /// Call it after adding the records that sort before the revision records. Returns false if there is no usable index.
   [[nodiscard]] bool begin_saved();
   void add_saved(const IndexRow& row);
-  /// Call after all records were added.
+  /// Fails if the records of the latest revisions are missing. Call it after all records were added.
   [[nodiscard]] Status finish() const;
 
   /// Frees at most `max_keys` keys. Freeing the memory of millions of keys at once would block the loop. Returns false

@@ -22,7 +22,7 @@ void Members::publish(const ApplyTask& task) {
   observer_.on_versions_changed();
 }
 
-/// Does nothing if a listed member has left, or has published an older version since the leader checked.
+/// Raises the cluster version, unless a member named in the command has left or been downgraded since it was proposed.
 void Members::raise_version(ApplyTask& task) {
   const std::optional<VersionRaise> raise = read_version_raise(task.command.request);
   if (!raise) {

@@ -1,7 +1,7 @@
 #pragma once
-// Each page of a paginated list reports how many keys remain. At an old revision they must be counted one by one, so a
-// long list would take quadratic time. This cache stores the count at the end of each recent page, for use by the next
-// page.
+// Caches how many keys remain after each recent page of a paginated Range, for use by the next page. Every page reports
+// that count. At an old revision the keys must be counted one by one, so without the cache a long listing would take
+// quadratic time.
 //
 // Invariant: the keys of a finished revision never change, so a count stays valid.
 // Owned by the store, on the loop.

@@ -76,7 +76,7 @@ class RangeScan final : public IncrementalScan, public std::enable_shared_from_t
 
   /// Invalidates the scan, because the store's keys were replaced or the store is being destroyed.
   void lose();
-  /// Called when the owner is destroyed, so that a read in progress does not call it back.
+  /// Drops the pending callback, so that a read in progress does not call into a destroyed owner.
   void abandon() { waiting_ = {}; }
 
  private:

@@ -132,8 +132,8 @@ class StoreImpl final : public Store {
   Writes writes_;
   Compactor compactor_;
   IndexSaver saver_;
-  /// Set only if the saved index that was loaded still lists compacted versions, which inflate Mvcc::size_bytes().
-  /// This value plus Mvcc::added_bytes() is the store's size without those versions. See size_bytes().
+  /// The store's size minus Mvcc::added_bytes(). Set only if Mvcc::size_bytes() is too high, because the saved index
+  /// that was loaded still lists compacted versions. See size_bytes().
   std::optional<std::uint64_t> size_before_additions_;
   HashJob hash_job_;
   Members members_;
@@ -255,9 +255,9 @@ bool StoreImpl::compact_step(std::size_t max_records) {
   return compactor_.is_active() || hash_job_.is_active() || saver_.is_saving() || saver_.is_due();
 }
 
-/// A saved index may list obsolete versions whose records are already erased. They must not count toward the quota, or
-/// a restart could raise the NOSPACE alarm. So a corrected size is used until the compactor's first pass makes
-/// `mvcc_.size_bytes()` the smaller of the two.
+/// Returns the size that counts toward the quota. After a restart `mvcc_.size_bytes()` may be too high, because a saved
+/// index may list versions whose records are already erased. That could raise the NOSPACE alarm, so a corrected size is
+/// used until the compactor's first pass has lowered `mvcc_.size_bytes()`.
 std::uint64_t StoreImpl::size_bytes() const {
   return size_before_additions_ ? std::min(mvcc_.size_bytes(), *size_before_additions_ + mvcc_.added_bytes())
                                 : mvcc_.size_bytes();
@@ -327,7 +327,7 @@ void StoreImpl::adopt_loaded() {
   saver_.restart(loaded);
   size_before_additions_.reset();
   if (loaded.saved_index && loaded.saved_index->removed < mvcc_.compact_revision()) {
-    // May wrap around, which is harmless because size_bytes() adds added_bytes() back.
+    // The subtraction may wrap around. That is harmless, because StoreImpl::size_bytes() adds added_bytes() back.
     size_before_additions_ = mvcc_.size_bytes() - obsolete_bytes_of(mvcc_) - mvcc_.added_bytes();
   }
   members_.adopt(loaded);

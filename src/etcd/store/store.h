@@ -58,7 +58,7 @@ enum class Failure : std::uint8_t {
   return auth_error >= auth::AuthError::root_user_missing ? auth_error : auth::AuthError::none;
 }
 
-/// A response without its header: the encoded other fields, and the revision for the header.
+/// The store's part of a response: every field except the header, already encoded, plus the revision for the header.
 struct Reply {
   Failure failure = Failure::none;
   std::int64_t revision = 0;  ///< for the response header
@@ -122,7 +122,7 @@ struct Alarm {
   friend auto operator<=>(const Alarm&, const Alarm&) = default;
 };
 
-/// In seconds, as in etcd. A larger TTL is rejected.
+/// The maximum TTL of a lease in seconds, as in etcd.
 inline constexpr std::int64_t kMaxLeaseTtl = 9'000'000'000;
 
 /// Where and when a store saves its key index (docs/internals/decisions/saved-index.md).
@@ -195,10 +195,10 @@ class Store : public group::StateMachine {
   // ---- leases and alarms ----------------------------------------------------------------------------------------
   [[nodiscard]] virtual std::vector<LeaseInfo> leases() const = 0;  ///< sorted by id
   [[nodiscard]] virtual std::vector<Buffer> lease_keys(std::int64_t id) const = 0;
-  /// True if listing the keys of this lease takes more than one step. Use scan_lease() in that case.
+  /// True if this lease has too many keys to list them all at once. Use scan_lease() in that case.
   [[nodiscard]] virtual bool is_large_lease(std::int64_t id) const = 0;
-  /// Builds a LeaseTimeToLiveResponse: the encoded fields `head`, then the lease's keys. If it returns null, call again
-  /// after `ready`.
+  /// Returns a scan that streams a LeaseTimeToLiveResponse: the already encoded fields in `head`, then the lease's
+  /// keys. If it returns null, call it again when `ready` fires.
   [[nodiscard]] virtual std::shared_ptr<IncrementalScan> scan_lease(std::int64_t id, Buffer head, Callback<> ready) = 0;
   [[nodiscard]] virtual std::vector<Alarm> alarms() const = 0;
   /// The encoded etcdserverpb.Member that each member published, by member id.
@@ -206,9 +206,8 @@ class Store : public group::StateMachine {
   /// The minimum Quorate version that this state requires. For the first group's store, this is the version of the
   /// whole cluster.
   [[nodiscard]] virtual quorate::Version cluster_version() const = 0;
-  /// The members' URLs from membership changes, formatted by consensus::member_urls_text(). A removed member's URLs are
-  /// prefixed with a space. An empty text also means that it was removed. Members of the initial cluster may be
-  /// missing.
+  /// The members' URLs from membership changes, formatted by consensus::member_urls_text(). A text that is empty or
+  /// starts with a space marks a removed member. Members of the initial cluster may be missing.
   [[nodiscard]] virtual const std::map<NodeId, Buffer>& member_urls() const = 0;
 
   // ---- users and roles

@@ -16,9 +16,9 @@ using wire::RequestOp;
 constexpr char kSucceeded = 0x10;      // the protobuf tag of TxnResponse.succeeded
 constexpr char kResponses = 0x1A;      // the protobuf tag of TxnResponse.responses
 constexpr char kHeader = 0x0A;         // the protobuf tag of `header`, the same in every response
-constexpr char kRevision = 0x18;       // ResponseHeader
-constexpr char kRangeResponse = 0x0A;  // ResponseOp
-constexpr char kTxnResponse = 0x22;    // ResponseOp
+constexpr char kRevision = 0x18;       // the tag of ResponseHeader.revision
+constexpr char kRangeResponse = 0x0A;  // the tag of ResponseOp.response_range
+constexpr char kTxnResponse = 0x22;    // the tag of ResponseOp.response_txn
 
 void put_size(std::string& to, char tag, std::uint64_t size) {
   to.push_back(tag);
@@ -94,7 +94,7 @@ void TxnScan::find_ranges(const wire::TxnRequest& txn, std::size_t& transaction)
 }
 
 group::WorkStatus TxnScan::prepare(group::Work& work, Callback<> ready) {
-  // Starting a scan with a limit may count up to this many keys, so it is charged as that much work.
+  // The work charged for starting a scan that has a limit, because that may count up to this many keys.
   constexpr std::uint64_t kKeysOfCount = 4096;
   if (!is_compared_ && !is_lost()) {
     if (const group::WorkStatus progress = compare(work, ready); progress != group::WorkStatus::done) {
@@ -128,8 +128,8 @@ group::WorkStatus TxnScan::prepare(group::Work& work, Callback<> ready) {
   return group::WorkStatus::done;
 }
 
-/// Checks only the pin, the first range scan, and the scans being prepared and read. That is enough: the store
-/// invalidates all range scans together, and a scan can fail on its own only while it is being prepared or read.
+/// True if any part of the response has been invalidated. It is enough to check `pin_`, the first range scan and the
+/// active ones: the store invalidates all scans together, and one can fail alone only while being prepared or read.
 bool TxnScan::is_lost() const {
   const auto loses = [this](std::size_t range) { return range < ranges_.size() && ranges_[range]->is_lost(); };
   return (pin_ != nullptr && pin_->is_lost()) || loses(0) || loses(prepared_) || loses(range_);

@@ -21,9 +21,9 @@ class TxnScan final : public IncrementalScan {
  public:
   using BeginScan = std::function<std::shared_ptr<IncrementalScan>(Buffer request)>;
 
-  /// Reads at the view's current revision. `pin` is an open scan at the compacted revision. It keeps compaction from
-  /// removing any version that the request may read. Once `pin->is_lost()` is true, `index`, `view` and `begin_scan`
-  /// must no longer be used.
+  /// Creates a scan that runs `request` at the view's current revision. `pin` is another scan, held open at the
+  /// compacted revision so that compaction removes no version that the request may read. Once `pin->is_lost()` is
+  /// true, this object must no longer use `index`, `view` or `begin_scan`.
   TxnScan(Buffer request, const KeyIndex& index, View& view, std::shared_ptr<IncrementalScan> pin,
           BeginScan begin_scan);
 
@@ -40,7 +40,7 @@ class TxnScan final : public IncrementalScan {
     std::string bytes;
     /// For each Range operation, the offset in `bytes` at which its result is to be inserted.
     std::vector<std::size_t> ranges;
-    std::uint64_t size = 0;  ///< total size, including the ranges
+    std::uint64_t size = 0;  ///< the size of `bytes` plus the results of the Range operations
   };
 
   [[nodiscard]] group::WorkStatus compare(group::Work& work, Callback<> ready);

@@ -153,10 +153,10 @@ bool touch_nested(const wire::TxnRequest& txn, Touched& out) {
   return true;
 }
 
-/// False if a key is put twice, or put and deleted. The checks run in etcd's order: first this list's deletes, then its
-/// nested transactions, then its puts. As a result, a put in one nested transaction and a delete in a later one are not
-/// detected as a conflict. A delete with range_end "\0" never conflicts, because it is treated as the interval up to
-/// the key "\0".
+/// Adds the keys that `list` writes to `out`. Returns false if a key is put twice, or put and deleted. The checks run
+/// in etcd's order: this list's deletes, its nested transactions, then its puts. As a result, a put in one nested
+/// transaction and a delete in a later one are not detected as a conflict. A delete with range_end "\0" never
+/// conflicts, because it is treated as the interval up to the key "\0".
 bool touch(wire::TxnFields list, Touched& out) {
   RequestOp op;
   for (wire::TxnFields ops = list; ops.next(op);) {

@@ -29,7 +29,7 @@ char* put_head(char* to, std::uint32_t field, std::size_t size) {
   return codec::store_varint(to, size);
 }
 
-/// A message field is written even if it is empty, because its presence has a meaning.
+/// Writes a nested message, even an empty one, because protobuf distinguishes an empty message from an absent one.
 char* put_message(char* to, std::uint32_t field, ByteView bytes) {
   to = put_head(to, field, bytes.size());
   if (!bytes.empty()) {

@@ -2,8 +2,7 @@
 // Buffers messages for a replica that this node is about to start. The replicas of a new group start at slightly
 // different times, and the first vote request would otherwise be lost.
 //
-// Invariants: 1. a message is kept for at most kKeepFor.
-//             2. above the limits the oldest messages are dropped.
+// A message is kept for at most kKeepFor. When the buffer is full, the oldest messages are dropped.
 // Owned by the router, on the node's loop.
 
 #include <chrono>

@@ -9,12 +9,12 @@
 namespace quorate::group {
 namespace {
 
-/// A replica that cannot discard its log yet is parked: it is no longer polled. Each flush still rechecks this many
-/// parked replicas, because new writes may shrink each group's share of the log size limits and force it to discard.
+/// The number of parked replicas that each flush rechecks. A replica is parked (no longer polled) while it cannot
+/// discard its log. It still needs rechecking, because other groups' writes may reduce the log space that it may keep.
 constexpr std::size_t kUnparkedPerFlush = 256;
 
-/// The time until the next batch. In the last batch, `entries` log entries changed `records` records. If many entries
-/// change the same few records, a longer wait saves work and makes the next batch hardly larger.
+/// Returns how long to wait after a batch in which `entries` log entries changed `records` records. If many entries
+/// change the same few records, a longer wait coalesces more writes, while the next batch hardly grows.
 Duration interval_after(std::uint64_t entries, std::size_t records, Duration usual) {
   constexpr std::uint64_t kManyEntries = 256;
   constexpr std::uint64_t kEntriesPerRecord = 4;

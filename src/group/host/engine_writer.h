@@ -26,14 +26,15 @@
 
 namespace quorate::group {
 
-/// A replica as the engine writer sees it.
+/// The interface through which EngineWriter collects a replica's records for the storage engine.
 class EngineClient {
  public:
   virtual ~EngineClient() = default;
   [[nodiscard]] virtual LogIndex applied() const = 0;
   /// The index that collect() can reach if no further entries are applied.
   [[nodiscard]] virtual LogIndex collectable() const { return applied(); }
-  /// The number of applied writes beyond the first of each entry; see StateMachine::additional_writes().
+  /// The number of applied writes, not counting the first write of each log entry; see
+  /// StateMachine::additional_writes().
   [[nodiscard]] virtual std::uint64_t additional_writes() const = 0;
   /// The last index whose records may be written now: applied, and durable in the log.
   [[nodiscard]] virtual LogIndex writable() const = 0;
@@ -46,17 +47,17 @@ class EngineClient {
   /// index. Returns true if nothing is left to discard.
   [[nodiscard]] virtual bool discard(LogIndex durable) = 0;
 
-  /// The writer's progress for this client.
+  /// How far the EngineWriter has written and flushed this client's records.
   struct WriteProgress {
     LogIndex written;
     LogIndex flushing;  ///< the value of `written` when the running flush began
     LogIndex durable;
-    std::uint64_t additional_writes = 0;  ///< additional_writes() when the EngineWriter last counted it
+    std::uint64_t additional_writes = 0;  ///< the value of additional_writes() after the last collect()
     bool waits_write = false;             ///< the client is queued to write records
     bool waits_flush = false;             ///< the client is queued to flush records or to discard its log
     bool may_park = false;
-    /// The client's key in EngineWriter::parked_, which holds the clients that are not polled until unpark(); 0: not
-    /// parked.
+    /// The client's key in the map EngineWriter::parked_; 0 if it is not parked. A parked client is not polled until
+    /// unpark() is called.
     std::uint64_t parked_as = 0;
   } write_progress;
 };
@@ -83,7 +84,7 @@ class EngineWriter {
   /// before any other method for that replica. With `may_park`, the writer parks (stops polling) a replica that cannot
   /// discard its log yet; the replica must call unpark() whenever it may be able to discard more.
   void add(EngineClient& client, LogIndex recovered, bool may_park = false);
-  /// Forgets the client. Must not be called from a method of that client.
+  /// Unregisters the client. Must not be called from a method of that client.
   void remove(EngineClient& client);
   /// Called when the client has applied entries. Their records go into the next batch for the engine.
   void on_applied(EngineClient& client);

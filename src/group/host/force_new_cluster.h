@@ -10,7 +10,8 @@
 
 namespace quorate::group {
 
-/// `initial` is the membership to assume if the log has none. Does nothing if `self` is already the only member.
+/// Appends a membership change that makes `self` the only member. `initial` is the membership to assume if the log has
+/// none. Does nothing if `self` is already the only member.
 void make_sole_member(NodeId self, const consensus::Membership& initial, wal::RecoveredGroup& group, LogRepair& repair);
 
 }  // namespace quorate::group

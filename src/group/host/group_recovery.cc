@@ -63,8 +63,8 @@ bool never_had_entries(const wal::RecoveredGroup& group) {
   return group.discarded.index.is_none() && group.entries.empty();
 }
 
-/// Returns the index up to which the log is known to be committed. It is none for a replica that has lost its term,
-/// because that replica may since have accepted other entries from a deposed leader.
+/// Returns the index up to which the log is known to be committed. Returns none if disk damage made the replica forget
+/// its term and vote, because that replica may since have accepted other entries from a deposed leader.
 LogIndex known_commit(LogIndex persisted_commit, const consensus::PersistedState& state) {
   if (state.loss.kind == consensus::Loss::Kind::promises || QUORATE_INJECTED_BUG(secured_commit_forgotten)) {
     return {};
@@ -130,12 +130,13 @@ Result<ReplicaStart> GroupRecovery::recover(const GroupConfig& config, StateMach
   if (recovered == nullptr && logged_.found().lost_frames && !config.is_new) {
     recovered = &logged_.note_lost(config.group);
   }
-  // A half-removed group has forgotten its promises. If it were bootstrapped again, its votes could contradict them.
+  // A group whose removal was interrupted has lost the record of its votes and acknowledgements. If it were
+  // bootstrapped again, it could contradict them.
   const bool is_half_removed = logged_.half_removed().contains(config.group);
   const bool may_bootstrap = config.bootstrap_membership && !is_half_removed;
   if (is_half_removed && config.may_be_uninitialized) {
-    // The replica restarts uninitialized, and would then be allowed to vote. Marking its promises as lost prevents
-    // that.
+    // The replica restarts uninitialized. It has forgotten its earlier votes, so record a data loss, which keeps it
+    // from voting.
     recovered = &logged_.note_lost(config.group);
   }
   const Origin origin{
@@ -382,9 +383,9 @@ void GroupRecovery::start_added(std::uint64_t number) {
 
 // ---- groups that only the log knows ---------------------------------------------------------------------------
 
-/// Rewrites the damaged tombstones of removed replicas, and deletes leftover records of the others. With a damaged
-/// tombstone the records are kept: a lost log frame may have added the replica again, and they may be the last copy of
-/// its data.
+/// Checks the tombstone of each removed replica. If it is intact, deletes the replica's leftover records. If it is
+/// damaged, rewrites it and keeps the records: a lost log frame may have added the replica again, and they may be the
+/// last copy of its data.
 Status GroupRecovery::check_tombstones() {
   for (const GroupId group : logged_.retired()) {
     wal::RecoveredGroup& found = *logged_.find(group);

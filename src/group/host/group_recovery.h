@@ -6,9 +6,9 @@
 //
 // Invariants:
 // 1. A replica that waits for payloads does not start.
-// 2. A bootstrapped or uninitialized replica writes its first frame to the log before it writes any promise (a term or
-//    a vote), in a separate write. So if the log's last write is damaged (an uncertain tail), it cannot have held a
-//    promise of a group that the rest of the log does not mention, or shows only as a tombstone.
+// 2. A bootstrapped or uninitialized replica writes its first frame to the log in a separate write, before any term or
+//    vote. So a group that has no frame in the readable log, or only a tombstone, cannot have lost a term or vote in
+//    a damaged last write (an uncertain tail).
 // Owned by the host, on the node's loop.
 
 #include <cstdint>
@@ -53,7 +53,7 @@ class GroupRecovery final : private PayloadRepairOwner {
 
   /// Returns the highest generation for which the engine may still have records of an absent or retired group.
   [[nodiscard]] Generation last_generation_of_absent(GroupId group);
-  /// Returns the Loss that an absent or retired group will have once its log entries are deleted.
+  /// For an absent or retired group: returns the data loss that must be remembered after its log entries are deleted.
   [[nodiscard]] consensus::Loss loss_of_absent(GroupId group);
 
   [[nodiscard]] LoggedGroups& logged() { return logged_; }
@@ -69,7 +69,7 @@ class GroupRecovery final : private PayloadRepairOwner {
     LogIndex applied;  ///< the records contain everything up to this index
     Generation generation;
     Generation highest;           ///< the engine has no records with a higher generation than this
-    LogIndex persisted_commit{};  ///< see Replica::persist_commit()
+    LogIndex persisted_commit{};  ///< the commit index that Replica::persist_commit() recorded in the log
   };
   /// Facts that decide whether a replica may start with a new log.
   struct Origin {

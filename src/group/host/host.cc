@@ -141,7 +141,8 @@ class HostImpl final : public Host, private ReplicaOwner, private wal::LogEvents
   [[nodiscard]] Status leave(GroupId group, Leaving how);
   void stop_leaving(std::uint64_t number);
   void on_flushed_for_removal(std::uint64_t number, Status) { stop_leaving(number); }
-  /// `replica` must be stopped, or null if the group has none. `loss` is recorded in the tombstone, if one is left.
+  /// Starts deleting the group's data. `replica` must be stopped, or null if the group has none. If the removal leaves
+  /// a tombstone, `loss` is recorded in it.
   void begin_removal(GroupId group, std::unique_ptr<CoreDriver> replica, const consensus::Loss& loss);
   void on_engine_failed(std::uint64_t, const Error& reason);
   void on_damage_found(std::uint64_t, const Scrubber::Damage& damage);

@@ -71,7 +71,7 @@ struct GroupConfig {
 };
 
 struct HostConfig {
-  peer::MeshConfig mesh;  ///< `peers` is filled in from the member URLs
+  peer::MeshConfig mesh;  ///< the host fills in `mesh.peers` from the member URLs
   /// The members' URLs, as far as they are known before the log is read.
   std::vector<consensus::MemberUrls> member_urls;
   wal::LogOptions log;
@@ -157,7 +157,7 @@ class HostEvents {
   /// Called when a node without data asks to be added with these peer URLs, or asks for the URLs listed under this
   /// name.
   virtual JoinResponse on_join_request(std::string_view /*urls_or_name*/) { return {}; }
-  /// See peer::MeshEvents::member_names().
+  /// The names of all members, for checking peer certificates. See peer::MeshEvents::member_names().
   [[nodiscard]] virtual std::vector<peer::MemberNames> member_names() { return {}; }
 };
 
@@ -177,7 +177,7 @@ class Host {
   [[nodiscard]] virtual Status add_cells(GroupConfig config, CellStateMachine& state_machine, CellEvents& events) = 0;
   /// Stops this node's replica of a group, and deletes its data from the log and the record store. Other members are
   /// not consulted: they treat this node as failed until they remove it from the membership. Do not reuse the id:
-  /// the group would begin without the promises that it gave to other members, and late messages would reach it.
+  /// the new replica would not know the old one's votes and acknowledgements, and late messages would reach it.
   /// Requests in progress are dropped. The service must not start new reads of the record store. `removed` is called
   /// when everything is deleted, durably; then state machine and service may be destroyed. After a crash before that,
   /// the next start finds the group either intact or removed.
@@ -192,7 +192,7 @@ class Host {
   [[nodiscard]] virtual std::vector<GroupId> groups() const = 0;
   [[nodiscard]] virtual bool has_group(GroupId group) const = 0;
   /// The groups that have data in the log but have not been added. The log keeps their data, and therefore old
-  /// segments, until they are added or removed. Until then, every start reports again the damage that recovery found.
+  /// segments, until they are added or removed. Until then, any log damage is reported again at every start.
   [[nodiscard]] virtual std::vector<GroupId> absent_groups() const = 0;
   /// Passes in the member URLs that the state machine has stored; empty URLs mean that the member was removed. Called
   /// before start(), and after a snapshot has installed a newer state. URLs in the log are newer and take precedence.

@@ -20,7 +20,7 @@ namespace quorate::group {
 
 class HostedGroups {
  public:
-  /// `runtime` owns the group's replica. `replica` points to it if the group has a log; otherwise `cells` does.
+  /// One group's replica, owned by `runtime`. `replica` points to it if the group has a log; otherwise `cells` does.
   struct Hosted {
     ReplicaImpl* replica = nullptr;
     CellReplicaImpl* cells = nullptr;
@@ -40,7 +40,7 @@ class HostedGroups {
     const auto found = by_id_.find(group.value());
     return found == by_id_.end() ? nullptr : found->second;
   }
-  /// Null if there is no such group, or if it has no log.
+  /// The group's replica; null if there is no such group, or if its protocol has no log.
   [[nodiscard]] ReplicaImpl* replica(GroupId group) const {
     const Hosted* hosted = find(group);
     return hosted == nullptr ? nullptr : hosted->replica;

@@ -51,9 +51,9 @@ class LinkEvents {
   const HostedGroups& groups_;
   std::vector<Event> events_;  ///< the last event of each node and kind, by ascending number
   std::uint64_t last_number_ = 0;
-  std::map<GroupId, std::uint64_t> behind_;  ///< for each group with pending events, the number of the first
+  std::map<GroupId, std::uint64_t> behind_;  ///< by group, the sequence number of its first undelivered event
   GroupId next_;
-  bool is_slicing_ = false;  ///< the timer is armed, or its slice is running
+  bool is_slicing_ = false;  ///< groups are being notified in slices: `timer_` is armed, or its callback is running
   env::Timer timer_{node_.loop, Callback<>::to<&LinkEvents::on_timer>(this)};
 };
 

@@ -45,8 +45,7 @@ void LoggedGroups::note_tombstone(wal::RecoveredGroup tombstone) {
 void LoggedGroups::note_removed(GroupId group) {
   claim(group);
   if (found_.lost_frames) {
-    // Keep a marker: because the log has lost frames, a group without an entry here would be assumed to have lost its
-    // data.
+    // Remember that the group was removed. The log is damaged, so an unlisted group is assumed to have lost its data.
     put({.group = group, .is_removed = true});
     return;
   }

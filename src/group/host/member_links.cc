@@ -13,8 +13,8 @@ MemberLinks::MemberLinks(const HostConfig& config, HostContext& node, const Host
   }
 }
 
-/// Before the mesh starts, a removed member is only noted, and stays a peer for now. It may still be a voter in a group
-/// that has not been added to this host yet.
+/// Adds or updates peers, and removes those with empty URLs. Removals are deferred until the mesh has started, because
+/// the node may still be a voter in a group that has not been added to this host yet.
 void MemberLinks::learn(std::span<const MemberUrls> member_urls) {
   for (const MemberUrls& member : member_urls) {
     if (!member.urls.empty()) {

@@ -5,7 +5,8 @@
 // Invariants:
 // 1. Only a committed change retires a link: an uncommitted one may still be replaced.
 // 2. A link stays while its node is a member of any group here.
-// 3. Ranges are ignored. An uninitialized or stale range would keep a link open, or block this node's removal, forever.
+// 3. The memberships of ranges are ignored. Otherwise an uninitialized or stale range could keep a link open, or block
+//    this node's removal, forever.
 // Owned by the host, on the node's loop.
 
 #include <map>
@@ -34,7 +35,7 @@ class MemberLinks {
   /// Adopts the URLs found in the logs. Call it after learning the state machines' URLs, because those in the log are
   /// newer.
   void learn_logged() { learn(std::exchange(logged_, {})); }
-  /// See Host::learn_member_urls().
+  /// Records the members' URLs. Empty URLs mean that the member was removed. See Host::learn_member_urls().
   void learn(std::span<const consensus::MemberUrls> member_urls);
   /// Returns the configuration with which the mesh starts. It lists all current and former members.
   [[nodiscard]] peer::MeshConfig prepare_mesh();

@@ -35,8 +35,8 @@ namespace {
 
 /// In an encoded MembersReply, this byte comes before the quorum sizes. No encoded Configuration begins with it.
 constexpr char kSizesFollow = 's';
-/// This byte comes before the join status. It is sent only in reply to a join request, and every version that can send
-/// such a request understands it.
+/// This byte precedes the join status. Older versions never see it: it is sent only in reply to a join request, which
+/// they cannot send.
 constexpr char kJoinStatusFollows = 'j';
 /// This byte precedes MembersReply::listed_urls. It is sent only if the request contains the requester's name. Versions
 /// that do not know this byte never send a name.

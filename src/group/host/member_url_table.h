@@ -33,7 +33,7 @@ class MemberUrlTable {
 /// The first URL as an address for env::Transport: "host:port", after env::kTlsPrefix for https.
 [[nodiscard]] std::string address_of(const consensus::MemberUrls& member);
 
-/// The status of a server that asks to be added. If several nodes respond, the greatest value is the most informative.
+/// The status of a server that asks to be added. If several nodes respond, the highest value counts.
 enum class JoinStatus : std::uint8_t {
   unknown = 0,  ///< the responding node does not add members, or its version predates this field
   no_data = 1,  ///< this cluster has no data yet
@@ -59,7 +59,7 @@ struct MembersReply {
 };
 [[nodiscard]] Buffer encode_members_reply(const MembersReply& response);
 [[nodiscard]] std::optional<MembersReply> decode_members_reply(ByteView bytes, codec::UnknownField* unknown = nullptr);
-/// Returns nullopt if the request has failed, or if the response cannot be decoded.
+/// Decodes the response to a request for the member list. Returns nullopt if the request failed or decoding fails.
 [[nodiscard]] inline std::optional<MembersReply> members_reply_in(const Result<Buffer>& response) {
   return response ? decode_members_reply(response->view()) : std::nullopt;
 }

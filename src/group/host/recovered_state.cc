@@ -18,7 +18,7 @@ std::unexpected<Error> damaged(GroupId group, const std::string& what) {
   return fail(ErrorCode::corrupt, "group " + std::to_string(group.value()) + ": " + what + std::string(kRemedy));
 }
 
-/// The error for data from a newer program. It is not damage: that program can still read the data.
+/// The error for data written by a newer Quorate version. This is not corruption: that version can still read the data.
 std::unexpected<Error> newer(GroupId group, const std::string& membership, const codec::UnknownField& unknown) {
   return fail(ErrorCode::newer_format, "group " + std::to_string(group.value()) + ": " + membership + " has " +
                                            unknown.text() + "; start the newer program again");

@@ -10,9 +10,9 @@
 
 namespace quorate::group {
 
-/// `recovered`: null for a group that is new on this node; otherwise repair_log() has checked it. `applied`: the last
-/// index in the state machine's records. Errors tell an operator what is damaged and what to do.
-/// ErrorCode::newer_format: a newer program wrote one of the memberships.
+/// Builds the state that a core restarts from. `recovered`: the group's log, checked by repair_log(); null for a group
+/// that is new on this node. `applied`: the last index in the state machine's records. Errors tell an operator what is
+/// damaged and what to do. ErrorCode::newer_format: a newer program wrote one of the memberships.
 [[nodiscard]] Result<consensus::PersistedState> make_persisted_state(GroupId group,
                                                                      const wal::RecoveredGroup* recovered,
                                                                      LogIndex applied, bool uncertain_tail);

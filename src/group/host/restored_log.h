@@ -1,7 +1,7 @@
 #pragma once
-// The initial content of a member's log when its state comes from a backup, or from another group's entry.
+// The initial content of a member's log when its state comes from a backup, or from a parent group (as in a split).
 //
-// Pure; used by the restore command before the node's first start, and when a group is bootstrapped from a parent.
+// Pure functions; used by the restore command before the node's first start, and when a parent creates a group.
 
 #include <utility>
 #include <vector>

@@ -152,8 +152,8 @@ void Router::on_peer_down(NodeId node, Incarnation incarnation, std::string_view
   link_events_.add(node, incarnation, /*is_up=*/false);
 }
 
-/// Ranges are not told about suspicions and react only when the link is down, because a wrong suspicion must not start
-/// thousands of elections.
+/// Tells the groups that `node` may have failed. Ranges are skipped and react only when the link is down, because a
+/// false alarm must not start thousands of elections.
 void Router::on_peer_suspected(NodeId node) {
   for (const auto& [group, hosted] : groups_.all()) {
     if (is_range(group)) {

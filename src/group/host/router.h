@@ -30,10 +30,10 @@ class Router final : private peer::MeshEvents {
 
   /// Listens and connects. Sets HostContext::mesh.
   [[nodiscard]] Status start(const peer::MeshConfig& config, env::Transport& transport, PayloadRepair& repair);
-  /// Starts a replica later than the others, and tells it which nodes are connected.
+  /// Starts a replica on a node that is already running, and tells it which nodes are connected.
   void start_late(CoreDriver& replica);
   /// Notifies the other nodes that this node's replica of a range has stopped, or has started uninitialized. Their
-  /// replicas get PeerUp, because a quiesced group would not notice the change.
+  /// replicas receive a PeerUp input, because a quiesced group would otherwise not notice the change.
   void announce_change(GroupId group);
 
   /// See Host::has_known_incarnation().

@@ -23,7 +23,7 @@ using wal::LogOp;
 using wal::RecoveredGroup;
 
 constexpr std::uint8_t kNoteVersion = 1;
-constexpr std::uint8_t kTombstoneVersion = 2;  ///< same fields as kNoteVersion; marks a replica that has left the node
+constexpr std::uint8_t kTombstoneVersion = 2;  ///< marks the loss record of a replica that has left the node
 constexpr std::string_view kPersistedCommitCell = "commit";
 
 /// Builds the log operation that records a data loss. It stores the loss in the log's key-value cell with the empty
@@ -84,7 +84,7 @@ EntryId end_of(const RecoveredGroup& group) {
   return group.entries.empty() ? group.discarded : group.entries.back().id;
 }
 
-/// True if the log lacks an entry up to `applied`. If the protocol allows gaps, the log can still have later entries.
+/// True if any entry up to `applied` is missing. The last index does not show that, because some protocols allow gaps.
 bool lacks_applied(const RecoveredGroup& group, LogIndex applied) {
   const auto index_of = [](const LogEntry& entry) { return entry.id.index; };
   const auto later = std::ranges::upper_bound(group.entries, applied, {}, index_of);

@@ -1,5 +1,6 @@
 #pragma once
-// Determines a replica's initial state when its node's log or records are damaged, and which loss it must remember.
+// Determines a replica's initial state when its node's log or records are damaged, and which kind of data loss to
+// record: Loss::tail (the last log entries) or Loss::promises (the record of its votes and acknowledgements).
 //
 //  what is damaged                                    what the replica starts with
 //  payloads of entries applied to the records    ->  the log begins after them; nothing is lost
@@ -37,8 +38,8 @@ struct LogRepair {
 /// Resets `group` so that the replica starts empty, in the generation `unused`, which must never have been used.
 void reset_to_uninitialized(wal::RecoveredGroup& group, LogRepair& repair_log, Generation unused);
 
-/// Resets `group` so that the replica starts from the records that it was bootstrapped with. If data loss was recorded
-/// for the replica, it stays recorded. `first_state` becomes the hard state if the replica has none yet.
+/// Resets `group` so that the replica starts from the records that it was bootstrapped with. A recorded loss of later
+/// entries or of the hard state stays recorded. `first_state` becomes the hard state if the replica has none yet.
 void reset_to_bootstrapped(wal::RecoveredGroup& group, LogRepair& repair_log, const consensus::Membership& members,
                            Buffer first_state);
 

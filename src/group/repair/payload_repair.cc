@@ -117,9 +117,10 @@ bool PayloadRepair::Gap::ends_by(LogIndex index) const {
   return false;
 }
 
-/// The snapshot is refused if this replica's log lacks its last entry. The sender is then ahead: it can be elected with
-/// this replica's vote, and repair this replica as leader. In protocols that accept each index separately, a replica
-/// that lost data must not vote, so it accepts any snapshot that covers the missing payloads.
+/// Returns true to accept a snapshot, ending at `id`, in place of the missing payloads. Refuses it if the local log
+/// lacks the entry `id`: the sender is then ahead, so it can win this replica's vote and repair it as leader. That does
+/// not work in protocols that accept each index separately, where a replica that lost data must not vote. There, any
+/// snapshot that covers the missing payloads is accepted.
 bool PayloadRepair::on_snapshot_offered(GroupId group, EntryId id) {
   const auto gap = gaps_.find(group);
   if (gap == gaps_.end() || !gap->second.ends_by(id.index)) {
@@ -155,7 +156,8 @@ bool PayloadRepair::replace_payloads(GroupId group, const consensus::SnapshotRec
   return true;
 }
 
-/// Returns one matching group at a time, because the callback for that group may stop the node and clear `gaps_`.
+/// Returns the first group whose gap satisfies `condition`. Callers use it instead of iterating over `gaps_`, because
+/// their callbacks may stop the node and clear that map.
 template <class Condition>
 std::optional<GroupId> PayloadRepair::find_gap(Condition condition) const {
   const auto found = std::ranges::find_if(gaps_, [&condition](const auto& one) { return condition(one.second); });
@@ -179,13 +181,13 @@ void PayloadRepair::handle_not_needed(GroupId group) {
   }
 }
 
-/// Gives up on missing payloads if a node has sent PayloadNotNeeded and no payload has arrived within the timeout. The
-/// other members then have enough data to restore this replica.
+/// Gives up on missing payloads if no payload has arrived within the timeout after a PayloadNotNeeded. That message
+/// means that the other members can proceed without the payloads, and can restore this replica later.
 void PayloadRepair::finish_not_needed() {
   for (auto& [group, gap] : gaps_) {
     if (owner_.receives_snapshot(group)) {
-      // Another node is sending a snapshot, so do not give up. The sender of PayloadNotNeeded may not have noticed yet
-      // that the group has lost its leader.
+      // Keep waiting while another node is sending a snapshot. An earlier PayloadNotNeeded may be wrong: its sender may
+      // not have noticed yet that the group has lost its leader.
       gap.not_needed_since.reset();
     }
   }
@@ -231,8 +233,8 @@ void PayloadRepair::respond(NodeId from, GroupId group, const PayloadRequest& qu
   serve_pending_requests();
 }
 
-/// This node may offer a snapshot in place of the payload that it lacks. It does so only when it reaches the last entry
-/// of the request, so that the requester first gets all payloads that are still available.
+/// Handles a request for a payload that this node lacks too. It may offer a snapshot instead, but only at the last
+/// requested entry, so that the requester first gets all payloads that are still available.
 bool PayloadRepair::respond_without_payload(const PendingRequest& pending) {
   if (pending.accepts_snapshot && owner_.must_replace_payload(pending.group, pending.entry, pending.to)) {
     if (pending.is_last) {
@@ -247,7 +249,7 @@ bool PayloadRepair::respond_without_payload(const PendingRequest& pending) {
   return true;
 }
 
-/// Reads one payload at a time, so that the disk stays free for other work.
+/// Sends the payloads that other members requested. Reads one at a time, so that the disk stays free for other work.
 void PayloadRepair::serve_pending_requests() {
   while (!pending_requests_.empty() && !is_fetching_) {
     const PendingRequest pending = pending_requests_.front();

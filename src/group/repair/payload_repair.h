@@ -13,8 +13,8 @@
 // 1. A payload is accepted only if it has the size and checksum that the log has recorded.
 // 2. on_repaired() is called when all missing payloads of a group are durable, or a snapshot that replaces them is. The
 //    log keeps its entries after the snapshot.
-// 3. A request is retried until the payloads are repaired or not needed, however long that takes. As long as every
-//    other node needs the entry, it may be a committed one.
+// 3. A request is retried until the payloads are repaired or not needed, however long that takes: the entry may be
+//    committed unless another node reports that it does not need it.
 // 4. At most kMaxEntriesPerRequest responses are pending, across all nodes.
 // Owned by a host, on its loop. docs/internals/decisions/damaged-logs.md shows why this is safe.
 
@@ -35,7 +35,7 @@
 
 namespace quorate::group {
 
-/// The host, as the payload repair sees it.
+/// The interface through which PayloadRepair calls back into its host.
 class PayloadRepairOwner {
  public:
   virtual ~PayloadRepairOwner() = default;
@@ -45,7 +45,7 @@ class PayloadRepairOwner {
   /// - It knows a leader other than `requester`.
   /// Never true if `requester` is the only voter.
   [[nodiscard]] virtual bool can_proceed_without(GroupId group, const EntryId& entry, NodeId requester) const = 0;
-  /// True if `requester` needs a snapshot of this node's replica in place of the entry.
+  /// True if this node must send `requester` a snapshot instead of the entry's payload.
   [[nodiscard]] virtual bool must_replace_payload(GroupId group, const EntryId& entry, NodeId requester) const = 0;
   virtual void offer_snapshot(GroupId group, LogIndex min_index, NodeId to) = 0;
   [[nodiscard]] virtual bool receives_snapshot(GroupId group) const = 0;
@@ -108,7 +108,7 @@ class PayloadRepair {
     GroupId group;
     EntryId entry;
     bool accepts_snapshot = false;
-    bool is_last = false;  ///< the last entry of the request
+    bool is_last = false;  ///< true if this is the last entry that the request asked for
   };
 
   void resend_request(std::uint64_t);

@@ -20,7 +20,7 @@ void write_id(codec::Writer& writer, const EntryId& id) {
   writer.varint(id.term.value());
 }
 
-/// EntryId() if the bytes are not a valid id.
+/// Reads an entry id. Returns EntryId() if it is invalid.
 EntryId read_id(codec::Reader& reader) {
   const LogIndex index(reader.varint());
   const Term term(reader.varint());
@@ -50,7 +50,7 @@ std::optional<PayloadRepairMessage> decode_repair_request(codec::Reader& reader,
   return std::nullopt;
 }
 
-/// The payload is the rest of the message.
+/// Decodes a response. Its payload has no length field, and extends to the end of the message.
 std::optional<PayloadRepairMessage> decode_response(codec::Reader& reader, const Buffer& message, bool has_added_fields,
                                                     codec::UnknownField* unknown) {
   const EntryId id = read_id(reader);

@@ -18,8 +18,8 @@ std::uint64_t SliceWork::share_of(std::uint64_t replicas) const {
   return std::max(units_ / replicas, std::min(units_, kMinUnits));
 }
 
-/// Adjusts the work per slice to the measured time, by at most a factor of two per call, because a single slice may be
-/// slow for unrelated reasons.
+/// Adjusts the work budget for a slice of applied entries, given how long the last slice took. It changes by at most a
+/// factor of two per call, because a single slice may be slow for unrelated reasons.
 void SliceWork::on_slice(std::uint64_t used, Duration took, std::uint64_t replicas) {
   constexpr std::uint64_t kMax = 1U << 18;
   if (used < share_of(replicas) / 2 || took <= Duration()) {
@@ -106,7 +106,8 @@ void Applier::run_slice(Work& work, std::vector<consensus::Dropped>& dropped) {
   }
 }
 
-/// A wake-up requested for the old state may still arrive. It only makes the applier retry early, which is harmless.
+/// Continues from a new state at `index`. A wake-up requested for the old state may still arrive; it only causes a
+/// harmless early retry.
 void Applier::reset(LogIndex index) {
   waiting_ = Waiting::nothing;
   stop_waiting_for_iteration();

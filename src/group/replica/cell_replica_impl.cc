@@ -99,7 +99,7 @@ void CellReplicaImpl::write(Persist& effect) {
   node_.log.append(group_, effect.write_seq, std::move(ops));
 }
 
-/// A failed send is ignored, because the core resends lost messages.
+/// Sends the core's message. A failure is ignored, because the core resends lost messages.
 void CellReplicaImpl::send(const Send& effect) {
   QUORATE_ASSERT(!effect.attach.has_value(), "a core of cells has no entries to attach", group_);
   parts_.clear();

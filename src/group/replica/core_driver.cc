@@ -182,8 +182,8 @@ Duration CoreDriver::wait_for_busy_peers(TimerKind kind) const {
       longest = std::max(longest, node_.mesh->busy_for(node));
     }
   }
-  // Postpone the heartbeat by only about one interval: the voters' election timers run again as soon as their event
-  // loops are no longer busy.
+  // Postpone by only about one heartbeat interval: the voters need heartbeats again as soon as they are no longer busy,
+  // or they start an election.
   return longest / peer::kHeartbeatsPerKeepalive;
 }
 
@@ -223,8 +223,8 @@ void CoreDriver::record_loss_repaired() {
   loss_end_frame_ = node_.log.added_frames();
 }
 
-/// Reports the repair only once the log has durably recorded it. Before that, a crash could make the replica damaged
-/// again, and it would then still need its old records, even if they were moved aside.
+/// Reports that the replica's lost data is repaired, once the log has durably recorded that. Until then, a crash would
+/// undo the repair, and the replica would again need its old records, even if they were moved aside.
 void CoreDriver::report_loss_repaired() {
   if (!loss_end_frame_ || stopped_ || node_.log.durable_frames() < *loss_end_frame_) {
     return;

@@ -37,11 +37,11 @@ struct ReplicaStart {
   EntryId discarded;                 ///< the last entry that was discarded from the log
   consensus::Membership membership;  ///< the membership in effect at `discarded`
   std::vector<std::pair<LogIndex, consensus::Membership>> changes;  ///< later memberships in the log, by index
-  Generation last_generation;  ///< the highest generation of which the engine may have records
+  Generation last_generation;  ///< the highest generation for which the storage engine may hold records
   /// The operations that repair the log (group/repair/log_repair.h). They are held back until just before the replica's
   /// first write, so that the damaged log is not modified before other members have responded to this replica.
   std::vector<wal::LogOp> repair_log;
-  /// Terms never decrease along the log: see consensus::CoreFactory::ids_identify_prefix.
+  /// True if terms never decrease along the log: see consensus::CoreFactory::ids_identify_prefix.
   bool terms_rise = false;
   bool notifies_readers = false;  ///< see consensus::CoreConfig::notifies_readers
   LogIndex persisted_commit{};    ///< the log is committed up to here: see Replica::persist_commit()
@@ -77,9 +77,9 @@ class CoreDriver {
   /// True if the replica lost data to disk damage and has not been repaired yet, or if the log record of the repair is
   /// not durable yet.
   [[nodiscard]] bool has_loss() const { return has_loss_ || loss_end_frame_.has_value(); }
-  /// Calls on_loss_repaired() if the log record of the repair has become durable.
+  /// Calls on_loss_repaired() once the log durably records that this replica has recovered from its data loss.
   void report_loss_repaired();
-  /// True if the losses that recovery found, if any, are recorded in the log.
+  /// True if any data loss found during recovery has been recorded in the log.
   [[nodiscard]] bool has_recorded_loss() const { return log_repair_.empty(); }
 
  protected:
@@ -111,7 +111,7 @@ class CoreDriver {
   /// Tells the core that its writes up to `write_seq` are durable, unless it knows that already.
   [[nodiscard]] bool confirm(WriteSeq write_seq);
   void schedule_iteration_end();
-  /// Writes the pending log repair, if there is one. Must be called before each write to the log.
+  /// Appends the pending operations that repair a damaged log, if any. Must be called before each write to the log.
   void write_log_repair();
   void end_loss();
   void trace(std::string_view name, std::uint64_t number = 0) { node_.traces.trace({name, group_.value(), number}); }

@@ -4,7 +4,7 @@
 // the remaining time.
 //
 // Invariants:
-// 1. Each kind fires at most once per set().
+// 1. Each kind of timer fires at most once per set().
 // 2. A timer never fires before the deadline of the last set(). If the process was stopped for a while, a late timer
 //    fires once, not several times.
 // 3. Nothing fires after stop().
@@ -26,7 +26,7 @@ namespace quorate::group {
 
 class CoreTimers {
  public:
-  /// `fired` gets the kind of the timer that fired.
+  /// `fired` is called with a timer's kind when that timer expires.
   CoreTimers(env::Clock& clock, env::Loop& loop, env::Entropy& entropy, Callback<consensus::TimerKind> fired);
 
   /// Draws the delay uniformly from [min, max] and arms the timer, or rearms it.
@@ -40,7 +40,7 @@ class CoreTimers {
  private:
   struct Slot {
     Slot(env::Loop& loop, Callback<> fired) : timer(loop, fired) {}
-    env::Timer timer;  ///< never armed for later than `deadline`
+    env::Timer timer;  ///< fires at `deadline` or earlier
     Instant deadline;
   };
 

@@ -31,7 +31,7 @@ class Outbox {
   void take_dropped(std::vector<consensus::SendDropped>& out);
   /// Frees the memory that no message uses.
   void release_buffers();
-  /// Nothing is sent after this.
+  /// Stops sending messages, permanently.
   void stop();
 
  private:

@@ -20,8 +20,8 @@ namespace quorate::group {
 
 class Proposals {
  public:
-  /// `terms_rise`: see consensus::CoreFactory::ids_identify_prefix. `node_bytes`: the sum of bytes() over all replicas
-  /// of the node; this object keeps its own part of it up to date.
+  /// `terms_rise`: true if terms never decrease along the log. `node_bytes`: the sum of bytes() over all replicas of
+  /// the node; this object keeps its own part of it up to date.
   Proposals(bool terms_rise, std::size_t& node_bytes) : terms_rise_(terms_rise), node_bytes_(node_bytes) {}
   ~Proposals() { node_bytes_ -= bytes_; }
   Proposals(const Proposals&) = delete;

@@ -1,9 +1,9 @@
 #pragma once
-// Views of one replica's records for backups. A view contains at least everything that was applied when it was
-// requested.
+// Pinned views of one replica's records, for backups. A view contains at least everything that was applied when it
+// was requested.
 //
 // Invariants:
-// 1. Both cursors of a view iterate over the same records.
+// 1. A view has two cursors, for two passes over the same records.
 // 2. No callback runs inside request_pin().
 // 3. Each callback runs at most once, and never after the replica has stopped.
 // Owned by the replica's runtime, on the node's loop.

@@ -38,7 +38,7 @@ class Replica {
   /// notifications to this replica.
   virtual void note_local_read() {}
 
-  /// If `to` is none, the target is the reachable member with the longest log.
+  /// Transfers leadership to `to` or, if that is none, to the reachable member with the longest log.
   virtual void transfer_leadership(NodeId to) = 0;
 
   /// Leader only: requests a membership change at the end of this loop iteration. A change of several voters goes
@@ -62,7 +62,7 @@ class Replica {
   virtual void persist_commit(LogIndex /*index*/) {}
 
   [[nodiscard]] virtual consensus::CoreStatus status() const = 0;
-  /// See consensus::Core::progress().
+  /// On the leader, the replication progress of every other member; otherwise empty. See consensus::Core::progress().
   [[nodiscard]] virtual std::vector<consensus::MemberProgress> progress() const = 0;
   /// The peer URLs of the cluster's nodes.
   [[nodiscard]] virtual std::vector<consensus::MemberUrls> member_urls() const = 0;
@@ -76,7 +76,7 @@ class Replica {
   /// The cluster's version as this node knows it, the same for all its groups. Features of later versions must not be
   /// used yet.
   [[nodiscard]] virtual Version cluster_version() const { return 0; }
-  /// Called by the service of the first group, whose state machine stores the cluster's version.
+  /// Sets cluster_version(). Called by the service of the first group, whose state machine stores that version.
   virtual void set_cluster_version(Version /*version*/) {}
   /// The last index known to be committed; never below applied().
   [[nodiscard]] virtual LogIndex committed() const = 0;

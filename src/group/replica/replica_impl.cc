@@ -17,11 +17,10 @@ namespace {
 
 /// How often proposals that wait for a follower are checked again.
 constexpr Duration kThrottleInterval = std::chrono::milliseconds(2);
-/// A replica tells its core that clients read its local state, until a whole period of this length passes without
-/// such a read.
+/// After a whole period of this length without a local read, the replica tells its core that it has no local readers.
 constexpr Duration kReadersPeriod = std::chrono::minutes(1);
 
-/// The injected bug `apply_twice_after_restart` applies the last entry again.
+/// The applied index to start from: `recovered`, unless an injected bug makes the replica apply the last entry again.
 LogIndex first_applied(LogIndex recovered) {
   return QUORATE_INJECTED_BUG(apply_twice_after_restart) ? recovered.previous() : recovered;
 }
@@ -95,9 +94,9 @@ bool ReplicaImpl::can_proceed_without(const EntryId& entry, NodeId requester) co
          (!status.leader.is_none() && status.leader != requester);
 }
 
-/// Normally a replica that cannot fetch its damaged payloads starts without them, and a leader repairs its log. That
-/// fails if no leader can be elected without the requester's vote, for which it needs its whole log. So it gets a
-/// snapshot if there is no other leader now, or if it is one of at most two voters.
+/// True if `requester` must get a snapshot in place of a damaged payload. Normally it starts without the payload, and a
+/// leader repairs its log. But until then it cannot vote, and an election may need its vote. So it gets a snapshot if
+/// there is no other leader now, or if it is one of at most two voters.
 bool ReplicaImpl::must_replace_payload(const EntryId& entry, NodeId requester) const {
   const Term here = term_at(entry.index);
   if (!started_ || applier_.applied() < entry.index || (!here.is_none() && here != entry.term)) {
@@ -124,7 +123,7 @@ void ReplicaImpl::start() {
   }
 }
 
-/// The outcome of appended proposals is unknown: other members may still commit them.
+/// Drops all pending requests. The outcome of appended proposals is unknown: other members may still commit them.
 void ReplicaImpl::drop_requests() {
   drop_batch();
   std::vector<RequestId> appended;
@@ -300,8 +299,8 @@ bool ReplicaImpl::read_entries(LogIndex first, LogIndex last, std::vector<Entry>
   return true;
 }
 
-/// If the log's tail is uncertain (a damaged last write that may have been acknowledged), the result is
-/// Loss::Kind::promises. That write may have held a vote, and this cannot be resolved once the replica is gone.
+/// Normally only entries count as lost. But if the log's last write is damaged (an uncertain tail), votes count as lost
+/// too: that write may have held a vote, and there is no way to find out once the replica is gone.
 Loss ReplicaImpl::loss_without_entries() const {
   const CoreStatus status = core_->status();
   return worse_of(status.loss, {.kind = status.uncertain_tail ? Loss::Kind::promises : Loss::Kind::tail,

@@ -49,8 +49,8 @@ class ReplicaImpl final : public CoreDriver,
               GroupEvents& events);
   ~ReplicaImpl() override { release_files(); }
 
-  /// Replaces the ReplicaStart that the constructor got, after a damaged log was repaired. Call it before start(). The
-  /// state machine keeps its records, unless the repair fetched a snapshot in place of the unreadable log entries.
+  /// Replaces the initial state passed to the constructor, after a damaged log was repaired. Call it before start().
+  /// The state machine keeps its records, unless the repair fetched a snapshot in place of the unreadable log entries.
   void begin_with(ReplicaStart start);
   void start() override;
   void drop_requests() override;
@@ -73,7 +73,7 @@ class ReplicaImpl final : public CoreDriver,
   bool send(NodeId to, peer::Channel channel, Buffer message);
   [[nodiscard]] GroupEvents& events() { return events_; }
   [[nodiscard]] const PutStages& put_stages() const { return stages_; }
-  /// Returns the Loss that this replica will have once its log entries are deleted.
+  /// Returns the data loss that this replica must report to its core if its log entries are deleted.
   [[nodiscard]] consensus::Loss loss_without_entries() const;
   /// True while the storage engine has not yet durably stored the index that was passed to persist_commit().
   [[nodiscard]] bool awaits_persisted_commit() const override {
@@ -154,9 +154,9 @@ class ReplicaImpl final : public CoreDriver,
   void on_snapshot_event(std::uint64_t, const SnapshotEvent& event) { events_.on_snapshot_event(event); }
   /// The term of an entry in the log, or of the last discarded one; else none.
   [[nodiscard]] Term term_at(LogIndex index) const;
-  /// The last index that no member needs from the log any more.
+  /// The index up to which the log may be discarded, given what the other members still need from it.
   [[nodiscard]] LogIndex discardable() const;
-  /// The part of the log that other members need.
+  /// Describes how much of the log must be kept so that other members can catch up.
   struct LogNeeds {
     LogIndex not_needed;        ///< connected members that catch up from the log need no entry up to this index
     bool any_restarts = false;  ///< some member disconnected recently, and may just be restarting
@@ -197,7 +197,7 @@ class ReplicaImpl final : public CoreDriver,
   GroupEvents& events_;
   Proposals proposals_;
   WriteThrottle throttle_;
-  /// Armed while proposals wait for a follower.
+  /// Armed while proposals are held back so that a slow follower can catch up.
   env::Timer throttle_timer_{node_.loop, Callback<>::to<&ReplicaImpl::on_throttle_timer>(this)};
   /// Armed while the replica has local readers.
   env::Timer readers_timer_{node_.loop, Callback<>::to<&ReplicaImpl::on_readers_timer>(this)};
@@ -217,8 +217,8 @@ class ReplicaImpl final : public CoreDriver,
   };
   std::map<NodeId, Opening> openings_;  ///< the snapshots that `files_` is still preparing, by receiver
 
-  /// The replica may just have become idle, because the current input stopped a timer or confirmed that the log is
-  /// empty.
+  /// Set if the core's current input stopped a timer or confirmed that the log is empty. Either may leave the replica
+  /// idle.
   bool may_be_idle_ = false;
   LogIndex persisted_commit_;                             ///< the highest index passed to persist_commit()
   LogIndex reported_applied_;                             ///< the index of the last Applied input given to the core

@@ -24,8 +24,8 @@ class SliceBudget {
   SliceBudget(Duration time, env::Clock& clock, env::Loop& loop)
       : time_(time), clock_(clock), timer_(loop, Callback<>::to<&SliceBudget::on_next_iteration>(this)) {}
 
-  /// True if the time budget is spent. The budget is reset not in every loop iteration, but only once a range has to
-  /// wait for it. A light load thus needs no timer, at the cost of an occasional delay of one iteration.
+  /// True if the time budget is spent. It is refilled only after it has run out and made a range wait, not in every
+  /// loop iteration. A light load thus needs no refill timer, at the cost of an occasional delay of one iteration.
   [[nodiscard]] bool is_used_up() const { return spent_ >= time_; }
   void spend(Duration took) { spent_ += took; }
 

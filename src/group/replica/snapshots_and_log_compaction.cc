@@ -40,9 +40,9 @@ Term ReplicaImpl::term_at(LogIndex index) const {
   return index == discarded_.index ? discarded_.term : node_.log.term_of(group_, index).value_or(Term());
 }
 
-/// Entries that every member has may be discarded. A tail is kept for absent members. For a member that is catching up,
-/// all entries that it still needs are kept. Otherwise it would need another snapshot, and under load that could repeat
-/// forever. The catch-up limits bound the disk space that this takes.
+/// Returns the index up to which the log may be discarded. Entries that every member has can go. The newest entries are
+/// kept for absent members. A member that is catching up keeps all entries that it needs, within the catch-up limits.
+/// Otherwise it would need another snapshot, and under load that could repeat forever.
 LogIndex ReplicaImpl::discardable() const {
   const CoreStatus status = core_->status();
   const auto before_last = [this](std::uint64_t entries, std::uint64_t bytes) {
@@ -121,7 +121,8 @@ void ReplicaImpl::offer_snapshot_for_payloads(NodeId to, LogIndex index) {
   }
 }
 
-/// The transfer and its timeouts begin only when the state machine has its files ready. That may take minutes.
+/// Asks the state machine to prepare a snapshot for `to`. That may take minutes, so the transfer and its timeouts begin
+/// only when the files are ready.
 void ReplicaImpl::open_snapshot(NodeId to, LogIndex min_index, bool replaces_payloads) {
   openings_[to] = {min_index, replaces_payloads};
   files_->open_snapshot(
@@ -147,7 +148,7 @@ void ReplicaImpl::on_snapshot_opened(std::uint64_t number, std::shared_ptr<Snaps
   }
 }
 
-/// The engine's records are the snapshot. They contain everything up to the last index that was written to the engine.
+/// Sends the group's records in the storage engine as a snapshot, at the last index that was written to the engine.
 void ReplicaImpl::send_snapshot(NodeId to, bool replaces_payloads) {
   const LogIndex index = write_progress.written;
   const Term term = term_at(index);
@@ -164,9 +165,8 @@ void ReplicaImpl::pin_records(Callback<PinnedRecords> to) {
   node_.loop.defer(Callback<>::to<&ReplicaImpl::serve_pins>(this));
 }
 
-/// Serves the pending pin_records() calls, except while a snapshot is being adopted. `write_progress.written` then
-/// already refers to the snapshot's records, but the old records stay in effect until the log frame that adopts the
-/// snapshot is durable.
+/// Serves the pending pin_records() calls, unless the switch to a received snapshot is not yet durable in the log.
+/// Until it is, the old records stay in effect, but `write_progress.written` already refers to the snapshot's records.
 void ReplicaImpl::serve_pins(std::uint64_t) {
   if (!stopped_ && adopting_.is_none()) {
     pins_.serve({group_, receiver_.present()}, write_progress.written);
@@ -177,9 +177,9 @@ void ReplicaImpl::serve_pins(std::uint64_t) {
 
 void ReplicaImpl::process_effect(InstallSnapshot& effect) { wanted_ = effect.id; }
 
-/// A replica that has not started yet is waiting for lost payloads, and accepts only a snapshot that replaces them. It
-/// ignores other offers instead of refusing them, because after a refusal its next payload request would only trigger a
-/// new offer. It also sticks to one sender, because two senders would replace each other's transfer forever.
+/// Handles a snapshot offer. A replica that has not started yet is waiting for payloads lost to disk damage, and
+/// accepts only a snapshot that replaces them. It ignores other offers, because after a refusal its next payload
+/// request would only trigger a new offer. It also sticks to one sender, or two could preempt each other forever.
 void ReplicaImpl::on_offer(NodeId from, const SnapshotOffer& offer) {
   if (started_ || (offer.replaces_payloads && !receiver_.receives_from_other_than(from) &&
                    node_.owner.on_snapshot_offered(group_, offer.id))) {
@@ -187,8 +187,8 @@ void ReplicaImpl::on_offer(NodeId from, const SnapshotOffer& offer) {
   }
 }
 
-/// Normally the core decides. A snapshot that replaces lost payloads bypasses the core, because it may come from any
-/// member, not only from a leader that has compared the logs.
+/// True if the replica accepts the offered snapshot. Normally the core decides. A snapshot that replaces lost payloads
+/// bypasses the core, because it may come from any member, not only from a leader that has compared the logs.
 bool ReplicaImpl::wants(NodeId from, const SnapshotOffer& offer) {
   if (offer.replaces_payloads) {
     return !started_;
@@ -206,8 +206,8 @@ bool ReplicaImpl::adopts(const SnapshotReceived& snapshot) {
   return !adopting_.is_none();
 }
 
-/// Installs a snapshot that has replaced lost payloads; its log frame is already durable. The new core begins after the
-/// snapshot and does not report the snapshot's membership, so this function reports it.
+/// Installs a snapshot that was received in place of damaged log entries, and is already durably recorded in the log.
+/// Also reports the snapshot's membership, because the new core starts after the snapshot and will not report it.
 void ReplicaImpl::adopt_before_start() {
   adopt(discarded_);
   receiver_.on_adopted_durable();
@@ -217,9 +217,9 @@ void ReplicaImpl::adopt_before_start() {
   events_.on_configuration_changed(change);
 }
 
-/// From this loop iteration on, the group's state is the snapshot's. A crash before the frame `adopting_` is durable
-/// brings back the complete old state. That is safe: a snapshot contains only committed entries, and acknowledgements
-/// of later entries wait for the frame.
+/// Switches the group to the received snapshot's state. A crash before the log frame that records this (`adopting_`) is
+/// durable brings back the complete old state. That is safe: a snapshot contains only committed entries, and
+/// acknowledgements of later entries wait for the frame.
 void ReplicaImpl::adopt(EntryId snapshot) {
   QUORATE_ASSERT(snapshot.index > applier_.applied() || QUORATE_INJECTED_BUG(snapshot_lowers_commit),
                  "a snapshot brings a replica forward", group_, snapshot.index, applier_.applied());

@@ -37,7 +37,7 @@ class StageTimeline {
   };
   void spread(std::size_t stage, Instant from, Instant to);
 
-  std::vector<Slot> slots_;  ///< a ring buffer; empty until the first slow stage
+  std::vector<Slot> slots_;  ///< a ring buffer of time slots; allocated when a stage is first slow
 };
 
 }  // namespace quorate::group

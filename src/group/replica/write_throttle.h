@@ -74,7 +74,7 @@ class WriteThrottle {
   /// Bytes appended since the replica started; earlier entries do not count toward a follower's lag.
   std::uint64_t total_ = 0;
   std::uint64_t base_ = 0;    ///< the bytes of total_ that precede the first element of marks_
-  std::uint64_t lowest_ = 0;  ///< the lowest Known::taken among connected followers at the last check
+  std::uint64_t lowest_ = 0;  ///< the slowest connected follower's position (Known::taken) at the last check
   Fifo<Mark> marks_;          ///< samples of (log index, total_), ascending; one per fixed number of bytes
   std::map<NodeId, Known> followers_;
   std::optional<Instant> waits_since_;

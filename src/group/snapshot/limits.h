@@ -1,5 +1,5 @@
 #pragma once
-// Limits for the transfer of a snapshot. Part of the host's configuration. rate_limiter.h limits the bytes per second.
+// The host's configurable limits for snapshot transfers. The bandwidth limit is in rate_limiter.h.
 
 #include <cstddef>
 #include <cstdint>

@@ -77,7 +77,7 @@ using SnapshotMessage = std::variant<SnapshotOffer, SnapshotChunkRequest, Snapsh
 /// Encodes the message as the list of buffers to send. A chunk's `sum` is not encoded; see chunk_checksum().
 [[nodiscard]] std::vector<Buffer> encode_snapshot_message(const SnapshotMessage& message);
 /// Returns nullopt if the bytes are malformed, a checksum does not match, or there is a critical field that this
-/// version does not know; then `unknown` names it.
+/// version does not know. Such a field is reported in `unknown`.
 [[nodiscard]] std::optional<SnapshotMessage> decode_snapshot_message(const Buffer& bytes,
                                                                      codec::UnknownField* unknown = nullptr);
 

@@ -19,7 +19,7 @@ void SnapshotReceiver::on_offer(NodeId from, const SnapshotOffer& offer) {
   }
   if (incoming_ &&
       (incoming_->stage != Stage::arriving || (incoming_->from == from && offer.session < incoming_->offer.session))) {
-    return;  // the current transfer is nearly finished, or this offer is old; a current offer will be repeated
+    return;  // the running transfer is nearly done, or this offer is stale; senders repeat valid offers
   }
   if (!owner_.wants(from, offer)) {
     send(from, SnapshotEnd{.session = offer.session, .outcome = SnapshotEnd::Outcome::succeeded});
@@ -210,8 +210,8 @@ void SnapshotReceiver::settle(const SnapshotChunk& last) {
   node_.engine->flush_soon(durable);
 }
 
-/// Called when the state machine has persisted the snapshot's files. The sender does not time out while that takes
-/// place, because each of its repeated offers gets a response.
+/// Called when the state machine has persisted the snapshot's files. That may take long, but the sender does not time
+/// out: it repeats its offer, and this receiver responds each time.
 void SnapshotReceiver::on_files_settled(std::uint64_t generation, Status settled) {
   if (stopped_ || !incoming_ || incoming_->generation.value() != generation) {
     return;

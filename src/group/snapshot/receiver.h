@@ -69,7 +69,7 @@ class SnapshotReceiver {
   void on_chunk(NodeId from, const SnapshotChunk& chunk);
   void on_end(NodeId from, const SnapshotEnd& end);
   void on_peer_down(NodeId node);
-  /// See FileStateMachineOwner::on_restore_caught_up().
+  /// Called when a file-based state machine is no longer behind in restoring the received data.
   void on_files_caught_up();
   /// Called when the log frame that adopts the snapshot is durable.
   void on_adopted_durable();
@@ -80,9 +80,9 @@ class SnapshotReceiver {
   /// the next start drops them.
   [[nodiscard]] Status drop_others();
 
-  /// The generation of the current state's records.
+  /// The generation (a key prefix that changes with each installed snapshot) of the records in use.
   [[nodiscard]] Generation present() const { return present_; }
-  /// The highest generation of which the engine may have records.
+  /// The highest generation for which the storage engine may hold records.
   [[nodiscard]] Generation last_used() const { return last_used_; }
   /// When the current transfer began; none: no snapshot is arriving.
   [[nodiscard]] std::optional<Instant> receives_since() const {
@@ -153,7 +153,7 @@ class SnapshotReceiver {
 
 /// The highest generation of the group that has records in the engine; at least `min`.
 [[nodiscard]] Generation highest_generation(env::RecordStore& records, GroupId group, Generation min);
-/// At start: drops the group's records of other generations from the engine.
+/// Deletes the group's records of all generations except `present` from the engine. Called at startup.
 [[nodiscard]] Status drop_other_generations(env::RecordStore& records, GroupId group, Generation present);
 
 }  // namespace quorate::group

@@ -235,7 +235,7 @@ void SnapshotSender::on_timer(std::uint64_t number) {
   }
   const Instant now = node_.clock.now();
   // Time out sooner if the receiver has never responded: it may no longer have a replica of the range, and other ranges
-  // may be waiting for the slot.
+  // may be waiting for this transfer slot.
   const bool is_in_the_way = session->slot != nullptr && !session->has_response;
   if (now - session->progressed > (is_in_the_way ? 4 * limits_.repeat_after : limits_.stall_timeout)) {
     node_.traces.trace({"group.snapshot_given_up", group_.value(), session->to.value()});

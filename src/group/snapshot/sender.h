@@ -52,7 +52,7 @@ class SnapshotSender {
   [[nodiscard]] bool claim_slot(NodeId to, Callback<> granted);
   /// Ends the session with `node`, or the wait for a slot to start one, and reports the snapshot as not delivered.
   void on_peer_down(NodeId node);
-  /// `records` reads all records of the state at `content.id`. The sender chooses the session's number.
+  /// Starts sending a snapshot to `to`, under a new session number. `records` reads the whole state as of `content.id`.
   void begin(NodeId to, SnapshotOffer content, Source records);
   void on_chunk_request(NodeId from, const SnapshotChunkRequest& want);
   void on_end(NodeId from, const SnapshotEnd& end);
@@ -60,7 +60,8 @@ class SnapshotSender {
   void cancel_all();
   void stop();
 
-  /// The log must keep all entries after this index, because a receiver continues there. None if nothing is being sent.
+  /// The lowest index of any snapshot being sent; none if there is no transfer. The log must keep all later entries,
+  /// because the receiver needs them next.
   [[nodiscard]] std::optional<LogIndex> oldest() const;
   /// The last index of the snapshot that is being sent to `node`; none if there is no such transfer.
   [[nodiscard]] std::optional<LogIndex> index_for(NodeId node) const;
@@ -76,7 +77,7 @@ class SnapshotSender {
     NodeId to;
     EntryId id;
     consensus::Membership membership;
-    bool replaces_payloads = false;  ///< see SnapshotOffer::replaces_payloads
+    bool replaces_payloads = false;  ///< the snapshot is sent in response to a PayloadRequest
     Source records;
     std::deque<Chunk> held;  ///< chunks that were read, but that the receiver has not acknowledged
     std::uint64_t first_held = 0;
@@ -116,7 +117,7 @@ class SnapshotSender {
   Callback<const SnapshotEvent&> on_event_;
   const SnapshotSession first_session_;
   std::uint64_t sessions_begun_ = 0;
-  std::map<NodeId, std::unique_ptr<SnapshotSlots::Claim>> claims_;  ///< slot claims of sessions that have not begun
+  std::map<NodeId, std::unique_ptr<SnapshotSlots::Claim>> claims_;  ///< by follower, until its session begins
   std::vector<std::unique_ptr<Session>> sessions_;                  ///< at most one per follower
 };
 

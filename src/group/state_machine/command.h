@@ -39,7 +39,7 @@ struct Command {
 };
 
 [[nodiscard]] Buffer encode_command(const CommandHeader& header, ByteView request);
-/// Fails on an unknown version, or if the bytes are too short.
+/// The inverse of encode_command(). Fails on an unknown format version, or if the bytes are too short.
 [[nodiscard]] Result<Command> decode_command(ByteView bytes);
 
 /// Fails if a node that runs as version `runs_as` cannot apply commands of this kind. `first` is the first version that

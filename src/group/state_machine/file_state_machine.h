@@ -17,16 +17,16 @@
 
 namespace quorate::group {
 
-/// The records of one saved state, for one receiver.
+/// Reads a saved state as records, to send it as a snapshot. Each receiver gets its own instance.
 class SnapshotFile {
  public:
   virtual ~SnapshotFile() = default;
   [[nodiscard]] virtual LogIndex index() const = 0;
-  /// Like env::RecordStore::read_page_async(). An error ends only this transfer.
+  /// Reads the snapshot's next page of records asynchronously. An error ends only this snapshot transfer.
   virtual void read_page(std::size_t max_bytes, Callback<Result<env::RecordPage>> done) = 0;
 };
 
-/// The replica, as a FileStateMachine sees it.
+/// The interface through which a FileStateMachine calls back into its replica.
 class FileStateMachineOwner {
  public:
   virtual ~FileStateMachineOwner() = default;
@@ -58,8 +58,8 @@ class FileStateMachine : public StateMachine {
   virtual void open_snapshot(LogIndex min_index, Callback<std::shared_ptr<SnapshotFile>> opened) = 0;
   /// True while too many records passed to restore() are still waiting to be written to disk.
   [[nodiscard]] virtual bool is_restore_behind() const = 0;
-  /// Replaces finish_restore(): makes the restored files durable as the state at `index`, and writes the records that
-  /// mark that state as current.
+  /// Called instead of finish_restore(). Makes the restored files durable as the state at `index`, and writes the
+  /// records that mark that state as current.
   virtual void persist_restore(LogIndex index, Callback<Status> done) = 0;
 
  private:

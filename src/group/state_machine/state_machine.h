@@ -59,8 +59,8 @@ class StateMachine {
  public:
   virtual ~StateMachine() = default;
 
-  /// Blocking, at start: rebuilds the memory from the records of this generation. Returns their applied index. May be
-  /// called again, for another generation, before anything is applied.
+  /// Rebuilds the in-memory state at startup from the records of `generation`, and returns their applied index.
+  /// Blocking. May be called again, for another generation, before anything is applied.
   [[nodiscard]] virtual Result<LogIndex> recover(Generation generation) = 0;
 
   /// Applies one command, or continues it. The state machine reports the result to its observers (service). A call does

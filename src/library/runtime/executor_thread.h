@@ -1,8 +1,8 @@
 #pragma once
-// A thread of the library with a queue of jobs. Users' callbacks run there too.
+// A library-owned thread that runs jobs from a queue, including the user's callbacks.
 //
 // Invariants:
-//   1. Jobs run in the order of the calls. One wake-up runs all queued jobs.
+//   1. Jobs run in the order in which they were queued. One wake-up runs all queued jobs.
 //   2. The thread starts with the first job, so an unused worker costs nothing.
 //   3. A job that was accepted runs, at the latest in end(). So no callback is lost.
 // Thread-safe, except that end() must be called by only one thread, and not by the executor's own.

@@ -34,8 +34,8 @@ class Inbox final : public v1::detail::Executor {
 
   /// Enqueues a call to a group; see MemberGroups::with_group(). `bytes` is the size of the call's command.
   void call_group(v1::GroupNumber group, std::size_t bytes, Done<GroupService*> call);
-  /// Enqueues a call to the member. It does not count toward kMaxBytes, so that status() works under any load. The
-  /// member enforces its own limits on these calls.
+  /// Enqueues a call to the local Member object, which enforces its own limits. The call does not count toward
+  /// kMaxBytes, so that status() works under any load.
   void call_member(Done<Member*> call);
   /// Enqueues `job` for the loop. After close() it returns false and leaves `job` unchanged.
   bool add(Job&& job);
@@ -93,7 +93,7 @@ class Inbox final : public v1::detail::Executor {
   Batch waiting_;
   std::size_t waiting_bytes_ = 0;
   bool is_scheduled_ = false;
-  v1::NodeStatus last_;  ///< never changes once `stopped` is set
+  v1::NodeStatus last_;  ///< the node's last known status; never changes once `stopped` is set
 };
 
 }  // namespace quorate::library

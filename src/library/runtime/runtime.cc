@@ -19,9 +19,9 @@ v1::Error thread_error(const std::system_error& refused) {
   return {v1::ErrorCode::io, std::string("cannot start a thread: ") + refused.what()};
 }
 
-/// Fails if the directory was bootstrapped for a cluster that this member has not taken part in yet, and the options
-/// now describe a different one. The user has probably corrected a wrong member list, which must not be silently
-/// ignored.
+/// Fails if the options describe other initial members than the directory was bootstrapped with, and this member has
+/// not taken part in the cluster yet. The user has probably corrected a wrong member list, and that correction must not
+/// be silently ignored.
 Status check_first_members(const v1::Options& options, const node::Node& node) {
   const consensus::CoreStatus cluster = node.member_sync().members().status();
   const bool has_begun = !cluster.term.is_none() || !cluster.last.is_none() || cluster.uncertain_tail ||

@@ -84,7 +84,7 @@ class Runtime : private MemberOwner, private TraceSink {
   const v1::Options options_;
   std::unique_ptr<posix::EventLoop> loop_;
   const std::shared_ptr<Inbox> inbox_;
-  /// For log lines, leader changes, and the callbacks of the node's own calls.
+  /// The thread that runs the user's callbacks for log lines, leader changes and node-level calls.
   const std::shared_ptr<ExecutorThread> events_ = std::make_shared<ExecutorThread>("quorate-events");
   std::atomic<std::size_t> waiting_lines_{0};
   std::unique_ptr<Components> components_;

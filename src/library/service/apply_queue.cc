@@ -255,7 +255,8 @@ void ApplyQueue::adopt_restored() {
   }
 }
 
-/// The removal is posted through the job queue, so that it runs after the old state machine has closed its files.
+/// Deletes the files of all other generations. Older ones are deleted through the job queue, so that the old state
+/// machine has closed its files by then.
 void ApplyQueue::drop_other_generations() {
   snapshots_.remove_stale_snapshots(generation_);
   if (generation_ > group::kFirstGeneration) {

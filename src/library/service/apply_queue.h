@@ -48,7 +48,7 @@ class ApplyQueue final : public group::FileStateMachine, private RunnerEvents, p
     return runner_.applied() == 0 && runner_.version() < version;
   }
   [[nodiscard]] StateMachineStatus status() const;
-  /// Call when the node stops.
+  /// Cancels file operations, and fails all pending calls and saves. Call it when the node stops.
   void shut_down(const v1::Error& reason);
 
   // group::StateMachine
@@ -90,7 +90,7 @@ class ApplyQueue final : public group::FileStateMachine, private RunnerEvents, p
 
   void count(std::size_t bytes);
   [[nodiscard]] bool takes_entries() const;
-  /// Schedules advance() for the end of the loop iteration, if apply() is blocked on an entry or `policy_` is due.
+  /// Schedules advance() for the end of the loop iteration, if apply() is blocked on an entry or a save is due.
   void schedule(std::uint64_t = 0);
   void advance(std::uint64_t);
   void on_manifest_flushed(std::uint64_t, Status);
@@ -125,7 +125,7 @@ class ApplyQueue final : public group::FileStateMachine, private RunnerEvents, p
 
   std::size_t queued_bytes_ = 0;                      ///< an upper bound for the bytes in the queue
   std::size_t unreported_bytes_ = 0;                  ///< bytes queued since the last job that reports progress
-  std::vector<SaveCallback> next_save_callbacks_;     ///< waiting for the next save
+  std::vector<SaveCallback> next_save_callbacks_;     ///< called when the next state machine save completes
   std::vector<SaveCallback> current_save_callbacks_;  ///< waiting for the save in progress
   std::uint64_t copies_ = 0;
 };

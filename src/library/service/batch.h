@@ -42,7 +42,7 @@ class Batch {
   std::atomic<std::size_t> taken_ = 0;
 };
 
-/// One call for each operation of a log entry.
+/// The completion callbacks of one log entry, one for each of its operations.
 using Replies = Batch<Done<std::string>>;
 using Queries = Batch<std::unique_ptr<v1::detail::Query>>;
 

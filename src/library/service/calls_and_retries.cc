@@ -128,7 +128,7 @@ void Calls::send(Waiting& batch) {
   }
 }
 
-/// If the read round failed, the next sweep retries it.
+/// Handles the ReadIndex result for a batch of reads. After a failure, the batch stays waiting and is retried later.
 void Calls::on_read_completed(std::uint64_t ticket, const service::Response& response) {
   Waiting& batch = waiting_.at(ticket);
   batch.attempt = 0;

@@ -1,7 +1,8 @@
 #pragma once
 // The commands and reads of one group that wait for a result on this member.
 //
-//  open batch --end of the iteration--> the request engine --committed, or confirmed--> the job queue --> result
+// The calls of one loop iteration form batches, which go to the request engine. Once a batch is committed (or, for
+// reads, confirmed), it goes to the job queue, which produces the results.
 //
 // Invariants:
 //   1. A batch fails with `not_done` or `stopped` only if none of its attempts can be in a log.
@@ -27,7 +28,7 @@ namespace quorate::library {
 
 class Calls {
  public:
-  /// `run_queries` puts reads into the job queue, after all entries that are there.
+  /// `run_queries` must queue the reads for the state machine, after all log entries that are already queued.
   Calls(const GroupConfig& config, service::EngineContext& context, service::RequestEngine& engine,
         std::function<void(std::shared_ptr<Queries>)> run_queries);
 
@@ -35,8 +36,8 @@ class Calls {
   void query(std::unique_ptr<v1::detail::Query> query, bool is_linearizable);
   /// Delays new commands while `is_so` returns true, for at most two election timeouts.
   void hold_commands_while(std::function<bool()> is_so) { must_hold_ = std::move(is_so); }
-  /// Called when the committed entry with this origin enters the job queue. Returns the calls that wait for the entry,
-  /// or null if there are none.
+  /// Called when the committed entry with this origin is queued for applying. Returns the calls that wait for the
+  /// entry, or null if there are none.
   [[nodiscard]] std::shared_ptr<Replies> on_committed(const group::RequestOrigin& origin);
   /// Ends all calls, because the group or the node has stopped. Their callbacks must not reenter submit() or query().
   void fail_all(const std::string& reason);
@@ -46,8 +47,7 @@ class Calls {
   enum class Kind : std::uint8_t { plain, repeatable, linearizable, local };
   static constexpr std::size_t kKinds = 4;
 
-  /// The calls of one batch. This struct is also the batch's completion callback, which fails the calls that the state
-  /// machine has not completed.
+  /// The calls of one batch. Invoking it with an error fails each call that the state machine has not yet completed.
   struct Callers {
     std::shared_ptr<Replies> replies{};  ///< exactly one of `replies` and `queries` is set
     std::shared_ptr<Queries> queries{};
@@ -60,11 +60,11 @@ class Calls {
   };
   struct State {
     Kind kind = Kind::plain;
-    Buffer request{};    ///< the operations, once the batch is closed
-    Ticket attempt = 0;  ///< the engine's current request; 0: there is none
+    Buffer request{};    ///< the encoded operations; set once the batch accepts no more calls
+    Ticket attempt = 0;  ///< the batch's pending request in the RequestEngine; 0: none
     Instant sent{};
     bool is_closed = false;
-    bool is_queued = false;      ///< the batch is in the job queue
+    bool is_queued = false;      ///< the batch is committed and queued for applying
     bool may_be_logged = false;  ///< an earlier attempt may have appended the batch to the log
   };
   using Table = service::PendingCalls<State, v1::Error, Callers>;
@@ -102,7 +102,7 @@ class Calls {
   Table waiting_;
   Open open_[kKinds];
   Fifo<Write> writes_;   ///< sorted by attempt; includes every write still pending in the RequestEngine
-  Fifo<Ticket> queued_;  ///< in job queue order
+  Fifo<Ticket> queued_;  ///< the batches that were passed to the job queue, in that order
   bool is_closing_scheduled_ = false;
 };
 

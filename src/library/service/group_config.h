@@ -19,7 +19,7 @@ struct GroupConfig {
   std::size_t max_waiting_bytes = 64U << 20;  ///< limits the memory of pending calls; one call always fits
   std::size_t max_queued_bytes = 4U << 20;    ///< limits the entries in the job queue; the rest stay in the log
   std::uint64_t save_after_bytes = 64U << 20;
-  Duration commit_interval = std::chrono::seconds(1);  ///< for an on-disk state machine
+  Duration commit_interval = std::chrono::seconds(1);  ///< how often an on-disk state machine commits
   bool applies_on_loop = false;
 };
 

@@ -32,8 +32,8 @@ void Joiner::send_query(std::uint64_t) {
   members_query_->send_query(addresses_, election_timeout_);
 }
 
-/// When joining, the query is retried even after a refusal. If this node replaces a member of the same name, the
-/// refusal may come from a peer that has not applied the removal of that member yet.
+/// Reports the result, or schedules another query. A joining node retries even after a refusal: if it replaces a member
+/// of the same name, the refusing peer may not have applied that member's removal yet.
 void Joiner::on_responses() {
   v1::Result<node::ClusterIdentity> identity = read_responses();
   if (identity || as_initial_member_ || clock_.now() >= deadline_) {

@@ -27,8 +27,8 @@ namespace quorate::library {
 
 class Joiner {
  public:
-  /// Starts immediately. `done` is called once, shortly after Options::timeout at the latest. Destroy this object after
-  /// that call.
+  /// Starts joining the cluster immediately. `done` is called once, at the latest shortly after Options::timeout.
+  /// Destroy this object after that call.
   Joiner(const v1::Options& options, env::Loop& loop, const env::Clock& clock, env::Transport& transport,
          Done<node::ClusterIdentity> done);
 
@@ -41,7 +41,8 @@ class Joiner {
   const env::Clock& clock_;
   env::Transport& transport_;
   const v1::Member self_;
-  const std::optional<node::ClusterIdentity> as_initial_member_;  ///< none with Options::join
+  /// The identity to use if no other member reports one. Unset if Options::join is true.
+  const std::optional<node::ClusterIdentity> as_initial_member_;
   const Duration election_timeout_;
   const Instant deadline_;
   Done<node::ClusterIdentity> done_;

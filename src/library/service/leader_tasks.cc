@@ -37,7 +37,7 @@ bool LeaderTasks::must_poll() const {
   return context_.leadership.is_leader() && (!apply_queue_.is_running() || version_ > apply_queue_.status().version);
 }
 
-/// Defers the work to the next loop iteration, because this may be called from inside the consensus core.
+/// Only arms timers and leaves the work to them, because it may be called from inside the consensus core.
 void LeaderTasks::on_changed() {
   if (!is_stopped_ && must_poll()) {
     poll_timer_.arm(context_.clock.now());

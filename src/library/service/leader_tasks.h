@@ -2,10 +2,10 @@
 // The tasks that the members of a user's group coordinate with its leader, outside the log.
 //
 //   - A member asks the leader to transfer its leadership.
-//   - A leader without a running state machine looks for a member that has one, and transfers its leadership there. So
-//     the leadership does not keep moving if all state machines have stopped.
+//   - A leader without a running state machine transfers its leadership, but only to a member that has one. Otherwise
+//     the leadership would keep moving if all state machines had stopped.
 //   - A leader whose state machine has a higher version than the group polls all members for their versions. When all
-//     are higher than the group's, it proposes the lowest of them.
+//     are higher than the group's, it proposes the lowest of them as the group's new version.
 //
 // Timers run only while one of these tasks is in progress. Owned by the group's service, on the loop.
 
@@ -29,7 +29,8 @@ class LeaderTasks {
   void transfer(NodeId to, Done<void> done);
   /// Call when the leader, the members or the state machine's status may have changed.
   void on_changed();
-  /// See service::ServiceState::handle_member_query().
+  /// Responds to another member with the state machine's version (0 if it is not running). If the query names a
+  /// successor and this member leads, also transfers leadership to it.
   void respond(service::Request& query);
   [[nodiscard]] std::size_t transfers() const { return transfers_.size(); }
   void shut_down();

@@ -37,8 +37,10 @@ std::string Member::name_of(NodeId member) const {
 }
 
 /// Responds to a Joiner (joiner.h) with the status of the member at `urls`.
-/// `not_listed`: that member has run before. `no_data`: it is an initial member that has not started.
-/// `member`: its addition is committed, and it has not started. `awaited`: nothing is known.
+/// - `not_listed`: it has run before, so it may not join again without its data.
+/// - `no_data`: it is an initial member that has not started.
+/// - `member`: its addition is committed, and it has not started.
+/// - `awaited`: no member with these URLs is known yet.
 group::JoinResponse Member::on_join_request(std::string_view urls) {
   const service::ClusterMembers& members = node_.member_sync().members();
   for (const consensus::MemberUrls& member : members.urls()) {

@@ -26,7 +26,7 @@
 
 namespace quorate::library {
 
-/// Called on the loop.
+/// Provides a Member with workers, and receives its events. Called on the loop.
 class MemberOwner {
  public:
   virtual ~MemberOwner() = default;
@@ -34,7 +34,7 @@ class MemberOwner {
   [[nodiscard]] virtual Workers& workers_of(v1::GroupNumber group) = 0;
   virtual void on_log(v1::Severity severity, std::string line) = 0;
   virtual void on_leader(v1::GroupNumber /*group*/, std::string /*leader*/) {}
-  /// Called once, when the member has shut down. It is still on the stack, so destroy it only after this call returns.
+  /// Called once, when the member has shut down. Its code is still running, so destroy it only after this returns.
   virtual void on_ended() = 0;
   [[nodiscard]] virtual history::Reading read_syncs() { return {}; }
 };
@@ -48,7 +48,7 @@ class Member final : private node::NodeEvents {
 
   /// Recovers the log and the listed groups, which blocks, and then starts listening for peers.
   [[nodiscard]] Status start();
-  /// Transfers leadership, and lets calls in progress finish. It takes at most an election timeout.
+  /// Stops gracefully, within an election timeout: transfers leadership, and lets calls in progress finish.
   void close();
 
   // ---- after start()

@@ -92,7 +92,7 @@ void MemberChanges::on_confirmed(std::uint64_t ticket, const service::Response& 
   const service::ClusterMembers& members = node_.member_sync().members();
   if (response.outcome != service::Outcome::ok) {
     try_again(*change, failure_reason(response));
-  } else if (!members.published_name(node_.identity().self)) {  // the member table may be incomplete until then
+  } else if (!members.published_name(node_.identity().self)) {  // so the member table may still be incomplete
     try_again(*change, "the cluster does not know yet that this member runs");
   } else if (change->member.address.empty()) {
     try_to_remove(*change);
@@ -197,8 +197,8 @@ void MemberChanges::try_again(Change& change, const std::string& reason) {
   }
 }
 
-/// The sweep ignores a change's timeout. The change's current attempt has the same deadline, and when the attempt ends,
-/// try_again() fails the change with a more specific reason.
+/// Ends a rejected or stopped change, or retries a paused one. A timeout is ignored here: the current attempt has the
+/// same deadline, and when it ends, try_again() fails the change with a more specific reason.
 void MemberChanges::on_sweep(std::uint64_t, Change& change, service::CallStatus status) {
   if (status == service::CallStatus::rejected) {
     changes_.pass(change.ticket, v1::Error{v1::ErrorCode::not_done,

@@ -41,7 +41,7 @@ class MemberChanges {
     v1::Member member;  ///< the address is empty if the change is a removal
     NodeId joining{};
     NodeId leaving{};
-    bool is_paused = false;  ///< the next sweep makes another attempt
+    bool is_paused = false;  ///< the change waits to be retried by the next periodic sweep
     bool is_with_leader = false;
     bool may_have_happened = false;  ///< an earlier attempt got no response
   };

@@ -1,13 +1,13 @@
 #pragma once
 // The library's groups on one member.
 //
-// The first member that opens a group lists (registers) it in the membership group, with the members at that time.
-// Every member runs a replica of every listed group, even if its user has not opened it. So a group gets a leader
-// whenever the cluster has one, and the safety check of each membership change sees all groups.
+// The first member that opens a group registers it in the membership group, with the members at that time.
+// Every member runs a replica of every registered group, even if the application has not opened it there. So a group
+// gets a leader whenever the cluster has one, and the safety check of each membership change sees all groups.
 //
 // Invariants:
-//   1. A replica starts only with the listed initial members. So a group never has two histories.
-//   2. No member is removed while the leader may lack the replica of a listed group.
+//   1. A replica starts only with the registered initial members. So a group never has two histories.
+//   2. No member is removed while the leader may lack the replica of a registered group.
 //   3. A call waits here until its group's state machine is open, its deadline passes, or the member stops.
 // Owned by the node, on its loop.
 
@@ -37,8 +37,8 @@ class MemberGroups final : public node::Service {
 
   MemberGroups(node::Node& node, GroupConfig config, Hooks hooks);
 
-  /// If the group is listed, `done` is called when the state machine is open. Otherwise `done` is called immediately,
-  /// because listing the group needs a majority, which may not be available yet.
+  /// Opens the group. If the cluster has already registered it, `done` is called when the state machine is open.
+  /// Otherwise `done` is called immediately, because registering needs a majority, which may not be available yet.
   void open_group(v1::GroupNumber number, v1::detail::StateMachineType type, Done<void> done);
   /// Invokes `call` with the service of an opened group as soon as its state machine is open, possibly immediately.
   /// `bytes` is the memory that `call` holds.
@@ -69,7 +69,7 @@ class MemberGroups final : public node::Service {
   struct Group {
     /// Null until the group has been added to the cluster's replicated list of groups (node/member_table.h).
     std::unique_ptr<GroupService> service;
-    /// Set while opening the state machine waits for the group to be added to that list.
+    /// The type of the state machine to open once `service` exists; unset if none is waiting.
     std::optional<v1::detail::StateMachineType> type;
     bool is_opened = false;          ///< the user has called open_group()
     bool has_state_machine = false;  ///< the service's open_state_machine() has succeeded

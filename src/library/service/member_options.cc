@@ -15,7 +15,7 @@
 namespace quorate::library {
 namespace {
 
-constexpr std::string_view kAddressScheme = "member://";  // must sort before kNameScheme, to be the first URL
+constexpr std::string_view kAddressScheme = "member://";  // sorts before "name://", so the address is the first URL
 constexpr std::string_view kNameScheme = ",name://";
 constexpr std::size_t kLongestNameOrAddress = 255;
 constexpr std::size_t kLargestCommandLimit = 64U << 20;
@@ -90,12 +90,12 @@ void set_times(const v1::Options& options, node::NodeOptions& node) {
   node.service.request_timeout = options.timeout;
   node.service.steady_link_after = election;
   node.host.mesh.reconnect_max = election;
-  // Flush soon, so that a newly created group is found in the records after a restart. Records change rarely, so this
-  // costs little.
+  // Flush the record store often, so that a newly created group is found there after a restart. That is cheap,
+  // because the library rarely changes its records.
   node.host.engine_flush_interval = heartbeat;
 }
 
-/// The size limits of peer links are constants, so that they match on all members even if the options differ.
+/// Sets the node's size limits. The peer link limits ignore `options`, so that they are equal on all members.
 void set_sizes(const v1::Options& options, node::NodeOptions& node) {
   constexpr std::size_t kRoomBesideCommand = 1U << 20;
   const std::size_t entry_bytes = options.max_command_bytes + kRoomBesideCommand;

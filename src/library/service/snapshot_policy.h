@@ -29,7 +29,7 @@ class SnapshotPolicy {
         commit_timer_(loop, Callback<>::to<&SnapshotPolicy::on_commit_timer>(this)) {}
 
   [[nodiscard]] bool is_due() const { return is_wanted_ && !is_saving_; }
-  /// True if a follower should wait for a newer snapshot than the last one.
+  /// True if the last saved state should not be sent as a snapshot: it is far behind, or a newer one is being saved.
   [[nodiscard]] bool is_last_save_old() const { return is_saving_ || unsaved_bytes_ > config_.save_after_bytes; }
 
   /// Call for each entry that is given to the state machine. `bytes` is the entry's size, and `saved_bytes` the size of

@@ -154,10 +154,10 @@ struct Snapshots::Incoming {
   Incoming(GroupFiles& files, Generation the_generation) : generation(the_generation), writer(files, the_generation) {}
 
   const Generation generation;
-  // On the loop.
+  // Accessed only on the loop.
   Status known_status;
   Manifest manifest;
-  // On the transfer worker.
+  // Used on the transfer worker's thread.
   SnapshotWriter writer;
   Status status;
 };
@@ -214,7 +214,7 @@ std::pair<Generation, Manifest> Snapshots::take_received() {
   return {received->generation, received->manifest};
 }
 
-/// The removal runs on the worker that also writes received snapshots, so it finishes before any new one is written.
+/// Deletes the generations after `present`. The same worker writes received snapshots, so the two cannot overlap.
 void Snapshots::remove_stale_snapshots(Generation present) {
   if (std::exchange(may_have_stale_snapshots_, false)) {
     workers_.post(Worker::transfer, [this, present] {

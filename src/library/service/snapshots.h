@@ -2,7 +2,7 @@
 // Sends and receives a group's snapshots, and writes its backups.
 //
 // Invariants:
-//   1. The loop does no file I/O. It runs on the transfer worker for snapshots, and on the saving worker for backups.
+//   1. File I/O runs on the transfer worker for snapshots, and on the saving worker for backups; never on the loop.
 //   2. The amount of received data that is not yet written to disk is bounded.
 //   3. A copy of an on-disk state machine is shared by all readers while it is recent enough. It is removed when it has
 //      been unused for a while.

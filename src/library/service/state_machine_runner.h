@@ -78,7 +78,7 @@ class StateMachineRunner {
   RunnerEvents& events_;
   v1::detail::StateMachineType type_;
   bool is_stopped_ = true;
-  /// Shared with the job that saves a frozen state, because that state may point into the state machine.
+  /// Shared with the background job that saves a snapshot, because the snapshot may point into the state machine.
   StateMachinePtr state_machine_;
   Metadata metadata_;
   StateName reached_;                  ///< the last log entry that the state machine's state includes

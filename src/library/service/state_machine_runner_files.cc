@@ -107,7 +107,7 @@ Status StateMachineRunner::load_in_memory(StateName from, std::uint64_t& size_by
   return called;
 }
 
-/// Opens an on-disk state machine, with the newest state file whose index equals the state machine's last commit.
+/// Opens an on-disk state machine, and loads the newest state file that matches the index it reports as committed.
 /// Several files can match, because a file is also saved when only client sessions have changed.
 Status StateMachineRunner::open_on_disk(StateName from) {
   const std::filesystem::path directory = files_.state_machine_directory(from.generation);
@@ -155,8 +155,8 @@ void StateMachineRunner::save(LogIndex index, const std::filesystem::path& copy)
   }
 }
 
-/// Commands are blocked only during the user's save() or freeze(). The remaining work, including the final sync, runs
-/// on the saving worker.
+/// Saves an in-memory state machine to a file. Commands are blocked only during the user's save() or freeze(). The
+/// remaining work, including the final sync, runs on the saving worker.
 Status StateMachineRunner::save_in_memory(std::shared_ptr<SavedState> state) {
   std::function<void(std::ostream&)> frozen;
   QUORATE_TRY(call_state_machine("freeze", [&] { frozen = state_machine_->freeze(); }));
@@ -190,8 +190,8 @@ Status StateMachineRunner::save_in_memory(std::shared_ptr<SavedState> state) {
 }
 
 Status StateMachineRunner::commit_on_disk(std::shared_ptr<SavedState> state, const std::filesystem::path& copy) {
-  // Skip the commit while log replay has not caught up with the on-disk state machine, because a newer state file
-  // exists already.
+  // After a restart, log replay may still be behind what the on-disk state machine has stored. Skip the commit in that
+  // case, because a newer state file exists already.
   if (state->name.index >= reached_.index) {
     std::string metadata = encode_metadata(metadata_);
     const Result<std::unique_ptr<BlockWriter>> file = files_.begin_state(state->name.generation);

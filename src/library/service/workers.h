@@ -14,9 +14,9 @@ namespace quorate::library {
 
 enum class Worker : std::uint8_t {
   loop,      ///< the node's event loop
-  apply,     ///< the user's state machine; not used with GroupConfig::applies_on_loop
-  saving,    ///< long file operations: a frozen state, a backup, removals
-  transfer,  ///< snapshot chunks, which must not queue behind long file operations
+  apply,     ///< runs the user's state machine; not used with GroupConfig::applies_on_loop
+  saving,    ///< runs long file operations: saving a state, writing a backup, deleting files
+  transfer,  ///< reads and writes snapshot chunks, which must not queue behind long file operations
 };
 
 using Job = std::move_only_function<void()>;

@@ -205,7 +205,7 @@ void Clients::on_error(CommandId command, Session* session, std::uint64_t number
   }
 }
 
-/// Submits a command with number 0, which the simulator's `check` must refuse.
+/// Submits a command with the invalid id 0, and verifies that the state machine's `check` function refuses it.
 void Clients::submit_wrong(Server& server) {
   call<std::string>(
       server, "a wrong command",

@@ -28,9 +28,9 @@ class Clients {
   /// `workload` must outlive this.
   Clients(Cluster& cluster, const v1::Workload& workload, sim::Random random);
 
-  /// Makes random calls for `time` from now.
+  /// Starts making random calls, and stops after `time`.
   void start(Duration time);
-  /// These three each make a single call. The server must have opened the group.
+  /// submit_new(), read() and take_backup() each make one call on `server`, which must have opened the group.
   void submit_new(Server& server);
   /// If `compares` is true, the read also checks the state machine's state against the history.
   void read(Server& server, bool is_linearizable, bool compares = false);

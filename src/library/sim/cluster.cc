@@ -61,8 +61,8 @@ void Cluster::handle_stop(Server& server, const std::string& reason) {
   }
 }
 
-/// True only if every server's state machine is open and nearly up to date. A state machine that is not open may have a
-/// damaged state, and one that waits for a snapshot has no state.
+/// True if the cluster can afford to lose a copy of the state: every state machine is open and nearly up to date. One
+/// that is not open may be damaged, and one that waits for a snapshot has no state.
 bool Cluster::has_spare_replicas() const {
   const std::uint64_t index = checker_.history().step_at(checker_.history().size()).index;
   return servers([index](const Server& server) {

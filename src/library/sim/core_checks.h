@@ -36,7 +36,7 @@ class CoreChecks final : private sim::CoreObserver {
   const consensus::CoreFactory protocol_;
   sim::LogTracker logs_;
   sim::MembershipTracker memberships_{{}};
-  consensus::Membership first_members_;  ///< for the core that is being created
+  consensus::Membership first_members_;  ///< the initial membership of the core that is being created
   const std::vector<std::unique_ptr<sim::Invariant>> invariants_;
 };
 

@@ -24,17 +24,17 @@ class FieldCheck {
 
   /// The bytes that are checked; only a prefix of a large object.
   [[nodiscard]] std::string bytes_of(const void* object) const;
-  /// `fresh` and `loaded` are the bytes of a new state machine object before and after `load`. It must have been
-  /// created while the object of the previous call still existed, so that the pointers in the two objects differ.
+  /// `fresh` and `loaded` are the bytes of a new state machine object before and after `load`. Create that object
+  /// while the one from the previous on_loaded() still exists, so that the pointers in the two objects differ.
   void on_loaded(std::string_view fresh, std::string_view loaded);
-  /// `before` and `after` are the object's bytes before and after `apply`. First call on_loaded() for an object loaded
-  /// from the state `after`. Returns a description of a field that is not saved, if one is found.
+  /// Compares the object's bytes before and after `apply`, and describes an unsaved field if it finds one. Requires a
+  /// prior on_loaded() call for a second object, loaded from the state that was saved after this `apply`.
   [[nodiscard]] std::optional<std::string> on_applied(std::string_view before, std::string_view after);
 
  private:
   struct Unit {
-    /// True if these bytes are ruled out as an unsaved field: the user's `load` has set them, or they differ between
-    /// two newly constructed state machines.
+    /// True if these bytes cannot be a field that the user forgot to save: the user's `load` has set them, or they
+    /// differ between two newly constructed state machines.
     bool is_cleared = false;
     std::uint32_t changes = 0;
   };

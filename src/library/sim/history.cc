@@ -9,7 +9,7 @@ namespace quorate::library::simulated {
 namespace {
 
 constexpr std::size_t kShownBytes = 160;
-/// The budget for comparing states, so that the cost per command does not grow with the state's size.
+/// Larger states are compared less often, so that on average at most this many bytes are compared per command.
 constexpr std::size_t kStateBytesPerCommand = 1024;
 
 std::size_t first_difference(std::string_view one, std::string_view other) {

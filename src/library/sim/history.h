@@ -44,7 +44,7 @@ class History {
   void on_submitted(CommandId id) { ++commands_[id - 1].attempts; }
   /// Call when an attempt has failed with an error that guarantees that it never takes effect.
   void on_ruled_out(CommandId id, const std::string& error);
-  /// Call when a client has received `reply` for the command. Returns the command's ordinal.
+  /// Call when a client has received `reply` for the command. Returns the command's position in the apply order.
   std::uint64_t on_completed(CommandId id, const std::string& reply);
   [[nodiscard]] bool is_applied(CommandId id) const { return commands_[id - 1].ordinal != 0; }
 
@@ -54,14 +54,14 @@ class History {
   /// True if replicas should report their state after applying `ordinal` commands. Large states are not compared after
   /// every command.
   [[nodiscard]] bool wants_state(std::uint64_t ordinal) const { return ordinal == 0 || at(ordinal).wants_state; }
-  /// `kind` is the index of the state machine class.
+  /// Checks that `state` equals the state that other state machines of the class `kind` had after `ordinal` commands.
   void on_state(const std::string& who, std::size_t kind, std::uint64_t ordinal, std::string state);
-  /// Records that an on-disk state machine committed `index` at this ordinal.
+  /// Records that an on-disk state machine committed `index` after applying `ordinal` commands.
   void on_committed(std::uint64_t index, std::uint64_t ordinal) { commits_[index] = ordinal; }
   [[nodiscard]] std::optional<std::uint64_t> position_of_commit(std::uint64_t index) const;
 
   [[nodiscard]] std::uint64_t size() const { return entries_.size(); }
-  /// The Step with which the command at `ordinal` was applied; a default Step for ordinal 0.
+  /// The Step that was passed to `apply` with the `ordinal`-th command; a default Step for ordinal 0.
   [[nodiscard]] v1::Step step_at(std::uint64_t ordinal) const { return ordinal == 0 ? v1::Step() : at(ordinal).step; }
   /// Rolls the history back to the command with this Step::index, because a new cluster is restored from a backup taken
   /// there.
@@ -76,7 +76,7 @@ class History {
   struct Command {
     std::string bytes;
     std::uint32_t attempts = 0;  ///< number of attempts that may take effect
-    std::uint64_t ordinal = 0;   ///< 0: not applied
+    std::uint64_t ordinal = 0;   ///< position among the applied commands, from 1; 0: not applied
     std::string last_error{};
   };
   struct Entry {
@@ -97,7 +97,7 @@ class History {
   sim::RunResult& result_;
   std::vector<Command> commands_;                                  ///< by id, from 1
   std::vector<Entry> entries_;                                     ///< by ordinal, from 1
-  std::map<std::pair<std::uint64_t, std::size_t>, State> states_;  ///< by ordinal and kind
+  std::map<std::pair<std::uint64_t, std::size_t>, State> states_;  ///< by command ordinal and state machine kind
   std::map<std::uint64_t, std::uint64_t> commits_{{0, 0}};
   std::size_t last_state_bytes_ = 0;
   std::size_t commands_without_state_ = 0;

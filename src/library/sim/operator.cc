@@ -9,7 +9,7 @@
 namespace quorate::library::simulated {
 namespace {
 
-constexpr int kElectionTimeoutsForAChange = 300;  // longer than all faults of a run
+constexpr int kElectionTimeoutsForAChange = 300;  // time limit for a change; outlasts all faults of a run
 constexpr std::size_t kMaxMembers = 5;
 
 }  // namespace

@@ -1,8 +1,8 @@
 #pragma once
-// Changes the members and upgrades the state machines, with the calls that a user has, while faults happen.
+// A simulated operator. It uses the public API to change the members and upgrade the state machines during faults.
 //
-// It trusts their results: a member whose removal has succeeded is shut down permanently, often immediately. Sometimes
-// a member is shut down as soon as `can_stop` allows it, and removed afterwards.
+// It trusts the API's results: a member whose removal has succeeded is shut down permanently, often immediately.
+// Sometimes a member is shut down as soon as `can_stop` allows it, and removed afterwards.
 // Its functions let virtual time pass until they are done. Owned by the run.
 
 #include <functional>

@@ -47,7 +47,8 @@ MemberConfig draw_config(const Plan& plan, const v1::Options& options, node::Clu
   group.applies_on_loop = random.chance(1, 4);
 
   node::NodeOptions& node = config.node;
-  node.core.heartbeat_interval = node.host.mesh.heartbeat_interval = plan.election_timeout / 5;  // fewer events
+  // Rare heartbeats mean fewer events to simulate.
+  node.core.heartbeat_interval = node.host.mesh.heartbeat_interval = plan.election_timeout / 5;
   node.core.window_messages = random.between(1, 16);
   node.core.max_entries_per_message = random.between(1, 64);
   node.service.steady_link_after = node.core.heartbeat_interval;

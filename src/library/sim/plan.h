@@ -14,7 +14,8 @@ namespace quorate::library::simulated {
 inline constexpr v1::GroupNumber kGroup = 1;
 
 struct Plan {
-  /// Some faults cannot be combined. For example, a log with an uncertain tail needs responses from all voters.
+  /// Selects the run's set of faults, because some cannot be combined. For example, a member that may have lost the end
+  /// of its log needs responses from all voters before it can recover.
   enum class Kind : std::uint8_t {
     fixed_members,  ///< a power loss may keep any subset of the sectors of the last writes
     changing_members,
@@ -28,7 +29,7 @@ struct Plan {
   Duration session_timeout{};
   bool has_short_sessions = false;  ///< sessions may expire during the run
   bool opens_late = false;          ///< a member may run for a while before it opens the group
-  bool begins_late = false;         ///< the group is opened late, so its initial members may differ from the cluster's
+  bool begins_late = false;         ///< no member opens the group at first, so the membership may change before then
   bool interrupts_jobs = false;     ///< a process may crash between two disk operations of a worker thread's job
   bool has_exceptions = false;      ///< a state machine may throw once, as if it were out of memory
   bool ends_with_restore = false;   ///< at the end the cluster is lost, and a new one begins with the last backup
@@ -39,7 +40,7 @@ struct Plan {
 /// Derives a plan from `seed`. If `protocol` is nullopt, the seed chooses the protocol too.
 [[nodiscard]] Plan draw_plan(std::uint64_t seed, std::optional<v1::Protocol> protocol);
 
-/// The settings of one process. The members of a cluster need not agree on them.
+/// Draws random settings for one process. They may differ between the members of a cluster.
 [[nodiscard]] MemberConfig draw_config(const Plan& plan, const v1::Options& options, node::ClusterIdentity identity,
                                        sim::Random random);
 

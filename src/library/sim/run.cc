@@ -15,7 +15,7 @@
 namespace quorate::library::simulated {
 namespace {
 
-// In election timeouts.
+// The lengths of a run's phases, in election timeouts.
 constexpr int kTimeWithFaults = 25;
 constexpr int kTimeWithFaultsAfterRestore = 8;
 constexpr int kTimeToRecover = 400;  // long, because a large state is transferred in many small chunks

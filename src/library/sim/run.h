@@ -11,8 +11,9 @@
 
 namespace quorate::library::simulated {
 
-/// `kinds` are state machine classes: the members start with the first, and are upgraded to the last. The seed and the
-/// protocol of `options` are not used. Exceptions of the workload, the invariant and the model are violations.
+/// Runs one simulation. `kinds` are state machine classes: the members start with the first, and are upgraded to the
+/// last. The seed and the protocol of `options` are not used. An exception thrown by the workload, the invariant or the
+/// model counts as a violation.
 [[nodiscard]] sim::RunResult run(std::uint64_t seed, const Plan& plan, const std::vector<v1::detail::Subject>& kinds,
                                  const v1::Workload& workload, const v1::Simulation& options);
 

@@ -11,7 +11,8 @@
 
 namespace quorate::library::simulated {
 
-/// The seed chooses an in-memory or on-disk state machine, and whether it is upgraded. `print` may be empty.
+/// Runs one simulation with a built-in state machine. The seed chooses an in-memory or on-disk state machine, and
+/// whether it is upgraded. `print` may be empty.
 [[nodiscard]] sim::RunResult run_builtin_state_machine(std::uint64_t seed, std::string_view protocol,
                                                        std::function<void(std::string_view)> print);
 

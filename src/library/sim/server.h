@@ -27,7 +27,7 @@ class Cluster;
 
 class Server final : public sim::Server, private MemberOwner {
  public:
-  /// If `identity` is not an initial member's, only its `self` is used: the server asks the members for the rest.
+  /// A server that is not an initial member uses only `identity.self`, and gets the other fields from the cluster.
   Server(node::ClusterIdentity identity, Cluster& cluster, sim::Random random);
   ~Server() override;
 
@@ -71,8 +71,8 @@ class Server final : public sim::Server, private MemberOwner {
 
   Cluster& cluster_;
   const v1::Path state_machine_root_;
-  std::optional<node::ClusterIdentity> known_identity_;  ///< none: it has not joined yet
-  /// Outlives restore(), because the event queue still refers to its cancelled timers.
+  std::optional<node::ClusterIdentity> known_identity_;  ///< unset until this server has joined the cluster
+  /// The environment in which restore() runs. Kept afterwards, because the event queue refers to its cancelled timers.
   std::optional<sim::NodeEnv> restore_env_;
   SimulatedWorkers workers_;
   std::unique_ptr<Joiner> joiner_;

@@ -1,5 +1,5 @@
 #pragma once
-// The threads of a group in virtual time. A job takes no time, but starts after a random delay.
+// Simulates a group's worker threads in virtual time. A job takes no time, but starts after a random delay.
 //
 // Owned by the server. It is reused by the server's successive processes.
 
@@ -16,13 +16,13 @@ namespace quorate::library::simulated {
 
 class SimulatedWorkers final : public Workers {
  public:
-  /// Called in place of each job. It must run the job, and may then end the process.
+  /// A wrapper around each job. It must run the job, and may then terminate the simulated process.
   using Runner = std::function<void(Worker worker, Job job)>;
 
   SimulatedWorkers(sim::EventQueue& queue, sim::Random random, Runner runner);
 
   void begin(sim::Owner process) { process_ = process; }
-  /// Drops the waiting jobs, and all that are posted until begin().
+  /// Drops the waiting jobs. New jobs are dropped too, until begin() is called again.
   void end();
   void post(Worker worker, Job job) override;
 

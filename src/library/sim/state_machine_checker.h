@@ -4,7 +4,7 @@
 // and then applies the next commands too. So a mistake in `save` or `load` shows at the first command that it affects,
 // not at a later restart.
 //
-//   LB-5 the state machine throws no exception, keeps its invariant, replies as the model does, and saves its fields
+// Checks LB-5: the state machine throws nothing, keeps its invariant, replies as the model does, and saves its fields.
 // Owned by the run.
 
 #include <cstddef>
@@ -25,7 +25,7 @@ namespace quorate::library::simulated {
 
 class StateMachineChecker {
  public:
-  /// The arguments outlive this.
+  /// The referenced arguments must outlive the checker.
   StateMachineChecker(const std::vector<v1::detail::Subject>& kinds, const v1::Simulation& options, History& history,
                       sim::Random random);
 
@@ -39,7 +39,7 @@ class StateMachineChecker {
   void call(ProcessState& host, std::string_view function, std::uint64_t ordinal, const std::function<void()>& body);
   /// The raw bytes of the user's state machine object, for on_first().
   [[nodiscard]] std::string bytes_of(const InstrumentedStateMachine& state_machine) const;
-  /// Call for the first state machine that applies this command. `before`: the bytes of its object before the command.
+  /// Checks the first application of a command by any replica. `before` is the result of bytes_of() before the command.
   void on_first(const InstrumentedStateMachine& state_machine, std::string_view before, const v1::Step& step,
                 std::string_view command, const std::string& reply);
   /// Creates a state machine of the class `kind`, and loads `saved` into it.

@@ -17,7 +17,7 @@ namespace quorate::library {
 class GroupFiles;
 class SnapshotReader;
 
-/// Writes a new file, which gets its final name only when it is complete and durable.
+/// Writes `snapshot` to a new backup file, which gets its final name only when it is complete and durable.
 [[nodiscard]] Status write_backup(SnapshotReader& snapshot, const std::filesystem::path& backup,
                                   const GroupFiles& files);
 

@@ -96,7 +96,7 @@ BlockReader::int_type BlockReader::underflow() {
   return status_ && !is_at_end_ ? traits_type::to_int_type(*gptr()) : traits_type::eof();
 }
 
-/// Grows the result block by block instead of allocating it up front, because `size` may come from an untrusted file.
+/// Reads `size` bytes. The result grows block by block, because `size` may come from an untrusted file.
 std::string BlockReader::read(std::size_t size) {
   std::string bytes;
   while (bytes.size() < size && sgetc() != traits_type::eof()) {

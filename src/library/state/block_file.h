@@ -24,7 +24,8 @@ namespace quorate::library {
 
 inline constexpr std::size_t kMaxBlockBytes = 1U << 20;
 
-/// Writes a new file from its beginning. It syncs in steps, so that the log's syncs never wait for the whole file.
+/// Writes a new file from its beginning. It syncs periodically, so that a WAL sync never has to wait for the whole file
+/// to reach the disk.
 class FileAppender {
  public:
   explicit FileAppender(std::unique_ptr<env::File> file) : file_(std::move(file)) {}
@@ -68,7 +69,7 @@ class BlockReader final : public std::streambuf {
   [[nodiscard]] std::string read(std::size_t size);
   /// Reads the rest of the file and verifies its checksums.
   [[nodiscard]] Status finish();
-  /// ErrorCode::corrupt if the file is damaged.
+  /// The error that stopped reading, if any; ErrorCode::corrupt if the file is damaged.
   [[nodiscard]] const Status& status() const { return status_; }
   /// The checksum and the size of the blocks so far.
   [[nodiscard]] std::uint32_t sum() const { return sum_; }

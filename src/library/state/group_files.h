@@ -39,11 +39,11 @@ class GroupFiles {
   void cancel() { is_cancelled_ = true; }
   [[nodiscard]] const std::atomic<bool>& is_cancelled() const { return is_cancelled_; }
 
-  /// Begins a state file under a temporary name. A generation has one such file at a time.
+  /// Creates a state file under a temporary name. Each generation may have only one unfinished file at a time.
   [[nodiscard]] Result<std::unique_ptr<BlockWriter>> begin_state(Generation generation);
   /// Makes the file durable and gives it its final name, replacing any existing file of that name.
   [[nodiscard]] Status finish_state(BlockWriter& file, StateName name);
-  /// ErrorCode::corrupt if the file is missing.
+  /// Opens a state file for reading. Fails with ErrorCode::corrupt if it is missing.
   [[nodiscard]] Result<std::unique_ptr<BlockReader>> open_state(StateName name);
   /// The indexes of the generation's state files, from the highest down.
   [[nodiscard]] Result<std::vector<LogIndex>> saved_indexes(Generation generation);

@@ -11,7 +11,7 @@ namespace quorate::library {
 
 inline constexpr v1::GroupNumber kLastGroupNumber = 1'000'000;
 
-/// The ids up to 1,000,000 belong to the node and to Quorate's products (node/README.md).
+/// Maps an application's group number to a GroupId. Ids up to 1,000,000 are reserved for Quorate (node/README.md).
 [[nodiscard]] constexpr GroupId group_of(v1::GroupNumber number) { return GroupId(1'000'000ULL + number); }
 [[nodiscard]] constexpr v1::GroupNumber number_of(GroupId group) {
   return static_cast<v1::GroupNumber>(group.value() - group_of(0).value());

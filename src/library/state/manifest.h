@@ -1,5 +1,5 @@
 #pragma once
-// The one record that a group has for each generation. It names the saved state after which the log is replayed.
+// The manifest: a record that names the saved state from which log replay starts. A group has one per generation.
 //
 // Invariants:
 //   1. A manifest is written only after its files are durable. Older files are removed only after the manifest is

@@ -19,7 +19,7 @@ struct RecordFileContent {
   env::RecordBatch records;
 };
 
-/// Returns nullopt if the bytes are torn or damaged. Ignores trailing bytes left over from earlier, longer content.
+/// Decodes a record file; nullopt if it is torn or damaged. Ignores trailing bytes left over from a longer version.
 Result<std::optional<RecordFileContent>> decode_record_file(ByteView bytes, std::string_view name) {
   codec::Reader file(bytes);
   const ByteView magic = file.bytes(kRecordFileMagic.size());
@@ -115,7 +115,7 @@ std::string RecordFile::encode() {
 
 void RecordFile::flush(Callback<Status> done) {
   if (!failure_) {
-    done(failure_);  // a failed write is never retried
+    done(failure_);  // report the earlier error: a failed write is never retried
     return;
   }
   next_.flushes.push_back(done);

@@ -66,13 +66,13 @@ class RecordFile final : public env::RecordStore {
   env::MemoryRecords records_;
   env::MemoryRecordStore memory_;   ///< serves the reads
   std::uint64_t flush_number_ = 0;  ///< the number of the last flush that was started
-  std::string after_last_key_;      ///< greater than every key
-  std::string bytes_;               ///< the content that is being written
+  std::string after_last_key_;      ///< a key greater than every stored key; the end bound for a full scan
+  std::string bytes_;               ///< the encoded file, kept while its asynchronous write is in progress
   ByteView bytes_view_;
   Waiting running_;  ///< the callers of the flush in progress; empty if there is none
   Waiting next_;
   Status failure_;
-  std::array<std::unique_ptr<env::File>, 2> files_;  ///< in the order of the writes; destroyed before `bytes_`
+  std::array<std::unique_ptr<env::File>, 2> files_;  ///< the two copies, in write order; destroyed before `bytes_`
 };
 
 }  // namespace quorate::library

@@ -11,7 +11,7 @@ std::uint64_t cost_of_reply(const std::string& reply) { return reply.size() + 8;
 }  // namespace
 
 std::uint64_t Sessions::open(std::uint64_t random, std::uint64_t timeout_ms, std::uint64_t now_ms) {
-  std::uint64_t id = random >> 1;  // fits into a signed column of a database
+  std::uint64_t id = random >> 1;  // 63 bits, so that users can store it as a signed integer
   while (id == 0 || sessions_.contains(id)) {
     ++id;
   }

@@ -23,10 +23,10 @@ namespace quorate::library {
 
 class Sessions {
  public:
-  /// A session remembers the replies for this many sequence numbers, up to its highest.
+  /// A session remembers the replies for this many of its most recent sequence numbers.
   static constexpr std::uint64_t kWindow = 64;
   static constexpr std::size_t kMaxSessions = 65'536;
-  static constexpr std::uint64_t kMaxReplyBytes = 64U << 20;  ///< for all sessions together
+  static constexpr std::uint64_t kMaxReplyBytes = 64U << 20;  ///< limit on the stored replies of all sessions together
   /// When kMaxReplyBytes is exceeded, sessions whose stored replies exceed this size are closed first.
   static constexpr std::uint64_t kLargeBytes = 1U << 20;
 
@@ -46,7 +46,7 @@ class Sessions {
   void remember(std::uint64_t id, std::uint64_t number, std::string reply);
 
   void write(codec::Writer& out) const;
-  /// Fills an empty table. Invalid bytes make `in` fail.
+  /// Reads the output of write() into this table, which must be empty. Invalid bytes put `in` into its failed state.
   void read(codec::Reader& in);
 
  private:
@@ -60,8 +60,8 @@ class Sessions {
   void set_reply_bytes(std::uint64_t id, Session& session, std::uint64_t bytes);
 
   std::map<std::uint64_t, Session> sessions_;
-  std::set<std::pair<std::uint64_t, std::uint64_t>> by_expiry_;  ///< expires_ms and id
-  std::set<std::pair<std::uint64_t, std::uint64_t>> large_;      ///< reply_bytes and id, of the large sessions
+  std::set<std::pair<std::uint64_t, std::uint64_t>> by_expiry_;  ///< (expires_ms, id) of each session
+  std::set<std::pair<std::uint64_t, std::uint64_t>> large_;      ///< (reply_bytes, id) of sessions above kLargeBytes
   std::uint64_t reply_bytes_ = 0;
 };
 

@@ -23,10 +23,10 @@
 
 namespace quorate::library {
 
-/// A state that was saved. It never changes, so threads may share it.
+/// Describes a saved state of the user's state machine. Immutable, so threads may share it.
 struct SavedState {
   StateName name;
-  std::uint64_t command_index = 0;  ///< Metadata::index
+  std::uint64_t command_index = 0;  ///< the number of applied commands (Metadata::index)
   std::uint64_t size_bytes = 0;     ///< size of the state file
   bool is_on_disk = false;
   /// The next two fields are set only for an on-disk state machine, and only if a copy of its data was requested.

@@ -14,8 +14,8 @@ class Login {
  public:
   Login(std::string user, std::string password) : user_(std::move(user)), password_(std::move(password)) {}
 
-  /// For a program that sends requests on behalf of another user. `token` is that user's token, or empty if the user
-  /// has not logged in. The program's own certificate is then not used as an identity.
+  /// Creates a Login for requests on behalf of another user. `token` is that user's token, or empty if the user has not
+  /// logged in. Such requests never authenticate with the program's own certificate.
   [[nodiscard]] static std::shared_ptr<Login> forwarded(std::string token) {
     auto login = std::make_shared<Login>("", "");
     login->token_ = std::move(token);

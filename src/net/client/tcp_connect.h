@@ -17,7 +17,7 @@
 namespace quorate::client {
 
 struct Endpoint {
-  std::string host = "127.0.0.1";  ///< "localhost" for a unix socket
+  std::string host = "127.0.0.1";  ///< host name or IP address; "localhost" for a unix socket
   std::uint16_t port = 0;
   std::string socket_path;                   ///< the path of a unix socket; empty: TCP
   std::shared_ptr<const Security> security;  ///< null: plaintext
@@ -52,7 +52,7 @@ class Socket {
   [[nodiscard]] std::optional<std::chrono::seconds> certificate_validity() const;
   /// Sets the timeout of each call on this socket.
   void set_timeout(int timeout_ms) const;
-  /// False if the peer closed the connection, or did not read within the timeout.
+  /// Sends all of `bytes`. False if the peer closed the connection, or did not read within the timeout.
   [[nodiscard]] bool send_all(std::string_view bytes) const;
   /// Returns the number of bytes received, or 0 if the connection was closed or timed out.
   [[nodiscard]] std::size_t receive(std::span<char> to) const;

@@ -18,7 +18,7 @@ class RecentMaximum {
   explicit RecentMaximum(Duration window) : window_(window) {}
 
   void add(Instant now, Duration value);
-  /// Zero if all durations have expired.
+  /// The maximum as of `now`; zero if all durations have expired.
   [[nodiscard]] Duration at(Instant now) const;
 
  private:

@@ -94,7 +94,7 @@ std::optional<Refusal> validate_claimed_id(const env::MemberCertificate& certifi
 
 std::optional<Refusal> validate_join_urls(const env::MemberCertificate& certificate, std::string_view joining,
                                           std::span<const MemberNames> members) {
-  // Auto-join matches a server by any of these URLs, regardless of the scheme. So each URL is checked separately.
+  // Check each URL separately, because auto-join identifies a joining server by any of its URLs, in any scheme.
   for (const std::string_view url : split_items(joining)) {
     const auto is_claimed = [address = without_scheme(url)](const MemberNames& member) {
       return std::ranges::count(addresses_in(member.urls), address) > 0;

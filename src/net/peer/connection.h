@@ -35,7 +35,7 @@ class ConnectionOwner {
  public:
   virtual ~ConnectionOwner() = default;
   virtual void on_connected(Connection& connection) = 0;
-  /// Valid bytes arrived; frames follow once they are complete.
+  /// Called when bytes arrive, even if they complete no frame. on_frame() follows for each complete frame.
   virtual void on_bytes_received(Connection& connection, std::size_t bytes) = 0;
   virtual void on_frame(Connection& connection, Frame& frame) = 0;
   /// Called when the connection has failed or the peer has closed it. No further events follow.
@@ -65,8 +65,8 @@ class Connection final : public env::StreamEvents {
   /// The peer's certificate, or null if this connection has no certificate to check.
   [[nodiscard]] const env::MemberCertificate* certificate() const { return stream_->member_certificate(); }
 
-  /// True while the stream is still being opened and applies its own timeouts to that. The owner must then wait until
-  /// the stream opens or fails, instead of timing it out.
+  /// True while the stream is still connecting and enforces its own connect timeouts. The owner must then wait until it
+  /// opens or fails, instead of timing it out.
   [[nodiscard]] bool is_opening_within_limits() const { return !is_open_ && stream_->limits_opening(); }
   /// How long the peer may take to respond to the first frame. `usual`: the timeout without TLS.
   [[nodiscard]] Duration response_timeout(Duration usual) const;

@@ -25,7 +25,7 @@ enum class FrameType : std::uint8_t {
   hello = 1,               ///< identifies the sender: the first frame of either side
   refusal = 2,             ///< sent instead of a hello; says why the peer is refused
   heartbeat = 3,           ///< sent by the side that connected
-  heartbeat_response = 4,  ///< sent immediately by the side that accepted
+  heartbeat_response = 4,  ///< sent at once by the side that accepted the connection
   message = 5,             ///< a message for one channel and group
   members_request = 6,     ///< sent instead of a hello by a joining node, to request the member list
   members = 7,             ///< the response to members_request; the last frame of its connection
@@ -85,7 +85,7 @@ class FrameBatch {
 
   [[nodiscard]] bool empty() const { return bytes_ == 0; }
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
-  /// The whole batch as chunks; valid until the next call.
+  /// Returns the whole batch as chunks. The span is valid until the next call of a non-const method.
   [[nodiscard]] std::span<const Buffer> chunks();
   void clear();
 

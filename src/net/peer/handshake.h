@@ -63,7 +63,7 @@ enum class RefusalCode : std::uint8_t {
   wrong_consensus = 10,  ///< the peer's groups run a different consensus protocol
   wrong_quorums = 11,    ///< the peer's groups have different quorum sizes
   other_data_dir = 12,   ///< the same node was accepted before with a different data directory
-  old_program = 13,      ///< the peer runs as a version older than the cluster version
+  old_program = 13,      ///< the peer's running version is older than the cluster version
   duplicate = 14,        ///< another process with the same node id is still alive and holds the link
   /// The peer's certificate does not belong to the member that it claims to be.
   wrong_certificate = 20,
@@ -79,11 +79,11 @@ struct Refusal {
 [[nodiscard]] std::string encode_refusal(const Refusal& refusal);
 [[nodiscard]] Result<Refusal> decode_refusal(ByteView body);
 
-/// Encodes the members request of a node that is not a member yet. `joining`: its peer URLs if it wants to be added,
-/// else empty.
+/// Encodes a request for the member list, sent by a node that is not a member yet. `joining`: its peer URLs if it wants
+/// to be added, else empty.
 [[nodiscard]] std::string encode_members_request(std::string_view joining);
 [[nodiscard]] bool is_members_request(ByteView body);
-/// Returns the `joining` that was given to encode_members_request().
+/// Returns the peer URLs in a members request; empty if its sender does not ask to be added.
 [[nodiscard]] std::string_view joining_urls(ByteView question);
 
 /// Checks the hello of another node. `self` is this side's own hello; its `to` is the expected node, or none if any

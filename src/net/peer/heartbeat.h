@@ -13,7 +13,7 @@ struct Heartbeat {
   std::uint64_t echo = 0;     ///< `sent_at` of the last heartbeat or response that the sender received; 0: none
   std::uint64_t held = 0;     ///< nanoseconds from receiving the echoed frame to sending this frame
   std::optional<std::uint64_t> wall_ms{};  ///< the sender's wall clock; older versions do not send it
-  bool is_keepalive = false;               ///< the sender's loop is busy; the other fields are 0
+  bool is_keepalive = false;               ///< true if sent for a busy event loop; the other fields are then 0
 };
 
 [[nodiscard]] Buffer encode_heartbeat(const Heartbeat& heartbeat);

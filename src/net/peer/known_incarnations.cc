@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::string_view kFileMagic = "quorlife";
 constexpr std::uint32_t kVersion = 1;
-// In this file version, added fields (codec/added_fields.h) precede the checksum. Only later programs write it.
+// In this file version, added fields (codec/added_fields.h) precede the checksum. Only future releases write it.
 constexpr std::uint32_t kVersionWithAddedFields = 2;
 constexpr std::size_t kCopyBytes = std::size_t{16} << 10;
 constexpr std::size_t kHeadBytes = 24;

@@ -1,6 +1,7 @@
 #pragma once
-// The last accepted instance of each other node, stored on disk. A member may restart with an empty data directory or
-// an old copy of it. It has then forgotten its promises, which only other nodes can detect.
+// The last accepted instance (data directory id and incarnation) of each other node, stored on disk. A node that
+// restarts with an empty or outdated data directory has forgotten its votes and acknowledgements, and only other nodes
+// can detect that.
 //
 // Invariants:
 // 1. An instance is durable here before its link comes up, and thus before any of its messages is delivered.
@@ -28,10 +29,10 @@ class KnownIncarnations {
  public:
   static constexpr std::size_t kMaxNodes = 500;  ///< the maximum number of peers at a time
 
-  /// Keeps the instances in memory only.
+  /// Creates a table that is not backed by a file.
   KnownIncarnations() = default;
-  /// Blocking. Creates the file if it is missing. ErrorCode::corrupt: neither copy is readable. ErrorCode::io,
-  /// no_space: errors of the file system.
+  /// Loads the file, or creates it if it is missing. Blocking. Fails with ErrorCode::corrupt if both copies of the
+  /// content are unreadable, and with ErrorCode::io or no_space on a file system error.
   [[nodiscard]] static Result<std::unique_ptr<KnownIncarnations>> open(env::FileSystem& files, std::string_view path);
 
   /// Sets the callbacks. `recorded` is called when a node's instance has become durable; the owner should then call
@@ -71,8 +72,8 @@ class KnownIncarnations {
   Contents contents_;
   Callback<NodeId> recorded_;
   Callback<const Error&> failed_;
-  std::vector<NodeId> waiting_;   ///< nodes whose new instances go into the next write
-  std::vector<NodeId> in_write_;  ///< nodes whose new instances are in the write in progress
+  std::vector<NodeId> waiting_;   ///< nodes whose new incarnation will be recorded by the next file write
+  std::vector<NodeId> in_write_;  ///< nodes whose new incarnation is being written now
   std::string written_;           ///< the bytes of the write in progress
   ByteView written_view_;
 };

@@ -165,7 +165,7 @@ void Link::handle_refusal(const Frame& frame) {
   const ProcessInstance* known = context_.known_incarnations.find(peer_.node);
   const bool is_known_process = is_wrong_side && known != nullptr && known->incarnation == frame.sender;
   go_down(is_wrong_side ? waits : refusal->text, repairable);
-  has_tried_address_ = !is_known_process;  // false if the known process responded: it is alive and about to connect
+  has_tried_address_ = !is_known_process;  // if the peer's known process refused, it is alive and will connect to us
   if (refusal->code == RefusalCode::wrong_cluster) {
     context_.events.on_link_event(peer_.node, LinkEvent::other_cluster);
   }
@@ -285,7 +285,8 @@ void Link::on_incarnation_recorded() {
   }
 }
 
-/// The peer sends its first frame only after it has accepted our hello.
+/// Handles a frame after this node has accepted the peer's hello. A regular frame proves that the peer has accepted
+/// ours too, so it brings the link up.
 void Link::handle_accepted(Frame& frame) {
   if (frame.type == FrameType::refusal) {
     handle_refusal(frame);
@@ -499,7 +500,7 @@ void Link::handle_heartbeat(const Frame& frame) {
   }
 }
 
-/// `sent_at` uses this node's monotonic clock. The peer only echoes the value, and never interprets it.
+/// Sends a heartbeat or a response to one. `sent_at` uses this node's monotonic clock; the peer only echoes the value.
 void Link::send_heartbeat(FrameType type, Instant now) {
   const Buffer part = encode_heartbeat({.sent_at = stamp(now),
                                         .echo = echo_,
@@ -509,8 +510,8 @@ void Link::send_heartbeat(FrameType type, Instant now) {
   request_flush();
 }
 
-/// All groups share the queue. Entries and snapshots can be resent later, so they may use only part of it. The rest is
-/// reserved for heartbeats and forwarded requests, which must not be dropped or delayed.
+/// True if the message fits into the send queue, which all groups share. Entries and snapshots can be resent, so they
+/// may use only part of it. The rest is reserved for heartbeats and forwarded requests, which must not be dropped.
 bool Link::has_room(Channel channel, std::size_t bytes) const {
   const std::size_t limit = context_.config.max_queue_bytes;
   const std::size_t queued = batch_.bytes() + connection_->unsent_bytes();

@@ -55,10 +55,10 @@ struct MeshContext {
   MeshEvents& events;
   TraceSink& traces;
   std::vector<std::unique_ptr<Connection>> ended;  ///< closed connections, destroyed at the end of the loop iteration
-  Version cluster_version = 0;                     ///< peers that run as an older version are refused
+  Version cluster_version = 0;                     ///< peers with an older running version are refused
   Instant last_heard{};                            ///< when any link last received bytes
   RecentMaximum wrong_suspicions{AdaptiveTimeout::kMistakeWindow * config.silence_limit};
-  Callback<> revalidate_held{};  ///< makes the mesh recheck the hellos that wait for Link::challenge()
+  Callback<> revalidate_held{};  ///< resumes the handshakes that wait for the outcome of a Link::challenge()
 
   /// Keeps a closed connection, which may still be running its own callback, until the end of the loop iteration.
   void destroy_later(std::unique_ptr<Connection> connection);
@@ -72,7 +72,7 @@ class Link final : public ConnectionOwner {
   void start();
   /// Sets the peer's address for later connections. A link that is up stays up.
   void set_address(std::string address) { peer_.address = std::move(address); }
-  /// Closes the link permanently. It is destroyed at the end of the loop iteration at the earliest.
+  /// Closes the link permanently. The object stays alive at least until the end of the loop iteration.
   void close();
   bool send(Channel channel, GroupId group, std::span<const Buffer> parts);
 
@@ -159,7 +159,7 @@ class Link final : public ConnectionOwner {
 
   ProcessInstance peer_instance_;   ///< the newest instance of the peer that did a handshake
   Version peer_version_ = 0;        ///< the version that the peer's process runs as
-  std::uint64_t peer_attempt_ = 0;  ///< the highest Hello::attempt accepted from that instance
+  std::uint64_t peer_attempt_ = 0;  ///< the highest Hello::attempt accepted from `peer_instance_`
   bool accepted_ = false;           ///< the peer made this connection
   std::uint64_t attempt_ = 0;       ///< counts connection attempts, both outgoing and accepted
   bool refused_crossing_ = false;   ///< the peer's last connection was refused because both sides connected at once

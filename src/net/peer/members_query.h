@@ -35,8 +35,8 @@ class MembersQuery final : private ConnectionOwner {
 
   /// Requests that this node be added with these peer URLs. Call it before send_query().
   void join_as(std::string urls) { joining_ = std::move(urls); }
-  /// Call this once. `done` is called when every address has its outcome. `timeout`: the response timeout. It excludes
-  /// the DNS lookup and TLS handshake if the transport has its own timeouts for them.
+  /// Queries all addresses; call it only once. The constructor's `done` is called when each has responded or failed.
+  /// `timeout` excludes the DNS lookup and TLS handshake if the transport has its own timeouts for them.
   void send_query(std::vector<std::string> addresses, Duration timeout);
   [[nodiscard]] const std::vector<Outcome>& outcomes() const { return outcomes_; }
 

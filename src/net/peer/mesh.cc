@@ -108,7 +108,7 @@ class NodeMesh final : public Mesh, private env::AcceptEvents, private Connectio
     std::unique_ptr<Connection> connection;
     Instant deadline;
     bool refused = false;
-    std::optional<Hello> held{};  ///< its hello, postponed until we know if an earlier process of that node is alive
+    std::optional<Hello> held{};  ///< the peer's hello, held until we know if its earlier process is alive
     Instant held_since{};
   };
   struct Rejection {
@@ -190,7 +190,7 @@ void NodeMesh::on_frame(Connection& connection, Frame& frame) {
     return;
   }
   if (frame.type != FrameType::hello) {
-    // Arrived before the hello; links do not guarantee delivery.
+    // Drop a frame that arrives before the hello. That is allowed, because links do not guarantee delivery.
     context_.traces.trace({.name = "peer.early_frame"});
     return;
   }
@@ -204,8 +204,8 @@ void NodeMesh::on_frame(Connection& connection, Frame& frame) {
   }
 }
 
-/// A restarted member and a second process that runs on a copy of its disk send the same hello. The only way to tell
-/// them apart is to check whether the old process is still running.
+/// Accepts, refuses or postpones a hello. A restarted member and a second process on a copy of its disk send the same
+/// hello. The only way to tell them apart is to check whether the old process is still running.
 void NodeMesh::handle_hello(Arrival& arrival, const Hello& hello) {
   Link* const link = find(hello.from);
   const bool was_held = std::exchange(arrival.held, std::nullopt).has_value();
@@ -276,7 +276,7 @@ void NodeMesh::refuse(Arrival& arrival, const Hello& hello, const Refusal& refus
   }
   if (link != nullptr && link->is_up() &&
       (refusal.code == RefusalCode::wrong_cluster || refusal.code == RefusalCode::duplicate)) {
-    link = nullptr;  // the sender is a second process with the id of a member whose link is up
+    link = nullptr;  // the sender only shares this member's id, so do not report the refusal on the working link
   }
   if (link != nullptr) {
     link->report_rejection(refusal.text);
@@ -285,7 +285,7 @@ void NodeMesh::refuse(Arrival& arrival, const Hello& hello, const Refusal& refus
   }
 }
 
-/// The response contains the names and addresses of the members, which are not secret, but no stored data.
+/// Sends the member list to a node that is not a member. That is safe: it holds names and addresses, but no user data.
 void NodeMesh::respond_to_members_request(Arrival& arrival, std::string_view joining) {
   context_.traces.trace({.name = "peer.members_told"});
   arrival.refused = true;
@@ -295,8 +295,8 @@ void NodeMesh::respond_to_members_request(Arrival& arrival, std::string_view joi
   arm_timer();
 }
 
-/// The certificate is checked before everything else, because other refusals reveal information about the cluster and
-/// may affect the link.
+/// Refuses the connection and returns true if its certificate is not acceptable. This check comes first, because other
+/// refusals reveal information about the cluster and may affect an existing link.
 bool NodeMesh::refuses_certificate(Arrival& arrival, const Frame& frame) {
   const env::MemberCertificate* const certificate = arrival.connection->certificate();
   if (certificate == nullptr) {

@@ -34,7 +34,7 @@
 
 namespace quorate::peer {
 
-/// A peer is considered busy for this many heartbeat intervals after its last keepalive.
+/// A keepalive means that the peer's event loop is busy, not dead. It is valid for this many heartbeat intervals.
 inline constexpr int kHeartbeatsPerKeepalive = 3;
 
 /// Identifies the component of the receiving node that a message is for.
@@ -63,7 +63,7 @@ struct MeshConfig {
   ProcessInstance instance;
   std::string consensus;  ///< see Hello::consensus
   quorum::PhaseSizes quorum_sizes{};
-  Version version = kNewestVersion;           ///< the version that this node runs as
+  Version version = kNewestVersion;           ///< this node's running version
   Version cluster_version = 0;                ///< the cluster's version at the start; see set_cluster_version()
   std::vector<std::string> listen_addresses;  ///< "host:port"
   std::vector<Peer> peers;                    ///< all members except this node
@@ -87,8 +87,8 @@ struct LinkStatus {
   NodeId node;
   bool up = false;
   ProcessInstance instance;  ///< the peer's last accepted instance
-  Version version = 0;       ///< the version that the peer's process runs as
-  std::string last_error;    ///< "refused", "timed out", "does not resolve", "wrong cluster ..."
+  Version version = 0;       ///< the version that the peer announced in its handshake
+  std::string last_error;    ///< why the link last failed: "refused", "timed out", "wrong cluster ..."
   Duration round_trip{};     ///< the round-trip time of the last heartbeat
   Histogram round_trips{kRoundTripBounds};
   /// The peer's wall clock minus ours, with an error of up to half a round trip; none: not known.
@@ -97,7 +97,7 @@ struct LinkStatus {
   std::uint64_t received_bytes = 0;
   std::uint64_t dropped_frames = 0;    ///< not sent: link down, queue full or message too long
   std::uint64_t damaged_frames = 0;    ///< received with a wrong checksum or format; each ended its connection
-  std::uint64_t stale_frames = 0;      ///< received from another instance of the peer, and ignored
+  std::uint64_t stale_frames = 0;      ///< ignored, because their sender is not the peer's current incarnation
   std::uint64_t losses = 0;            ///< how often the link went down
   std::uint64_t late_heartbeats = 0;   ///< heartbeats sent more than an interval late, a sign of CPU starvation
   Duration unreachable{};              ///< total time without a link since this node started
@@ -130,7 +130,8 @@ class MeshEvents {
   virtual void on_link_event(NodeId /*node*/, LinkEvent /*event*/) {}
   /// A peer says that this node was removed from the cluster.
   virtual void on_removed(std::string_view reason) = 0;
-  /// The response to a members request: the members, in the host's own format. `joining`: see encode_members_request().
+  /// Returns the encoded member list for a node that asks for it. `joining` holds that node's peer URLs if it wants to
+  /// be added, and is empty otherwise.
   [[nodiscard]] virtual Buffer describe_members(std::string_view joining) = 0;
   /// All members, including this node. Called for each hello and members request that comes with a certificate.
   [[nodiscard]] virtual std::vector<MemberNames> member_names() { return {}; }
@@ -154,7 +155,7 @@ class Mesh {
   /// its removal. After that, its connections are always refused.
   virtual void retire(NodeId node) = 0;
 
-  /// From now on peers that run as an older version are refused.
+  /// From now on, peers whose running version is below `version` are refused.
   virtual void set_cluster_version(Version version) = 0;
 
   /// Call this for the `recorded` event of KnownIncarnations. It resumes the link's handshake.

@@ -33,15 +33,16 @@ class AbuseGuard {
   }
   [[nodiscard]] bool allows_control_frame(Instant now) { return control_frames_.take(now); }
 
-  /// The server sent a frame of a response. The next ping is allowed, because clients measure the bandwidth after data.
+  /// Call it when the server has sent a response frame. The next ping then does not count as abuse, because gRPC
+  /// clients ping after receiving data, to estimate the bandwidth.
   void on_response_sent() {
     is_ping_excused_ = true;
     control_frames_.earn();
   }
   void on_call_completed() { resets_.earn(); }
 
-  /// Called after the server has not read its sockets for the duration `away`. Raises the reset limit, because clients
-  /// with a timeout of kFreeCancelAfter may have cancelled all their calls several times meanwhile.
+  /// Called after the server has not read its sockets for the duration `away`. Allows more stream resets, because
+  /// clients whose timeout is kFreeCancelAfter may have cancelled all their calls several times meanwhile.
   void on_stall(Duration away) { resets_.allow(kCallsAtATime * static_cast<double>(away / kFreeCancelAfter)); }
 
   [[nodiscard]] bool allows_ping(Instant now, bool has_calls) {
@@ -58,7 +59,7 @@ class AbuseGuard {
 
  private:
   static constexpr Duration kFreeCancelAfter = std::chrono::milliseconds(100);
-  /// How many concurrent calls on_stall() assumes that a busy client may cancel in each kFreeCancelAfter.
+  /// The assumed number of concurrent calls of a busy client. Used by on_stall().
   static constexpr double kCallsAtATime = 256;
   static constexpr int kMaxStrikes = 2;
 

@@ -2,8 +2,7 @@
 // Limits the memory that the clients of a node hold across all ports: their requests and their unread responses.
 //
 // Invariant: after each call of count() the total is within the limit; the largest holders are evicted to ensure this.
-// So a client that holds at most 7/8 of the limit, divided by the number of connections, is still served during a
-// flood.
+// So a connection that holds at most (7/8 * limit) / (number of connections) survives a flood.
 // Owned by the daemon, on the loop. It outlives the listeners.
 
 #include <cstddef>

@@ -87,7 +87,7 @@ class SniffingConnection final : public Connection {
     return false;
   }
 
-  /// HTTP/2 with prior knowledge begins with its preface. Everything else is HTTP/1.1 or invalid.
+  /// Picks the protocol from the first bytes: HTTP/2 if they are its connection preface, otherwise HTTP/1.1.
   bool sniff(ByteView bytes, Instant now) {
     if (!created_at_.has_value()) {
       created_at_ = now;

@@ -5,7 +5,7 @@
 // Invariants:
 //   1. Bytes that were returned by take() never change. A block is filled once, from front to back, and reused only
 //      when no Buffer refers to it any more.
-//   2. One connection writes at a time; release() ends its use.
+//   2. Only one connection uses this object at a time, and calls release() when it is done.
 // One per thread, shared by all connections of its loop, so that idle connections hold no block.
 
 #include <cstddef>
@@ -38,7 +38,7 @@ class OutputBlocks {
   void close_run();
   void next_block();
 
-  std::vector<std::shared_ptr<char[]>> blocks_;  ///< blocks_[at_] is being filled
+  std::vector<std::shared_ptr<char[]>> blocks_;  ///< the reusable blocks; blocks_[at_] is being filled
   std::size_t at_ = 0;
   std::shared_ptr<char[]> block_;
   std::size_t used_ = kBlockBytes;

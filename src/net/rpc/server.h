@@ -54,7 +54,7 @@ struct Method {
   std::string path;  ///< "/etcdserverpb.KV/Put"
   bool client_streams = false;
   bool server_streams = false;
-  std::uint32_t id = 0;  ///< chosen by the handler
+  std::uint32_t id = 0;  ///< a number by which the Handler identifies the method
   /// True if a call may last as long as its client wants, such as a wait for a lock. Streaming calls are always
   /// long-lived.
   bool is_long_lived = false;
@@ -121,7 +121,7 @@ class Call {
   virtual void begin_message(std::size_t size) = 0;
   virtual void add_part(Buffer bytes) = 0;
   /// The message bytes that flow control or the socket has not accepted yet. A stream's producer must pause when this
-  /// exceeds its own limit. If the connection is full, this is the total of all calls.
+  /// exceeds its own limit. If the connection is full, this returns the unsent bytes of all its calls together.
   [[nodiscard]] virtual std::size_t unsent_bytes() const = 0;
   /// Stops on_message() until resume_messages(). Flow control then stops the client from sending more. Streams only.
   virtual void pause_messages() = 0;
@@ -198,27 +198,27 @@ class HttpHandler {
 };
 
 struct ServerLimits {
-  /// This limit is high because clients hold many streams open: some never end a watch, and others wait for hundreds of
-  /// locks. The byte limits and max_served_calls bound the memory of a connection instead.
+  /// The maximum number of streams per connection. It is high because some clients never end their watches, and others
+  /// wait for hundreds of locks. The byte limits and max_served_calls bound the memory of a connection instead.
   std::uint32_t max_concurrent_streams = 65'536;
   /// The maximum number of calls served concurrently per connection. Further calls wait. Long-lived calls do not count.
   std::uint32_t max_served_calls = 256;
   std::size_t max_waiting_bytes = 256U << 20;  ///< total request bytes of the waiting calls
-  /// The total header size of all open calls of a connection, measured as in RFC 9113.
+  /// Limits the total header size of all open calls of a connection, measured as in RFC 9113.
   std::size_t max_kept_header_bytes = 64U << 20;
   std::size_t max_message_bytes = 1'572'864 + 524'288;  ///< etcd: max-request-bytes + 512 KiB
   std::size_t max_http_body_bytes = 3U << 20;           ///< enough for a message as JSON with base64-encoded bytes
   std::size_t max_header_bytes = 16U << 10;
   std::size_t max_unsent_bytes = 64U << 20;  ///< per connection; above it, a client that does not read is disconnected
-  /// Limits resets that the client sends or provokes (abuse_guard.h). A client may cancel all its calls at once, so the
-  /// burst is not below max_concurrent_streams. The rate allows it to cancel 256 calls every 100 ms.
+  /// Rate limit for HTTP/2 stream resets that a client sends or provokes (abuse_guard.h). The burst is at least
+  /// max_concurrent_streams, so a client can cancel all its calls at once. The rate allows 256 resets per 100 ms.
   std::uint32_t reset_burst = 65'536;
   std::uint32_t resets_per_second = 2560;
   std::uint32_t control_frames_per_second = 1000;  ///< PING, SETTINGS, empty DATA, PRIORITY
   Duration keepalive_min_time = std::chrono::seconds(5);
   Duration idle_keepalive_min_time = std::chrono::hours(2);  ///< minimum ping interval for a connection without calls
   Duration first_byte_timeout = std::chrono::seconds(5);
-  /// For receiving the HTTP/2 preface, a header block, or an HTTP/1.1 request.
+  /// The time limit for receiving the HTTP/2 preface, a header block, or an HTTP/1.1 request.
   Duration header_timeout = std::chrono::seconds(10);
   Duration message_timeout = std::chrono::seconds(30);  ///< from the start of a call to its first complete message
   /// How long a client may go without reading while data is pending.

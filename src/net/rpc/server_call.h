@@ -87,7 +87,7 @@ class ServerCall final : public Call {
   std::string path_;                     ///< set only if no gRPC method has this path
   std::string http_method_;              ///< set only if the method is not POST
   std::shared_ptr<Http2Exchange> http_;  ///< set if the request is not a gRPC call
-  std::string encoding_;                 ///< grpc-encoding, if not identity
+  std::string encoding_;                 ///< the grpc-encoding header; empty if it is "identity"
   std::size_t header_bytes_ = 0;         ///< includes 32 bytes for each field, because small ones need memory too
   FieldCheck fields_;
   MessageReader reader_;
@@ -112,7 +112,7 @@ class ServerCall final : public Call {
   std::size_t kept_bytes_ = 0;
   /// The size of a unary request after it was passed to the handler; 0 if it is counted in kept_bytes_ instead.
   std::size_t passed_bytes_ = 0;
-  std::size_t decompressed_bytes_ = 0;  ///< the decompressed request size of a short-lived call
+  std::size_t decompressed_bytes_ = 0;  ///< the request's size after decompression; set only if is_short_lived()
 
   // ---- response
   std::vector<Piece> queue_;
@@ -129,7 +129,7 @@ class ServerCall final : public Call {
   /// is a sequence number that determines the order in which congested calls resume.
   mutable std::uint64_t congestion_ = 0;
   Code code_ = Code::ok;
-  std::string text_;  ///< percent-encoded
+  std::string text_;  ///< the gRPC status message, percent-encoded
 };
 
 }  // namespace quorate::rpc

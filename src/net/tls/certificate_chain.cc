@@ -124,7 +124,7 @@ class ChainSearch {
       return X509_V_OK;
     }
     for (X509* const below : path_) {
-      (void)X509_get_extension_flags(below);  // makes OpenSSL decode the names that the next call reads
+      (void)X509_get_extension_flags(below);  // makes OpenSSL decode the names for NAME_CONSTRAINTS_check()
       if (const int verdict = NAME_CONSTRAINTS_check(below, constraints.get()); verdict != X509_V_OK) {
         return verdict;
       }
@@ -167,8 +167,8 @@ class ChainSearch {
   std::vector<X509*> path_;  ///< begins with the peer's leaf certificate
   int tries_left_ = kMaxIssuersTried;
   int verdict_;  ///< why no chain was found so far
-  /// True once an issuer with a valid signature was found. Its error in `verdict_` is then kept, because it says more
-  /// than the signature failures of other candidates.
+  /// True once an issuer with a valid signature was found. `verdict_` then keeps the error for that issuer, which is
+  /// more useful than the signature failures of other candidates.
   bool has_signer_ = false;
 };
 

@@ -112,8 +112,8 @@ Result<SslContext> make_server_context(const Settings& settings) {
       SSL_CTX_set_client_CA_list(&context, SSL_load_client_CA_file(settings.trusted_ca_file.c_str()));
     }
   }
-  // Session tickets let a client reconnect without public-key operations. The server stores nothing for them. Clients
-  // whose address is checked get no ticket: their connections are long-lived, and the check would have to be repeated.
+  // Session tickets let a client reconnect without public-key operations. The server stores nothing for them. They
+  // are off with `check_client_address`: such connections are long-lived, and resuming would have to repeat the check.
   SSL_CTX_set_session_cache_mode(&context, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_timeout(&context, kTicketSeconds);
   SSL_CTX_set_num_tickets(&context, settings.check_client_address ? 0 : 1);

@@ -23,7 +23,7 @@ namespace quorate::tls {
 struct LoadedFiles {
   Settings settings;
   std::vector<RevocationList> revoked;
-  SslContext server;  ///< null: there is no certificate
+  SslContext server;  ///< the context for accepted connections; null if no certificate is configured
   SslContext client;  ///< null until the first outgoing connection needs it
 };
 

@@ -19,7 +19,7 @@
 
 namespace quorate::tls {
 
-/// Reports for the operator. Called on the loop.
+/// Callbacks that report TLS problems to the operator. Called on the loop.
 struct Reports {
   /// A client was refused. `remote`: its address without the port.
   std::function<void(std::string_view remote, std::string_view reason)> rejected;
@@ -54,7 +54,7 @@ class Handshake {
 
  private:
   friend class HandshakeWorker;
-  HandshakeOwner* owner_;  ///< used only on the loop
+  HandshakeOwner* owner_;  ///< null after abandon(); used only on the loop
   bool is_running_ = false;
   const std::string peer_host_;
   const bool is_server_;

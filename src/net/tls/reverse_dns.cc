@@ -49,7 +49,8 @@ std::string pointer_name_of(const posix::SocketAddress& address) {
   return name + "ip6.arpa";
 }
 
-/// Uses only functions of libc itself, so that programs that link the Quorate library need no libresolv.
+/// Appends the names in the address's PTR records to `names`. It parses the DNS response by hand, so that programs that
+/// link the Quorate library need no libresolv.
 void add_from_dns(const posix::SocketAddress& address, std::vector<std::string>& names) {
   std::vector<unsigned char> response(NS_MAXMSG);
   const int size = ::res_query(pointer_name_of(address).c_str(), ns_c_in, ns_t_ptr, response.data(), NS_MAXMSG);

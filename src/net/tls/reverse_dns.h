@@ -8,7 +8,7 @@
 
 namespace quorate::tls {
 
-/// The names from the hosts file and from DNS, without a trailing dot. Blocks on DNS.
+/// Returns the host names of `address` from the hosts file and reverse DNS, without a trailing dot. Blocks on DNS.
 [[nodiscard]] std::vector<std::string> names_of_address(const posix::SocketAddress& address);
 
 }  // namespace quorate::tls

@@ -77,7 +77,8 @@ struct Session::Calls {
     return checked ? 1 : 0;
   }
 
-  /// gRPC needs h2, and everything else works over both protocols. So clients that offer both get h2, as with etcd.
+  /// The ALPN callback. gRPC needs h2, and everything else works over both h2 and HTTP/1.1. So clients that offer both
+  /// get h2, as with etcd.
   static int choose_protocol(SSL* /*ssl*/, const unsigned char** chosen, unsigned char* chosen_size,
                              const unsigned char* offered, unsigned offered_size, void* /*unused*/) {
     const std::string_view list(reinterpret_cast<const char*>(offered), offered_size);

@@ -42,9 +42,9 @@ class Session {
   [[nodiscard]] Progress handshake(ByteView bytes);
   /// Why the handshake failed, or why the connection broke later.
   [[nodiscard]] const std::string& failure() const { return failure_; }
-  /// See env::Stream::peer_common_name().
+  /// The common name in the peer's verified certificate; empty if there is none.
   [[nodiscard]] std::string_view peer_common_name() const { return peer_common_name_; }
-  /// See env::Stream::member_certificate().
+  /// The peer's certificate, if this port checks which member it is for; else null.
   [[nodiscard]] const env::MemberCertificate* member_certificate() const { return member_certificate_.get(); }
   [[nodiscard]] bool is_resumed() const { return SSL_session_reused(ssl_.get()) == 1; }
 

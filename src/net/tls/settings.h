@@ -23,17 +23,17 @@ struct Settings {
   bool client_cert_auth = false;
   /// With client_cert_auth, also accepts clients that present no certificate. An invalid certificate is still refused.
   bool accepts_no_certificate = false;
-  /// If either list is not empty, the peer's certificate must have one of the names in that list.
+  /// Allow lists for the names in the peer's certificate. An empty list allows any name. At most one may be set.
   std::vector<std::string> allowed_cns;
   std::vector<std::string> allowed_hostnames;
   /// The addresses or names in a client's certificate must include the address that it connects from.
   bool check_client_address = false;
-  /// Accepted streams have a Stream::member_certificate().
+  /// If true, each accepted stream exposes the peer's certificate through Stream::member_certificate().
   bool identifies_members = false;
   std::string member_exceptions;  ///< see env::MemberCertificate::exceptions
   /// ZooKeeper's rule: a certificate without host names and addresses is for the host in its common name.
   bool common_name_is_host = false;
-  /// Stream::peer_common_name() is the whole subject of the certificate, in RFC 2253 format: "CN=name,O=company".
+  /// Makes Stream::peer_common_name() return the certificate's whole subject, in RFC 2253 format: "CN=name,O=company".
   bool names_whole_subject = false;
   bool verify_server = true;               ///< verify the server's certificate when this node connects to others
   bool verify_server_name = true;          ///< false: any certificate from a trusted CA is accepted

@@ -8,7 +8,7 @@ namespace quorate::tls {
 namespace {
 
 constexpr char kHandshakeRecord = 0x16;  // the first byte of TLS; no request in plaintext begins with it
-// A client may send a whole request after the last bytes of its handshake, while the server is still processing them.
+// Limits for the bytes buffered during a handshake. A client may send a whole request before the server has finished.
 constexpr std::size_t kMaxEarlyBytes = 4U << 20;        // the limit for one client
 constexpr std::size_t kMaxEarlyBytesOfAll = 64U << 20;  // the limit for all clients of a port
 
@@ -74,7 +74,7 @@ std::string TlsStream::take_received() {
 void TlsStream::await_response() { timer_.arm(context_.clock.now() + kResponseTimeout); }
 
 void TlsStream::on_step(Session::Progress progress, std::string output) {
-  if (!output.empty()) {  // no output means that the peer's message is incomplete, so the timeout for it keeps running
+  if (!output.empty()) {  // without output, the peer's message is still incomplete: do not restart the timeout
     await_response();
     send_to_inner(std::move(output));
   }

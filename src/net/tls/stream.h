@@ -59,7 +59,8 @@ class TlsStream final : public env::Stream, public env::StreamEvents, private Ha
   /// The time that the peer has to respond to each handshake message. Local processing time does not count.
   static constexpr Duration kResponseTimeout = std::chrono::seconds(10);
 
-  /// An accepted stream. `remote`: the client's address. `accepts_plaintext`: TLS is detected from the first byte.
+  /// Wraps a connection accepted from the address `remote`. If `accepts_plaintext`, the client's first byte decides
+  /// whether TLS is used.
   TlsStream(const StreamContext& context, AcceptingOwner& owner, std::unique_ptr<env::Stream> below, std::string remote,
             bool accepts_plaintext);
   /// Connects to "host:port" through `transport`.

@@ -58,8 +58,8 @@ class TlsTransport::Listener final : public env::AcceptEvents, public AcceptingO
     return taken;
   }
 
-  /// Drops the oldest handshake that waits for its client; false if there is none. Handshakes that wait for this server
-  /// are never dropped, so a flood cannot evict them.
+  /// Drops the oldest handshake that waits for its client; false if there is none. Handshakes in which the server has
+  /// the next step are kept, so that a flood of new connections cannot evict them.
   bool drop_oldest() {
     const auto oldest = std::ranges::find_if(streams_, [](const auto& stream) { return stream->waits_for_client(); });
     if (oldest == streams_.end()) {

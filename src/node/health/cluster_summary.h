@@ -24,7 +24,7 @@ struct ServiceSummary {
   const ServiceReport* report = nullptr;  ///< the report of the member with the most up-to-date view
   std::vector<NodeId> working{};          ///< the voters that are up and run the service
   std::vector<NodeId> down{};             ///< the voters that are not up
-  std::vector<NodeId> idle{};  ///< members that are up, but do not run the service or run it with another setup
+  std::vector<NodeId> idle{};  ///< members that are up, but do not run the service or use incompatible settings
   bool has_quorum = false;
   bool survives_failure = false;  ///< the service keeps a quorum whichever voter fails next
 
@@ -60,7 +60,7 @@ class ClusterSummary {
 
   /// The services and members that were checked: "one and two on n1, n2 and n3".
   [[nodiscard]] std::string scope() const;
-  /// The parts that were not checked, one line each.
+  /// Describes the parts of the cluster that were not checked, one line each.
   [[nodiscard]] std::vector<std::string> gaps() const;
 
  private:

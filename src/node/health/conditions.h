@@ -28,7 +28,7 @@ struct ConditionEvent {
 class Conditions {
  public:
   static constexpr Duration kRepeatInterval = std::chrono::minutes(1);
-  static constexpr Duration kSilence = std::chrono::seconds(3);  ///< time that a member may need to restart
+  static constexpr Duration kSilence = std::chrono::seconds(3);  ///< grace period for a disconnected member to restart
 
   explicit Conditions(Duration election_timeout) : election_timeout_(election_timeout) {}
 

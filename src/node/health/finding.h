@@ -22,9 +22,8 @@ struct Finding {
   std::string headline{};  ///< one line, with the names of the members
   std::string impact{};
   std::string advice{};
-  /// The log line for the end of the problem. It contains no changing numbers, so it also identifies the problem while
-  /// it lasts.
-  /// Empty: the problem is not logged.
+  /// The line that is logged once the problem is resolved. It contains no changing numbers, so it also serves as the
+  /// problem's key. If it is empty, the problem is never logged.
   std::string resolved_message{};
   std::string service{};  ///< empty: it concerns no single service
   NodeId member{};        ///< none: it concerns no single member

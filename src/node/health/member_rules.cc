@@ -104,7 +104,7 @@ std::string cause_of_cut(const ClusterSummary& summary, NodeId member) {
   return "";
 }
 
-/// Names the member with the most missing links first: it is probably the cause.
+/// Adds findings for broken peer links, starting with the member that has the most: it is probably the cause.
 void evaluate_links(const ClusterSummary& summary, std::vector<Finding>& findings) {
   std::set<std::pair<NodeId, NodeId>> pairs = find_cut_links(summary);
   while (!pairs.empty()) {
@@ -128,8 +128,8 @@ void evaluate_links(const ClusterSummary& summary, std::vector<Finding>& finding
   }
 }
 
-/// If one clock is wrong, its member sees an offset to all others. So the member that reports the fewest offsets is
-/// taken as the reference.
+/// Reports members whose clocks are off. A member with a wrong clock sees all others as off, so the view of the member
+/// that reports the fewest clock offsets (but at least one) is used.
 void evaluate_clocks(const ClusterSummary& summary, std::vector<Finding>& findings) {
   const auto offsets = [](const NodeReport& node) {
     const auto count =
@@ -154,8 +154,8 @@ void evaluate_clocks(const ClusterSummary& summary, std::vector<Finding>& findin
   }
 }
 
-/// Reports a member that restarts often. The finding is only for `quorate doctor`, and must not hold up a rolling
-/// restart, so it has no `resolved_message`.
+/// Reports a member that restarts often. The finding has no `resolved_message`, which restricts it to `quorate doctor`:
+/// it must not hold up a rolling restart.
 void evaluate_restarts(const ClusterSummary& summary, NodeId member, std::vector<Finding>& findings) {
   constexpr std::uint64_t kManyRestarts = 5;  // above the three restarts that a certificate rotation needs
   std::uint64_t restarts = 0;

@@ -1,5 +1,5 @@
 #pragma once
-// The rules about members, independent of their services: down, refused or not ready; their links, clocks and disks.
+// Health rules that detect members that are down, refused or not ready, and problems with links, clocks and disks.
 // A part of rules.h.
 
 #include <vector>

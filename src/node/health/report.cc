@@ -181,8 +181,8 @@ std::optional<Duration> NodeReport::election_timeout() const {
   return longest;
 }
 
-/// Matches by name or by first group. A node whose binary lacks a service still has its group, but does not know its
-/// name.
+/// Finds this node's report for the same service as `other`. The first group id also counts as a match, because a node
+/// whose binary lacks a service still hosts its group, but does not know the service's name.
 const ServiceReport* NodeReport::find_service(const ServiceReport& other) const {
   const auto found = std::ranges::find_if(services, [&other](const ServiceReport& own) {
     return own.name == other.name || own.first_group == other.first_group;

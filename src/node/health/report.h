@@ -25,7 +25,7 @@ struct PeerReport {
   std::string urls{};  ///< peer URLs, separated by commas
   bool has_started = true;
   bool is_linked = true;
-  std::string link_error{};  ///< why it is not linked: "refused", "wrong cluster: ..."
+  std::string link_error{};  ///< why the peer is not connected: "refused", "wrong cluster: ..."
   /// The peer's wall clock minus ours. Trends::complete() unsets it unless it is large and persistent.
   std::optional<Duration> clock_offset{};
   /// The peer is suspected after being silent for this long. Older versions do not report it.
@@ -71,8 +71,8 @@ struct ServiceReport {
   std::string
       not_ready{};  ///< why this node fails the service's check in /readyz, even with a leader; empty: it passes
 
-  // The node fills in these fields. If the service has several groups, the fields describe a group without a leader, or
-  // else the first group.
+  // The node fills in the following fields. If the service has several groups, they describe a leaderless group if
+  // there is one, and otherwise the first group.
   GroupId first_group{};
   bool is_hosted = true;  ///< false: the node has the service's data but does not run it; the next fields are not set
   bool is_in_repair = false;
@@ -104,13 +104,14 @@ struct NodeReport {
   std::vector<PeerReport> peers{};
   std::vector<ServiceReport> services{};  ///< the first one owns the cluster's membership
 
-  // The CLI adds these; they are not encoded.
+  // The CLI fills in the next two fields; they are not serialized.
   std::string endpoint{};
-  bool names_all_services = true;  ///< false: built from the response of an older version
+  bool names_all_services = true;  ///< false if services may be missing, because the node runs an older version
 
   /// Null if the node does not know that member.
   [[nodiscard]] const PeerReport* find_peer(NodeId node) const;
-  /// The election timeout in force: that of the link to the first service's leader, or else the longest of all links.
+  /// The effective election timeout. Each peer link has its own: this is the one for the leader of the first service,
+  /// or else the longest.
   /// None if the node has no link, or runs an older version.
   [[nodiscard]] std::optional<Duration> election_timeout() const;
   /// This node's entry for the service that `other` describes, or null.

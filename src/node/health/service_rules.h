@@ -1,5 +1,5 @@
 #pragma once
-// The rules about one service: its majority and leader, members that do not run it or are behind, limits and alarms.
+// Health checks of one service: its quorum and leader, members that do not run it or are behind, limits and alarms.
 // A part of rules.h.
 
 #include <string>

@@ -21,8 +21,9 @@ class Trends {
  public:
   /// A member counts as behind if it still lacks an entry that was committed this long ago.
   static constexpr Duration kBehind = std::chrono::seconds(15);
-  static constexpr Duration kClockOffset = std::chrono::seconds(1);       ///< the same limit as in etcd
-  static constexpr Duration kClockGracePeriod = std::chrono::seconds(3);  ///< one late heartbeat looks like an offset
+  static constexpr Duration kClockOffset = std::chrono::seconds(1);  ///< the same limit as in etcd
+  /// A clock offset must last this long to be reported, because a single delayed heartbeat can look like an offset.
+  static constexpr Duration kClockGracePeriod = std::chrono::seconds(3);
   static constexpr Duration kSlowDiskMemory = std::chrono::minutes(1);
   static constexpr Duration kRestartMemory = std::chrono::minutes(10);
 

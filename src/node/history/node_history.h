@@ -75,7 +75,7 @@ class NodeHistory {
   explicit NodeHistory(const env::Clock& clock) : clock_(clock) {}
 
   void add(EventKind kind, std::string text) { add({.kind = kind, .text = std::move(text)}); }
-  /// `leader`: the name of change.leader.
+  /// Records a role change. `leader` is the name of change.leader.
   void on_role_changed(const consensus::RoleChanged& change, std::string_view leader);
   void on_peer_down(NodeId node);
   void observe(Reading reading);
@@ -97,7 +97,7 @@ class NodeHistory {
   std::optional<Instant> leader_unlinked_;  ///< when the link to that leader ended
   Sample current_;                          ///< the sample that is being collected
   Instant began_;                           ///< when current_ began
-  Reading first_;                           ///< the reading with which current_ began
+  Reading first_;                           ///< the node's counters when current_ began
   bool has_first_ = false;
 };
 

@@ -42,12 +42,12 @@ class SentMessages {
   static constexpr std::size_t kMaxMessages = 1000;
   /// At most one message to each member is kept in this interval.
   static constexpr Duration kInterval = std::chrono::milliseconds(20);
-  /// Watching ends after this time without a call of watch().
+  /// Messages are no longer recorded once watch() has not been called for this long.
   static constexpr Duration kTimeout = std::chrono::seconds(5);
 
   SentMessages(const env::Clock& clock, Describe describe) : clock_(clock), describe_(describe) {}
 
-  /// Starts or continues watching. Returns the kept messages whose numbers are greater than `after`.
+  /// Starts or continues recording sent messages. Returns the recorded ones with sequence numbers above `after`.
   [[nodiscard]] SentReport watch(std::uint64_t after);
 
   void on_sent(const consensus::Send& message) {

@@ -1,7 +1,7 @@
 #pragma once
 // Checks whether missing peers accept connections, to explain a slow start to the operator.
 //
-// A probe opens a connection and sends nothing. Its result appears only in a notice. At most one probe for each peer is
+// A probe opens a connection and sends nothing. Its result is used only for logging. At most one probe for each peer is
 // open at a time, until the next start_probe() or end(). Owned by the publisher, on the loop; the transport must
 // outlive it.
 

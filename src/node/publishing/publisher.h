@@ -19,7 +19,7 @@ class Node;
 
 class Publisher {
  public:
-  /// Starts immediately. `group` is the membership group. `published` is called once.
+  /// Starts publishing to `group`, which stores the cluster's members. Calls `published` once, on success.
   Publisher(const Node& node, GroupId group, std::function<void()> published);
 
  private:

@@ -185,7 +185,7 @@ void AdminCalls::on_planned(std::uint64_t number, const Result<RecoveryPlan>& pl
   waiting_.pass(number, encode_call(shown));
 }
 
-/// The request for a dump's first page names no range, so this node looks up the range by key.
+/// Serves one page of a dump. The request for the first page names no range, so the range is looked up by key.
 void AdminCalls::serve_dump(const Buffer& request, Done done) {
   std::optional<Request> wanted = decode_request(request);
   const Dump* dump = wanted ? std::get_if<Dump>(&wanted->operation) : nullptr;
@@ -270,15 +270,16 @@ void AdminCalls::load(std::vector<Pair> pairs, mvcc::Timestamp start_ts, Done do
   }
 }
 
-/// The call ends only when all its writes have, so no write of a failed attempt is still pending here when the next
-/// attempt begins.
+/// Handles the reply to one write of a load call. The call ends only after its last write, so no write of a failed call
+/// is still pending here when the client retries.
 void AdminCalls::on_loaded(std::uint64_t number, const Reply& reply) {
   Waiting& call = waiting_.at(number);
   if (reply.code != ReplyCode::done) {
     call.response = refusal_of(reply);
     take_errors(call, reply.transactional());
   } else if (transactions_ != nullptr && reply.transactional().commit_ts == 0) {
-    call.response = fail(ErrorCode::busy, "a range has only locked the keys");  // the retry rolls back these locks
+    // The write left locks instead of committing. They are rolled back when the client retries.
+    call.response = fail(ErrorCode::busy, "a range has only locked the keys");
   }
   if (--call.outstanding == 0) {
     resolve_and_finish(number);

@@ -46,7 +46,7 @@ class AdminCalls {
     /// For a call that loads pairs into the key space: the number of writes that are still pending.
     std::size_t outstanding = 0;
     Result<std::string> response{};
-    Descriptor range{};               ///< the range of a page, with user keys as bounds
+    Descriptor range{};               ///< for a transactional scan: the range being read, with user keys as bounds
     std::vector<mvcc::Lock> locks{};  ///< the locks that blocked the call
   };
   /// This table needs no timeout sweep: an admin call ends when its key space requests do, and they have the same

@@ -13,7 +13,7 @@ namespace {
 using health::Finding;
 using health::Urgency;
 
-constexpr std::uint64_t kMinOverdueMs = 5000;  ///< advancing the safe point may take this long
+constexpr std::uint64_t kMinOverdueMs = 5000;  ///< a shorter delay of the safe point is never reported
 
 /// The start of a headline: "range 7 has", or "12 ranges (7, 9, 11, ...) have".
 std::string ranges_have(const std::vector<RangeId>& ranges) {
@@ -170,7 +170,7 @@ std::vector<Finding> diagnose_ranges(const RangeStatistics& statistics, const Pl
 
 std::vector<Finding> diagnose_transactions(const TransactionsReport& report) {
   std::vector<Finding> findings;
-  // A backup may take a while, so a delay of up to one more retention period is tolerated.
+  // A running backup holds the safe point back, so tolerate a delay of up to one extra retention period.
   if (report.overdue_ms > std::max(report.retention_ms, kMinOverdueMs)) {
     findings.push_back({.kind = "safe_point_stands_still",
                         .headline = "the safe point of transactions is not advancing: " + report.reason,

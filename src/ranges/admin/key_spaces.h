@@ -20,7 +20,7 @@ inline constexpr std::array kKeySpaceKinds = {KeySpaceKind::raw, KeySpaceKind::t
 [[nodiscard]] constexpr std::string_view label_of(KeySpaceKind kind) {
   return kind == KeySpaceKind::raw ? "raw" : "txn";
 }
-/// The name used in texts for people, such as error messages.
+/// The key space's name in human-readable text, such as error messages.
 [[nodiscard]] constexpr std::string_view adjective_of(KeySpaceKind kind) {
   return kind == KeySpaceKind::raw ? "raw" : "transactional";
 }
@@ -29,11 +29,11 @@ inline constexpr std::array kKeySpaceKinds = {KeySpaceKind::raw, KeySpaceKind::t
   return kind == KeySpaceKind::raw ? "--tikv-raw-listen" : "--tikv-txn-listen";
 }
 
-/// The bound of a range that begins at the user's `key`.
+/// Converts a user key to a range boundary. Only a transactional key space encodes it.
 [[nodiscard]] inline std::string bound_of(KeySpaceKind kind, ByteView key) {
   return kind == KeySpaceKind::raw ? std::string(key) : mvcc::encode_bound(key);
 }
-/// The inverse of bound_of().
+/// Converts a range boundary back to a user key.
 [[nodiscard]] inline std::string user_key_of(KeySpaceKind kind, ByteView bound) {
   return kind == KeySpaceKind::raw ? std::string(bound) : mvcc::decode_bound(bound);
 }

@@ -20,7 +20,7 @@ namespace quorate::ranges {
 [[nodiscard]] std::string age_text(std::uint64_t time_ms);
 
 enum class Alphabet : std::uint8_t { bytes, digits };
-/// The `parts` - 1 ascending keys that divide the keys starting with `prefix` into even parts. `parts`: at most
+/// Returns `parts` - 1 ascending split keys that divide the key interval under `prefix` evenly. `parts` must not exceed
 /// 10,000,000.
 [[nodiscard]] std::vector<std::string> even_keys(ByteView prefix, std::uint32_t parts, Alphabet alphabet);
 

@@ -114,7 +114,7 @@ std::optional<std::vector<Pair>> decode_pairs(const Buffer& bytes) {
   return codec::decode_message<std::vector<Pair>>(bytes.view(), kPairsFields, &bytes);
 }
 
-/// A command is one field, whose number is its index in AdminCommand plus 1.
+/// Encodes the command as a single field. The field number is its index in the AdminCommand variant plus 1.
 std::string encode_call(const AdminCommand& command) {
   const std::string nested =
       std::visit(Match{[](const SplitCommand& one) { return codec::encode_message(one, kSplitCommandFields); },

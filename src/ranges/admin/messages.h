@@ -23,7 +23,7 @@ namespace quorate::ranges {
 inline constexpr std::string_view kNodesCall = "nodes";  ///< response: NodeList
 inline constexpr std::string_view kListCall = "list";    ///< request: ListQuery; response: RangeList
 inline constexpr std::string_view kMapCall = "map";      ///< request: MapQuery; response: JSON
-// These need root. After ErrorCode::busy they may be retried.
+// The following calls require the root role. They may be retried after ErrorCode::busy.
 inline constexpr std::string_view kAdminCommandCall = "order";  ///< request: AdminCommand
 inline constexpr std::string_view kPlanCall = "plan";           ///< request: RecoverCommand; response: RecoveryPlan
 inline constexpr std::string_view kDumpCall = "dump";           ///< raw only; request: Dump; response: Reply
@@ -57,7 +57,7 @@ struct RangeReport {
   std::uint64_t load = 0;
   Condition condition = Condition::ok;
   std::optional<Step> step{};
-  std::vector<NodeId> pending{};  ///< see RangeView
+  std::vector<NodeId> pending{};  ///< voters that are not caught up
 };
 
 struct RangeList {
@@ -78,7 +78,7 @@ struct LoadPiece {
   std::uint64_t upload = 0;  ///< a random id, the same for all chunks of one upload
   std::uint64_t offset = 0;
   ByteView bytes{};
-  bool is_last = true;           ///< after the last chunk, the member writes the pairs
+  bool is_last = true;           ///< true for the last chunk; the receiver then writes the uploaded pairs
   mvcc::Timestamp start_ts = 0;  ///< transactional key space only; each attempt needs a new timestamp
 };
 
@@ -95,12 +95,12 @@ struct LoadPiece {
 [[nodiscard]] std::optional<MapQuery> decode_map_query(ByteView bytes);
 [[nodiscard]] std::optional<AdminCommand> decode_admin_command(ByteView bytes);
 [[nodiscard]] std::optional<RecoveryPlan> decode_recovery_plan(ByteView bytes);
-/// The result points into `bytes`.
+/// Decodes without copying: the result points into `bytes`.
 [[nodiscard]] std::optional<LoadPiece> decode_load_piece(ByteView bytes);
 
-/// Backup files use the same encoding.
+/// Encodes key-value pairs. Backup files use the same encoding.
 [[nodiscard]] std::string encode_pairs(std::span<const Pair> pairs);
-/// The decoded pairs share the memory block of `bytes`.
+/// The inverse of encode_pairs(). The decoded pairs share the memory block of `bytes`.
 [[nodiscard]] std::optional<std::vector<Pair>> decode_pairs(const Buffer& bytes);
 
 }  // namespace quorate::ranges

@@ -11,7 +11,7 @@
 
 namespace quorate::ranges {
 
-/// Returns JSON. `ranges` has all ranges, sorted by key.
+/// Returns the map of ranges that `query` asks for, as JSON. `ranges` must contain all ranges, sorted by key.
 [[nodiscard]] std::string draw_map(const MapQuery& query, const NodeList& nodes, std::span<const RangeView> ranges,
                                    std::span<const Step> steps);
 

@@ -57,10 +57,11 @@ Condition condition_of(const RangeView& range, std::span<const NodeView> nodes, 
     lacks_copy = lacks_copy || node == nullptr || pending > 0;
     has_leader = has_leader || (voter == range.leader && health == NodeView::Health::up);
   }
-  // A voter that waits for a snapshot keeps the leader from stepping down, but cannot help to commit entries.
+  // Do not count voters that wait for a snapshot: their heartbeat responses keep the leader in office, but they cannot
+  // help to commit entries.
   up -= has_leader ? pending : 0;
   // During a joint change, `voters` is the union of the old and the new voters. Half of that union can still be a
-  // majority of each set.
+  // majority of each set, so trust a range that has a leader.
   if (2 * up <= descriptor.voters.size() && !(descriptor.is_joint && has_leader && up > 1)) {
     return Condition::no_majority;
   }
@@ -111,7 +112,7 @@ RangeStatistics compute_statistics(std::span<const NodeView> nodes, std::span<co
     note(statistics.no_leader, condition == Condition::no_leader);
     note(statistics.under_replicated, condition == Condition::under_replicated ||
                                           // A range that lacks a majority and has lagging voters is listed here too,
-                                          // because only this list is reported at once, without a grace period.
+                                          // because `no_majority` is reported only after a grace period.
                                           (condition == Condition::no_majority && !range.pending.empty()));
     note(statistics.not_isolated,
          condition == Condition::ok && (count_places(some, &NodeView::zone) < std::min(zones, some.size()) ||

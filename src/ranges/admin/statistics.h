@@ -3,8 +3,8 @@
 //
 // Invariants:
 //   1. Statistics are computed only on demand, and only if something has changed.
-//   2. The minimum interval between two computations grows with the number of ranges, so their share of the loop's time
-//      does not.
+//   2. The minimum interval between two computations grows with the number of ranges, so that they take a bounded
+//      share of the loop's time.
 // StatisticsCache is owned by the hosted service, on the loop.
 
 #include <cstddef>
@@ -24,7 +24,8 @@ namespace quorate::ranges {
 
 class KeySpace;
 
-/// If several conditions hold, a range reports the last one in this list. The values are sent to `quorate range`.
+/// The health of a range. If several conditions hold, the last one in this list is reported. The numeric values are
+/// sent to `quorate range`.
 enum class Condition : std::uint8_t {
   ok = 0,
   merging = 1,
@@ -38,7 +39,7 @@ enum class Condition : std::uint8_t {
 [[nodiscard]] std::string_view name_of(NodeView::Health health);
 /// Null if `node` is not among `nodes`, which is sorted by id.
 [[nodiscard]] const NodeView* find_node(std::span<const NodeView> nodes, NodeId node);
-/// `replicas` is the configured replica count. A smaller cluster needs one replica on each node.
+/// Rates the range's health. `replicas` is the configured replica count; with fewer nodes, one on each node suffices.
 [[nodiscard]] Condition condition_of(const RangeView& range, std::span<const NodeView> nodes, std::size_t replicas);
 
 struct NodeTotals {
@@ -92,7 +93,7 @@ class StatisticsCache {
       : space_(space), options_(options), clock_(clock), filter_(grace_period) {}
 
   [[nodiscard]] const RangeStatistics& current();
-  /// Includes only problems that have lasted for the grace period.
+  /// Like current(), but includes only problems that have lasted for the grace period.
   [[nodiscard]] const RangeStatistics& persistent();
 
  private:

@@ -16,7 +16,7 @@ namespace {
 
 constexpr std::uint64_t kMaxOperatorSafePointTtlMs = 3'600'000;
 constexpr std::uint64_t kRestoreLockTtlMs = 1000;
-constexpr std::size_t kMaxLocksOfCall = 1024;  ///< the next attempt handles the rest
+constexpr std::size_t kMaxLocksOfCall = 1024;  ///< locks that one call resolves; a retry resolves the rest
 
 }  // namespace
 

@@ -28,9 +28,9 @@ struct ServiceSafePointCommand {
   std::uint64_t ttl_ms = 0;  ///< 0 removes the service safe point
 };
 
-/// Requests about 1 MiB of Reply::pairs, all from the range in Reply::ranges. Reply::next is the `from` of the next
-/// page, or empty at the end of the key space. If locks block the read, the member resolves them and returns
-/// ErrorCode::busy.
+/// Requests one page of key-value pairs (about 1 MiB, in Reply::pairs) from a single range, which Reply::ranges names.
+/// Reply::next is the `from` of the next page, or empty at the end of the key space. If locks block the read, the
+/// server resolves them and returns ErrorCode::busy.
 struct PageQuery {
   std::string from{};
   mvcc::Timestamp at = 0;
@@ -39,7 +39,7 @@ struct PageQuery {
 /// One node's view of the transactions. Metrics, findings and `quorate range transactions` share it.
 struct TransactionsReport {
   NodeId node{};
-  mvcc::Timestamp now = 0;  ///< this and the next three: see SafePointStatus
+  mvcc::Timestamp now = 0;  ///< the estimated cluster time; the fields up to `reason` mirror SafePointStatus
   GcBlocker gc_blocker = GcBlocker::none;
   std::uint64_t overdue_ms = 0;
   std::string reason{};

@@ -27,7 +27,7 @@ struct RangeSeries {
   }
 };
 
-/// All nodes report the same values, so a dashboard takes the maximum.
+/// Adds the metrics of the whole key space. Every node reports the same values, so a dashboard should not sum them.
 void add_key_space_metrics(const RangeSeries& series, const KeySpace& space, const RangeStatistics& statistics) {
   series.gauge("quorate_ranges", "Ranges in the key space.", statistics.ranges);
   series.gauge("quorate_ranges_size_bytes", "Total size of keys and values across all ranges, before replication.",

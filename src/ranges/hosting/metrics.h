@@ -1,5 +1,5 @@
 #pragma once
-// The metrics of a key space. None has a label for the range, so their number does not grow with the ranges.
+// The metrics of a key space. None has a per-range label, so more ranges do not create more time series.
 
 #include "ranges/admin/statistics.h"
 #include "ranges/transactions/transactions.h"

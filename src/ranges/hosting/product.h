@@ -8,7 +8,7 @@
 
 namespace quorate::ranges {
 
-/// The raw product registers the flags of both key spaces, so a program must add both products, in this order.
+/// The products for the raw and the transactional key space. Add both, in this order: `raw` registers all their flags.
 struct RangesProducts {
   std::unique_ptr<server::Product> raw;
   std::unique_ptr<server::Product> transactional;

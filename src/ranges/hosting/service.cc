@@ -50,8 +50,8 @@ Status RangesService::listen() {
   return port_->listen();
 }
 
-/// If admin calls are disabled (`operators_refusal`), only the node list is served, because it exposes no keys. Every
-/// other call is refused, including any that is added later.
+/// Registers the admin calls. If they are disabled (`operators_refusal` is set), all are refused except the node list,
+/// which exposes no keys.
 void RangesService::add_operator_calls(service::OperatorCalls& calls) {
   service::OperatorCalls own;
   admin_->add_to(own);

@@ -48,9 +48,9 @@ std::string authorities_in(const std::string& file) {
   return in ? std::string(std::istreambuf_iterator<char>(in), {}) : file;
 }
 
-/// Checks whether the client URLs would admit a client that the TiKV ports reject. Returns the reason, or an empty
-/// string if not. etcd's authentication is not counted as protection, because anyone can become root while no user
-/// exists. Unix sockets are skipped, because file permissions protect them.
+/// Returns why the etcd client URLs would admit a client that the TiKV ports reject; empty if they would not.
+/// etcd's authentication is not counted as protection, because anyone can become root while no user exists.
+/// Unix sockets are skipped, because file permissions protect them.
 std::string weakness_of(const server::ClientOptions& clients, const tls::Settings& tikv) {
   const tls::Settings& own = clients.tls.settings;
   std::vector<server::Url> urls = clients.listen_urls;

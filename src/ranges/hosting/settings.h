@@ -36,7 +36,7 @@ struct KeySpacesSettings {
   RangesSettings transactional;
 };
 
-/// `both` must outlive the flags.
+/// Returns the flags of the two key spaces. They store their values in `both`, which must outlive them.
 [[nodiscard]] server::Flags ranges_flags(KeySpacesSettings& both);
 
 /// Checks that the flags are consistent, and fills in derived settings, including in `server`.

@@ -31,7 +31,7 @@ Reply check_primary_lock(const CheckTxnStatus& request, Workspace::Key& key, Wor
   }
   const bool is_pushed = reads_latest || (request.caller_start_ts != 0 && lock.min_commit_ts > request.caller_start_ts);
   return {.locks = {key.head.lock_on(key.plain)},
-          .ttl_ms = std::max<std::uint64_t>(lock.ttl_ms, 1),  // a TTL of 0 would report a rollback
+          .ttl_ms = std::max<std::uint64_t>(lock.ttl_ms, 1),  // clients take a TTL of 0 to mean "rolled back"
           .action = is_pushed ? Action::min_commit_ts_pushed : Action::none};
 }
 

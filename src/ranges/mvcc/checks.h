@@ -20,7 +20,7 @@ namespace quorate::ranges::mvcc {
          (current_ts > lock.start_ts && physical_ms_of(current_ts) - physical_ms_of(lock.start_ts) > lock.ttl_ms);
 }
 
-/// True if the transaction may have ended on the key, and GC may have removed its outcome.
+/// True if GC may have removed the record of this transaction's commit or rollback on the key.
 [[nodiscard]] inline bool is_forgotten(const Workspace::Key& key, Timestamp start_ts, const GcState& gc_state) {
   return !key.outcome && !key.head.is_locked_by(start_ts) && start_ts < gc_state.safe_point;
 }
@@ -29,7 +29,7 @@ WriteConflict conflict_of(const auto& request, const Buffer& key, WriteConflict:
   return {reason, key, request.primary, request.start_ts, other.start_ts, other.commit_ts};
 }
 
-/// Returns an error if the transaction may no longer take locks, regardless of other transactions.
+/// Returns an error if the transaction may no longer take locks: it was rolled back, or began before the safe point.
 std::optional<KeyError> check_alive(const auto& request, const Buffer& key, const Workspace::Key& state,
                                     const GcState& gc_state) {
   if (state.outcome == Timestamp(0)) {

@@ -6,8 +6,8 @@
 
 namespace quorate::ranges::mvcc {
 
-/// Checks each head record again, because it may have been rewritten since the scan. Other records cannot become live
-/// again, so they are erased without a check.
+/// Erases the records that a GC scan found. A key's head record (its current state) is checked again, because it may
+/// have been rewritten since the scan. Other records cannot become live again.
 Reply gc(const RemoveGarbage& request, Workspace& workspace, GcState& gc_state) {
   for (Workspace::Key& key : workspace.keys()) {
     const Timestamp from = garbage_from(key.head);

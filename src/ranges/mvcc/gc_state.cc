@@ -34,13 +34,13 @@ void GcState::raise_safe_points(Timestamp new_txn_safe_point, Timestamp new_safe
   recent_garbage = 0;
   if (newest_lock < safe_point) {  // no lock is left; a split or an EraseRange can leave the count too high
     locks = oldest_lock = newest_lock = 0;
-  } else if (newest_lock != kLatest) {  // kLatest: set by unsafe recovery; locks may remain below the safe point
+  } else if (newest_lock != kLatest) {  // unsafe recovery sets kLatest, as it may restore locks below the safe point
     oldest_lock = std::max(oldest_lock, safe_point);
   }
 }
 
-/// Keeps `oldest_garbage` above `point`, so that at most one GC pass runs per safe point. Any garbage that this pass
-/// has missed is collected after the safe point advances.
+/// Records the end of the GC pass for the safe point `point`. `oldest_garbage` is kept above `point`, so that at most
+/// one pass runs per safe point. Any garbage that this pass missed is collected after the safe point advances.
 void GcState::end_pass(Timestamp point, Timestamp oldest_kept) {
   const Timestamp oldest = earlier_of(oldest_kept, recent_garbage);
   oldest_garbage = oldest == 0 ? 0 : std::max(oldest, point + 1);

@@ -26,7 +26,7 @@ inline constexpr std::size_t kMaxUserKeyBytes = 7U << 10;
 
 /// Like encode_key(), for a bound of a range or an interval: an empty bound (unbounded) stays empty.
 [[nodiscard]] inline std::string encode_bound(ByteView key) { return key.empty() ? std::string() : encode_key(key); }
-/// `bound` must be the bound of a transactional range.
+/// Converts the start or end key of a transactional range back to a user key.
 [[nodiscard]] inline std::string decode_bound(ByteView bound) { return decode_key(bound).value_or(std::string()); }
 /// True if `encoded` may be a split key. Rejects the empty key, which clients would take for an open end, and keys
 /// longer than kMaxUserKeyBytes, which could not be the bound of a scan.

@@ -9,9 +9,9 @@
 namespace quorate::ranges::mvcc {
 namespace {
 
-/// Timestamps that a range stores are below this one, so adding to them cannot overflow.
+/// Upper bound on the timestamps that a range stores. It ensures that adding to a timestamp cannot overflow.
 constexpr Timestamp kEndOfTime = 1ULL << 63;
-/// Limit per operation, because an operation is applied without yielding.
+/// The maximum number of keys, locks, transactions or records in one operation, which is applied without yielding.
 constexpr std::size_t kMaxItems = 65'536;
 /// Limits the number of keys times the size of the primary key, because each lock stores a copy of the primary key.
 constexpr std::size_t kMaxPrimaryBytes = 32U << 20;

@@ -35,18 +35,19 @@ struct Get {
   std::vector<Buffer> keys{};
   Snapshot snapshot{};
 };
-/// Returns the keys that exist or are locked in Reply::rows. The interval is clamped to the range, and `from` must be
-/// in the range. Fewer than `limit` rows means that the interval is exhausted, unless Reply::next is set.
+/// Scans a key interval. Reply::rows gets each key that exists or is locked. The interval is clamped to the range, and
+/// `from` must be in the range. Fewer than `limit` rows means that the interval is exhausted, unless Reply::next is
+/// set.
 struct Scan {
   Buffer from{};
   Buffer to{};
   Snapshot snapshot{};
   std::uint32_t limit = 0;
-  /// Scans in reverse. Then `to` must be in the range or equal its end, and `from` is clamped.
+  /// Scans in reverse. `to` must then be in the range or equal its end, and `from` is clamped to the range's start.
   bool is_backward = false;
   bool keys_only = false;
-  /// For backups; forward only. The reply may end after about 1 MiB, possibly with no rows. Continue the scan from
-  /// Reply::next.
+  /// If true, the reply may end after about 1 MiB, possibly with no rows, and the caller continues from Reply::next.
+  /// Only for forward scans; backups use it.
   bool is_paged = false;
 };
 /// Returns the interval's locks of all kinds in Reply::locks, in key order. The bounds work as in a Scan. Reads nothing
@@ -61,7 +62,7 @@ struct ScanLocks {
 
 // ---- writes of transactions
 
-/// The numbers are part of the format.
+/// Whether the client expects a key to exist. The numeric values are part of the encoding.
 enum class Assertion : std::uint8_t { none = 0, exists = 1, does_not_exist = 2 };
 
 struct Mutation {
@@ -70,8 +71,8 @@ struct Mutation {
   /// Which commits of other transactions conflict. Matters only in a pessimistic transaction.
   enum class Check : std::uint8_t {
     unlocked = 0,     ///< any commit after Prewrite::for_update_ts is a conflict (TiKV: SKIP_PESSIMISTIC_CHECK)
-    locked = 1,       ///< no commit conflicts: the transaction has a pessimistic lock on the key (DO_PESSIMISTIC_CHECK)
-    since_start = 2,  ///< commits after start_ts (DO_CONSTRAINT_CHECK)
+    locked = 1,       ///< nothing conflicts, as the transaction holds a pessimistic lock (DO_PESSIMISTIC_CHECK)
+    since_start = 2,  ///< any commit after start_ts is a conflict (DO_CONSTRAINT_CHECK)
   };
   Kind kind = Kind::put;
   Buffer key{};
@@ -125,7 +126,7 @@ struct CheckTxnStatus {
   Buffer primary{};
   Timestamp start_ts = 0;
   Timestamp caller_start_ts = 0;  ///< the lock's min_commit_ts, if set, is pushed above this timestamp
-  Timestamp current_ts = 0;       ///< a lock that is expired at this time is rolled back; kLatest: every lock
+  Timestamp current_ts = 0;       ///< the lock is rolled back if it has expired by this time; always if kLatest
   bool rolls_back_if_missing = false;
   bool is_for_pessimistic_lock = false;  ///< the caller hit a pessimistic lock; write no rollback record
   bool verifies_primary = false;
@@ -143,8 +144,8 @@ struct Outcome {
   Timestamp commit_ts = 0;  ///< 0 if the transaction was rolled back
 };
 /// Commits or rolls back the locks that these transactions hold on `keys`. Ignores other keys, and never fails.
-/// The keys must be explicit: for a whole range, the caller alternates a limited ScanLocks and a ResolveLock. The same
-/// applies to PessimisticRollback.
+/// The keys must be listed, as for PessimisticRollback. To cover a whole range, the caller repeatedly fetches a page of
+/// locks with ScanLocks and resolves them.
 struct ResolveLock {
   std::vector<Buffer> keys{};
   std::vector<Outcome> outcomes{};
@@ -155,7 +156,8 @@ struct KeyToLock {
   bool must_be_absent = false;  ///< fail with AlreadyExists if the key exists
 };
 /// Takes pessimistic locks; it never waits. Errors: one Locked, WriteConflict, AlreadyExists or BelowSafePoint.
-/// If any of the three flags is set, Reply::rows has a row for each key in the order of the request; see Row::exists.
+/// If any of the three bool fields is set, Reply::rows has a row for each key in the order of the request; see
+/// Row::exists.
 struct PessimisticLock {
   std::vector<KeyToLock> keys{};
   Buffer primary{};
@@ -189,12 +191,12 @@ struct RaiseSafePoints {
   Timestamp txn_safe_point = 0;
   Timestamp safe_point = 0;
 };
-/// Finds the garbage for one step of a GC pass over the range, without changing anything. Reply::removal is the request
-/// that erases it. All requests of a pass have the same Request::version. Fails with ReplyCode::mismatch unless
-/// `safe_point` equals the range's safe point, so send RaiseSafePoints first.
+/// A read that finds the next batch of garbage in a GC pass over the range. To erase the batch, submit Reply::removal.
+/// All requests of a pass must have the same Request::version. Fails with ReplyCode::mismatch unless `safe_point`
+/// equals the range's safe point, so send RaiseSafePoints first.
 struct FindGarbage {
   Timestamp safe_point = 0;
-  Buffer from{};              ///< empty in the first step, then RemoveGarbage::next
+  Buffer from{};              ///< the start key: empty in the first step, then RemoveGarbage::next
   Timestamp oldest_kept = 0;  ///< 0 in the first step, then RemoveGarbage::oldest_kept
 };
 /// Erases the garbage that one step of a GC pass has found, and sets Reply::gc_state. Send the request exactly as
@@ -202,24 +204,24 @@ struct FindGarbage {
 struct RemoveGarbage {
   Timestamp safe_point = 0;
   std::vector<Buffer> records{};  ///< record keys, not user keys
-  /// The key where the next step begins; empty in the last step of the pass, which updates GcState::oldest_garbage.
+  /// The key at which the GC pass continues. Empty in the pass's last command, which updates GcState::oldest_garbage.
   Buffer next{};
-  /// The lowest safe point at which a record that this pass has kept so far can be removed; 0: there is no such record.
+  /// The lowest safe point at which any record kept so far in this GC pass becomes garbage; 0 if none will.
   Timestamp oldest_kept = 0;
   std::uint64_t bytes = 0;  ///< size of `records` and their values, for the range's size estimate
 };
 
-/// The order is part of the format: add new operations at the end.
+/// The encoding depends on the order of the alternatives, so add new operations at the end.
 using Operation =
     std::variant<Get, Scan, ScanLocks, FindGarbage, Prewrite, Commit, Rollback, Cleanup, CheckTxnStatus, TxnHeartbeat,
                  ResolveLock, PessimisticLock, PessimisticRollback, EraseRange, RaiseSafePoints, RemoveGarbage>;
 
 /// True for a read; false for a write, which goes through the log.
 [[nodiscard]] bool is_read(const Operation& operation);
-/// The user keys that the operation reads or writes, in request order. Empty for an operation on an interval. They
-/// point into `operation`.
+/// The user keys that the operation reads or writes, in request order. Empty for an operation on an interval. The
+/// views point into `operation`.
 [[nodiscard]] std::vector<ByteView> keys_of(const Operation& operation);
-/// The bytes of its keys, values and lists.
+/// The total size of the operation's keys, values and lists.
 [[nodiscard]] std::size_t size_bytes_of(const Operation& operation);
 /// Fails if a field exceeds its limit or is invalid. The text names the field and the limit.
 [[nodiscard]] Status validate(const Operation& operation);

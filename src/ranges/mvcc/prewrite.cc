@@ -17,7 +17,8 @@ namespace {
 /// Maximum number of Locked errors in a reply. The client resolves these locks and retries.
 constexpr std::size_t kMaxLockedErrors = 256;
 
-/// Checks whether another transaction has locked or written the key. If none has, a lost pessimistic lock is harmless.
+/// Returns an error if another transaction has locked or written the key. If none has, the prewrite may proceed even
+/// if its own pessimistic lock was lost.
 std::optional<KeyError> check_others(const Prewrite& prewrite, const Mutation& mutation, const Head& head) {
   const bool is_pessimistic = prewrite.for_update_ts != 0;
   const PessimisticLockNotFound lost{mutation.key, prewrite.start_ts};

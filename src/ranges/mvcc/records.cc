@@ -28,7 +28,7 @@ class RecordParts {
   explicit RecordParts(ByteView record) : rest_(record) {}
 
   [[nodiscard]] bool is_at_end() const { return rest_.empty(); }
-  /// Returns `whole` if the record was valid and is fully consumed.
+  /// Returns the decoded value `whole` if the record was valid and is fully consumed; otherwise nullopt.
   template <class Whole>
   [[nodiscard]] std::optional<Whole> result(Whole whole) const {
     return is_valid_ && is_at_end() ? std::optional(std::move(whole)) : std::nullopt;

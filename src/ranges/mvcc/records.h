@@ -1,6 +1,6 @@
 #pragma once
-// The records of one user key. The key of each begins with the encoded user key. Layout:
-// docs/internals/formats/ranges.md.
+// The records of one user key. Each record's key begins with the encoded user key, followed by the left column below.
+// Layout: docs/internals/formats/ranges.md.
 //
 //   head                    the lock, the current version and the last commit: enough for a write or a current read
 //   lock                    says that the head has a lock, so that a scan of locks need not read all heads
@@ -26,7 +26,7 @@ namespace quorate::ranges::mvcc {
 /// The kind of a record: the key byte that follows the encoded user key. The key of a head record has no such byte.
 enum class RecordKind : std::uint8_t { head = 0, lock = 1, version = 2, outcome = 3, value = 4 };
 
-/// A longer value is stored in a separate record.
+/// The maximum size of a value that is stored inline. A longer value gets its own record.
 inline constexpr std::size_t kMaxInlineBytes = 1200;
 
 struct RecordKey {
@@ -52,7 +52,7 @@ struct Version {
 };
 
 struct Head {
-  std::optional<Lock> lock{};  ///< Lock::key and Lock::primary are not set; see lock_on()
+  std::optional<Lock> lock{};  ///< the key's lock, without Lock::key and Lock::primary; lock_on() fills them in
   ByteView primary{};
   Value pending{};            ///< the value that the lock will write
   Version present{};          ///< the current version; empty if the key is erased
@@ -72,14 +72,14 @@ struct Head {
 [[nodiscard]] std::optional<Head> decode_head(ByteView record);
 [[nodiscard]] std::string encode_version(const Version& version);
 [[nodiscard]] std::optional<Version> decode_version(ByteView record);
-/// A lock record holds the start timestamp. An outcome record holds the commit timestamp, or 0 for a rollback.
+/// Encodes the value of a lock record (the start timestamp) or an outcome record (the commit timestamp; 0: rollback).
 [[nodiscard]] std::string encode_timestamp(Timestamp ts);
 [[nodiscard]] std::optional<Timestamp> decode_timestamp(ByteView record);
 
 /// The lowest safe point at which the record may be removed; 0: never. A large value is removed with its version.
 [[nodiscard]] Timestamp garbage_from(const Head& head);
 [[nodiscard]] Timestamp garbage_from(const Outcome& outcome);
-/// Classifies a record as garbage or as kept, and updates `step`. False if the record is malformed.
+/// Decides whether a record is garbage, and notes the result in the GC batch `step`. False if the record is malformed.
 [[nodiscard]] bool classify_record(ByteView key, ByteView record, RemoveGarbage& step);
 
 }  // namespace quorate::ranges::mvcc

@@ -19,7 +19,7 @@
 namespace quorate::ranges::mvcc {
 
 struct Lock {
-  /// The numbers are part of the format. Only the first two block reads.
+  /// The numeric values are part of the encoding. Only `put` and `erase` locks block readers.
   enum class Kind : std::uint8_t { put = 0, erase = 1, lock = 2, pessimistic = 3 };
   Kind kind = Kind::put;
   Buffer key{};
@@ -64,7 +64,7 @@ struct CommitTsExpired {
   Timestamp attempted_commit_ts = 0;
   Timestamp min_commit_ts = 0;
 };
-/// The primary key has no lock of this transaction. In reply to CheckTxnStatus, it has no outcome either.
+/// The primary key has no lock of this transaction. For CheckTxnStatus: nor a commit or rollback record.
 struct TxnNotFound {
   Buffer primary{};
   Timestamp start_ts = 0;
@@ -74,7 +74,8 @@ struct LockNotFound {
   Buffer key{};
   Timestamp start_ts = 0;
 };
-/// Reply to Prewrite: the pessimistic lock is lost, and the key was written since the start (TiKV: `abort`).
+/// Prewrite error: the transaction's pessimistic lock is gone, and the key was written after the transaction started.
+/// TiKV reports this as `abort`.
 struct PessimisticLockNotFound {
   Buffer key{};
   Timestamp start_ts = 0;
@@ -89,8 +90,8 @@ struct AlreadyCommitted {
 struct PrimaryMismatch {
   Lock lock{};
 };
-/// A read is below the GC safe point, a new lock is below the transaction safe point, or GC may have removed the
-/// transaction's outcome. It does not imply that an earlier attempt of the request failed (TiKV: `abort`).
+/// The timestamp is too old (TiKV: `abort`): a read is below the GC safe point, a new lock is below the transaction
+/// safe point, or GC may have removed the transaction's outcome. An earlier attempt may still have succeeded.
 struct BelowSafePoint {
   Timestamp ts = 0;
   Timestamp safe_point = 0;
@@ -108,7 +109,7 @@ struct Deadlock {
   std::vector<Wait> cycle{};
 };
 
-/// The order is part of the format: add new errors at the end.
+/// A transactional error on one key. The order of the alternatives is part of the wire format: add new ones at the end.
 using KeyError =
     std::variant<Locked, WriteConflict, AlreadyExists, AssertionFailed, CommitTsExpired, TxnNotFound, LockNotFound,
                  PessimisticLockNotFound, AlreadyCommitted, PrimaryMismatch, BelowSafePoint, Deadlock>;

@@ -6,7 +6,7 @@
 namespace quorate::ranges::mvcc {
 namespace {
 
-/// Reply::commit_ts is set if the transaction has already committed the key.
+/// Rolls back the transaction on one key. If it has already committed the key, sets Reply::commit_ts instead.
 Reply roll_back_key(Workspace::Key& key, Timestamp start_ts, Workspace& workspace, const GcState& gc_state) {
   if (is_forgotten(key, start_ts, gc_state)) {
     return failure(BelowSafePoint{start_ts, gc_state.safe_point});

@@ -36,7 +36,7 @@ struct Decision {
 [[nodiscard]] Reply txn_heartbeat(const TxnHeartbeat& request, Workspace& workspace);
 [[nodiscard]] Reply resolve_lock(const ResolveLock& request, Workspace& workspace);
 [[nodiscard]] Reply pessimistic_lock(const PessimisticLock& request, Workspace& workspace, const GcState& gc_state);
-/// In pessimistic_lock.cc.
+/// Releases a transaction's pessimistic locks. Defined in pessimistic_lock.cc.
 [[nodiscard]] Reply pessimistic_rollback(const PessimisticRollback& request, Workspace& workspace);
 [[nodiscard]] Reply gc(const RemoveGarbage& request, Workspace& workspace, GcState& gc_state);
 

@@ -7,7 +7,7 @@
 
 namespace quorate::ranges::mvcc {
 
-/// 0 means no timestamp.
+/// A transaction timestamp; 0 means none.
 using Timestamp = std::uint64_t;
 
 /// A read at this timestamp gets the newest committed versions. It is never a start or a commit timestamp.

@@ -1,5 +1,5 @@
 #pragma once
-// The read rule of snapshot isolation: decides from the head of a key which version a read sees.
+// The read rule of snapshot isolation: decides which version a read sees, given the key's lock and latest version.
 //
 // Pure functions.
 
@@ -20,11 +20,11 @@ struct Visibility {
     old_version,
   };
   Kind kind = Kind::nothing;
-  Version version{};  ///< for Kind::version. If read from a lock, it has no commit timestamp
+  Version version{};  ///< the visible version, for Kind::version; has no commit timestamp if taken from a lock
 };
 
-/// `encoded` is the encoded user key that `head` belongs to. `snapshot.resolved` and `snapshot.committed` must be
-/// sorted.
+/// Determines what a read at `snapshot` sees of a key. `encoded` is the encoded user key, and `head` is its head
+/// record. `snapshot.resolved` and `snapshot.committed` must be sorted.
 [[nodiscard]] Visibility visibility_of(ByteView encoded, const Head& head, const Snapshot& snapshot);
 
 }  // namespace quorate::ranges::mvcc

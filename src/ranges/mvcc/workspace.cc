@@ -143,7 +143,7 @@ void Workspace::unlock(Key& key) {
 
 void Workspace::commit(Key& key, Timestamp commit_ts) {
   Head& head = key.head;
-  // The max keeps a key's versions in order even if a client resolves a lock with a wrong timestamp.
+  // std::max keeps a key's versions in order even if a client resolves a lock with a wrong timestamp.
   const Outcome now{head.lock->start_ts, std::max(commit_ts, head.last.commit_ts + 1)};
   if (head.lock->kind != Lock::Kind::lock) {
     if (head.exists()) {

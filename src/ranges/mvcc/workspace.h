@@ -31,14 +31,14 @@ class Workspace {
 
   struct Key {
     std::string encoded{};
-    ByteView plain{};  ///< empty in a RemoveGarbage
+    ByteView plain{};  ///< the user key before encoding; empty in a RemoveGarbage operation
     Head head{};
     /// The outcome of the operation's transaction on this key: its commit timestamp, or 0 for a rollback. Unset if
     /// there is none yet.
     std::optional<Timestamp> outcome{};
     Buffer value{};  ///< the current value, if the operation returns values
 
-    Buffer record{};          ///< the encoded `head`, as it was loaded
+    Buffer record{};          ///< the stored record from which the field `head` was decoded
     Timestamp locked_by = 0;  ///< start timestamp of the lock when it was loaded
     bool is_changed = false;
   };
@@ -54,7 +54,7 @@ class Workspace {
   [[nodiscard]] std::vector<ByteView> wanted_later(std::size_t max) const;
   [[nodiscard]] bool is_too_large() const { return loaded_bytes_ > kMaxLoadedBytes; }
 
-  // ---- changing
+  // ---- modifying the keys
   /// The keys of the operation, sorted and without duplicates.
   [[nodiscard]] std::vector<Key>& keys() { return keys_; }
   [[nodiscard]] Key& at(const Buffer& plain);
@@ -80,14 +80,14 @@ class Workspace {
   void write_head(const Key& key, GcState& gc_state);
 
   std::vector<Key> keys_;
-  Timestamp start_ts_ = 0;  ///< the transaction whose outcomes are loaded; 0: none
+  Timestamp start_ts_ = 0;  ///< load this transaction's commit or rollback for each key; 0: none
   bool loads_values_ = false;
-  std::size_t loading_ = 0;  ///< index into `keys_`
+  std::size_t loading_ = 0;  ///< index in `keys_` of the key whose records are being loaded
   RecordKind wanted_kind_ = RecordKind::head;
   std::string wanted_;
   std::size_t loaded_bytes_ = 0;
   std::vector<Change> changes_;
-  Timestamp garbage_from_ = 0;  ///< lowest safe point at which one of `changes_` is garbage
+  Timestamp garbage_from_ = 0;  ///< the lowest safe point at which GC may remove a record in `changes_`
 };
 
 }  // namespace quorate::ranges::mvcc

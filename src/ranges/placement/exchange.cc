@@ -14,8 +14,8 @@ Exchange choose_exchange(std::span<const Offer> to_give, std::span<const Offer> 
   Exchange best;
   std::int64_t best_gap = gap;
   for (const Offer& given : to_give) {
-    // Amounts are estimates, so noise could look like a gain. Therefore the given range must be at least twice the
-    // taken one, and the exchange must not just reverse the imbalance between the two nodes.
+    // Amounts are estimates, so noise could look like a gain. So the amount given away must be at least twice the
+    // amount taken in return, and the exchange must not just reverse the imbalance between the two nodes.
     const std::int64_t shift = given.amount - taken.amount;
     const bool is_worth = shift >= min_shift && shift >= taken.amount && 4 * shift <= 3 * gap;
     if (const std::int64_t new_gap = std::abs(gap - 2 * shift); is_worth && new_gap < best_gap) {

@@ -12,7 +12,7 @@
 
 namespace quorate::ranges::placement {
 
-/// A range that one node could give to the other.
+/// A range that could move between the two nodes being balanced, with its size or load.
 struct Offer {
   Range* range = nullptr;
   std::int64_t amount = 0;
@@ -23,8 +23,8 @@ struct Exchange {
   Range* taken = nullptr;  ///< the range that is taken in return; null if there is none
 };
 
-/// Chooses the exchange that best narrows `gap`, the difference between the two nodes' amounts. An exchange must shift
-/// at least `min_shift`, which must be positive.
+/// Chooses the exchange of ranges between two nodes that best narrows `gap`, their difference in the quantity being
+/// balanced. The net amount moved must be at least `min_shift`, which must be positive.
 [[nodiscard]] Exchange choose_exchange(std::span<const Offer> to_give, std::span<const Offer> to_take, bool must_take,
                                        std::int64_t gap, std::int64_t min_shift);
 

@@ -10,8 +10,9 @@
 namespace quorate::ranges::placement {
 namespace {
 
-constexpr int kOverlapOfZone = 1 << 14;  // outweighs shared hosts among all pairs of 128 voters
-/// Sizes, leaders and load are rebalanced only if at most one in this many ranges has an unknown leader.
+/// The penalty for two voters in the same zone. It outweighs the same-host penalties of all pairs among 128 voters.
+constexpr int kOverlapOfZone = 1 << 14;
+/// Balancing by size, leader count and load pauses while more than one in this many ranges has an unknown leader.
 constexpr std::size_t kRangesPerUnknownLeader = 50;
 
 /// Adds a replica of `range` to the node's totals (`times` is 1), or removes one (-1).

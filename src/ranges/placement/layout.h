@@ -21,8 +21,8 @@ namespace quorate::ranges::placement {
 struct Node {
   const NodeView* view = nullptr;
   std::size_t index = 0;  ///< position in Layout::nodes()
-  std::size_t zone = 0;   ///< the index of the first node in the same zone
-  std::size_t host = 0;   ///< the index of the first node on the same host
+  std::size_t zone = 0;   ///< identifies the node's zone: the index of the first node in it
+  std::size_t host = 0;   ///< identifies the node's host: the index of the first node on it
   std::int64_t replicas = 0;
   std::int64_t size_bytes = 0;
   std::int64_t leaders = 0;
@@ -53,7 +53,7 @@ struct Range {
   [[nodiscard]] const Descriptor& descriptor() const { return *view->descriptor; }
   [[nodiscard]] std::int64_t size_bytes() const { return static_cast<std::int64_t>(view->size_bytes); }
   [[nodiscard]] bool has_voter(const Node& node) const;
-  /// True if the range can take a step (`is_free`), and neither a membership change nor a merge has begun.
+  /// True if a placement step may start (`is_free`), and neither a membership change nor a merge has begun.
   [[nodiscard]] bool is_idle() const { return is_free && descriptor().is_steady() && !view->is_merging; }
   /// A hash of the range id that breaks ties between equally good ranges. It spreads the choices over the key space,
   /// because neighbouring ranges are often hot at the same time.
@@ -62,7 +62,7 @@ struct Range {
 
 [[nodiscard]] constexpr std::size_t majority_of(std::size_t voters) { return voters / 2 + 1; }
 
-/// A search for a good range examines only a sample of the candidates, so its cost does not grow with their number.
+/// The step with which a search walks through candidate ranges, so that it examines at most 256 of them.
 [[nodiscard]] constexpr std::size_t sample_stride(std::size_t candidates) { return 1 + candidates / 256; }
 
 /// Formats a size for Step::reason: "512 bytes", "96 MiB".

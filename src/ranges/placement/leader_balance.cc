@@ -48,8 +48,8 @@ class LeaderBalance {
   }
 
  private:
-  /// The ranges that `from` leads and in which `to` is a voter. Some may have been given a step since, so check
-  /// Range::is_free.
+  /// The ranges that `from` leads and in which `to` is a voter. The lists are precomputed, so check Range::is_free:
+  /// a placement step may have been planned for a range in the meantime.
   [[nodiscard]] std::vector<Range*>& between(const Node& from, const Node& to) {
     return transferable_[from.index * layout_.nodes().size() + to.index];
   }

@@ -10,23 +10,23 @@ namespace quorate::ranges {
 namespace placement {
 namespace {
 
-/// True if `range` may lose its quorum without `node`. The range table does not tell the old voters of a joint
-/// configuration from the new ones, so such a range depends on every voter.
+/// True if `range` may lose its quorum without `node`. The range table does not distinguish old voters from new ones,
+/// so a range in a joint configuration is assumed to depend on every voter.
 bool depends_on(const Range& range, const Node& node) {
   const Descriptor& descriptor = range.descriptor();
   if (!range.has_voter(node)) {
     // The descriptor may be behind: an uncommitted joint change may already have promoted this learner to a voter.
     return descriptor.has_member(node.view->id) && !node.is_dead();
   }
-  // The range can depend on `node` even while that node is down, because it may just be restarting.
+  // Do this check even if `node` is down: it may just be restarting, and the range would then need it for a majority.
   const std::size_t others_up = range.copies_up - (node.is_up() && !range.view->is_pending(node.view->id) ? 1 : 0);
   return descriptor.is_joint || others_up < majority_of(descriptor.voters.size());
 }
 
 /// Returns a reason why the range may depend on `node` although its descriptor does not show it, or nullopt.
 std::optional<std::string> doubt_about(const Range& range, const Node& node) {
-  // The range's log may have members that the range table does not know, and a child of a split may exist on only one
-  // node.
+  // The descriptor can mislead in two ways: a leaderless range's log may list members that the range table does not
+  // know, and a newly split range may so far exist on only one node.
   if (range.view->leader.is_none()) {
     return "range " + std::to_string(range.descriptor().id.value()) + " has no leader, and may need " + node.name() +
            "; try again, or see `quorate doctor`";

@@ -44,7 +44,7 @@ struct NodeView {
 
 struct RangeView {
   const Descriptor* descriptor = nullptr;
-  NodeId leader{};  ///< a hint; if none, the following fields are unknown too
+  NodeId leader{};  ///< the last known leader; if none, the following fields are unknown too
   std::uint64_t size_bytes = 0;
   std::uint32_t load = 0;   ///< requests a second
   bool is_cold = false;     ///< the range has had little load for some time, and its size estimate is accurate
@@ -74,8 +74,8 @@ struct Step {
   friend bool operator==(const Step&, const Step&) = default;
 };
 
-/// The steps to begin now, the most urgent first; at most one for a range. `nodes` is sorted by id; a member of a range
-/// that is not among them is dead. `ranges` is sorted by key. The steps `in_progress` count as done, and their ranges
+/// Returns the steps to begin now, the most urgent first, and at most one per range. `nodes` is sorted by id; a node
+/// missing from it counts as dead. `ranges` is sorted by key. The steps `in_progress` count as done, and their ranges
 /// get no further step. For an unchanging cluster, planning converges to no steps after a few rounds.
 [[nodiscard]] std::vector<Step> plan(std::span<const NodeView> nodes, std::span<const RangeView> ranges,
                                      std::span<const Step> in_progress, const PlacementOptions& options);

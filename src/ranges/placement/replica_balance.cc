@@ -13,14 +13,14 @@
 namespace quorate::ranges::placement {
 namespace {
 
-// Two nodes may differ by these percentages of the mean. Otherwise nearly every split and every write would cause a
-// move.
+// The replica counts and data sizes of two nodes may differ by these percentages of the mean. Without a tolerance,
+// nearly every split and every write would cause a move.
 constexpr std::int64_t kReplicaTolerancePercent = 2;
 constexpr std::int64_t kSizeTolerancePercent = 10;
 /// Sizes that differ by less than 1/kSizeStepsPerRange of a full range count as equal.
 constexpr std::uint64_t kSizeStepsPerRange = 8;
 
-/// The locality overlap, summed over all pairs of these nodes.
+/// Measures how much these nodes share zones and hosts: locality_overlap(), summed over all pairs.
 int crowding_of(Nodes nodes) {
   int twice = 0;
   for (const Node* node : nodes) {
@@ -61,7 +61,7 @@ class ReplicaBalance {
  private:
   using Sum = std::int64_t Node::*;
 
-  /// A move carries some risk, so a range is not moved while one of its voters is down.
+  /// True if the range is idle and all its voters are usable. A move is too risky while a voter is down.
   [[nodiscard]] bool is_movable(const Range& range) const {
     return range.is_idle() && range.descriptor().voters.size() == range.voters.size() &&
            std::ranges::all_of(range.voters, &Node::is_usable);

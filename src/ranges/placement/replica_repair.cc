@@ -19,8 +19,8 @@ bool needs_repair(const Range& range, std::size_t replicas) {
          std::cmp_not_equal(std::ranges::count_if(range.voters, &Node::stays), replicas);
 }
 
-/// Lower is more urgent. Compares the failures that the range can still tolerate, then its up-to-date replicas, then
-/// its replicas on nodes that stay.
+/// The sort key for repairs; lower is more urgent. It counts the failures that the range can still tolerate, its
+/// up-to-date replicas, and its voters on nodes that are not leaving.
 using Safety = std::tuple<std::ptrdiff_t, std::size_t, std::ptrdiff_t>;
 Safety safety_of(const Range& range) {
   const auto majority = static_cast<std::ptrdiff_t>(majority_of(range.descriptor().voters.size()));
@@ -74,8 +74,8 @@ class VoterChoice {
   [[nodiscard]] Nodes voters() const { return voters_; }
 
  private:
-  /// Adds the learners of an unfinished move as candidates next to the voters, so that the move is either finished or
-  /// undone.
+  /// Adds the learners left by an unfinished move to the candidate voters. Keeping such a learner finishes the move;
+  /// dropping it undoes the move.
   void add_learners() {
     for (const NodeId id : range_.descriptor().learners) {
       if (Node* const learner = layout_.find(id);
@@ -110,8 +110,8 @@ class VoterChoice {
     return best;
   }
 
-  /// If there are too few usable nodes, keeps the draining voters. A dead voter may come back, so it is kept too,
-  /// unless that would increase the quorum size.
+  /// If too few voters were chosen, adds back the current voters that are draining. Then adds back a dead one, since it
+  /// may return, unless that would increase the quorum size.
   void keep_irreplaceable() {
     for (const NodeView::Health health : {NodeView::Health::up, NodeView::Health::down}) {
       for (Node* const voter : range_.voters) {

@@ -22,7 +22,7 @@ struct SetDraining {
 };
 /// Creates the first range, which covers all keys, unless a range exists.
 struct BootstrapFirstRange {
-  std::vector<NodeId> voters{};  ///< ascending
+  std::vector<NodeId> voters{};  ///< the range's initial voters, sorted by id
 };
 struct ReportDescriptors {
   std::vector<Descriptor> ranges{};
@@ -41,7 +41,7 @@ struct Replacement {
 struct ReplaceRange {
   Descriptor lost{};
   NodeId survivor{};
-  std::vector<Replacement> further{};  ///< ascending
+  std::vector<Replacement> further{};  ///< more new ranges, for the later keys of `lost`; sorted by start key
 };
 /// Creates a range on one node for the keys between `left` and the next entry of the range table. Unsafe recovery needs
 /// this if a range was split off and then lost before the table learned of it. Does nothing if the table has a later
@@ -49,7 +49,7 @@ struct ReplaceRange {
 struct FillGap {
   Descriptor left{};
   NodeId node{};
-  std::vector<Replacement> further{};  ///< ascending
+  std::vector<Replacement> further{};  ///< more ranges to create, if the keys survive on several nodes; in key order
 };
 using RangeTableCommand = std::variant<RegisterNode, SetDraining, BootstrapFirstRange, ReportDescriptors, AllocateIds,
                                        ReplaceRange, FillGap, TransactionCommand>;

@@ -67,7 +67,7 @@ struct RangeTable {
     const auto found = by_id.find(id);
     return found == by_id.end() ? nullptr : found->second;
   }
-  /// True if the keys after `range` have no entry: the range has split, and the child is not reported.
+  /// True if the keys after `range` have no entry: the range has split, and the child has not been reported yet.
   [[nodiscard]] bool has_gap_after(const Descriptor& range) const {
     return !range.end.empty() && find(range.end) == find(range.id);
   }

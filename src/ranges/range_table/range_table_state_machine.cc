@@ -165,8 +165,8 @@ RangeId RangeTableStateMachine::replace(const ReplaceRange& command) {
                             command.lost.id, command.further);
 }
 
-/// The gap belonged to a split child that was lost before it was reported. Its id is unknown, so a newly allocated id
-/// is recorded as that of the replaced range.
+/// Creates a range to fill a gap in the key space, left by a split-off range that was lost before the table learned of
+/// it. The lost range's id is unknown, so a newly allocated id stands in for it.
 RangeId RangeTableStateMachine::fill_gap(const FillGap& command) {
   const Descriptor& left = command.left;
   const RangeEntry* entry = live_.range_table.find(left.id);
@@ -177,8 +177,8 @@ RangeId RangeTableStateMachine::fill_gap(const FillGap& command) {
                             command.further);
 }
 
-/// The replacement extends to the start of the next range in the table. So it also gets the keys of any ranges that
-/// were split off the lost range, but never reported to the table.
+/// Replaces the range `lost` with a new one that extends to the start of the next range in the table. So it also covers
+/// any ranges that were split off `lost` but never reported to the table.
 RangeId RangeTableStateMachine::create_replacement(Descriptor replacement, RangeId lost,
                                                    const std::vector<Replacement>& further) {
   const auto& entries = live_.range_table.ranges;

@@ -70,7 +70,7 @@ struct RaiseTxnSafePoint {
 struct RaiseSafePoint {
   mvcc::Timestamp to = 0;
 };
-/// The order is part of the format.
+/// The encoding depends on the order of the alternatives, so add new commands at the end.
 using TransactionCommand =
     std::variant<ReserveWindow, SetServiceSafePoint, RequestSafePoint, RaiseTxnSafePoint, RaiseSafePoint>;
 
@@ -90,7 +90,7 @@ struct TransactionState {
   [[nodiscard]] const ServiceSafePoint* min_service_safe_point(std::uint64_t time_ms) const;
 };
 
-/// Layout: docs/internals/formats/ranges.md. The decoders return nullopt if the bytes are malformed.
+/// Serialization, as in docs/internals/formats/ranges.md. The decoders return nullopt if the bytes are malformed.
 [[nodiscard]] std::string encode_transaction_command(const TransactionCommand& command);
 [[nodiscard]] std::optional<TransactionCommand> decode_transaction_command(ByteView bytes);
 [[nodiscard]] std::string encode_transaction_state(const TransactionState& state);

@@ -26,7 +26,7 @@ class ClusterView {
   // ---- sending
   void start() { timer_.arm_no_later_than(context_.now()); }
   void set_serving(bool is_serving);
-  /// Call it when a replica is added, changes, or is removed.
+  /// Tracks which local replicas are uninitialized. Call it when a replica is added, changes, or is removed.
   void note(const LocalRange& range);
   /// Sends `range_heartbeat` to all nodes, unless it is unchanged.
   void publish(const RangeHeartbeat& range_heartbeat);
@@ -49,7 +49,7 @@ class ClusterView {
   /// The range's leader; none if unknown.
   [[nodiscard]] NodeId leader_of(RangeId range) const;
   [[nodiscard]] NodeView::Health health_of(NodeId node) const;
-  /// See RangeEvents.
+  /// True if a leader of the range has reported a committed entry after the range's creation.
   [[nodiscard]] bool has_committed(RangeId range) const;
   /// The number of ranges in which this node is a voter but lacks the data: its replica is uninitialized, or the leader
   /// reports it as lagging (policy/pending_voters.h).

@@ -48,7 +48,7 @@ void ClusterVoters::tick(std::span<const NodeView> nodes) {
                              service::ResponseCallback::to<&ClusterVoters::on_changed>(this));
 }
 
-/// If the change was refused, for example because the learner is still catching up, the next tick() retries it.
+/// Called when a voter change ends. If it was refused, as when a learner still lags, the next tick() retries it.
 void ClusterVoters::on_changed(std::uint64_t, const service::Response& response) {
   changing_ = 0;
   if (response.outcome == service::Outcome::ok) {

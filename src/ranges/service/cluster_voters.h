@@ -23,7 +23,7 @@ class ClusterVoters {
   ClusterVoters(const ClusterVoters&) = delete;
   ClusterVoters& operator=(const ClusterVoters&) = delete;
 
-  /// Begins at most one change. Call it about once per election timeout, on every node. `nodes` is sorted by id.
+  /// Starts at most one voter change. Call it about once per election timeout, on every node. `nodes` is sorted by id.
   void tick(std::span<const NodeView> nodes);
 
  private:

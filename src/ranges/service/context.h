@@ -67,9 +67,9 @@ struct Context {
   service::CallRegistry pending_calls;  ///< the pending calls of all components, and of the Extension (extension.h)
   Extension* extension = nullptr;       ///< may be null
   KeySpaceCounts counts;
-  std::uint64_t changes = 0;  ///< see KeySpace::changes()
-  bool is_stopping = false;   ///< the node is transferring its leaderships
-  bool is_closed = false;     ///< the replicas are being destroyed, and the key space follows in this loop iteration
+  std::uint64_t changes = 0;  ///< counts changes to the view of the cluster; see KeySpace::changes()
+  bool is_stopping = false;   ///< a graceful stop has begun: the node is transferring its leaderships
+  bool is_closed = false;     ///< the replicas, then the key space, are being destroyed in this loop iteration
 };
 
 }  // namespace quorate::ranges

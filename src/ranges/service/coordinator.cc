@@ -14,8 +14,8 @@ constexpr int kIdleTicksPerElectionTimeout = 4;
 /// planning to a small share of the loop's time.
 constexpr Duration kPauseForARange = std::chrono::microseconds(20);
 
-// In election timeouts:
-constexpr int kUntilFirstPlan = 2;  // all nodes' heartbeats have arrived by then
+// Durations, as multiples of the election timeout:
+constexpr int kUntilFirstPlan = 2;  // long enough for every node's heartbeat to arrive
 constexpr int kUntilBootstrapWithoutAll = 5;
 constexpr int kUntilStepIsRepeated = 1;
 constexpr int kLongestTransfer = 3;

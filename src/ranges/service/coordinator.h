@@ -1,8 +1,8 @@
 #pragma once
-// Runs on the range table's leader. Bootstraps the first range, gets steps from placement, and sends them to the
-// ranges' leaders until they are done.
+// Runs on the range table's leader. Bootstraps the first range, asks the placement planner for steps (such as moves
+// and merges), and resends each step to its range's leader until the step is done.
 //
-// Steps are not persisted. The next leader plans again, and placement finds half-done moves by their learners.
+// Steps are not persisted. The next leader plans again, and recognizes a half-done move by the learner that it added.
 // Invariant: placement runs only after a change, so an idle cluster costs nothing.
 // Owned by the key space, on the loop.
 

@@ -19,7 +19,7 @@ class DescriptorReporter {
  public:
   DescriptorReporter(Context& context, RangeTableService& range_table, const LocalRanges& ranges);
 
-  /// Call it when the range has a new descriptor or a new leader.
+  /// Schedules a report if the range table lacks the range's descriptor. Call when the descriptor or leader changes.
   void note(const LocalRange& range);
 
  private:

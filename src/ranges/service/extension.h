@@ -19,7 +19,7 @@ class Extension {
   virtual void on_message(NodeId from, const Buffer& message) = 0;
   /// Called once this node has registered in the range table, and has applied all table entries from before it started.
   virtual void on_registered() = 0;
-  /// The range table has a new leader, or a new TransactionState. Called from inside a replica or a state machine.
+  /// Called when the range table has a new leader or TransactionState, with a replica or state machine on the stack.
   virtual void on_range_table_changed() = 0;
   /// A replica has a new leader or descriptor, or is being removed. Called from inside a replica or a state machine.
   virtual void on_range_changed(const LocalRange& range) = 0;

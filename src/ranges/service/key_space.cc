@@ -115,7 +115,7 @@ struct KeySpace::Parts final : RangeEvents, RangeTableEvents {
   void on_registered(std::uint64_t, const service::Response& response) {
     is_registering = false;
     if (is_registered) {
-      return;  // this was the later register_node() call that only sets `has_joined`
+      return;  // already registered: this is the response to a second registration, which only sets `has_joined`
     }
     is_registered = response.outcome == service::Outcome::ok;
     if (is_registered) {
@@ -166,7 +166,7 @@ struct KeySpace::Parts final : RangeEvents, RangeTableEvents {
   AdminCommandExecutor admin_commands{context, range_table, cluster, splitter};
   UnsafeRecovery unsafe_recovery{context, range_table, cluster};
   std::optional<ClusterVoters> voters{context.node};
-  std::function<void()> ready;  ///< set from start() until it is called
+  std::function<void()> ready;  ///< the callback passed to start(); cleared when it is called
   Instant waits_for_ranges_until;
   bool is_registering = false;
   bool is_registered = false;

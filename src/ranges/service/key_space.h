@@ -33,7 +33,7 @@ using ReplyCallback = Callback<const Reply&>;
 /// Succeeds when each key is the start key of a range in this node's range table.
 struct SplitCommand {
   std::vector<std::string> keys{};
-  bool is_manual = true;  ///< see Descriptor
+  bool is_manual = true;  ///< a manual split is never undone by an automatic merge
 };
 /// Executes one placement Step on an operator's request. Succeeds when the range table shows that the step is done.
 struct StepCommand {
@@ -47,14 +47,14 @@ struct DrainCommand {
 /// Replaces a range that cannot elect a leader any more: too many voters are among `lost`, were removed from the
 /// cluster, or lack its data. If `range` does have a leader, the command instead replaces the child that split off from
 /// it but never reached the range table, if there is one. The new ranges get the newest copy of each key on any node.
-/// The command waits until the left neighbour has a leader.
+/// The command waits until the preceding range in key order has a leader.
 struct RecoverCommand {
   RangeId range{};
   std::vector<NodeId> lost{};  ///< nodes that the operator promises never to restart; none may be up
 };
 struct RecoveryPlan {
-  RangeId range{};             ///< none for a split child that never reached the range table
-  std::vector<Copy> copies{};  ///< cover the range's keys, in order; empty if there is nothing to recover
+  RangeId range{};             ///< the range to recover; none if its split was never recorded in the range table
+  std::vector<Copy> copies{};  ///< the copies to recover from, in key order; empty if nothing needs recovery
 };
 using AdminCommand = std::variant<SplitCommand, StepCommand, DrainCommand, RecoverCommand>;
 
@@ -65,7 +65,7 @@ struct KeySpaceCounts {
   std::uint64_t without_leader = 0;  ///< local replicas without a known leader
   std::uint64_t reads = 0;
   std::uint64_t writes = 0;
-  std::uint64_t splits = 0;  ///< this and the next three count operations that this node led
+  std::uint64_t splits = 0;  ///< splits, merges, moves and transfers count only operations that this node led
   std::uint64_t merges = 0;
   std::uint64_t moves = 0;
   std::uint64_t transfers = 0;
@@ -80,7 +80,7 @@ class KeySpace {
   KeySpace(const KeySpace&) = delete;
   KeySpace& operator=(const KeySpace&) = delete;
 
-  /// Call at most once, before open(). See extension.h.
+  /// Attaches a layer such as transactions (extension.h). Call it at most once, before open().
   [[nodiscard]] ExtensionContext extend(Extension& extension);
 
   // ---- as in node::Service
@@ -114,10 +114,10 @@ class KeySpace {
 
   // ---- this node's view. Pointers are valid until control returns to the loop.
   [[nodiscard]] const KeySpaceOptions& options() const;
-  /// Increases when the range table, a leader, a size, a load, the health of a node or a step changes.
+  /// Counts changes to the range table, to a range's leader, size or load, to a node's health, and to placement steps.
   [[nodiscard]] std::uint64_t changes() const;
   [[nodiscard]] const RangeTable& range_table() const;
-  /// Combines the entry with the leader's last heartbeat. Uses the local replica's descriptor if that is later.
+  /// Combines a range table entry with its leader's last heartbeat. Uses the local replica's descriptor if it is newer.
   [[nodiscard]] RangeView view_of(const RangeEntry& entry) const;
   /// The latest known range that contains `key`. Unset briefly after a split, or before the first range exists.
   [[nodiscard]] std::optional<RangeView> locate(ByteView key) const;
@@ -125,7 +125,7 @@ class KeySpace {
   [[nodiscard]] std::vector<NodeView> nodes() const;
   /// All ranges of the range table, by key.
   [[nodiscard]] std::vector<RangeView> ranges() const;
-  /// The steps in progress, as last reported by the range table's leader.
+  /// The placement steps in progress, as last reported by the range table's leader.
   [[nodiscard]] std::span<const Step> steps() const;
   [[nodiscard]] KeySpaceCounts counts() const;
   /// The state machine of this node's replica; null if there is none.

@@ -40,7 +40,7 @@ class LeaderTaskScheduler {
   /// Counts a client's request towards the load of its range.
   void on_request(const Request& request);
   void execute_step(const Step& step);
-  /// Transfers all leaderships away, in batches.
+  /// Transfers the leadership of this node's ranges to other nodes, in batches.
   void begin_graceful_stop();
   [[nodiscard]] bool leads_others() const;
 

@@ -53,17 +53,17 @@ class LocalRange final : public group::GroupEvents, private RangeObserver {
   Term term;
   NodeId leader;  ///< none: unknown
   bool is_leader = false;
-  bool may_be_parent = false;  ///< this replica may have split off a new range, possibly before a restart
+  bool may_be_parent = false;  ///< true if this replica has applied a split, or may have before a restart
   /// The last log index when the repair of a damaged log finished; unset during the repair. Splits up to this index may
   /// already have been applied once, before the damage.
   std::optional<LogIndex> repaired_at = LogIndex();
   /// The replica is due for removal, but is kept for unsafe recovery because the range that owns its keys has no
   /// leader.
   bool is_kept_for_recovery = false;
-  /// The replica has missed a split, and is kept only until the children have enough copies of their keys. After that
-  /// it is replaced by a snapshot or removed.
+  /// True if the replica has missed a split, so it still holds keys of the child ranges. Once the children have enough
+  /// copies of them, it is replaced by a snapshot or removed.
   bool waits_for_children = false;
-  /// Applying is paused at a split that would erase keys that unsafe recovery has yet to copy.
+  /// True while applying a split is postponed, because it would erase keys that unsafe recovery has yet to copy.
   bool waits_for_replacement = false;
   bool is_counted_without_leader = false;  ///< this range is included in KeySpaceCounts::without_leader
   std::vector<Ticket> held;                ///< requests that wait for a leader; some may have completed

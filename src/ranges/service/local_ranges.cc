@@ -13,9 +13,9 @@ namespace {
 constexpr std::size_t kReconciliationsPerSlice = 64;
 constexpr int kReconciliationsPerElectionTimeout = 10;
 
-/// A replica with a split that is not durable yet must not be removed. The host would delay the removal until the split
-/// is saved, and keep the replica running. Meanwhile the range could make the replica a voter again, and the pending
-/// removal, which cannot be cancelled, would then delete a voter.
+/// True if the replica may have applied a split that is not durable yet. It must not be removed then: the host would
+/// keep it running until the split is saved. Meanwhile the range could make it a voter again, and the pending removal,
+/// which cannot be cancelled, would delete a voter.
 bool has_unsaved_split(const LocalRange& range) {
   return range.may_be_parent && !range.state_machine.is_descriptor_saved() &&
          !QUORATE_INJECTED_BUG(removal_decided_early);
@@ -139,9 +139,9 @@ void LocalRanges::add_or_stop(const NewReplica& new_replica) {
   }
 }
 
-/// Creates the child of a split, and persists the parent's commit index for it. A crash may keep the child's log but
-/// lose its records. The parent must then apply the split again on its own: if it waited for a leader, it might get a
-/// snapshot that skips the split.
+/// Creates the child of a split, and persists that the parent's log is committed up to the split. If a crash keeps the
+/// child's log but loses its records, the parent can then apply the split again without a leader. A leader might
+/// instead send it a snapshot that skips the split.
 bool LocalRanges::create_child(LocalRange& parent, const Descriptor& child, LogIndex index) {
   if (parent.replica == nullptr && !context_.node.host().has_group(group_of(parent.id))) {
     return false;
@@ -164,9 +164,9 @@ bool LocalRanges::create_child(LocalRange& parent, const Descriptor& child, LogI
   if (new_children_.empty()) {
     context_.loop.defer(Callback<>::to<&LocalRanges::start_new_children>(this));
   }
-  // The child may have existed here before, and have lost its log to corruption. So it counts as new only if the parent
-  // cannot have applied this split before. It is not enough that the parent's log is intact now: its repair may have
-  // finished before the split is replayed.
+  // If this split is being replayed, the child may have existed on this node and lost its log to corruption. So the
+  // child counts as new only if the parent cannot have applied this split before. An intact parent log does not prove
+  // that, because the log may have been repaired just before the replay.
   const bool is_new =
       replica.status().loss.kind == consensus::Loss::Kind::none &&
       ((parent.repaired_at && index > *parent.repaired_at) || QUORATE_INJECTED_BUG(repaired_parent_creates_new_child));
@@ -182,8 +182,8 @@ void LocalRanges::start_new_children(std::uint64_t) {
   }
 }
 
-/// A bootstrapped range has no parent that could recreate it after a crash, so its records are made durable before its
-/// log starts.
+/// Creates the replica of a range that does not come from a split. No parent range could recreate it after a crash, so
+/// its records are made durable before its log starts.
 bool LocalRanges::bootstrap(const RangeEntry& entry) {
   env::RecordBatch batch;
   if (entry.replaced_range.is_none()) {
@@ -334,18 +334,18 @@ bool LocalRanges::has_left(const LocalRange& range, const Descriptor& listed) co
 }
 
 /// True if the range may have added this node again after the membership in `listed`: the replica's log continues past
-/// that membership, and has this node as a member. These entries may also be just the uncommitted tail of a deposed
-/// leader. After a crash of all voters the two cases cannot be told apart, and a majority may need this log. So the
-/// replica stays until a leader proceeds without it.
+/// that membership, and has this node as a member. The later entries may be committed, or just a deposed leader's
+/// leftovers. After a crash of all voters nobody can tell which, and a majority may need this log. So the replica is
+/// kept until the range has a leader that this replica does not hear from.
 bool LocalRanges::may_have_returned(const LocalRange& range, const Descriptor& listed) const {
   const consensus::CoreStatus status = range.replica->status();
   return status.last > listed.members_index && status.membership.contains(context_.self) &&
          !(range.leader.is_none() && events_.has_leader(range.id)) && !QUORATE_INJECTED_BUG(returned_voter_removed);
 }
 
-/// True if a split of a local replica may still create `range`. After a wrong "false", the replica starts
-/// uninitialized, which discards any log that this node has for the range. So if there is such a log, all replicas are
-/// searched for an ancestor. Otherwise only one is checked, because a mistake costs only a snapshot.
+/// True if a split of a local replica may still create `range`. A false negative starts `range` uninitialized, which
+/// discards any log that this node has for it. So if there is such a log, all local replicas are checked as possible
+/// ancestors. Otherwise a mistake costs only a snapshot, so only the replica that holds `range.start` is checked.
 bool LocalRanges::may_come_from_local_split(const Descriptor& range) const {
   const auto is_ancestor = [&](const LocalRange& other) {
     const Descriptor& older = other.descriptor();
@@ -368,9 +368,9 @@ bool LocalRanges::may_come_from_local_split(const Descriptor& range) const {
   return range.members_index == LogIndex(1) && left != nullptr && is_ancestor(*left);
 }
 
-/// True while some replica is still replaying its log. Until that ends, the log of a range without records is kept,
-/// even if the range has moved off this node. A replayed split may recreate that range, and its log may contain another
-/// split, whose child does belong on this node.
+/// True while some replica is still replaying its log. Until then, the log of a range without records must be kept,
+/// even if the range has moved off this node: a replayed split may recreate the range, and the kept log may contain a
+/// further split whose child does belong on this node.
 bool LocalRanges::is_any_replaying() {
   std::erase_if(replaying_, [this](const auto& one) {
     const auto range = replicas_.find(one.first);
@@ -400,8 +400,8 @@ bool LocalRanges::may_give_up(LocalRange& range, const Descriptor* later) {
       (range.replica != nullptr && QUORATE_INJECTED_BUG(parent_given_up_early))) {
     return true;
   }
-  // Unapplied log entries may contain merges that extend the range. So the loop below also checks the ranges after its
-  // end, as long as their versions are later than this replica's.
+  // Unapplied log entries may contain merges that extend the range. So the loop below continues past the range's end
+  // key, as long as the ranges there have later versions than this replica.
   const bool may_have_merged = range.replica != nullptr && range.replica->status().last > range.state_machine.applied();
   range.waits_for_children = true;
   for (ByteView key = later == nullptr ? own.start : later->end;;) {
@@ -414,7 +414,8 @@ bool LocalRanges::may_give_up(LocalRange& range, const Descriptor* later) {
       return false;  // the range table does not know the child yet
     }
     const Descriptor& replacement = entry->descriptor;
-    const bool is_same_range = replacement.id == range.id;  // the entry is stale, or the range absorbed the child
+    // The table lists the same range here if its entry is stale, or if the child was merged back.
+    const bool is_same_range = replacement.id == range.id;
     if (replacement.version <= own.version && !is_own_key) {
       break;
     }
@@ -465,7 +466,8 @@ bool LocalRanges::has_pending_replacement(const Descriptor& range) const {
   return false;
 }
 
-/// Delays a split that would otherwise erase keys that a child or a replacement range still needs (invariants 6 and 7).
+/// Returns false, and calls `ready` later, if the split must wait because it would erase keys that a child or a
+/// replacement range still needs (invariants 6 and 7 in local_ranges.h).
 bool LocalRanges::may_split(LocalRange& parent, const Split& split, Callback<> ready) {
   parent.waits_for_children = false;
   waiting_splits_.erase(parent.id);

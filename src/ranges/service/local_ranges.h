@@ -42,12 +42,12 @@ class LocalRanges {
   void follow_range_table();
   /// Call it when the range has changed, locally or in the range table. Pass none if any range may have changed.
   void reconcile_soon(RangeId range);
-  /// See RangeObserver::on_split_child().
+  /// Creates the replica of a range that was split off; see RangeObserver::on_split_child() for the result.
   [[nodiscard]] bool create_child(LocalRange& parent, const Descriptor& child, LogIndex index);
-  /// See RangeObserver.
+  /// These two implement the RangeObserver functions of the same names for a local range.
   [[nodiscard]] bool may_split(LocalRange& parent, const Split& split, Callback<> ready);
   [[nodiscard]] bool may_install_snapshot(LocalRange& range, const Descriptor& later);
-  /// Call it when the range has a new descriptor.
+  /// Indexes the range by its start key. Call it when the range has a new descriptor.
   void index_start(const LocalRange& range);
 
   /// Null if there is no replica, or it is being removed.
@@ -65,7 +65,7 @@ class LocalRanges {
   enum class Remains : std::uint8_t { log, tombstone };
   struct NewReplica {
     RangeId range;
-    bool is_new = false;  ///< see group::GroupConfig
+    bool is_new = false;  ///< the replica cannot have lost data to earlier log damage; see group::GroupConfig
     bool campaigns = false;
   };
   /// A delayed split. It waits until this node's uninitialized replicas of the child ranges are removed, or until a

@@ -65,8 +65,8 @@ void Merger::write(Operation operation) {
                                      Instant::max(), ReplyCallback::to<&Merger::on_written>(this)));
 }
 
-/// Success needs no action: the merge's last write clears the target's merge state, and the owner then destroys this
-/// object.
+/// Restarts the merge if a write failed. Success needs no action: the merge's last write clears the target's merge
+/// state, and the owner then destroys this object.
 void Merger::on_written(std::uint64_t, const Reply& reply) {
   if (reply.code != ReplyCode::done) {
     restart_merge();

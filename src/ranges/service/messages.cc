@@ -48,7 +48,7 @@ std::string encode_step(const Step& step) { return codec::encode_message(step, k
 
 std::optional<Step> decode_step(ByteView bytes) {
   std::optional<Step> step = codec::decode_message<Step>(bytes, kStepFields);
-  std::uint64_t kind = 0;  // read at full width, so that the check sees no truncated value
+  std::uint64_t kind = 0;  // read again as 64 bits, because `step->kind` may have been truncated to a valid value
   if (!step || !codec::read_fields<1>(bytes, kind) || kind == 0 || kind > std::to_underlying(Step::Kind::merge) ||
       !std::ranges::is_sorted(step->voters)) {
     return std::nullopt;
@@ -131,8 +131,8 @@ std::optional<Message> decode_key_space_message(const Buffer& bytes) {
   std::uint64_t first = 0;
   std::uint64_t second = 0;
   ByteView nested = fields.substr(0, 0);
-  // Older versions do not send this field. They used the kind numbers of CopiesRequest and CopiesResponse for other
-  // messages.
+  // Older versions used the kind numbers of CopiesRequest and CopiesResponse for other messages. Such messages lack
+  // this field, so they are rejected below.
   std::uint64_t query_number = 0;
   ByteView end;
   if (!codec::read_fields<1, 2, 3, 4, 5>(fields, first, second, nested, query_number, end)) {

@@ -22,16 +22,16 @@ struct RangeHeartbeat {
   std::uint32_t load = 0;
   bool is_cold = false;
   bool is_merging = false;
-  bool has_committed = false;     ///< an entry after the range's creation is committed
-  std::vector<NodeId> pending{};  ///< see RangeView
+  bool has_committed = false;     ///< the range has committed an entry since its creation
+  std::vector<NodeId> pending{};  ///< the voters that are not caught up; see RangeView::pending
   friend bool operator==(const RangeHeartbeat&, const RangeHeartbeat&) = default;
 };
 
 /// Each node sends this heartbeat to all other nodes after a change, and once per election timeout.
 struct NodeHeartbeat {
   Incarnation incarnation{};
-  std::uint64_t sequence = 0;  ///< consecutive for each receiver
-  bool is_resync = false;      ///< this heartbeat and the following ones list all ranges that the sender leads
+  std::uint64_t sequence = 0;  ///< heartbeat number, counted separately for each receiver
+  bool is_resync = false;      ///< starts a full list of the ranges that the sender leads; may span several heartbeats
   bool is_serving = false;     ///< false while the sender starts or stops
   bool has_uninitialized_replicas = false;
   std::vector<RangeHeartbeat> ranges{};
@@ -39,7 +39,7 @@ struct NodeHeartbeat {
 };
 /// The sender has missed one of the receiver's heartbeats, and asks it to report again all the ranges that it leads.
 struct ResyncRequest {};
-/// Sent by the range table's leader to tell a range's leader to execute a step.
+/// Sent by the range table's leader to tell a range's leader to execute a placement step.
 struct ExecuteStep {
   Step step{};
 };
@@ -78,10 +78,10 @@ struct ExtensionMessage {
 using Message = std::variant<NodeHeartbeat, ResyncRequest, ExecuteStep, AdoptStep, RoutedRequest, RoutedReply,
                              CopiesRequest, CopiesResponse, ExtensionMessage>;
 
-/// False for the messages of the request engine, which use the same channel.
+/// True for a key space message; false for a message of the request engine, which uses the same channel.
 [[nodiscard]] bool is_key_space_message(ByteView bytes);
 [[nodiscard]] Buffer encode_key_space_message(const Message& message);
-/// Returns nullopt if the message is malformed or of an unknown kind.
+/// Decodes a message; nullopt if it is malformed or of an unknown kind.
 [[nodiscard]] std::optional<Message> decode_key_space_message(const Buffer& bytes);
 
 }  // namespace quorate::ranges

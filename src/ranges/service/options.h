@@ -22,8 +22,9 @@ namespace quorate::ranges {
 
 struct KeySpaceOptions {
   KeySpaceKind kind = KeySpaceKind::raw;
-  bool chooses_voters = true;      ///< see cluster_voters.h; false for a node's second key space
-  consensus::CoreFactory cores{};  ///< the protocol of ranges; its groups must support quiescing
+  /// If true, this key space chooses the cluster's voters (cluster_voters.h). False for a node's second key space.
+  bool chooses_voters = true;
+  consensus::CoreFactory cores{};  ///< creates the consensus core of each range; it must support quiescing
   std::string address{};           ///< HOST:PORT at which clients reach this node
   std::string zone{};
   std::string host{};

@@ -1,6 +1,7 @@
 #pragma once
 // Scans the ranges that this node leads, a few at a time. A scan finds a range's size, its split keys and its expired
-// keys. The scanner then splits a range that is too large, and proposes the result, which deletes the expired keys.
+// keys. The scanner then splits the range if it is too large, and proposes a command with the scan's result. Applying
+// that command deletes the expired keys.
 //
 // policy/split_by_size.h and policy/key_expiry.h decide when a range is scanned.
 // Owned by the LeaderTaskScheduler, on the loop.

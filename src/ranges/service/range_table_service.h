@@ -18,9 +18,10 @@ namespace quorate::ranges {
 class RangeTableEvents {
  public:
   virtual ~RangeTableEvents() = default;
-  /// See RangeTableObserver. `range` is none if a snapshot may have changed all entries.
+  /// Called when the range table's entry for `range` has changed. `range` is none if a snapshot may have changed all
+  /// entries.
   virtual void on_entry_changed(RangeId range) = 0;
-  /// See Extension::on_range_table_changed().
+  /// Called when the range table has a new leader or TransactionState; see Extension::on_range_table_changed().
   virtual void on_range_table_changed() = 0;
   virtual void on_message(NodeId from, Message message) = 0;
 };
@@ -41,7 +42,7 @@ class RangeTableService final : public service::ReplicatedService,
   /// Proposes `command` from any node. On success this node has applied the command; result_of() gives its result.
   Ticket propose(const RangeTableCommand& command, service::ResponseCallback to);
   [[nodiscard]] static RangeId result_of(const service::Response& response);
-  /// False if the message was certainly not sent. A message to this node itself is handled inside the call.
+  /// Sends `message`; returns false if it was definitely not sent. A message to this node is handled synchronously.
   bool send(NodeId to, const Message& message);
 
   Ticket propose(Buffer command, Instant deadline, service::ResponseCallback to);

@@ -24,8 +24,8 @@ bool Readiness::is_new() const {
 }
 
 /// Counts the ranges that still need repair. A voter that is merely down counts as lost, because its disk may have been
-/// wiped before the operator removes it. But a range is not counted for having too few voters if no other node could
-/// take over the missing replica.
+/// wiped before the operator removes it. But too few voters are tolerated if no other node could host the missing
+/// replica.
 std::size_t Readiness::count_unrepaired() const {
   const std::vector<NodeView> nodes = cluster_.nodes();
   const auto usable = std::ranges::count_if(

@@ -20,7 +20,7 @@ class Readiness {
   Readiness(const Context& context, const RangeTable& range_table, const ClusterView& cluster)
       : context_(context), range_table_(range_table), cluster_(cluster) {}
 
-  /// Why the node is not ready; empty if it is. Slow on a new node, where it checks every range.
+  /// Returns why the node is not ready, or "" if it is ready. On a new node this is slow: it checks every range.
   [[nodiscard]] std::string missing() const;
   /// True if this node has finished joining (no range awaits repair), but the range table still marks it as new.
   [[nodiscard]] bool has_just_joined() const;

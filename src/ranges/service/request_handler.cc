@@ -137,8 +137,8 @@ void RequestHandler::on_command_applied(const group::RequestOrigin& origin, Repl
   }
 }
 
-/// An immediate retry would be dropped again, for example during a leadership transfer. So the request waits for a new
-/// leader or for the next sweep.
+/// Holds a request that the consensus core has dropped until there is a new leader, or until the next periodic sweep.
+/// An immediate retry would be dropped again, for example during a leadership transfer.
 void RequestHandler::on_dropped(Ticket ticket, consensus::Dropped::Outcome outcome) {
   const bool is_never =
       outcome == consensus::Dropped::Outcome::never || QUORATE_INJECTED_BUG(range_write_proposed_twice);

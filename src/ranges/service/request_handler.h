@@ -24,7 +24,7 @@ class RequestHandler {
   RequestHandler(Context& context, const RangeTable& range_table, const LocalRanges& ranges, const ClusterView& cluster,
                  RangeReader& reader);
 
-  /// See KeySpace.
+  /// Implements KeySpace::submit().
   Ticket submit(Request request, Instant deadline, ReplyCallback to, Term term = {});
 
   // ---- see RangeEvents
@@ -37,7 +37,7 @@ class RequestHandler {
   enum class Stage : std::uint8_t { held, proposed, reading, fetching };
   struct State {
     Request request{};
-    Term term{};  ///< see KeySpace::submit()
+    Term term{};  ///< if set, the write may be proposed only in this term
     Stage stage = Stage::held;
     bool is_in_range_list = false;  ///< see LocalRange::held
   };
@@ -65,8 +65,8 @@ class RequestHandler {
   const ClusterView& cluster_;
   RangeReader& reader_;
   Table waiting_;
-  std::size_t reply_bytes_ = 0;  ///< see undelivered_bytes()
-  /// Requests for ranges that a split is about to create; some may have completed.
+  std::size_t reply_bytes_ = 0;  ///< key and value bytes in undelivered replies; stale if there are none
+  /// Requests for ranges that a split is about to create. May include requests that have already completed.
   std::vector<Ticket> awaiting_split_;
 };
 

@@ -21,7 +21,7 @@ class Splitter {
   Splitter(Context& context, RangeTableService& range_table, RequestRouter& router)
       : context_(context), range_table_(range_table), router_(router) {}
 
-  /// Does nothing while an earlier split of the range is in progress here. `keys`: see Split.
+  /// Splits `range` at `keys` (see Split::keys). Does nothing if this node is already splitting the range.
   void split(const Descriptor& range, std::vector<Buffer> keys, bool is_manual);
   [[nodiscard]] bool is_splitting(RangeId range) const { return in_progress_.contains(range); }
 

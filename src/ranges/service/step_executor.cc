@@ -102,8 +102,8 @@ Instant StepExecutor::advance_merge(const LocalRange& range) {
   if (!state.is_sealed()) {
     return Instant::max();
   }
-  // If unsafe recovery has replaced the merge's target, the merge can never finish. This range cannot be unsealed, so
-  // replace it too.
+  // If unsafe recovery has replaced the merge's target, the merge can never finish. This range, its source, would
+  // stay sealed forever, so replace it too.
   if (range_table.replaced.contains(state.merge->target)) {
     range_table_.propose(ReplaceRange{state.descriptor, context_.self},
                          service::ResponseCallback::to<&StepExecutor::ignore_response>(this));

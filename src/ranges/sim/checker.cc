@@ -267,7 +267,7 @@ std::string Checker::take_swap(const AppliedCommand& applied, const CompareAndSw
   return {};
 }
 
-/// Handles an internal command. It changes no key, but it may give keys to another range.
+/// Checks an internal command, such as a split or a merge step. It changes no value, but may move keys between ranges.
 std::string Checker::take_change(const AppliedCommand& applied, Range& range) {
   const Descriptor& before = range.state.descriptor;
   const Descriptor& after = applied.after.descriptor;

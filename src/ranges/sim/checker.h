@@ -45,7 +45,7 @@ class Checker {
 
   // ---- clients. No two writes may be equal.
   [[nodiscard]] Call on_request(const Request& request);
-  /// For a Dump, `reply` has the pairs of all pages.
+  /// Checks the reply to `call`; returns the violation, or "". For a Dump, `reply` must hold the pairs of all pages.
   [[nodiscard]] std::string on_reply(Call call, const Reply& reply);
 
   // ---- replicas
@@ -75,7 +75,7 @@ class Checker {
     Moment at = 0;
     WallTime earliest{};
     std::optional<ReplyCode> applied{};  ///< set once the request was applied with the result `done` or `mismatch`
-    std::vector<Pair> former{};          ///< the previous pairs, as returned when it was applied
+    std::vector<Pair> former{};          ///< the keys' previous values, from the reply to the applied request
     bool is_refused = false;
   };
   /// The result of applying one log entry, which all replicas must reproduce.

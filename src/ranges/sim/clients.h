@@ -2,7 +2,7 @@
 // The clients of a raw key space. They send every kind of request, using routes that are often stale.
 //
 // Their mode changes every few election timeouts: they fill a part of the keys, empty it, make a few keys hot, or
-// pause. So ranges split, merge, move and quiesce without admin commands. One of them takes backups, range by range.
+// pause. So ranges split, merge, move and quiesce without admin commands. One client takes backups, range by range.
 // Owned by the run.
 
 #include <cstdint>

@@ -47,9 +47,9 @@ class Cluster final : public sim::FleetOf<Server> {
   [[nodiscard]] std::vector<const RangeState*> present() const;
   /// True if each key space has a range.
   [[nodiscard]] bool has_first_ranges() const;
-  /// Schedules a copy check (RG-6) after each trace event in which a node discards data.
+  /// If the event says that a node discarded data, schedules a check that a majority still has the keys (RG-6).
   void trace(const TraceEvent& event) override;
-  /// Fails the run unless `wrong` is empty.
+  /// Fails the run with the error message `wrong`, unless it is empty.
   void check(const std::string& wrong);
   /// Compares the server's replicas with the history, including their keys.
   void audit(Server& server);
@@ -82,7 +82,7 @@ class Cluster final : public sim::FleetOf<Server> {
   std::array<Checker, 2> checkers_;  ///< by KeySpaceKind
   CoreChecks core_checks_;
   CopyCheck copy_check_{*this};
-  std::set<RangeId> unchecked_;     ///< see check_copies_soon()
+  std::set<RangeId> unchecked_;     ///< the ranges queued by check_copies_soon()
   std::int64_t min_offset_ms_ = 0;  ///< with `max_offset_ms_`, the bounds of all clock offsets so far
   std::int64_t max_offset_ms_ = 0;
   std::vector<std::unique_ptr<Watcher>> watchers_;

@@ -1,8 +1,8 @@
 #pragma once
-// Watches the consensus cores of all ranges: the invariants of testing/sim that hold while replicas come and go, and
-//   RG-5 a replica's term never goes back, and it forgets no committed entry without reporting the loss. Both
-//        hold across restarts, its removal, and a replay of the split that created it. I-16 checks the same for its
-//        vote.
+// Checks the consensus cores of all ranges against the invariants of testing/sim that still hold when replicas are
+// added and removed. It also checks RG-5: a replica's term never decreases, and it forgets no committed entry without
+// reporting the loss. RG-5 holds across restarts, the replica's removal, and a replay of the split that created it.
+// I-16 checks the same for its vote.
 // Owned by the cluster.
 
 #include <cstdint>

@@ -29,14 +29,14 @@ struct Clocks {
 class KeyHistory {
  public:
   [[nodiscard]] Moment now() const { return now_; }
-  /// Begins a step. The next changes belong to it.
+  /// Advances the history's logical time. Subsequent changes are recorded at the returned moment.
   Moment advance() { return ++now_; }
-  /// `time` is the leader's time.
+  /// Records a write. Its TTL counts from `time`, which is the leader's clock.
   void put(const Pair& pair, WallTime time);
-  /// Restores an earlier value of the key, with its expiry. False if it never had this value.
+  /// Sets the key back to an earlier value, with that value's expiry. False if the key never had this value.
   [[nodiscard]] bool restore(const Pair& pair);
   void erase(ByteView key);
-  /// An empty `to` means no end, here and below.
+  /// Erases the keys in [from, to). Throughout this class, an empty `to` means no upper bound.
   void erase(ByteView from, ByteView to);
 
   /// True if `pairs` is a legal result of looking up `keys` at the moment `at`.

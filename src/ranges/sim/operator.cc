@@ -115,7 +115,7 @@ std::optional<AdminCommand> Operator::draw_command(const KeySpace& known) {
   return DrainCommand{node.id, !node.is_draining};
 }
 
-/// Picks any nodes, including ones that are down, or that have just lost their replica.
+/// Returns a move of `range` to random nodes, which may be down or may have just lost their replica.
 Step Operator::draw_move(const Descriptor& range, const std::vector<NodeView>& nodes) {
   Step step{.kind = Step::Kind::move, .range = range.id};
   for (const NodeView& node : nodes) {
@@ -253,7 +253,7 @@ void Operator::add_server() {
   }
 }
 
-/// The operator requests the removal right away. The cluster must refuse while a range needs the server.
+/// Drains the server, and requests its removal without waiting. The cluster must refuse while a range still needs it.
 void Operator::remove_server(Server& leaving) {
   cluster_.log_event("the operator drains and removes " + text_of(leaving.id()));
   leaving.is_leaving = true;
@@ -276,7 +276,7 @@ void Operator::remove_server(Server& leaving) {
     return is_removed;
   });
   // The removed server may remain a voter in another group a little longer, until it learns of its removal and exits.
-  // If the server that should replace it is lost, it would never exit, so the operator stops it after some time.
+  // It would never exit if its replacement were lost, so the operator stops the removed server after some time.
   const Instant switch_off_at = cluster_.now() + kElectionTimeoutsForAChange / 2 * cluster_.election_timeout();
   for (const KeySpaceOptions& options : cluster_.key_space_options()) {
     retry("see " + text_of(leaving.id()) + " leave the directory", [&](Server& server) {

@@ -38,7 +38,7 @@ class Operator {
   void send(const Server& server, AdminCommand command, KeySpaceKind kind = KeySpaceKind::raw);
   void on_command_ended(std::uint64_t number, const Status& status);
 
-  /// Wipes the disk as soon as the cluster allows it, and starts a new server in its place.
+  /// Wipes the disk of `server` as soon as the cluster can do without it, and starts a new server in its place.
   void replace_server(Server& server);
   [[nodiscard]] bool may_stop(const Server& server);
   void add_server();

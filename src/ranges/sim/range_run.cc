@@ -22,11 +22,11 @@ constexpr int kTimeForLeaders = 40;
 constexpr int kTimeToConverge = 150;
 struct PhaseTimes {
   int with_faults;
-  int without_clients;  ///< the end of the fault phase has no clients, so that faults hit quiesced ranges
+  int without_clients;  ///< how long before the end of the faults the clients stop, so faults hit quiesced ranges
   int to_stay_converged;
 };
 
-/// Runs with transactions spend little time on idle ranges.
+/// The phase lengths of a run. With transactions they are shorter, especially the phases in which ranges are idle.
 PhaseTimes times_of(const sim::RunSettings& settings) {
   return settings.services == sim::Services::ranges ? PhaseTimes{25, 4, 4} : PhaseTimes{16, 1, 1};
 }
@@ -41,7 +41,7 @@ enum class Kind : std::uint8_t {
   missed_split,  ///< voters are made to miss a split; no random faults, and hardly any log is kept
 };
 
-/// Runs with transactions never get Kind::lost_majority, because transactions guarantee nothing after such a loss.
+/// Draws the kind of run. Never Kind::lost_majority with transactions, which guarantee nothing after such a loss.
 Kind kind_of(const sim::RunSettings& settings) {
   if (settings.services == sim::Services::ranges && sim::Random(settings.seed).split("missed split").chance(1, 12)) {
     return Kind::missed_split;

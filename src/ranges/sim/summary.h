@@ -1,6 +1,6 @@
 #pragma once
-// Coverage statistics of a search (a series of simulation runs) with ranges. `services` is sim::Services::ranges or
-// transactions. Pure functions.
+// Coverage statistics for a series of simulation runs with ranges. In these pure functions, `services` must be
+// sim::Services::ranges or sim::Services::transactions.
 
 #include <string>
 #include <vector>

@@ -19,7 +19,7 @@ class Workload {
   /// Called repeatedly after the last fault. Describes anything that the clients left behind, such as locks, and that
   /// the cluster has not removed yet; empty if there is nothing.
   [[nodiscard]] virtual std::string clean_up() { return {}; }
-  /// Forgets an unfinished backup. Call it while no request is open.
+  /// Begins a new backup, discarding any unfinished one. Call it while no request is in progress.
   virtual void begin_backup() = 0;
   /// Continues the backup, unless a request for it is in progress.
   virtual void continue_backup() = 0;

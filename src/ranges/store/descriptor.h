@@ -51,7 +51,7 @@ struct Descriptor {
   std::string end{};    ///< the first key after the range; empty means unbounded
   std::uint64_t version = 0;
   std::vector<NodeId> voters{};    ///< ascending; during a joint change, the old and the new voters
-  std::vector<NodeId> learners{};  ///< ascending
+  std::vector<NodeId> learners{};  ///< sorted by id
   bool is_joint = false;
   LogIndex members_index{};      ///< index of the log entry that set the members; 1 for the initial members
   bool is_manual_split = false;  ///< created by a manual split, so never merged into its left neighbour automatically
@@ -68,7 +68,7 @@ struct Descriptor {
   friend bool operator==(const Descriptor&, const Descriptor&) = default;
 };
 
-/// Layout: docs/internals/formats/ranges.md.
+/// Encodes a descriptor in the format of docs/internals/formats/ranges.md.
 [[nodiscard]] std::string encode_descriptor(const Descriptor& descriptor);
 /// Returns nullopt if the bytes are malformed.
 [[nodiscard]] std::optional<Descriptor> decode_descriptor(ByteView bytes);

@@ -113,7 +113,7 @@ class Encoder {
 
 class Decoder {
  public:
-  /// `bytes` must point into `block`. False if they are malformed.
+  /// Decodes `bytes`, which must point into `block`. Returns false if they are malformed.
   template <class Message>
   [[nodiscard]] static bool decode(const Buffer& block, ByteView bytes, Message& message) {
     Decoder decoder(block, bytes);
@@ -196,18 +196,18 @@ template <class Message>
   return Decoder::decode(bytes, bytes.view(), message);
 }
 
-/// Describes fields that are numbered consecutively from 1.
+/// Passes each value to the encoder or decoder `field`, with the field numbers 1, 2, 3, ...
 void in_order(auto& field, auto&... values) {
   std::uint32_t number = 0;
   (field(++number, values), ...);
 }
 
-/// Describes a variant as one field, whose number is `first` plus the index of its alternative.
+/// Encodes a variant as one field, whose number is `first` plus the index of its alternative.
 template <class... Kinds>
 void describe(Encoder& field, const std::variant<Kinds...>& one, std::uint32_t first = 1) {
   std::visit([&](const auto& kind) { field(first + static_cast<std::uint32_t>(one.index()), kind); }, one);
 }
-/// Decodes the current field into `one` and returns true if its number belongs to an alternative of the variant.
+/// If the current field's number selects an alternative of the variant, decodes it into `one` and returns true.
 template <std::uint32_t kPlace = 0, class... Kinds>
 bool describe(Decoder& field, std::variant<Kinds...>& one, std::uint32_t first = 1) {
   if (field.number() == first + kPlace) {

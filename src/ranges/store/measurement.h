@@ -28,7 +28,7 @@ class Measurer {
   /// `state` and `now` are as of the start of the scan.
   Measurer(const RangeState& state, WallTime now, std::uint64_t part_bytes);
 
-  /// Call it for each pair, in ascending order.
+  /// Adds a key-value pair to the measurement. Keys must be ascending.
   void add(ByteView key, const records::Value& value);
   [[nodiscard]] Measurement finish();
 

@@ -47,14 +47,15 @@ class PairCursor final : public env::RecordCursor {
   [[nodiscard]] ByteView value() const override { return at_.value; }
   void next() override;
   [[nodiscard]] Status status() const override;
-  /// Returns false after a few hundred records even if they are cached, so that a long scan moves off the loop.
+  /// True if the current pair can be read without blocking. Returns false after a few hundred records even if they are
+  /// cached, so that a long scan continues on another thread.
   [[nodiscard]] bool is_cached() override { return settle(false); }
   void jump_to(const env::Selection::Interval& interval) override;
 
  private:
   struct Current {
     bool is_settled = false;
-    ByteView key{};  ///< empty at the end
+    ByteView key{};  ///< empty once the cursor is exhausted
     ByteView value{};
     bool uses_stored = false;  ///< `stored_` is positioned on `key`
     bool uses_change = false;  ///< `changes_[change]` is a change of `key`
@@ -73,7 +74,7 @@ class PairCursor final : public env::RecordCursor {
   const std::vector<env::Selection::Interval> selected_;
   PairFilter filter_;
   std::size_t changes_end_;
-  bool has_stored_ = true;  ///< false after a jump to records that an unwritten change has erased
+  bool has_stored_ = true;  ///< false: skip `stored_`; an unwritten change erased the records at the jump target
   mutable Current at_;
 };
 

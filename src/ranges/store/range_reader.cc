@@ -19,8 +19,8 @@ constexpr std::size_t kClientPageBytes = 64U << 10;
 constexpr std::size_t kMaxInlineBytes = 4U << 20;
 /// The page size of GC scans. It is small, because all garbage found in one page is removed without yielding.
 constexpr std::size_t kGarbagePageBytes = 256U << 10;
-/// The node id times this number is added to a node's first view id, so that nodes that start at the same time use
-/// different ids. It is odd, so that the multiplication loses no bit of the node id.
+/// A node offsets the ids of its dump views by its node id times this number, so that nodes that start at the same time
+/// use different ids. The number is odd, so that the multiplication loses no bit of the node id.
 constexpr std::uint64_t kDistanceOfNodes = (1ULL << 32) + 1;
 constexpr std::size_t kMaxHeldBytes = 128U << 20;
 /// Limits concurrent page reads to bound memory: a page holds at least one pair, which may be megabytes, and its actual
@@ -103,7 +103,8 @@ std::unique_ptr<env::RecordCursor> cursor_for(const Operation& operation, const 
                     operation);
 }
 
-/// `found` is sorted. Returns the pairs in the order of `keys`, skipping missing keys, and sums their bytes.
+/// Returns the pairs of `found`, which must be sorted, in the order of `keys`. Skips missing keys, and sets `bytes` to
+/// the total size.
 std::vector<Pair> in_order_of(const std::vector<Buffer>& keys, const std::vector<Pair>& found, std::uint64_t& bytes) {
   std::vector<Pair> pairs;
   bytes = 0;
@@ -328,7 +329,8 @@ bool RangeReader::take_for_transaction(Read& read, const mvcc::Operation& operat
 
 // ---- the views of dumps -------------------------------------------------------------------------------------
 
-/// Each page gets a new view id, so a retried request fails instead of returning the next page.
+/// Saves a Dump's cursor for the request for the next page. The view id changes with each page, so a retried request
+/// fails instead of skipping a page.
 void RangeReader::keep_view(Read& read) {
   read.reply.view = ++last_number_;
   auto expiry = std::make_unique<env::Timer>(loop_, Callback<>::to<&RangeReader::end_view>(this, read.reply.view));

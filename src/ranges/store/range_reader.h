@@ -31,7 +31,7 @@ class RangeReader {
               NodeId self = {});
 
   /// Reads the currently applied state. The caller has confirmed that it is recent enough. Calls `done` exactly once,
-  /// possibly before returning. The view of a Dump expires after 30 s without use.
+  /// possibly before returning. For a Dump, the point-in-time view kept between pages expires after 30 s without use.
   void read(const RangeStateMachine& state_machine, Request request, Callback<Reply&&> done);
   /// Scans the whole range, off the loop. Calls `done` exactly once, in a later loop iteration.
   void measure(const RangeStateMachine& state_machine, std::uint64_t part_bytes, Callback<Result<Measurement>> done);
@@ -49,7 +49,7 @@ class RangeReader {
     Cursor cursor{};
     Reply reply{};
     std::shared_ptr<mvcc::Reply> txn_reply{};  ///< mutable alias of `reply.txn_reply`
-    std::uint64_t reply_bytes = 0;             ///< keys and values
+    std::uint64_t reply_bytes = 0;             ///< total size of the keys and values in `reply`
     std::size_t held_bytes = 0;                ///< this read's share of `held_bytes_`
   };
   /// The state of a dump, kept until the client requests the next page.

@@ -28,19 +28,19 @@ class RangeRecords {
 
   /// Switches to the records of `space`. Unwritten changes are dropped.
   void reset(const group::RecordSpace& space);
-  /// The prefix of all keys.
+  /// The prefix of all of this range's keys in the record store.
   [[nodiscard]] const Buffer& space() const { return space_; }
 
   void put(ByteView key, const records::Value& value);
   void erase(ByteView key);
-  /// An empty `to` means no end.
+  /// Erases the keys in [from, to). An empty `to` means no upper bound.
   void erase_range(ByteView from, ByteView to);
   void put_descriptor(const RangeState& state);
 
   /// The number of changes so far. Pass it to collect() later, to collect exactly the changes made up to now.
   [[nodiscard]] std::uint64_t changes() const { return collected_ + unwritten_.size(); }
-  /// Moves the changes before `mark` to `batch`, which must be submitted to the store before the next read. Returns
-  /// their bytes.
+  /// Moves the changes made before `mark` (an earlier value of changes()) to `batch`, and returns their size in bytes.
+  /// `batch` must be submitted to the store before the next read.
   std::size_t collect(std::uint64_t mark, env::RecordBatch& batch);
 
   /// Looks up the record of `key`, even if the pair has expired. See env::RecordStore::get().
@@ -64,8 +64,8 @@ class RangeRecords {
   }
   [[nodiscard]] records::Kind kind_for(ByteView key) const;
   void update_index() const;
-  /// The last unwritten change of the record. If an erase_range() has erased the record, returns an arbitrary range
-  /// erasure. Null if the store is up to date for this record.
+  /// The last unwritten change of the record. If that was an erase_range(), returns some range erasure, not
+  /// necessarily the one that covers the record. Null if the store is up to date for this record.
   [[nodiscard]] const Op* last_change(ByteView record_key) const;
   /// The parts of `whole` that no unwritten erase_range() covers, ascending.
   [[nodiscard]] std::vector<env::Selection::Interval> without_erased(env::Selection::Interval whole) const;
@@ -74,7 +74,8 @@ class RangeRecords {
   Buffer space_;
   KeySpaceKind key_space_ = KeySpaceKind::raw;
   Fifo<Op> unwritten_;
-  /// How many changes were collected; also the sequence number of the first change in `unwritten_`.
+  /// The number of changes already taken for the record store; also the sequence number of the first change in
+  /// `unwritten_`.
   std::uint64_t collected_ = 0;
 
   mutable std::uint64_t indexed_ = 0;  ///< `last_changes_` includes the changes numbered below this

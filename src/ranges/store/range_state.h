@@ -42,8 +42,8 @@ struct RangeState : RangeEstimates {
   [[nodiscard]] bool is_sealed() const { return merge && merge->source == descriptor.id; }
   [[nodiscard]] bool is_reserved() const { return merge && merge->target == descriptor.id; }
 
-  /// Returns an error reply if the request is invalid, is for another version, has a key outside the range, or the
-  /// range is sealed.
+  /// Returns an error reply if the request is invalid, names another range version or has a key outside the range, or
+  /// if the range is sealed for a merge.
   [[nodiscard]] std::optional<Reply> refusal_of(const Request& request) const;
   /// A reply that carries the descriptor.
   [[nodiscard]] Reply reply_with(ReplyCode code) const { return {.code = code, .ranges = {descriptor}}; }

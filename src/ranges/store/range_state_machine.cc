@@ -16,7 +16,7 @@
 namespace quorate::ranges {
 namespace {
 
-/// A call of collect() stops after the entry that exceeds one of these limits.
+/// Limits for one batch from collect(). The log entry that crosses a limit is the last one in the batch.
 constexpr std::size_t kCollectedBytes = 4U << 20;
 constexpr std::size_t kCollectedRecords = 8192;
 /// Maximum number of records prefetched at once for one command.
@@ -81,8 +81,8 @@ void RangeStateMachine::bootstrap(const Descriptor& range, const Inheritance* pa
     static_cast<RangeEstimates&>(first) = pairs->estimates;
     first.changed_bytes += first.size_bytes;
     if (first.gc_state.locks != 0) {
-      // The pairs may come from a stale replica, with locks below the safe point. kLatest stops GcState from assuming
-      // that no such lock exists.
+      // The pairs may come from a stale replica that still has locks below the safe point. With kLatest, GcState does
+      // not conclude that these locks have been resolved.
       first.gc_state.newest_lock = mvcc::kLatest;
     }
   }

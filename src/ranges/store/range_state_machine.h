@@ -3,7 +3,7 @@
 // recover() reads just two records.
 //
 // Invariants:
-//   1. A command has an effect only on the version for which it was made, and none on a sealed range.
+//   1. A command has an effect only on the range version for which it was made, and none on a sealed range.
 //   2. A split copies nothing. One batch moves the records to the child, and writes the child's state at index 1.
 //   3. Generation 1 of a range is written only by a split or by bootstrap. A replica without records is uninitialized,
 //      and waits for a snapshot.
@@ -55,7 +55,7 @@ class RangeStateMachine;
 class RangeWatcher {
  public:
   virtual ~RangeWatcher() = default;
-  /// `time` is the command's timestamp.
+  /// Called after a command is applied. `time` is the command's timestamp.
   virtual void on_command_applied(const RangeStateMachine& state_machine, WallTime time, const Request& request,
                                   const Reply& reply) = 0;
   virtual void on_configured(const RangeStateMachine& state_machine) = 0;
@@ -69,7 +69,7 @@ class RangeStateMachine final : public group::StateMachine {
   RangeStateMachine(RangeId range, env::RecordStore& records, RangeObserver& observer);
   ~RangeStateMachine() override;
 
-  /// `watcher` outlives the state machine.
+  /// Sets the observer of this range. It must outlive the state machine.
   void watch(RangeWatcher& watcher) { watcher_ = &watcher; }
 
   [[nodiscard]] RangeId range() const { return range_; }
@@ -89,8 +89,8 @@ class RangeStateMachine final : public group::StateMachine {
     Buffer space;  ///< the key prefix under which the pairs are currently stored
     RangeEstimates estimates;
   };
-  /// Adds to `batch` the records that create `range` without a split. The range takes over the `pairs` in its interval.
-  /// `pairs` is null for the first range.
+  /// Adds to `batch` the records that create `range` without a split. The range takes over the existing key-value pairs
+  /// in its interval, which `pairs` locates. `pairs` is null when the key space's first range is created.
   static void bootstrap(const Descriptor& range, const Inheritance* pairs, env::RecordBatch& batch);
 
   // group::StateMachine
@@ -111,7 +111,7 @@ class RangeStateMachine final : public group::StateMachine {
   [[nodiscard]] bool may_adopt_restored() override;
   void adopt_restored() override;
   void abandon_restore() override;
-  /// Reads all pairs, and may block.
+  /// Reads all key-value pairs of the range, so it may block.
   void hash_into(Hasher& hasher) const override;
 
  private:
@@ -126,7 +126,7 @@ class RangeStateMachine final : public group::StateMachine {
 
   [[nodiscard]] group::WorkStatus continue_reading(LogIndex index, group::Work& work, Callback<> ready);
   [[nodiscard]] group::WorkStatus continue_loading(LogIndex index, group::Work& work, Callback<> ready);
-  /// `read` is null if the request depends on no record.
+  /// Applies one request. `read` holds the records loaded for it, or is null if it needs none.
   void apply_request(LogIndex index, const group::CommandHeader& header, const Request& request, Reading* read,
                      group::Work& work);
   /// Remembers the entry that was just applied, so that collect() later passes its changes to the record store.

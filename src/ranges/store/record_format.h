@@ -67,7 +67,7 @@ struct Value {
 
 /// The value that a write at `now` stores.
 [[nodiscard]] Value value_of(const Pair& pair, WallTime now);
-/// Returns nullopt if the record is malformed.
+/// Decodes a record into the value and its expiry time; nullopt if the record is malformed.
 [[nodiscard]] inline std::optional<Value> decode_value(ByteView record) {
   std::uint64_t expiry_ms = 0;
   const std::size_t size = codec::read_varint(record, expiry_ms);
@@ -89,7 +89,8 @@ struct Applied {
 [[nodiscard]] Buffer encode_applied(const Applied& applied);
 [[nodiscard]] bool decode_applied(const Buffer& record, Applied& applied);
 
-/// A page that an Export returns and an Absorb applies. Each pair holds the user key and the record's whole value.
+/// A page of data that a merge copies: Export reads it from the source range, and Absorb writes it to the target. Each
+/// pair holds the user key and the record's whole value.
 struct Exported {
   std::vector<Pair> pairs{};
   mvcc::GcState gc_state{};  ///< the source range's GC state

@@ -31,7 +31,7 @@ Status check_at_most(std::string_view field, std::size_t value, std::string_view
                                       "; the limit is " + std::to_string(limit));
 }
 
-/// A key may be empty. TiKV's Java client writes the empty key on startup.
+/// Checks the key's size. The empty key is allowed, because TiKV's Java client writes it on startup.
 Status validate_key(const Buffer& key) { return check_at_most("a key", key.size(), "bytes", kMaxKeyBytes); }
 
 Status validate_keys(const std::vector<Buffer>& keys) {
@@ -41,7 +41,7 @@ Status validate_keys(const std::vector<Buffer>& keys) {
   return check_at_most("the request", keys.size(), "keys", kMaxKeys);
 }
 
-/// A bound may be one byte longer than a key, because a client continues a scan from the last key plus a zero byte.
+/// Checks the bounds' lengths. One extra byte is allowed: a client resumes a scan from the last key plus a zero byte.
 Status validate_bounds(const Buffer& from, const Buffer& to) {
   return check_at_most("a bound of the interval", std::max(from.size(), to.size()), "bytes", kMaxKeyBytes + 1);
 }

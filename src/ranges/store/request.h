@@ -46,11 +46,12 @@ struct Scan {
   Buffer from{};
   Buffer to{};
   std::uint32_t limit = 0;
-  /// Scans in reverse. Then `to` must be in the range or equal its end, and `from` is clamped.
+  /// If true, scans in reverse: `to` must then be in the range or equal its end, and `from` is clamped to its start.
   bool is_backward = false;
   bool keys_only = false;
 };
-/// Returns the checksum of the interval in Reply::checksum. The interval is clamped to the range.
+/// Computes a checksum of the pairs in a key interval, and returns it in Reply::checksum. The interval is clamped to
+/// the range.
 struct Checksum {
   Buffer from{};
   Buffer to{};
@@ -58,8 +59,8 @@ struct Checksum {
 /// Returns the next page (about 1 MiB) of a point-in-time view of the range in Reply::pairs. To get the following page,
 /// send another Dump with the id in Reply::view.
 struct Dump {
-  Buffer from{};           ///< the first key; only for the first page
-  std::uint64_t view = 0;  ///< 0 opens a new view. Each id is valid once; reuse gives ReplyCode::mismatch
+  Buffer from{};           ///< the key to start at; used only for the first page
+  std::uint64_t view = 0;  ///< the previous Reply::view, or 0 to start; reusing an id gives ReplyCode::mismatch
 };
 
 // ---- writes of clients. Each is atomic.
@@ -84,16 +85,16 @@ struct CompareAndSwap {
 
 // ---- internal writes
 
-/// Each key begins a new range; the new ids are consecutive from `first_id`. Reply::ranges has all parts.
+/// Splits the range at `keys`. The new ranges get consecutive ids from `first_id`. Reply::ranges lists all the parts.
 /// Fails with ReplyCode::busy during a merge or a membership change.
 struct Split {
   std::vector<Buffer> keys{};  ///< ascending; inside the range, and not its first key. See also mvcc/key_encoding.h
   RangeId first_id{};
   bool is_manual = false;
 };
-/// The result of a scan of the whole range. Erases the `expired` keys, unless they were written again.
+/// A write that records the size found by scanning the range, and erases the `expired` keys unless they were rewritten.
 /// Fails with ReplyCode::mismatch if another measurement was applied since the scan began, and with ReplyCode::busy
-/// while a merge is between two Absorb pages.
+/// while a merge has copied only part of its data into the range.
 struct Measured {
   std::uint64_t size_bytes = 0;
   std::uint64_t changed_bytes = 0;  ///< RangeState::changed_bytes when the scan began
@@ -104,9 +105,9 @@ struct Measured {
 };
 
 /// One attempt to merge a source range into the target, its left neighbour (docs/internals/decisions/ranges.md).
-/// Merge commands relax the usual check of Request::version, because a range increments its version when it refuses a
-/// Seal, even while it is reserved as the target of another merge. Seal checks only `source_version`. A range that is
-/// reserved for this merge accepts Reserve, Absorb and Release with any Request::version.
+/// Merge commands relax the usual check of Request::version. Seal checks only `source_version`. A target that is
+/// reserved for this merge accepts Reserve, Absorb and Release with any version, because its version may rise
+/// meanwhile: that happens when it refuses the Seal of another merge.
 struct Merge {
   RangeId target{};
   std::uint64_t target_version = 0;
@@ -134,8 +135,8 @@ struct Seal {
 struct Export {
   Buffer from{};
 };
-/// Adds one exported page to the reserved target range. Fails with ReplyCode::mismatch unless `from` equals
-/// RangeState::absorbed_to.
+/// During a merge, adds one page of the source range's data to the target range. Fails with ReplyCode::mismatch unless
+/// `from` equals RangeState::absorbed_to.
 /// With the last page the target takes over the source's interval, and its version becomes the greater of both versions
 /// plus one.
 struct Absorb {
@@ -144,12 +145,12 @@ struct Absorb {
   Buffer records{};
   Buffer next{};  ///< empty: this is the last page
 };
-/// Cancels the reservation of the target range. Sent after the source has refused the Seal.
+/// Aborts a merge by cancelling the reservation of its target range. Sent after the source range has refused the Seal.
 struct Release {
   Merge merge{};
 };
 
-/// The order is part of the format: add new operations at the end.
+/// The operation of a request. The order of the alternatives is part of the wire format: add new ones at the end.
 /// A transactional range refuses the reads and writes of raw clients, and a raw range refuses an mvcc::Operation.
 using Operation = std::variant<Get, Scan, Checksum, Dump, Export, Put, Erase, EraseRange, CompareAndSwap, Split,
                                Measured, Reserve, Seal, Absorb, Release, mvcc::Operation>;
@@ -161,7 +162,7 @@ struct Request {
 
   /// True for a read; false for a write, which goes through the log.
   [[nodiscard]] bool is_read() const;
-  /// The bytes of its keys and values.
+  /// The total size of the request's keys and values.
   [[nodiscard]] std::size_t size_bytes() const;
   /// The transactional operation of type `Kind`, or null if the request is anything else.
   template <class Kind>
@@ -170,11 +171,11 @@ struct Request {
   }
 };
 
-/// The values are sent between nodes and must not change. Any code other than `done` and `unknown` guarantees that the
-/// request has changed no key and never will.
+/// The outcome of a request. Any code other than `done` and `unknown` guarantees that the request has changed no key
+/// and never will. The numbers are sent between nodes and must not change.
 enum class ReplyCode : std::uint8_t {
   done = 0,
-  mismatch = 1,          ///< the operation's own condition does not hold
+  mismatch = 1,          ///< a precondition of the operation, such as an expected value, does not hold
   version_mismatch = 2,  ///< Reply::ranges has the current descriptor and those of known neighbours
   key_not_in_range = 3,  ///< a key is not in the range; Reply::ranges has the range, Reply::next the key
   sealed = 4,            ///< the range is being merged into its neighbour
@@ -186,7 +187,7 @@ enum class ReplyCode : std::uint8_t {
   unknown = 10,          ///< a write was proposed, but not applied here before the deadline; it may still take effect
 };
 
-/// As TiKV's RawChecksum: the XOR of the CRC-64/XZ of each key followed by its value.
+/// A checksum like TiKV's RawChecksum: CRC-64/XZ(key + value), XORed over all pairs.
 struct Digest {
   std::uint64_t crc = 0;
   std::uint64_t pairs = 0;
@@ -220,7 +221,7 @@ struct Reply {
 [[nodiscard]] Status validate(const Request& request);
 
 [[nodiscard]] Buffer encode_request(const Request& request);
-/// The decoded buffers share the memory block of `bytes`. Returns nullopt if the bytes are malformed.
+/// Decodes a request; nullopt if it is malformed. The result's buffers share the memory of `bytes`.
 [[nodiscard]] std::optional<Request> decode_request(const Buffer& bytes);
 [[nodiscard]] Buffer encode_reply(const Reply& reply);
 [[nodiscard]] std::optional<Reply> decode_reply(const Buffer& bytes);

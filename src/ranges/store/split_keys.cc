@@ -25,7 +25,7 @@ void SplitKeySampler::add(ByteView key, std::uint64_t bytes_before) {
     return;
   }
   if (kind_ == KeySpaceKind::transactional && mvcc::encoded_key_size(key) != key.size()) {
-    return;  // the records of a user key stay together
+    return;  // never split between the records of one user key
   }
   samples_.push_back({Buffer::copy_of(key), bytes_before});
   if (samples_.size() == kMaxSamples) {

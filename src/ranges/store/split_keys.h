@@ -13,10 +13,10 @@ namespace quorate::ranges {
 
 class SplitKeySampler {
  public:
-  /// No part will be much larger than `part_bytes`.
+  /// The split keys will divide the range into parts that are not much larger than `part_bytes`.
   SplitKeySampler(KeySpaceKind kind, std::uint64_t part_bytes);
 
-  /// Call it for each key, in ascending order. `bytes_before`: the size of all pairs before this one.
+  /// Considers `key` as a split key. Keys must be added in ascending order. `bytes_before`: size of all earlier pairs.
   void add(ByteView key, std::uint64_t bytes_before);
   /// The split keys, in ascending order. Empty if a range of `size_bytes` fits into one part, or has no key at which it
   /// can split.

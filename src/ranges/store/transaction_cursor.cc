@@ -37,7 +37,7 @@ class RowCursor : public env::RecordCursor {
   [[nodiscard]] virtual Step on_walked(const mvcc::RecordKey& key, ByteView record) = 0;
   [[nodiscard]] virtual Step on_looked_up(ByteView record) = 0;
 
-  /// Looks up a record of the current user key, which must exist. For a version: the first one at or after `ts`.
+  /// Seeks to the current key's record of this `kind`, which must exist; for versions, to the first at or after `ts`.
   [[nodiscard]] Step look_up(mvcc::RecordKind kind, mvcc::Timestamp ts) {
     const auto whole_key = [&](mvcc::Timestamp at) {
       std::string whole = mvcc::encode_record_key({key_, kind, at});

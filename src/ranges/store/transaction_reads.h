@@ -15,12 +15,12 @@
 
 namespace quorate::ranges {
 
-/// `read` must have passed RangeState::refusal_of().
+/// Opens the cursor for a transactional read. RangeState::refusal_of() must have accepted `read`.
 [[nodiscard]] std::unique_ptr<env::RecordCursor> open_transaction_read(const mvcc::Operation& read,
                                                                        const RangeState& state,
                                                                        const RangeRecords& records);
-/// True for a read on behalf of a client. All other reads return a single large page, which is read on the thread for
-/// long scans.
+/// True for a read on behalf of a client. Any other read returns a single large page, and runs on the thread that is
+/// reserved for long scans.
 [[nodiscard]] bool is_for_client(const mvcc::Operation& read);
 /// Adds a page that was read from the cursor of open_transaction_read() to the reply. Returns the approximate number of
 /// bytes added.

@@ -174,8 +174,8 @@ Reply WriteApplier::apply(const Split& split) {
     return state_.reply_with(ReplyCode::busy);
   }
   range.version += split.keys.size();
-  // `changed_bytes` bounds the error of the size estimate. The next line assumes equal parts, but all pairs may end up
-  // in one.
+  // The size estimate assumes that the parts are equal, but all pairs may end up in one. So add the whole size to
+  // `changed_bytes`, which bounds the error of the estimate.
   state_.changed_bytes += state_.size_bytes;
   state_.size_bytes /= split.keys.size() + 1;
   for (std::size_t i = 0; i < split.keys.size(); ++i) {
@@ -225,7 +225,7 @@ Reply WriteApplier::apply(const Seal& seal) {
     return state_.reply_with(state_.merge == merge ? ReplyCode::done : ReplyCode::mismatch);
   }
   if (range.version < merge.source_version) {
-    // ReplyCode::mismatch would mean that this Seal can never succeed, but the range may still reach that version.
+    // The range may still reach the expected version. So do not reply `mismatch`, which is a permanent failure.
     return state_.reply_with(ReplyCode::version_mismatch);
   }
   if (range.version > merge.source_version || merge.source != range.id || merge.source_start != range.start ||

@@ -23,7 +23,7 @@ class WriteApplier {
   /// The keys whose records the operation depends on.
   [[nodiscard]] static std::span<const Buffer> keys_to_read(const Operation& operation);
 
-  /// `read` has the record's value for each of keys_to_read(); it is empty if there is no record.
+  /// `read` holds one stored value per key of keys_to_read(). A key without a record has an empty value.
   WriteApplier(RangeState& state, RangeRecords& records, WallTime now, std::span<const Buffer> read)
       : state_(state), records_(records), now_(now), read_(read) {}
 

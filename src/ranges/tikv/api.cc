@@ -16,7 +16,7 @@ struct MethodRow {
   bool is_stream = false;
 };
 
-/// The methods in addition to kCommands.
+/// The gRPC methods that are not listed in kCommands.
 constexpr MethodRow kMethodRows[] = {
     {"/tikvpb.Tikv/BatchCommands", BatchCall{}, true},
     {"/tikvpb.Tikv/SplitRegion", PdCall::store_split},
@@ -33,7 +33,7 @@ constexpr MethodRow kMethodRows[] = {
     {"/keyspacepb.Keyspace/LoadKeyspace", MissingCall{kNoApiV2}},
 };
 
-/// On a raw port, these fail with an error that points to the transactional port.
+/// The methods that need a transactional key space. On the RawKV port their error points to the transactional port.
 constexpr MethodRow kTransactionalRows[] = {
     {"/pdpb.PD/Tso", TimestampCall{}, true},
     {"/pdpb.PD/GetGCSafePoint", PdCall::safe_point},

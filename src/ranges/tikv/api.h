@@ -2,8 +2,9 @@
 // The handler of a port for TiKV's clients: PD's calls, the commands of one key space, gRPC's health check and HTTP
 // endpoints.
 //
-// Unsupported calls fail with UNIMPLEMENTED and an explanation. A raw port has no timestamps, so a transactional client
-// fails there before it writes. Owned by the hosted service, on the loop. It outlives the port's connections.
+// Unsupported calls fail with UNIMPLEMENTED and an explanation. The port of a raw key space issues no timestamps, so a
+// transactional client that connects to it fails before it can write.
+// Owned by the hosted service, on the loop. It outlives the port's connections.
 
 #include <cstddef>
 #include <functional>
@@ -32,8 +33,8 @@ struct BatchCall {};
 struct TimestampCall {};
 struct DestroyCall {};
 struct HealthCall {};
-/// An unsupported method. The call is rejected only at its first message, because raw clients open the timestamp
-/// stream, but never request a timestamp.
+/// A call to an unsupported method. It is rejected at its first message rather than when it opens, because RawKV
+/// clients open the timestamp stream without ever using it.
 struct MissingCall {
   std::string_view text;
 };
@@ -45,7 +46,7 @@ class Api final : public rpc::Handler, public rpc::HttpHandler {
 
   Api(Context context, PdMember self);
 
-  /// The health check fails from now on, and streams end after their last responses.
+  /// Makes the health check fail from now on, and ends each stream after its pending responses.
   void begin_graceful_stop();
   [[nodiscard]] const CommandDispatcher& commands() const { return commands_; }
   [[nodiscard]] const Methods& methods() const { return methods_; }

@@ -40,7 +40,7 @@ std::string_view unsupported_reason(std::uint32_t kind) {
   }
 }
 
-/// The response to a command that is not in kCommands.
+/// The response to a command that has no handler in kCommands: empty, an echo, or a "not implemented" error.
 std::string response_to_other(std::uint32_t kind, ByteView request) {
   if (std::uint64_t test_id = 0; kind == kEmpty && codec::read_fields<1>(request, test_id)) {
     return codec::FieldWriter().number(1, test_id).take();
@@ -120,7 +120,7 @@ class BatchStreams::BatchStream final : public rpc::CallOwner, public CommandDis
   }
 
  private:
-  /// Checks the whole message, so that none of its commands begins if it is malformed.
+  /// Reads a batch's request ids. Returns false if the message is malformed, before any of its commands has begun.
   [[nodiscard]] bool read_ids(ByteView message) {
     std::vector<std::uint64_t>& ids = streams_.ids_;
     ids.clear();

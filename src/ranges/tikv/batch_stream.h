@@ -43,7 +43,7 @@ class BatchStreams {
   CommandDispatcher& commands_;
   std::map<std::uint64_t, std::unique_ptr<BatchStream>> streams_;
   std::uint64_t last_stream_ = 0;
-  std::vector<std::uint64_t> to_flush_;  ///< not empty while flush() is deferred
+  std::vector<std::uint64_t> to_flush_;  ///< the streams that the scheduled flush() must write to
   std::vector<std::uint64_t> ids_;       ///< request IDs of the message being read; kept here to avoid reallocating
 };
 

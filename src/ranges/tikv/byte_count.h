@@ -17,7 +17,7 @@ namespace quorate::ranges::tikv {
 
 class ByteCount {
  public:
-  /// Returns a counted buffer that shares the same bytes.
+  /// Returns a buffer that shares the bytes of `buffer`. They count toward bytes() while any slice of it exists.
   [[nodiscard]] Buffer counted(Buffer buffer);
   [[nodiscard]] std::size_t bytes() const { return bytes_->load(std::memory_order_relaxed); }
 
@@ -30,7 +30,7 @@ class ByteCount {
 /// megabytes.
 class UnreadResponses {
  public:
-  /// Smaller responses are not counted, because the limit on commands in progress already bounds their total size.
+  /// Responses below this size are not counted, because the limit on commands in progress already bounds their total.
   static constexpr std::size_t kLargeBytes = 4U << 10;
   static constexpr std::size_t kMaxBytes = 64U << 20;
 

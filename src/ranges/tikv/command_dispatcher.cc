@@ -122,9 +122,9 @@ void CommandDispatcher::handle_reply(Slot& slot, const Reply& reply) {
   }
 }
 
-/// If the client is not reading its responses, a large result is dropped and the command is retried later. That is safe
-/// for commands without side effects, and for pessimistic locks. A successful compare-and-swap needs no such limit: it
-/// returns only a value that the client has sent.
+/// Sends a command's result. But if the client is not reading its responses, a large result is dropped to save memory,
+/// and the command is run again later. That is safe for commands without side effects, and for pessimistic locks. A
+/// successful compare-and-swap is exempt: it returns only a value that the client has sent.
 void CommandDispatcher::handle_result(Slot& slot, const Reply& reply) {
   const TxnCommand* const txn = std::get_if<TxnCommand>(&slot.command->kind);
   const bool can_repeat =
@@ -172,9 +172,9 @@ void CommandDispatcher::resume(Slot& slot) {
   }
 }
 
-/// If this node reaches most of the cluster, the range really is down, and the command fails. Otherwise this node may
-/// itself be partitioned, so it responds with not_leader, which sends the client to the other replicas. After any other
-/// error the client would retry on this node.
+/// Refuses a command whose range has no reachable majority. If this node reaches most of the cluster, the range really
+/// is down, and the command fails. Otherwise this node may itself be partitioned, so it responds with not_leader, the
+/// only error that makes the client try the other replicas.
 bool CommandDispatcher::refuse_without_majority(Slot& slot) {
   const RangeEntry* const entry = context_.ranges.range_table().find(slot.range);
   if (entry == nullptr) {

@@ -40,7 +40,8 @@ class CommandDispatcher {
   struct Slot;
 
  public:
-  /// Commands beyond this limit get a region error immediately. Every kKeysLikeCommand keys count as one more command.
+  /// The limit on pending commands; further ones get a region error immediately. A command with many keys counts once
+  /// more for every kKeysLikeCommand keys.
   static constexpr std::size_t kMaxCommands = 65'536;
   static constexpr std::size_t kKeysLikeCommand = 32;
   static constexpr std::size_t kMaxRequestBytes = 256U << 20;
@@ -49,7 +50,7 @@ class CommandDispatcher {
   class Stream {
    public:
     virtual ~Stream() = default;
-    /// May be called inside start().
+    /// Delivers the response to a command, possibly before start() returns.
     virtual void on_response(std::uint64_t id, const Command& command, std::string response) = 0;
     /// Called when a command's failure can only be reported as a gRPC error. The stream must end with this error in
     /// this loop iteration.
@@ -66,7 +67,7 @@ class CommandDispatcher {
   CommandDispatcher(const CommandDispatcher&) = delete;
   CommandDispatcher& operator=(const CommandDispatcher&) = delete;
 
-  /// `stream` is null for a unary call, which is then ended with the response.
+  /// Starts executing a command. `stream` is null for a unary call; the command's response then ends the call.
   void start(const Command& command, Buffer message, rpc::Call& call, Stream* stream = nullptr, std::uint64_t id = 0);
   /// Abandons all commands of the stream, which gets no more responses.
   void abandon(Stream& stream) { abandon(stream.slots_); }
@@ -94,7 +95,7 @@ class CommandDispatcher {
     bool can_commit = false;
     std::size_t weight = 0;
     int pauses = 0;
-    std::uint32_t timed_for = 0;  ///< sample weight of this command's latency; 0: `began` is not set
+    std::uint32_t timed_for = 0;  ///< how many commands this latency sample stands for; 0: not timed
     Instant began;
     Ticket ticket = 0;  ///< the pending request to the key space; 0 while waiting for `timer` to retry
     env::Timer timer;
@@ -105,7 +106,7 @@ class CommandDispatcher {
   void handle_reply(Slot& slot, const Reply& reply);
   void handle_result(Slot& slot, const Reply& reply);
   void handle_unknown(Slot& slot);
-  /// Retries after a pause. After the last pause the client gets `otherwise`.
+  /// Retries the command after a back-off. If no retries are left, the client gets the error `otherwise`.
   void pause(Slot& slot, const RegionError& otherwise);
   void resume(Slot& slot);
   /// Fails the command if this node cannot reach a majority of its range.
@@ -125,7 +126,7 @@ class CommandDispatcher {
   std::list<Slot> unary_;
   std::list<Slot> free_;
   std::size_t pending_ = 0;
-  std::size_t weight_ = 0;  ///< total weight of the pending commands
+  std::size_t weight_ = 0;  ///< like pending_, but a command with many keys counts as several
   /// Ranges for which a command has timed out. While such a range lacks a majority, further commands for it are refused
   /// at once instead of waiting for their own timeout.
   std::set<RangeId> unavailable_;

@@ -1,5 +1,5 @@
 #pragma once
-// Writes lists of keys and values. A scan may have many megabytes, so each byte is copied only once.
+// Encodes lists of key-value pairs for responses. A scan may return many megabytes, so each byte is copied only once.
 //
 // Pure functions.
 

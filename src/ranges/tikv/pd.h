@@ -18,7 +18,7 @@ namespace quorate::ranges::tikv {
 
 class Pd {
  public:
-  static constexpr std::size_t kMaxRequestBytes = 64U << 10;  ///< size limit of a queued call, except for splits
+  static constexpr std::size_t kMaxRequestBytes = 64U << 10;  ///< request size limit of a queued non-split call
   static constexpr std::size_t kMaxSplitBytes = 1U << 20;
   static constexpr std::size_t kMaxWaiting = 1024;
   static constexpr std::size_t kMaxSplits = 16;

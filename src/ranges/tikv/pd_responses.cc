@@ -23,8 +23,8 @@ bool is_up(const std::vector<NodeView>& nodes, NodeId id) {
   return node != nodes.end() && node->id == id && node->health == NodeView::Health::up;
 }
 
-/// If the range has no live leader, names any live voter instead. That voter holds the client's request until the
-/// election has ended.
+/// Encodes the range's leader, or any live voter if there is no live leader. That voter holds the client's request
+/// until the election has ended.
 std::string encode_leader(const RangeView& view, const std::vector<NodeView>& nodes) {
   const std::vector<NodeId>& voters = view.descriptor->voters;
   if (view.descriptor->has_voter(view.leader) && is_up(nodes, view.leader)) {
@@ -109,8 +109,8 @@ std::optional<std::string> PdResponses::respond(PdCall kind, ByteView message, b
   return header_;
 }
 
-/// The response carries the lowest service safe point. If that is above the requested one, the client knows that its
-/// request was refused.
+/// Builds the response to a safe point update. For a service safe point, it carries the lowest one. If that is above
+/// the requested one, the client knows that its request was refused.
 std::string PdResponses::respond_to_update(PdCall kind, ByteView message, mvcc::Timestamp response) const {
   if (kind == PdCall::update_safe_point) {
     return header_ + FieldWriter().number(2, response).take();
@@ -126,8 +126,8 @@ std::string PdResponses::respond_to_update(PdCall kind, ByteView message, mvcc::
   return header_ + FieldWriter().bytes(2, lowest.name).number(3, ttl_s).number(4, lowest.at).take();
 }
 
-/// Returns the GC safe point encoded as an etcd RangeResponse. client-go reads it, and refuses to read below it. PD's
-/// response header can be reused here, because it starts with the same field as etcd's.
+/// Returns the GC safe point encoded as an etcd RangeResponse. client-go fetches it, and refuses reads at older
+/// timestamps. PD's response header can be reused here, because it starts with the same field as etcd's.
 std::string PdResponses::saved_safe_point() const {
   const std::string value = std::to_string(context_.ranges.transaction_state().safe_point);
   const std::string pair = FieldWriter().bytes(1, kSavedSafePointKey).bytes(5, value).take();
@@ -136,8 +136,8 @@ std::string PdResponses::saved_safe_point() const {
 
 /// Lists all members, so that clients can fail over to another node.
 /// For raw keys, each node names itself as PD's leader. For transactions, all nodes must name the same leader:
-/// client-go cancels its timestamp requests when it learns of a different one, and then cannot start. If no leader is
-/// named, it asks the next node.
+/// otherwise client-go cancels its timestamp requests and fails to start. If a response names no leader, client-go asks
+/// the next node.
 std::optional<std::string> PdResponses::members(bool is_last) const {
   const bool is_raw = context_.kind == KeySpaceKind::raw;
   const NodeId leader = is_raw ? context_.self : context_.ranges.timestamp_leader();
@@ -164,7 +164,8 @@ std::optional<std::string> PdResponses::members(bool is_last) const {
   return header_ + response.bytes_if_set(3, named).bytes_if_set(4, named).take();
 }
 
-/// A response without a region makes the client retry.
+/// Builds a GetRegion response. If the range is still unknown at the last attempt, the response has no region, which
+/// makes the client retry.
 std::optional<std::string> PdResponses::region(const std::optional<RangeView>& view, bool is_last) const {
   if (!view) {
     return is_last ? std::optional(header_) : std::nullopt;

@@ -38,7 +38,7 @@ enum class PdCall : std::uint8_t {
 
 inline constexpr std::string_view kSavedSafePointKey = "/tidb/store/gcworker/saved_safe_point";
 
-/// Describes this node until it is registered in the range table.
+/// This node as a member of TiKV's placement driver (PD). Used until the node is registered in the range table.
 struct PdMember {
   std::string name;
   std::string address;  ///< HOST:PORT

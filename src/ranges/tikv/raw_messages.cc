@@ -72,7 +72,7 @@ class RawReader : RequestReader {
     return all;
   }
 
-  /// A reverse scan begins at its upper bound, which is exclusive.
+  /// Parses a scan request. In a reverse scan, the start key is the exclusive upper bound.
   Scan scan() {
     ByteView start, end;
     Scan wanted;

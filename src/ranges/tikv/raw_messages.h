@@ -10,7 +10,8 @@
 
 namespace quorate::ranges::tikv {
 
-/// The decoded keys and values share the memory block of `message`. An error's text is meant for the client.
+/// Decodes a RawKV request. The decoded keys and values share the memory block of `message`. An error's text is meant
+/// for the client.
 [[nodiscard]] Result<DecodedCommand> decode_command(RawCommand command, const Buffer& message);
 
 /// The response to a command whose reply code is `done` or `mismatch`.

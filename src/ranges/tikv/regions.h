@@ -27,13 +27,13 @@ struct RegionError {
 [[nodiscard]] RegionError not_leader(RangeId range, NodeId leader, std::string_view reason);
 [[nodiscard]] RegionError region_not_found(RangeId range);
 [[nodiscard]] RegionError key_not_in_region(const Descriptor& range, ByteView key);
-/// `current` must not be empty, or the Rust client would keep its old route.
+/// Builds an EpochNotMatch error. `current` must list at least one range, or the Rust client would keep its old route.
 [[nodiscard]] RegionError epoch_not_match(std::span<const Descriptor> current);
 [[nodiscard]] RegionError store_not_match(NodeId requested, NodeId self);
 [[nodiscard]] RegionError merging(RangeId range);
 [[nodiscard]] RegionError not_ready(RangeId range, std::string_view reason);
-/// Unlike after other region errors, the request may have had an effect. Use it only for an idempotent request that
-/// commits nothing.
+/// TiKV's StaleCommand error. Unlike after other region errors, the request may have had an effect, so use it only for
+/// an idempotent request that commits nothing.
 [[nodiscard]] RegionError stale_command(std::string_view reason);
 
 /// Reports a fatal error in a response that has no error field. Uses raft_entry_too_large, the only region error that

@@ -1,5 +1,5 @@
 #pragma once
-// PD.Tso: streams on which a client asks for batches of timestamps.
+// The Tso RPC of PD (TiKV's placement driver): streams on which a client asks for batches of timestamps.
 //
 // Invariants:
 //   1. A stream responds in request order, with increasing timestamps. It therefore has one call to the key space at a
@@ -48,7 +48,7 @@ class TimestampStreams {
     std::list<Stream>::iterator self;
     rpc::Call* call = nullptr;
     std::vector<std::uint32_t> counts;  ///< timestamp counts of the waiting requests
-    std::uint32_t requested = 0;        ///< number of timestamps requested by `ticket`
+    std::uint32_t requested = 0;        ///< number of timestamps that the outstanding call (`ticket`) asked for
     Ticket ticket = 0;                  ///< the outstanding call to the key space; 0 if none
     bool is_paused = false;
     bool is_closing = false;

@@ -16,7 +16,7 @@
 namespace quorate::ranges::tikv {
 namespace {
 
-/// kvrpcpb.Op.
+/// The values of TiKV's protobuf enum kvrpcpb.Op.
 enum class WireOp : std::uint64_t { put = 0, erase = 1, lock = 2, insert = 4, pessimistic_lock = 5, check_absent = 6 };
 
 std::optional<mvcc::Mutation::Kind> mutation_kind(WireOp op) {
@@ -84,14 +84,14 @@ class TxnReader : RequestReader {
     bool needs_commit_ts = false;
     read<3, 4>(ts, needs_commit_ts);
     mvcc::Get wanted{.keys = std::move(keys), .snapshot = snapshot(ts)};
-    // A value that is read from a lock has no commit timestamp, so do not read through locks.
+    // A value taken from the lock of a committed transaction has no commit timestamp, so disable that shortcut.
     if (needs_commit_ts) {
       wanted.snapshot.committed.clear();
     }
     return wanted;
   }
 
-  /// A reverse scan begins at its upper bound, which is exclusive.
+  /// Decodes a Scan. In a reverse scan, the request's start key is the exclusive upper bound.
   mvcc::Scan scan() {
     ByteView start, end;
     mvcc::Timestamp ts = 0;
@@ -116,8 +116,8 @@ class TxnReader : RequestReader {
 
   // ---- the two phases
 
-  /// A response without min_commit_ts declines async commit. client-go then commits in two phases. The Rust client
-  /// would instead report success and commit nothing, so its async commits are rejected.
+  /// Decodes a prewrite. Async commit is not supported, so the response omits min_commit_ts, and client-go falls back
+  /// to two-phase commit. The Rust client would report success and commit nothing, so its async commits are rejected.
   mvcc::Prewrite prewrite() {
     ByteView primary;
     bool is_async = false;
@@ -155,8 +155,8 @@ class TxnReader : RequestReader {
     return is_known ? static_cast<mvcc::Assertion>(number) : mvcc::Assertion::none;
   }
 
-  /// Extra pessimistic_actions are ignored: the Rust client sends those of the whole transaction to each range, and
-  /// they are all equal.
+  /// Sets each mutation's check from the request's pessimistic_actions. Surplus actions are ignored: the Rust client
+  /// sends the whole transaction's actions to each range, and they are all equal.
   void read_pessimistic_checks(std::vector<mvcc::Mutation>& mutations) {
     using Check = mvcc::Mutation::Check;
     std::size_t count = 0;
@@ -180,7 +180,7 @@ class TxnReader : RequestReader {
     });
   }
 
-  /// The request does not say whether it includes the primary key, so every Commit may be the commit point.
+  /// Decodes a Commit. It always sets `can_commit`, as the request does not say whether it includes the primary key.
   mvcc::Commit commit() {
     mvcc::Commit wanted{.keys = all_keys(3)};
     read<2, 4>(wanted.start_ts, wanted.commit_ts);
@@ -204,10 +204,11 @@ class TxnReader : RequestReader {
     return wanted;
   }
 
-  /// Works around two problems of the Rust client. First, with `is_for_pessimistic_lock` the reply may be "no outcome
-  /// yet". The client mistakes that for a rollback, and rolls back the transaction's other keys. So the flag is
-  /// cleared, and the primary is really rolled back. Second, the client fails on TxnNotFound, and never requests the
-  /// rollback of a missing primary. So the server rolls it back after the usual TTL.
+  /// Decodes a CheckTxnStatus request, working around two problems of the Rust client. First, with
+  /// `is_for_pessimistic_lock` the reply may be "no outcome yet". The client mistakes that for a rollback, and rolls
+  /// back the transaction's other keys. So the flag is cleared, and the primary is really rolled back. Second, the
+  /// client fails on TxnNotFound, and never requests the rollback of a missing primary. So the server rolls it back
+  /// after the usual TTL.
   mvcc::CheckTxnStatus check_status() {
     constexpr std::uint64_t kUsualTtlMs = 3000;
     ByteView primary;
@@ -246,7 +247,7 @@ class TxnReader : RequestReader {
     return wanted;
   }
 
-  /// With notify_only, TiKV only notifies its analytical replicas, so such a request is a no-op here.
+  /// Decodes a DeleteRange request. With notify_only it is a no-op: TiKV would only notify its analytical replicas.
   mvcc::EraseRange erase_range() {
     ByteView from, to;
     read<2, 3, 4>(from, to, decoded_.does_nothing);

@@ -15,7 +15,8 @@ struct Caller {
   bool is_client_go = true;
 };
 
-/// The decoded keys and values share the memory block of `message`. An error's text is meant for the client.
+/// Decodes a TxnKV request. The decoded keys and values share the memory block of `message`. An error's text is meant
+/// for the client.
 [[nodiscard]] Result<DecodedCommand> decode_command(TxnCommand command, const Buffer& message, Caller caller);
 
 }  // namespace quorate::ranges::tikv

@@ -16,7 +16,7 @@ using codec::FieldWriter;
 
 /// kvrpcpb.LockInfo.
 std::string encode_lock(const mvcc::Lock& lock) {
-  constexpr std::uint64_t kPessimisticOp = 5;  // the other kinds have the numbers of kvrpcpb.Op
+  constexpr std::uint64_t kPessimisticOp = 5;  // in kvrpcpb.Op; the other lock kinds already equal their Op values
   const bool is_pessimistic = lock.kind == mvcc::Lock::Kind::pessimistic;
   FieldWriter info;
   info.bytes(1, lock.primary.view()).number(2, lock.start_ts).bytes(3, lock.key.view()).number(4, lock.ttl_ms);
@@ -107,7 +107,7 @@ std::string encode_errors(TxnCommand command, const mvcc::Reply& reply, bool can
   return out.take();
 }
 
-/// A locked key is encoded as a pair with an error, and counts toward the limit of a scan.
+/// Encodes the reply's rows as pairs. A locked key becomes a pair with an error, and counts toward a scan's limit.
 std::string encode_rows(const mvcc::Reply& reply, bool with_commit_ts) {
   constexpr std::size_t kTimestampField = 11;
   std::string out;

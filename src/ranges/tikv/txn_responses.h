@@ -14,7 +14,7 @@
 
 namespace quorate::ranges::tikv {
 
-/// The response to a command whose reply code is `done` or `mismatch`. See DecodedCommand::can_commit.
+/// Encodes a reply with code `done` or `mismatch`. `can_commit`: the command may be its transaction's commit point.
 [[nodiscard]] std::string encode_result(TxnCommand command, const mvcc::Reply& reply, bool can_commit);
 /// Encodes an error that the client passes to its caller without retrying.
 [[nodiscard]] std::string encode_failure(TxnCommand command, std::string_view text);

@@ -21,7 +21,7 @@ class ClockSkewGuard {
  public:
   static constexpr std::int64_t kToleranceMs = 10'000;
 
-  /// `measured_within`: a link that is up has measured its offset within this time.
+  /// `measured_within`: the maximum age of the clock offset measurement of a connected peer.
   ClockSkewGuard(Instant now, WallTime wall, Duration measured_within)
       : measured_within_(measured_within), own_ms_(wall.unix_ms - ms_of(now)), compare_at_(now) {}
 

@@ -23,7 +23,7 @@ namespace quorate::ranges {
 /// The latest supported time, in the year 2200. A wall clock beyond it is ignored.
 inline constexpr std::uint64_t kLastTimeMs = 7'258'118'400'000;
 
-/// Clamps to kLastTimeMs, so that the result cannot overflow.
+/// Converts milliseconds to a Duration. Clamps them to kLastTimeMs, so that the result cannot overflow.
 [[nodiscard]] constexpr Duration duration_of_ms(std::uint64_t ms) {
   return std::chrono::milliseconds(static_cast<std::int64_t>(std::min(ms, kLastTimeMs)));
 }
@@ -42,7 +42,7 @@ class ClusterClock {
     return elapsed < trusted_for_ ? std::min(time, time_ + elapsed + elapsed / kSlew) : time;
   }
 
-  /// Sets the cluster's time at `now`.
+  /// Records that the cluster's time was `time` at the local instant `now`.
   void set(Duration time, Instant now, Duration trusted_for) {
     time_ = time;
     set_at_ = now;

@@ -53,7 +53,8 @@ void GcWorker::begin_passes() {
                                       ? shared_.state().txn_safe_point
                                       : std::max(safe_point_, gc_state.safe_point);
     const bool has_garbage = gc_state.may_have_garbage_at(point);
-    // After a split, GcState may overstate the locks. Raising the safe point corrects that, and avoids later scans.
+    // After a split, GcState may report locks that the range does not have. Raising the safe point corrects that, and
+    // avoids later scans for those locks.
     if (has_garbage || (gc_state.may_have_locks_below(point) && gc_state.safe_point < point)) {
       const std::uint64_t version = range->descriptor().version;
       passes_[last_] = {.version = version, .next = {.safe_point = point}, .is_last_step = !has_garbage};

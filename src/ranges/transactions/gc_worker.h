@@ -39,7 +39,7 @@ class GcWorker {
   TransactionContext& shared_;
   mvcc::Timestamp safe_point_ = 0;  ///< the safe point for which all ranges were last queued
   std::set<RangeId> to_check_;
-  RangeId last_;              ///< round-robin position, so that no range starves
+  RangeId last_;              ///< where the round-robin over the ranges resumes, so that none starves
   std::set<RangeId> failed_;  ///< retried at `retry_at_`
   Instant retry_at_;
   std::map<RangeId, Pass> passes_;

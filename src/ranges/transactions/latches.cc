@@ -7,7 +7,7 @@
 
 namespace quorate::ranges {
 
-/// Hash collisions are harmless: at worst, a commit fetches a new timestamp unnecessarily.
+/// Hashes `key` to a slot. Collisions are harmless: at worst, a commit fetches a new timestamp unnecessarily.
 std::size_t Latches::slot_of(ByteView key) {
   Hasher hasher;
   hasher.add(key);

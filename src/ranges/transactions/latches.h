@@ -1,6 +1,6 @@
 #pragma once
-// Orders reads and one-phase commits of the same keys. It tracks the highest timestamp at which each key was read, and
-// the commits that are in progress. The log orders a commit only against reads that arrive after it is committed.
+// Orders reads and one-phase commits of the same keys. The log alone is not enough, because a read does not see a
+// commit that is still being replicated. Tracks the highest read timestamp of each key, and the commits in progress.
 //
 // Invariants:
 //   1. read_ts() is at least the timestamp of every recorded read of the key. Keys share hash slots, so it may be
@@ -35,8 +35,8 @@ class Latches {
   void release(Id id);
   [[nodiscard]] Id last() const { return last_; }
 
-  /// Returns a latch with an id up to `last` that the read must wait for, or 0. Later latches do not block it, because
-  /// their commits choose a timestamp above the recorded read.
+  /// Returns a latch that the read must wait for, or 0. `last` is the value of last() when the read was recorded. Later
+  /// latches do not block the read, because their commits get a higher timestamp.
   [[nodiscard]] Id blocker_of(RangeId range, const ReadSet& read, Id last) const;
 
  private:

@@ -19,7 +19,7 @@ bool has_expired(const mvcc::Lock& lock, mvcc::Timestamp now) {
   return mvcc::physical_ms_of(lock.start_ts) + std::min(lock.ttl_ms, kLastTimeMs) < mvcc::physical_ms_of(now);
 }
 
-/// Removes the last `count` locks. Returns true if the new last lock is in the same group (see fate_of()).
+/// Removes the last `count` locks. Returns true if the lock that is now last has the same fate_of() as the old last.
 bool drop_last(std::vector<mvcc::Lock>& locks, std::size_t count) {
   const bool has_more = count < locks.size() && fate_of(locks[locks.size() - count - 1]) == fate_of(locks.back());
   locks.resize(locks.size() - count);
@@ -51,9 +51,9 @@ void LockResolver::on_timestamp(std::uint64_t ticket, const Result<mvcc::Timesta
   }
 }
 
-/// Resolves the call's next lock. A pessimistic lock has no value to commit, so its primary key is checked only to
-/// avoid aborting a live transaction. That check sets `verifies_primary`: the lock may name an outdated primary key,
-/// which may now hold a secondary lock that must not be rolled back.
+/// Resolves the call's next lock. A pessimistic lock has no value to commit, so its transaction's status is checked
+/// only to avoid aborting a live transaction. Such a lock may name an outdated primary key that now holds a secondary
+/// lock. `verifies_primary` keeps the status check from rolling back that secondary lock.
 void LockResolver::proceed(Calls::Call& call) {
   if (call.locks.empty()) {
     calls_.finish(call, !call.has_left_some);
@@ -112,8 +112,8 @@ void LockResolver::on_status(std::uint64_t ticket, const Reply& reply) {
   const mvcc::Reply& status = reply.transactional();
   const mvcc::KeyError* error = status.errors.empty() ? nullptr : &status.errors.front();
   if (std::get_if<mvcc::BelowSafePoint>(error) != nullptr) {
-    // Either another node has resolved the lock meanwhile, or unsafe recovery has restored an old lock whose outcome
-    // has been garbage collected.
+    // Roll the lock back. Either another node has already resolved it, or unsafe recovery has restored an old lock
+    // whose transaction's outcome has been garbage collected.
     shared_.context.trace("transactions.lock_below_safe_point", RangeId(), call->locks.back().start_ts);
     call->commit_ts = 0;
   } else if (std::get_if<mvcc::TxnNotFound>(error) != nullptr ||

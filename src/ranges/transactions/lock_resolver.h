@@ -1,5 +1,5 @@
 #pragma once
-// Resolves locks on behalf of the server: it checks each lock's primary, and commits or rolls back the lock (Peng and
+// Resolves locks on the server side: it checks each lock's primary key, and commits or rolls back the lock (Peng and
 // Dabek, "Large-scale Incremental Processing", 2.2). It runs on any node.
 //
 // Invariant: a prewritten lock is always resolved with the outcome of its primary.
@@ -32,7 +32,7 @@ class LockResolver {
     std::vector<mvcc::Lock> locks{};             ///< the remaining locks, processed from the back
     mvcc::Timestamp now = 0;                     ///< the time against which TTLs are checked; 0: not known yet
     std::optional<mvcc::Timestamp> commit_ts{};  ///< outcome of the transaction of `locks.back()`; 0: rolled back
-    std::size_t sent = 0;                        ///< number of locks, from the back, in the pending write
+    std::size_t sent = 0;                        ///< how many of the last `locks` the pending write resolves
     bool is_paused = false;
     bool has_left_some = false;
     std::string reason = "no timestamp was received, or too many calls are pending";

@@ -5,7 +5,7 @@
 namespace quorate::ranges {
 namespace {
 
-/// A request waits for TransactionOptions::lock_wait divided by this value even if the lock looks expired. The lock's
+/// Even if a lock looks expired, a request waits for it for 1/N of TransactionOptions::lock_wait. The lock's
 /// transaction may still be alive, because heartbeats renew only the TTL of its primary lock.
 constexpr int kPartOfWaitForExpiredLock = 10;
 
@@ -46,7 +46,7 @@ void LockWaitManager::on_reply(std::uint64_t ticket, const Reply& reply) {
     enqueue(*call, *lock);
     return;
   }
-  const bool is_alive = reply.transactional().ttl_ms != 0;  // CheckTxnStatus found a live lock, and released nothing
+  const bool is_alive = reply.transactional().ttl_ms != 0;  // true if CheckTxnStatus found a live lock and kept it
   if (reply.code == ReplyCode::done && !is_alive && !queues_.empty()) {
     for (const Buffer& key : call->released) {
       on_released(call->request.range, key.view());
@@ -64,7 +64,7 @@ void LockWaitManager::on_sweep(std::uint64_t, Calls::Call& call, CallStatus stat
   }
 }
 
-/// A request that releases locks is kept after its client disconnects, so that it still wakes the waiters.
+/// Drops the request of a disconnected client, unless it releases locks: then it must still wake the waiters.
 void LockWaitManager::on_abandon(std::uint64_t, Calls::Call& call) {
   if (!call.released.empty()) {
     return;
@@ -173,7 +173,8 @@ void LockWaitManager::on_timer(std::uint64_t) {
   }
 }
 
-/// Wakes all waiters of the range, because their locks may now be released on another leader or in another range.
+/// Wakes all waiters of the range. The locks that they wait for may now be released on another leader or in another
+/// range, which this queue would not notice.
 void LockWaitManager::on_range_changed(const LocalRange& range) {
   for (auto one = queues_.lower_bound({range.id, ByteView(), 0, 0});
        one != queues_.end() && std::get<0>(*one) == range.id; ++one) {

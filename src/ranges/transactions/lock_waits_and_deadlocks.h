@@ -3,13 +3,14 @@
 // deadlock detection. Writes that release locks pass through it, and wake the waiters.
 //
 //   submitted --> waiting --> delayed      A release wakes the oldest transaction that waits for the key. The others
-//       ^------------+-----------+         are delayed: they stay in the queue until the next release, or a short time.
+//       ^------------+-----------+         are delayed: they stay queued until the next release or a short timeout.
 //
-// A woken request is submitted again. After a commit it ends with a WriteConflict, as in TiKV: the client takes a new
-// `for_update_ts` and retries.
+// A woken request is submitted again. If the lock's holder has committed, the request fails with a WriteConflict, as in
+// TiKV: the client takes a new `for_update_ts` and retries.
 // Invariants:
 //   1. Nothing here is needed for safety. A missed release only makes a request wait until its timeout.
-//   2. The end of a wait is sent before any client gets a response, so a stale edge rarely causes a false deadlock.
+//   2. The deadlock detector is told that a wait has ended before any client gets a response, so a stale wait-for edge
+//      rarely causes a false deadlock.
 // Owned by Transactions, on the loop.
 
 #include <cstdint>
@@ -29,7 +30,7 @@ class LockWaitManager {
   LockWaitManager(TransactionContext& shared, const TimestampOracle& oracle, OnePhaseCommitter& one_phase)
       : shared_(shared), context_(shared.context), oracle_(oracle), one_phase_(one_phase) {}
 
-  /// See Transactions::submit(). The request must hold an mvcc::Operation.
+  /// Submits a request that may wait for a lock; see Transactions::submit(). The request must hold an mvcc::Operation.
   Ticket submit(Request request, Instant deadline, ReplyCallback to, Duration lock_wait = {});
 
   void on_begin(NodeId from, BeginWait begin);
@@ -43,7 +44,7 @@ class LockWaitManager {
   enum class Stage : std::uint8_t { fresh, submitted, waiting, delayed };
   struct Watched {
     Request request{};               ///< the operation is stored only if the request may wait for a lock
-    std::vector<Buffer> released{};  ///< see released_keys_of()
+    std::vector<Buffer> released{};  ///< the keys whose locks the request may release
     std::optional<Instant> until{};  ///< deadline for lock waits; unset if the request does not wait
     Stage stage = Stage::fresh;
     mvcc::Lock lock{};  ///< `lock` and `due` are set only while queued

@@ -43,7 +43,7 @@ struct DeadlockDetected {
   CallId call{};
   std::vector<mvcc::Wait> cycle{};  ///< see WaitForGraph::add()
 };
-/// The order is part of the format.
+/// The order of the alternatives is part of the wire format.
 using TransactionMessage = std::variant<TimestampRequest, TimestampResponse, BeginWait, EndWait, DeadlockDetected>;
 
 [[nodiscard]] Buffer encode_transaction_message(const TransactionMessage& message);

@@ -1,6 +1,6 @@
 #pragma once
-// Finds old locks in the ranges that this node leads, for operators. A range's GcState only shows that there may be
-// one, so a scan must confirm it.
+// Finds old transaction locks in the ranges that this node leads, to report them to operators. A range's GcState only
+// shows that an old lock may exist, so a scan must confirm it.
 //
 // Invariant: it scans one range at a time, and does not wake a range whose locks it already knows.
 // Owned by Transactions, on the loop.
@@ -20,7 +20,7 @@ class OldLockMonitor {
 
   /// Starts watching a range that may have locks.
   void watch(RangeId range);
-  /// See Transactions.
+  /// One lock older than `old_lock_after` for each range that this node leads and that has such a lock.
   [[nodiscard]] std::vector<OldLock> old_locks() const;
 
  private:

@@ -11,7 +11,7 @@ namespace {
 
 mvcc::Operation& operation_of(Request& request) { return std::get<mvcc::Operation>(request.operation); }
 
-/// False for a prewrite without mutations, which the key space rejects as invalid.
+/// True for a prewrite that requests a one-phase commit, unless it has no mutations and is therefore invalid.
 bool commits_in_one_phase(const Request& request) {
   const auto* prewrite = request.transactional<mvcc::Prewrite>();
   return prewrite != nullptr && prewrite->commit_ts != 0 && !prewrite->mutations.empty();
@@ -93,7 +93,8 @@ void OnePhaseCommitter::begin_commit(Calls::Call& call) {
   const mvcc::Prewrite& prewrite = *request.transactional<mvcc::Prewrite>();
   const LocalRange* range = shared_.led(request.range);
   if (range == nullptr || range->descriptor().version != request.version) {
-    // Probe with a read. It waits until the leader is up to date, or returns the appropriate error.
+    // This node is not the leader, or the range's version differs. Send a dummy read, which either waits until this
+    // node is up to date or fails with the right error for the client.
     const mvcc::Get probe{.keys = {prewrite.mutations.front().key}, .snapshot = {.ts = mvcc::kLatest}};
     shared_.key_space.submit({request.range, request.version, mvcc::Operation(probe)}, call.deadline,
                              ReplyCallback::to<&OnePhaseCommitter::on_probed>(this, call.ticket));

@@ -28,7 +28,7 @@ class OnePhaseCommitter {
 
   /// Like KeySpace::submit(). The request must hold an mvcc::Operation.
   Ticket submit(Request request, Instant deadline, ReplyCallback to);
-  /// See Extension::on_range_changed().
+  /// Called when a replica has a new leader or descriptor, or is being removed.
   void on_range_changed(const LocalRange& range);
 
  private:
@@ -40,7 +40,7 @@ class OnePhaseCommitter {
     bool is_submitted = false;
   };
   using Calls = service::PendingCalls<Held, Reply>;
-  /// A range that has had a one-phase commit while this node leads it.
+  /// The state kept for a range that this node leads. Created at the range's first one-phase commit.
   struct LedRange {
     Term term{};
     std::uint64_t version = 0;

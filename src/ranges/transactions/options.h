@@ -12,11 +12,10 @@ namespace quorate::ranges {
 struct TransactionOptions {
   /// Old versions are kept for this long, unless a client sets the safe point. 0: only clients move the safe point.
   Duration retention = std::chrono::minutes(10);
-  /// After a client has raised the safe point, `retention` does not advance it for this long. The default suits
-  /// JuiceFS, which raises the safe point every 3 hours.
+  /// After a client has raised the safe point, automatic advancing (see `retention`) is suspended for this long. The
+  /// default suits JuiceFS, which raises the safe point every 3 hours.
   Duration client_safe_point_lasts = std::chrono::hours(7);
-  /// When the safe point follows `retention`, it advances in steps of this size. 0: half of `retention`, but at most 10
-  /// minutes.
+  /// The step by which the safe point advances automatically. 0: half of `retention`, but at most 10 minutes.
   Duration safe_point_step{};
   /// One write to the range table reserves this much time for timestamps. A new leader skips the unused part of the
   /// window.
@@ -26,7 +25,7 @@ struct TransactionOptions {
   /// When a lock is released, the oldest waiting transaction has this much time to take it before the others try.
   Duration wake_delay = std::chrono::milliseconds(20);
   Duration old_lock_after = std::chrono::minutes(1);  ///< locks older than this are reported to operators
-  std::uint32_t locks_per_page = 256;                 ///< old locks that are read and resolved together
+  std::uint32_t locks_per_page = 256;                 ///< how many old locks are read and resolved in one batch
 };
 
 }  // namespace quorate::ranges

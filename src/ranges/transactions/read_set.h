@@ -16,7 +16,7 @@ namespace quorate::ranges {
 struct ReadSet {
   struct Interval {
     ByteView from{};
-    ByteView to{};  ///< exclusive; empty means the end of the range
+    ByteView to{};  ///< exclusive; empty: up to the end of the range that serves the read
   };
   mvcc::Timestamp ts = 0;  ///< the read timestamp; 0: the operation reads nothing that restricts later commits
   std::vector<ByteView> keys{};
@@ -24,10 +24,11 @@ struct ReadSet {
 };
 [[nodiscard]] ReadSet read_set_of(const mvcc::Operation& operation);
 
-/// The highest timestamp that the operation reads at or may store. For a `min_commit_ts`, this uses min_commit_ts - 1.
+/// The highest timestamp that the operation reads at or may store. A commit timestamp T counts as T - 1.
 [[nodiscard]] mvcc::Timestamp highest_timestamp_of(const mvcc::Operation& operation);
 
-/// The keys whose locks the operation may release. Empty for an EraseRange, so waiters then wait until their timeout.
+/// The keys whose locks the operation may release. Empty for an EraseRange, so requests that wait for the locks that it
+/// erases are not woken before their timeout.
 [[nodiscard]] std::vector<Buffer> released_keys_of(const mvcc::Operation& operation);
 
 }  // namespace quorate::ranges

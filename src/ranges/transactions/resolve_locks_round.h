@@ -18,7 +18,7 @@ namespace quorate::ranges {
 
 class ResolveLocksRound {
  public:
-  /// `done` is called when all keys are done. It must not destroy the round inside the call.
+  /// `done` is called when the round has covered all keys. It must not destroy this object synchronously.
   ResolveLocksRound(TransactionContext& shared, LockResolver& resolver, mvcc::Timestamp txn_safe_point,
                     Callback<> done);
   ~ResolveLocksRound();
@@ -51,7 +51,7 @@ class ResolveLocksRound {
   void scan_page(std::uint64_t id);
   void on_page(std::uint64_t id, const Reply& reply);
   void on_resolved(std::uint64_t id, const Result<bool>& are_gone);
-  /// False if the reply is an error, which ends the visit.
+  /// Returns true if `reply` is a success. Otherwise ends the visit `id`, whose keys are retried later.
   [[nodiscard]] bool accept(std::uint64_t id, const Reply& reply);
   void end_visit(std::uint64_t id, bool is_done);
   void try_later(Interval keys);

@@ -10,8 +10,8 @@ namespace {
 
 Duration time_of(mvcc::Timestamp ts) { return duration_of_ms(mvcc::physical_ms_of(ts)); }
 
-/// Guesses why the resolve-locks round is stuck. Only the range table's leader runs the round; other nodes can only
-/// look for a range without a leader.
+/// Guesses why the resolution of old locks, which precedes GC, is stuck. Only the range table's leader knows the real
+/// reason; other nodes can only look for a range without a leader.
 std::string likely_obstacle(const KeySpace& key_space) {
   for (const auto& [start, entry] : key_space.range_table().ranges) {
     if (key_space.view_of(entry).leader.is_none()) {

@@ -1,7 +1,7 @@
 #pragma once
-// Advances the safe point. Any node proposes its clients' requested safe points and service safe points to the range
-// table. The table's leader raises the transaction safe point, applies it to all ranges, and then raises the GC safe
-// point to match.
+// Advances the GC safe point. Each node proposes the safe points and service safe points that its clients request to
+// the range table. The table's leader first raises the transaction safe point, below which no new locks are accepted.
+// Once all ranges have applied that, it raises the GC safe point to match.
 //
 // Invariant: nothing here is persisted. A new leader that finds txn_safe_point above safe_point restarts the round.
 // Owned by Transactions, on the loop.
@@ -25,7 +25,7 @@ class SafePointManager {
   Ticket raise(mvcc::Timestamp safe_point, Instant deadline, TimestampTo to);
   Ticket set_service_safe_point(std::string name, mvcc::Timestamp at, Duration ttl, Instant deadline, TimestampTo to);
   [[nodiscard]] SafePointStatus status() const;
-  /// See Extension.
+  /// Notes when the transaction safe point last changed, and schedules any work that the change may allow.
   void on_range_table_changed();
 
  private:

@@ -60,18 +60,18 @@ Ticket TimestampCheck::submit(Request request, Instant deadline, ReplyCallback t
 }
 
 /// True if the operation's timestamps can be accepted without asking the oracle: they are known to be issued, or lie
-/// before the end of the oracle's reserved window. The latter is not enough for a CheckTxnStatus, because its timestamp
-/// pushes up the commit timestamp of another client's transaction.
+/// before the end of the oracle's reserved window. A CheckTxnStatus needs an issued timestamp, because it can push up
+/// the commit timestamp of another client's transaction.
 bool TimestampCheck::is_surely_reached(const mvcc::Operation& operation) const {
   const mvcc::Timestamp ts = highest_timestamp_of(operation);
   return ts <= oracle_.highest() || (mvcc::physical_ms_of(ts) < shared_.state().window.end_ms &&
                                      !std::holds_alternative<mvcc::CheckTxnStatus>(operation));
 }
 
-/// A read below the safe point is rejected here, because a range that has no garbage to collect would still serve it,
-/// and clients should not come to depend on that. A request for new locks is normally left to the range's own check,
-/// because only the range knows whether an earlier attempt has committed. It is rejected here only if the range's
-/// transaction safe point is stale, as after unsafe recovery.
+/// Returns the request's timestamp if the request must be rejected for being below the GC safe point; otherwise 0.
+/// Reads are rejected here because a range without garbage would still serve them, and clients must not depend on that.
+/// A request for new locks is left to the range, which alone knows whether an earlier attempt has committed. The
+/// exception is a range whose own safe point is stale, as after unsafe recovery.
 mvcc::Timestamp TimestampCheck::too_old_timestamp_of(const Request& request) const {
   const mvcc::Timestamp safe_point = shared_.state().safe_point;
   if (const mvcc::Timestamp ts = snapshot_of(request); ts != 0) {
@@ -121,7 +121,8 @@ void TimestampCheck::admit(Calls::Call& call) {
   }
 }
 
-/// Does not time out a request with an inner call: that call has the same deadline, and reports its own timeout.
+/// Fails a request that timed out or was stopped, unless it waits for a call to another component. That call has the
+/// same deadline, and reports its own timeout.
 void TimestampCheck::on_sweep(std::uint64_t, Calls::Call& call, CallStatus status) {
   if (status != CallStatus::pending && call.inner == 0) {
     calls_.finish(call, rejection_of(status));

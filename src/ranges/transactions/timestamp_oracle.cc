@@ -13,8 +13,8 @@ namespace {
 /// The oracle keeps extending its reserved window of timestamps for this many window lengths after the last request, so
 /// that the next request need not wait. client-go requests a timestamp every 2 s.
 constexpr int kWindowsKeptReady = 5;
-/// If no timestamp window was reserved for this many window lengths, the oracle assumes that no transaction is open,
-/// and allows the cluster's time to jump.
+/// If no timestamp window was reserved for this many window lengths, the oracle assumes that no transaction is open.
+/// The cluster's time may then jump forward, since that cannot expire a live transaction's locks.
 constexpr int kWindowsUntilIdle = 60;
 constexpr int kOracleRequestsPerElectionTimeout = 4;
 

@@ -26,12 +26,13 @@ class TimestampOracle {
  public:
   explicit TimestampOracle(TransactionContext& shared) : shared_(shared), context_(shared.context) {}
 
-  /// See Transactions::timestamps() and timestamp_above().
+  /// Requests `count` consecutive timestamps above `floor`. Implements Transactions::timestamps() and
+  /// timestamp_above().
   Ticket request_timestamps(std::uint32_t count, mvcc::Timestamp floor, Instant deadline, TimestampTo to);
 
   /// The cluster's time, estimated locally without asking another node.
   [[nodiscard]] std::uint64_t time_ms() const;
-  /// How far timestamps are ahead of most nodes' wall clocks.
+  /// How far the cluster's timestamps run ahead of most nodes' wall clocks.
   [[nodiscard]] Duration lead() const;
   /// The highest timestamp that this node has issued or received. Any timestamp requested from now on is higher.
   [[nodiscard]] mvcc::Timestamp highest() const { return highest_; }
@@ -48,7 +49,7 @@ class TimestampOracle {
     mvcc::Timestamp floor = 0;
     NodeId from{};  ///< the requesting node; none for a local call
     CallId call{};
-    bool is_served_here = false;  ///< this node is serving the call, which awaits a ReadIndex round or a window
+    bool is_served_here = false;  ///< this node serves the call; it awaits a ReadIndex round or reserved timestamps
     NodeId sent_to{};
     Instant sent_at{};
   };
@@ -75,7 +76,7 @@ class TimestampOracle {
   Calls calls_{shared_.call_options(), Calls::OnSweep::to<&TimestampOracle::on_sweep>(this)};
   std::vector<Ticket> next_round_;
   std::map<std::uint64_t, std::vector<Ticket>> rounds_;
-  std::deque<Ticket> confirmed_;  ///< calls whose ReadIndex round is done; some may have completed
+  std::deque<Ticket> confirmed_;  ///< calls whose ReadIndex round is done; may include calls that have since ended
   ClusterClock clock_;
   mutable ClockSkewGuard skew_guard_{context_.now(), context_.clock.wall(), 2 * context_.election_timeout};
   Window seen_;    ///< the reserved timestamp window as last read from the range table, to detect changes

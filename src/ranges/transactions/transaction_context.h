@@ -17,7 +17,7 @@ struct TransactionContext : ExtensionContext {
     const LocalRange* range = ranges.find(id);
     return range != nullptr && range->is_leader && !range->state().is_uninitialized() ? range : nullptr;
   }
-  /// False if the message was certainly not sent. A message to this node itself is handled inside the call.
+  /// Sends a message; returns false if it was certainly not sent. A message to this node is handled synchronously.
   bool send(NodeId to, const TransactionMessage& message) const {
     return range_table.send(to, ExtensionMessage{encode_transaction_message(message)});
   }

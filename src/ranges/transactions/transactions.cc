@@ -11,7 +11,7 @@
 
 namespace quorate::ranges {
 
-/// Connects the components (README.md).
+/// Owns the components of Transactions and connects them; README.md describes them.
 struct Transactions::Parts final : Extension {
   Parts(KeySpace& key_space, const TransactionOptions& options) : shared{key_space.extend(*this), key_space, options} {}
   ~Parts() override { shared.context.extension = nullptr; }

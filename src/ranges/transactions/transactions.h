@@ -51,7 +51,7 @@ struct OldLock {
   mvcc::Lock lock{};
 };
 
-/// Counters since this node started, and gauges.
+/// Transaction metrics: gauges, and counters since this node started.
 struct TransactionCounts {
   std::uint64_t timestamps = 0;        ///< timestamps that this node has issued
   std::uint64_t timestamp_rounds = 0;  ///< ReadIndex rounds for timestamps
@@ -70,21 +70,22 @@ struct TransactionCounts {
 
 class Transactions {
  public:
-  /// `key_space` is transactional and not open yet. Destroy this object just before the key space, in the same loop
-  /// iteration.
+  /// `key_space` must be transactional and not open yet. Destroy this object just before the key space, in the same
+  /// loop iteration.
   Transactions(KeySpace& key_space, TransactionOptions options);
   ~Transactions();
   Transactions(const Transactions&) = delete;
   Transactions& operator=(const Transactions&) = delete;
-  // This object starts, shuts down and closes with the key space. KeySpace::has_pending_requests() and abandon() cover
-  // its calls too.
+  // This object starts, shuts down and closes with the key space. KeySpace::has_pending_requests() and
+  // KeySpace::abandon() also apply to the calls below.
 
   // ---- calls. They time out at `deadline`, or after the node's request timeout.
   /// Works on any node. The result is the last of `count` consecutive timestamps, 1 to kMaxTimestamps.
   Ticket timestamps(std::uint32_t count, Instant deadline, TimestampTo to);
   /// Works on any node. Returns one timestamp above `floor`, advancing the cluster's time if necessary. For restores.
   Ticket timestamp_above(mvcc::Timestamp floor, Instant deadline, TimestampTo to);
-  /// Use this instead of KeySpace::submit(); KeySpace::route() may be called directly. It adds these rules:
+  /// Submits a request. Use this instead of KeySpace::submit() (KeySpace::route() needs no such wrapper). It adds these
+  /// rules:
   ///   - A request with a timestamp that the cluster has not reached yet is ReplyCode::invalid.
   ///   - A Prewrite with a nonzero `commit_ts` commits in one phase. This call chooses the timestamp.
   ///   - A ResolveLock or PessimisticRollback without keys covers the whole range. It is not atomic.
@@ -115,8 +116,8 @@ class Transactions {
   [[nodiscard]] NodeId timestamp_leader() const;
   /// How far timestamps are ahead of most nodes' wall clocks.
   [[nodiscard]] Duration timestamp_lead() const;
-  /// One lock older than `old_lock_after` from each range that this node leads and that has one, sorted by range. The
-  /// list is refreshed four times in each such period.
+  /// Returns locks older than `old_lock_after`: at most one for each range that this node leads, sorted by range. The
+  /// list is refreshed four times per `old_lock_after`.
   [[nodiscard]] std::vector<OldLock> old_locks() const;
   [[nodiscard]] TransactionCounts counts() const;
 

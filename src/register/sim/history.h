@@ -5,7 +5,7 @@
 //   1. All responses for a key return the same value.
 //   2. A client proposed that value for the key before the response arrived.
 //   3. "Not decided" is legal only if no client had read a value before the request was sent.
-// These rules imply linearizability, because a write-once register is first empty and then has one value. Pure.
+// These rules imply linearizability, because a write-once register is first empty and then has one value. No I/O.
 
 #include <cstdint>
 #include <optional>

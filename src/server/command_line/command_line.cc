@@ -132,7 +132,8 @@ std::shared_ptr<client::Login> make_login(const std::string& user, const std::st
       name, colon == std::string::npos ? prompt_for_password(name) : user.substr(colon + 1));
 }
 
-/// Translates CLI11 types such as "INT:INT in [1 - 3600]" and "TEXT:{simple,json}". Types set by type_name() are kept.
+/// Returns the placeholder for an option's value in the help text: "N" for CLI11's type "INT:INT in [1 - 3600]", or
+/// "simple|json" for "TEXT:{simple,json}". Types set by type_name() are kept.
 std::string value_of_option(const CLI::Option& option, const std::string& name) {
   const std::string type = option.get_type_name();
   if (const std::size_t list = type.find('{'); list != std::string::npos) {

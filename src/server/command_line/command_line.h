@@ -16,9 +16,9 @@ namespace quorate {
 /// Flags in this group are omitted from the help of subcommands.
 inline constexpr const char* kFlagsWithoutCommand = "Flags without a command";
 
-/// Returns nullopt if the command should run, otherwise the exit code: 0 after --help, 2 after a usage error. A usage
-/// error is one line on stderr with the bad argument, the closest valid one, and a pointer to --help. `app` is named
-/// after the full command, as in "quorate member". The help shows only a flag's first long name; all are accepted.
+/// Parses `args`. Returns nullopt if the command should run, otherwise the exit code: 0 after --help, 2 after a usage
+/// error. A usage error is one line on stderr with the bad argument, the closest valid one, and a pointer to --help.
+/// The name of `app` must be the full command, such as "quorate member". The help omits the aliases of a flag.
 [[nodiscard]] std::optional<int> parse_command_line(CLI::App& app, std::span<const std::string> args);
 
 /// Validates unsigned options, because CLI11 parses -1 as a very large number.

@@ -10,8 +10,9 @@
 
 namespace quorate {
 
-/// `args` follow the command name; the last one is being typed and may be empty. Each result line is a complete
-/// argument, optionally followed by a tab and a description. A single line ":FILE" or ":DIR" requests path completion.
+/// Returns the shell completions for the last of `args` (the words after the command name), which may be empty. Each
+/// result line is a complete argument, optionally followed by a tab and a description. A single line ":FILE" or ":DIR"
+/// requests path completion.
 [[nodiscard]] std::string complete_args(const Usage& usage, std::span<const std::string> args);
 
 /// The completion script for `shell`, which is bash, zsh or fish.

@@ -56,7 +56,7 @@ struct Usage {
   [[nodiscard]] std::string last_word() const { return name.substr(name.rfind(' ') + 1); }
   /// The usage line after the command name: "NAME PEER-URL [FLAG...]".
   [[nodiscard]] std::string synopsis() const;
-  /// Commands, arguments, and each group of flags. Empty sections are omitted.
+  /// The sections of the help text: commands, arguments, and each group of flags. Empty sections are omitted.
   [[nodiscard]] std::vector<Section> sections() const;
 };
 

@@ -101,7 +101,7 @@ Result<std::vector<Setting>> settings_of_file(const std::string& path, std::span
   return settings;
 }
 
-/// Returns the variables that no argument overrides, followed by the arguments.
+/// Returns the settings from environment variables that no command-line argument overrides, followed by `arguments`.
 std::vector<Setting> with_variables(const std::vector<Setting>& arguments, const EnvironmentVariables& variables,
                                     std::span<const Flag> flags, ParsedFlags& parsed) {
   std::vector<Setting> settings;

@@ -8,7 +8,7 @@ namespace {
 /// Maximum delay of a commit notification to a follower with no waiting clients. Its watchers see the same delay.
 constexpr Duration kCommitNoticeDelay = std::chrono::milliseconds(2);
 
-constexpr std::size_t kRoomBesideRequest = 524'288;  // allowance for gRPC overhead, as in etcd
+constexpr std::size_t kRoomBesideRequest = 524'288;  // added to the request size limit for gRPC overhead, as in etcd
 
 }  // namespace
 

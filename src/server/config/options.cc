@@ -36,7 +36,7 @@ Status check_peer_urls(const std::vector<Url>& urls) {
                                                             ": peers connect over TCP only; use http://HOST:PORT");
 }
 
-/// Never falls back to plaintext: a secure URL without a certificate is an error.
+/// Fails if a URL requires TLS but no certificate is configured. There is no fallback to plaintext.
 Status check_certificate(const std::vector<Url>& urls, const TlsOptions& tls, std::string_view flags) {
   const auto secure = std::ranges::find_if(urls, &Url::is_secure);
   return secure == urls.end() || tls.can_listen()

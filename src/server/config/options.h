@@ -30,7 +30,7 @@ struct InitialMember {
 struct ServerFile {
   /// Returns the servers currently in the file, or nullopt if it is unreadable.
   std::function<std::optional<std::vector<InitialMember>>()> read;
-  bool clients_change_members = false;  ///< if true, the file may be out of date
+  bool clients_change_members = false;  ///< clients may reconfigure the cluster, so the file may be out of date
 };
 
 /// The identity of this member and the location of its data.
@@ -46,7 +46,7 @@ struct MemberOptions {
   std::vector<std::string> join;
   bool force_new_cluster = false;  ///< start a single-member cluster from this member's data
   std::string consensus;           ///< the protocol; empty: that of the data directory, or the default
-  /// 0 means a majority. If unset: the quorum size that the cluster has stored, or a majority for a new cluster.
+  /// The quorum size of each phase; 0 means a majority. Unset: the stored size, or a majority in a new cluster.
   std::optional<std::uint32_t> phase_1_quorum;
   std::optional<std::uint32_t> phase_2_quorum;
   std::optional<ServerFile> server_file;  ///< set if `initial_cluster` was read from a file
@@ -99,11 +99,11 @@ struct ReplicationOptions {
   std::uint32_t max_entries_per_append = 1024;
   std::uint64_t snapshot_catchup_entries = 250'000;  ///< log entries that each group retains for lagging members
   std::uint64_t log_catch_up_bytes = 2ULL << 30;     ///< see group::HostConfig
-  std::chrono::nanoseconds scrub_interval = std::chrono::hours(24);  ///< 0: never
+  std::chrono::nanoseconds scrub_interval = std::chrono::hours(24);  ///< time between checksum scans; 0: never
   std::uint64_t snapshot_bytes_per_second = 0;  ///< total rate limit for outgoing snapshots; 0: no limit
   std::uint64_t log_segment_bytes = 64U << 20;
   std::string engine = "rocksdb";  ///< or "memory", where only the log is durable; for tests
-  /// See EngineOptions::has_scattered_writes; set by a server::Product, not by a flag.
+  /// Tunes the engine for many writes in random key order. Set by a server::Product, not by a flag.
   bool has_scattered_writes = false;
   Version run_as_version = kNewestVersion;  ///< older only in upgrade tests
 };

@@ -16,7 +16,7 @@
 
 namespace quorate::server {
 
-/// The members are in the order in which they must be constructed.
+/// The operating system resources of a node. The fields are in the order in which they must be constructed.
 struct NodeResources {
   std::unique_ptr<posix::EventLoop> loop;
   std::optional<posix::DataDirectory> directory;

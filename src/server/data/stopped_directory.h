@@ -23,8 +23,8 @@ struct StoppedDirectory {
   std::optional<posix::StoredIdentity> identity;  ///< if unset, see `identity_status`
   Status identity_status;                         ///< not_found: there is no identity
   bool is_empty = false;                          ///< no member has ever used the directory
-  Status log;                                     ///< the error with which a node would refuse to start
-  std::vector<std::string> log_damage;            ///< damage below the durable end; peers can repair it
+  Status log;                                     ///< an error if the log would prevent a node from starting
+  std::vector<std::string> log_damage;            ///< damage in the synced part of the log; peers can repair it
   EntryId last_entry;                             ///< the last entry in the first group's log; none: the log is empty
   Status records;                                 ///< the record store's status; an error names the damaged file
   std::vector<std::string> old_records;           ///< damaged record stores that earlier starts quarantined
@@ -32,8 +32,8 @@ struct StoppedDirectory {
   health::DiskReport space;
 };
 
-/// An error means that the directory cannot be inspected: not_found if it does not exist, busy if a process is using
-/// it, io if it is unreadable.
+/// Inspects the data directory of a stopped node. Fails with not_found if it does not exist, busy if a process is using
+/// it, and io if it is unreadable.
 [[nodiscard]] Result<StoppedDirectory> inspect_stopped_directory(const std::string& path);
 
 /// The groups that have data in the WAL, sorted by id. Returns nullopt if the WAL is missing or too damaged to tell.

@@ -31,7 +31,7 @@ std::string read_owner(const fs::path& directory) {
 
 std::unexpected<Error> refused(const std::string& what) { return std::unexpected(posix::system_error(what, errno)); }
 
-/// Writes `owner` atomically.
+/// Atomically writes the `owner` file, which names the data directory that this WAL belongs to.
 Status write_owner(const fs::path& directory, std::uint64_t data_dir_id) {
   const std::string text = owner_text(data_dir_id);
   const fs::path unfinished = directory / "owner.new";
@@ -116,7 +116,7 @@ class WalDirectory {
       return error ? Status(std::unexpected(posix::system_error("remove '" + link_.string() + "'", error.value())))
                    : Status();
     }
-    QUORATE_TRY(write_owner(link_, data_dir_id_));  // so that the WAL is recognized after the operator has moved it
+    QUORATE_TRY(write_owner(link_, data_dir_id_));  // marks the WAL as this data directory's, wherever it is moved
     const fs::path free = fs::exists(wanted, error) ? wanted / "log" : wanted;
     return fail(ErrorCode::invalid, "data directory '" + data_.string() +
                                         "' has its log in its log/ subdirectory, not in --wal-dir=" + wanted.string() +
@@ -124,7 +124,8 @@ class WalDirectory {
                                         "', and start the node with --wal-dir='" + free.string() + "'");
   }
 
-  /// Handles a data directory without `log`: links it to `wanted`, creating an empty WAL directory if needed.
+  /// Creates the data directory's missing `log` symlink, pointing to `wanted`. Creates an empty WAL directory if
+  /// needed.
   Status begin_at(const fs::path& wanted) {
     if (!owns(wanted)) {
       if (has_run(data_)) {

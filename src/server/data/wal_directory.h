@@ -28,7 +28,7 @@ inline constexpr std::string_view kRemovedPrefix = "removed-member-";
 [[nodiscard]] Result<posix::Descriptor> prepare_wal_directory(const std::string& data_dir, const std::string& wal_dir,
                                                               std::uint64_t data_dir_id);
 
-/// False if `log` in the data directory is a link that does not point to this directory's WAL. Changes nothing.
+/// True unless `data_dir`/log is a symlink whose target is not this data directory's WAL. Read-only.
 [[nodiscard]] bool has_own_wal(const std::string& data_dir, std::uint64_t data_dir_id);
 
 /// Makes the entries of a directory durable.

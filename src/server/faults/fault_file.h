@@ -36,10 +36,10 @@ class FaultFile {
   static constexpr const char* kVariable = "QUORATE_DEV_FAULT_FILE";
   /// The node logs this when a change has taken effect.
   static constexpr std::string_view kChanged = "quorate dev has changed the faults of this node";
-  /// More than half of the default election timeout, so that the node reports a slow disk.
+  /// The injected disk delay. It exceeds half the default election timeout, so that the node reports a slow disk.
   static constexpr std::chrono::milliseconds kDiskDelay{600};
 
-  /// The referenced objects must outlive this one.
+  /// `resources`, `peers` and `log` must outlive this one.
   FaultFile(std::string path, NodeResources& resources, env::Transport& peers, EventLog& log);
 
   /// The transport that the node must use in place of `peers`, so that link faults take effect.

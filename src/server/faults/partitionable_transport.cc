@@ -55,7 +55,7 @@ class PartitionableTransport::Stream final : public env::Stream, public env::Str
   env::StreamEvents* above = nullptr;  ///< null after on_closed()
 
  private:
-  /// Returns false if the current bytes must be dropped.
+  /// Returns false if traffic must be dropped, because the node is partitioned or the stream is closed.
   [[nodiscard]] bool passes() {
     if (owner_.is_partitioned_ && !is_closed_) {
       owner_.damaged_.insert(this);

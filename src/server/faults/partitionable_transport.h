@@ -1,8 +1,8 @@
 #pragma once
 // A transport that can drop all bytes in both directions, like an unplugged cable.
 //
-// Invariant: once a stream has dropped bytes, it carries nothing but keepalives, and it is closed when the partition
-// ends at the latest. Owned by the FaultFile; runs on the loop. Outlives its streams.
+// Invariant: once a stream has dropped bytes, it carries nothing but keepalives, and it is closed no later than the
+// end of the partition. Owned by the FaultFile; runs on the loop. Outlives its streams.
 
 #include <memory>
 #include <set>

@@ -186,8 +186,8 @@ void ClientListener::needs_flush(ClientConnection& connection) {
   }
 }
 
-/// If `gives_way` is nonzero, the flush is deferred once more, so that this iteration's peer messages are sent first.
-/// Otherwise a client could get its response and read from a follower before the commit notification is sent.
+/// Sends the connections' queued output. If `gives_way` is nonzero, first lets this iteration's peer messages go out,
+/// so that a client cannot get its response and read from a follower before the commit notification is sent.
 void ClientListener::flush_connections(std::uint64_t gives_way) {
   if (gives_way != 0) {
     loop_.defer(Callback<>::to<&ClientListener::flush_connections>(this, 0));
@@ -220,7 +220,7 @@ void ClientListener::flush() {
     }
     return is_over;
   });
-  dying.clear();  // the calls of a closing connection may request a flush of other connections
+  dying.clear();  // destroy them before cleaning up flush_, because ending their calls may add to it
   std::erase_if(
       flush_, [&](ClientConnection* connection) { return std::binary_search(ended.begin(), ended.end(), connection); });
 }

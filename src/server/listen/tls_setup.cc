@@ -47,7 +47,7 @@ tls::Settings for_peers(tls::Settings settings) {
 }
 
 /// Warns, with etcd's messages, about URLs that ignore the TLS settings. A URL whose port also serves https gets no
-/// warning. `field` is the log field for the URL.
+/// warning. `field` is the key under which the URL is logged.
 void warn_of_unused_settings(const tls::Settings& settings, const std::vector<Url>& urls, std::string_view field,
                              const std::string& auth_flag, EventLog& log) {
   for (const Url& url : urls) {

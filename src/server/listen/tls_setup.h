@@ -14,8 +14,8 @@ namespace quorate::server {
 
 using TlsTransportOrError = Result<std::unique_ptr<tls::TlsTransport>>;
 
-/// Wraps `below` in TLS. Loads the certificates; an error names the file. For a rejected connection, calls `rejected`
-/// and logs `rejection`, which must be a string literal. `log` must outlive the transport.
+/// Loads the certificates and wraps `below` in TLS. A load error names the file. For each rejected connection, the new
+/// transport calls `rejected` and logs `rejection`, which must be a string literal. `log` must outlive the transport.
 [[nodiscard]] TlsTransportOrError add_tls(tls::Settings settings, posix::EventLoop& loop, env::Transport& below,
                                           EventLog& log, std::string_view rejection, std::function<void()> rejected);
 

@@ -52,7 +52,7 @@ std::string caller_of(const std::source_location& where) {
 
 struct EventLog::Lines {
   std::unique_ptr<spdlog::logger> logger;
-  LogFormat format = LogFormat::json;  ///< here `automatic` means the human-readable terminal format
+  LogFormat format = LogFormat::json;  ///< the output format; `automatic` here selects the human-readable one
   struct Repeat {
     std::chrono::steady_clock::time_point written;
     std::uint64_t suppressed = 0;

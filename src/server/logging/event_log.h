@@ -24,7 +24,7 @@ using Field = std::pair<std::string_view, std::string>;
 
 class EventLog {
  public:
-  /// Lines below `level` are dropped. No line has the level "panic".
+  /// Lines below `level` are dropped. The level "panic" is treated as "fatal".
   EventLog(LogFormat format, std::string_view level, LogSinks outputs);
   ~EventLog();
   EventLog(const EventLog&) = delete;

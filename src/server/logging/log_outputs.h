@@ -32,8 +32,8 @@ struct LogRotation {
 
 using LogSinks = std::vector<std::shared_ptr<spdlog::sinks::sink>>;
 
-/// `outputs`: "default" (stderr), "stderr", "stdout" or files, which are appended to. With `rotation`, exactly one must
-/// be a file.
+/// Opens a sink for each output: "default" (stderr), "stderr", "stdout" or a file to append to. With `rotation`,
+/// exactly one output must be a file.
 [[nodiscard]] Result<LogSinks> open_log_outputs(const std::vector<std::string>& outputs,
                                                 const std::optional<LogRotation>& rotation);
 

@@ -15,7 +15,7 @@ class LogRateLimiter {
  public:
   explicit LogRateLimiter(std::uint32_t per_second) : per_second_(per_second) {}
 
-  /// Returns nullopt if this line must be suppressed, otherwise the number of lines suppressed since the last one.
+  /// Returns nullopt if this line must be suppressed, else the number suppressed since the last admitted line.
   [[nodiscard]] std::optional<std::uint64_t> admit(Instant now) {
     if (!second_began_ || now - *second_began_ >= std::chrono::seconds(1)) {
       second_began_ = now;

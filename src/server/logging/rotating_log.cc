@@ -130,7 +130,7 @@ void RotatingLog::rotate() {
   const std::string backup =
       backup_of(path_, time_text(std::chrono::system_clock::now(), rotation_.has_local_time)).string();
   if (::rename(path_.c_str(), backup.c_str()) != 0 || !open_file()) {
-    size_ = 0;  // retry after another maximum file size has been written
+    size_ = 0;  // rotation failed; retry once the file has grown by the size limit again
     return;
   }
   worker_.add([path = path_, rotation = rotation_] { clean_up(path, rotation); });

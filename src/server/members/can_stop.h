@@ -16,7 +16,7 @@ namespace quorate::server {
 inline constexpr std::string_view kCanStopCall = "node/can-stop";
 
 [[nodiscard]] service::OperatorCall can_stop_call(node::Node& node);
-/// Checks the local member. Responds with 200, or with 503 and the blocker.
+/// Serves /can-stop: responds with 200 if the local member can safely stop, otherwise with 503 and the reason.
 void serve_can_stop(node::Node& node, std::shared_ptr<rpc::HttpResponder> responder);
 
 }  // namespace quorate::server

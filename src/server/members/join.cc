@@ -30,7 +30,7 @@ std::string describe(const std::vector<MemberIdentity>& members) {
   return text;
 }
 
-/// etcd's rule: --initial-cluster must match the cluster's members. The quorum sizes must match too.
+/// Checks that --initial-cluster matches the reported members, as etcd requires, and that the quorum sizes match.
 Status check_members_response(const MembersResponse& reported, const MemberOptions& options,
                               const consensus::Protocol& protocol) {
   const std::string cluster = hex(reported.identity.cluster.value());
@@ -159,8 +159,8 @@ Result<ClusterIdentity> find_identity(const ServerOptions& server, const consens
       return join_or_bootstrap(server, protocol, identity_of(**stored, options), log);
     }
     if (!is_new) {
-      // The stored identity may come from an earlier start without --initial-cluster-state=existing, which prepared a
-      // new cluster that was never used. So try to join the existing cluster instead.
+      // An earlier start may have lacked --initial-cluster-state=existing, and so stored the identity of a new cluster
+      // that was never used. Try to join the existing cluster instead.
       Result<ClusterIdentity> joined = request_join(options, server.peers, protocol, log);
       if (joined || joined.error().code != ErrorCode::io) {
         return joined;

@@ -14,7 +14,7 @@ namespace quorate::server {
 
 struct MembersResponse {
   std::string by;            ///< the address of the responding member
-  ClusterIdentity identity;  ///< `self` is none if no member has the peer URLs of this node
+  ClusterIdentity identity;  ///< the cluster's id and members; `self` is none if no member has this node's peer URLs
   group::JoinStatus join_status = group::JoinStatus::unknown;
 };
 

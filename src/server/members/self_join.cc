@@ -174,7 +174,7 @@ class SelfJoin {
     return query_peers(addresses, members);
   }
 
-  /// Fails if `member`, which has started, has this node's name or one of its peer URLs.
+  /// Fails if `member` has the same name as this node, or shares a peer URL with it. `member` must have started once.
   [[nodiscard]] Status check_is_other(const DescribedMember& member) const {
     const std::vector<std::string> own_urls = url_texts(own_.advertise_peer_urls);
     const bool has_own_url = std::ranges::find_first_of(member.peer_urls, own_urls) != member.peer_urls.end();
@@ -187,8 +187,8 @@ class SelfJoin {
                     ", or remove that member if it has lost its data: quorate member remove " + member.name);
   }
 
-  /// Queries the peer ports, and prefers a response that lists this node as a member. These responses do not say
-  /// whether that member has ever started, so this is looked up in `described`.
+  /// Asks the members' peer ports for the cluster's identity, preferring a response that lists this node as a member.
+  /// `described` tells whether that member has ever started, which the responses do not say.
   [[nodiscard]] Result<ClusterIdentity> query_peers(const std::vector<std::string>& addresses,
                                                     const std::vector<DescribedMember>& described) const {
     Result<ClusterIdentity> best = fail(ErrorCode::io, "no member has started");

@@ -15,7 +15,8 @@
 
 namespace quorate::server {
 
-/// Blocking; retries for up to a minute. `earlier`: the id from an earlier attempt that left an empty log, or none.
+/// Joins the cluster and returns this node's identity. Blocking; retries for up to a minute. `earlier` is the member id
+/// from an earlier attempt that left an empty log, or none.
 [[nodiscard]] Result<ClusterIdentity> self_join(const ServerOptions& server, NodeId earlier, EventLog& log);
 
 }  // namespace quorate::server

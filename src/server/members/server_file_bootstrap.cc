@@ -27,7 +27,8 @@ node::ServerList server_list_of(const std::vector<InitialMember>& members) {
   return servers;
 }
 
-/// Runs a node::Bootstrap on its own loop until it has a result. See that class for `removed` and `old_ids`.
+/// Runs a node::Bootstrap on its own loop until it has a result. If this server was removed from the cluster, `removed`
+/// is its former id, and `old_ids` are the member ids that it knew then.
 Result<node::BootstrapResult> query_other_servers(const ServerOptions& own, NodeId removed, std::set<NodeId> old_ids,
                                                   EventLog& log) {
   const MemberOptions& options = own.member;
@@ -103,7 +104,7 @@ bool queries_peers_before_bootstrap(const MemberOptions& options) {
 Result<ClusterIdentity> join_or_bootstrap(const ServerOptions& server, const consensus::Protocol& protocol,
                                           const std::optional<ClusterIdentity>& before, EventLog& log) {
   const MemberOptions& options = server.member;
-  QUORATE_TRY(bootstrap_cluster(options, protocol));  // mistakes in the file are reported at once
+  QUORATE_TRY(bootstrap_cluster(options, protocol));  // only to report configuration errors before querying others
   const Result<node::BootstrapResult> bootstrap_result = query_other_servers(server, NodeId(), {}, log);
   QUORATE_TRY(bootstrap_result);
   const Result<MemberOptions> listed = with_own_urls(options, bootstrap_result->own_urls);

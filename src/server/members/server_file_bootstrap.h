@@ -16,11 +16,12 @@ namespace quorate::server {
 /// The servers currently in the file. Falls back to the list from startup while the file is being rewritten.
 [[nodiscard]] node::ServerList read_server_list(const MemberOptions& options);
 
-/// True if a file lists other servers, and no flag says that this node joins a cluster.
+/// True if this node must first ask its peers whether a cluster exists: a configuration file lists other servers, and
+/// no flag says to join a cluster or to force a new one.
 [[nodiscard]] bool queries_peers_before_bootstrap(const MemberOptions& options);
 
-/// Joins the cluster of the listed servers, or bootstraps a new one. Waits indefinitely while a cluster with data has
-/// not added this server. `before`: see node::choose_identity().
+/// Joins the cluster of the listed servers, or bootstraps a new one. If the cluster already has data, waits
+/// indefinitely to be added. `before`: the identity stored by an earlier start that received no data.
 [[nodiscard]] Result<ClusterIdentity> join_or_bootstrap(const ServerOptions& server,
                                                         const consensus::Protocol& protocol,
                                                         const std::optional<ClusterIdentity>& before, EventLog& log);

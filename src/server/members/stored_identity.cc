@@ -47,7 +47,7 @@ Status check_weights(const MemberOptions& options, const ClusterIdentity& stored
                                       weights_text(*configured) + "): correct group.N and weight.N in zoo.cfg");
 }
 
-/// True if --initial-cluster says nothing about the other members, as with kubeadm.
+/// True if --initial-cluster lists no member other than this one, as kubeadm configures it.
 bool names_only_itself(const MemberOptions& options) {
   return std::ranges::all_of(options.initial_cluster, [&](const auto& one) { return one.name == options.name; });
 }

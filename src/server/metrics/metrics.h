@@ -29,7 +29,7 @@ class Metrics {
 
   void gauge(std::string_view name, std::string_view help, double value, Labels labels = {});
   void counter(std::string_view name, std::string_view help, double value, Labels labels = {});
-  /// `unit`: the number of histogram units in one unit of the metric, such as kNsPerSecond.
+  /// Adds a histogram. Its values are divided by `unit`; for example, kNsPerSecond converts nanoseconds to seconds.
   void histogram(std::string_view name, std::string_view help, const Histogram& values, double unit,
                  Labels labels = {});
   /// `quantiles`: pairs of quantile and value.

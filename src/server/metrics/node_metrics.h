@@ -21,7 +21,7 @@ inline constexpr std::string_view kClusterVersionHelp = "Quorate format and comm
 /// The inputs of add_node_metrics().
 struct NodeMetricSources {
   NodeId self;
-  Version version = 0;  ///< the version that this node runs as
+  Version version = 0;  ///< this node's running version
   std::vector<peer::LinkStatus> links;
   wal::LogStats log;
   const posix::FileStats& files;

@@ -5,7 +5,7 @@
 
 namespace quorate::server {
 
-/// Cheap on Linux 6.2 and later. Older kernels require listing the descriptors, at about 1 us each.
+/// Counts this process's open file descriptors. Cheap since Linux 6.2; on older kernels it takes about 1 us for each.
 [[nodiscard]] std::uint64_t count_open_descriptors();
 
 }  // namespace quorate::server

@@ -17,7 +17,7 @@ namespace quorate::server {
 
 class WindowedQuantiles {
  public:
-  /// Call this on every read, before quantile().
+  /// Updates the window from the cumulative histogram `all`. Call it on every scrape, before quantile().
   void read(const Histogram& all, Instant now) {
     constexpr Duration kPeriod = std::chrono::minutes(5);
     if (!latest_ ||
@@ -53,7 +53,7 @@ class WindowedQuantiles {
 
  private:
   std::optional<Histogram> earlier_;
-  std::optional<Histogram> latest_;  ///< becomes `earlier_` after a period
+  std::optional<Histogram> latest_;  ///< the histogram when this period began; becomes `earlier_` when it ends
   Instant began_;
   std::array<std::uint64_t, Histogram::kMaxBounds + 1> counts_{};
   std::uint64_t count_ = 0;

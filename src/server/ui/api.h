@@ -21,7 +21,7 @@ struct ApiRequest {
 };
 
 struct ApiResponse {
-  int status = 200;  ///< 401: the user must log in
+  int status = 200;  ///< the HTTP status; 401 means that the user must log in
   std::string json;
 };
 

@@ -9,7 +9,7 @@ namespace {
 
 constexpr std::string_view kOnce = "once ";  // id prefix of requests whose responses are not cached
 
-/// Identical requests from the same user have the same id.
+/// The request's cache key: identical requests from the same user have the same id.
 std::string id_of(const ApiRequest& api_request) {
   std::string id = api_request.name + '\n' + api_request.token;
   for (const auto& [name, value] : api_request.parameters) {
@@ -18,7 +18,7 @@ std::string id_of(const ApiRequest& api_request) {
   return id;
 }
 
-/// If threads or memory run out, only this request fails. The node keeps running.
+/// Calls `handler` and turns an exception into a 503, so that running out of threads or memory does not end the node.
 ApiResponse call_handler(const std::function<ApiResponse(const ApiRequest&)>& handler, const ApiRequest& api_request) {
   try {
     return handler(api_request);

@@ -32,7 +32,8 @@ class ApiDispatcher {
 
   ApiDispatcher(std::function<ApiResponse(const ApiRequest&)> handler, posix::EventLoop& loop);
 
-  /// Calls `done` on the loop, immediately if the response is cached, and never after this object is destroyed.
+  /// Runs the handler on a worker thread, and passes its response to `done` on the loop. A cached response is passed
+  /// immediately. `done` is never called after this object is destroyed.
   void dispatch(ApiRequest api_request, Done done);
   /// The number of pending requests and cached responses.
   [[nodiscard]] std::size_t size() const { return pending_.size(); }
@@ -56,7 +57,7 @@ class ApiDispatcher {
 
   const std::function<ApiResponse(const ApiRequest&)> handler_;
   posix::EventLoop& loop_;
-  /// Armed while a response is cached.
+  /// Drops expired responses; armed while any response is cached.
   env::Timer expiry_timer_{loop_, Callback<>::to<&ApiDispatcher::expire_responses>(this)};
   std::map<std::string, PendingRequest> pending_;
   std::uint64_t unshared_count_ = 0;

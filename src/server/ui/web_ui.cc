@@ -37,7 +37,7 @@ void respond(rpc::HttpResponder& responder, rpc::HttpResponse response, std::str
 }
 
 rpc::HttpResponse static_file_response(std::string_view path) {
-  if (path == http::kWebUiPath) {  // so that relative URLs resolve under /ui/
+  if (path == http::kWebUiPath) {  // redirect, so that relative URLs resolve under /ui/
     return {.status = 307, .headers = {{"Location", "/ui/"}}};
   }
   return file_response(operate_files(), path.substr(http::kWebUiPath.size() + 1));

@@ -32,7 +32,8 @@ struct WebUiConfig {
   bool may_write = false;  ///< if false, writes are rejected and never reach `handler`
   /// Optional. Called first, on the loop. If it returns nullopt, `handler` is called.
   std::function<std::optional<ApiResponse>(const ApiRequest&)> immediate_handler{};
-  /// Blocking; called on several threads. "login" has the parameters `name` and `password`.
+  /// Serves an API request. It may block, and is called on several threads. A "login" request has the parameters `name`
+  /// and `password`.
   std::function<ApiResponse(const ApiRequest&)> handler;
 };
 

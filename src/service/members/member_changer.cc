@@ -10,7 +10,7 @@
 namespace quorate::service {
 namespace {
 
-/// The maximum number of election timeouts that a healthy group needs to elect a leader or to follow a change.
+/// The most election timeouts that a healthy group needs to elect a leader, or to mirror a cluster membership change.
 constexpr int kElectionTimeoutsToFollow = 3;
 
 /// The result of a change, as a response to another node's service. `text` explains a refusal.
@@ -227,8 +227,8 @@ void MemberChanger::plan(Request& request) {
   propose(std::move(next), request.number);
 }
 
-/// Starts no new leadership transfer while the last one may still succeed, because the core accepts no commands during
-/// a transfer.
+/// Transfers leadership to `successor`. Attempts are rate-limited, because the core accepts no commands during a
+/// transfer.
 void MemberChanger::transfer_to(NodeId successor) {
   constexpr Duration kTransferInterval = std::chrono::seconds(10);
   const Instant now = context_.clock.now();
@@ -394,7 +394,8 @@ void MemberChanger::respond_to_finished() {
 }
 
 /// True if the node's other groups have adopted the cluster's membership. A group may never manage that, for example if
-/// a new voter does not host it. So after a timeout it is enough that the connected cluster members form its quorum.
+/// a new voter does not host the group. So after a timeout, a group that still lacks a voter passes too, provided that
+/// the connected cluster members form a quorum of that group.
 bool MemberChanger::have_groups_followed(Instant since) const {
   if (!context_.config.strict_reconfiguration || QUORATE_INJECTED_BUG(members_change_for_one_group)) {
     return true;
@@ -423,7 +424,7 @@ void MemberChanger::fail(Request& request, Outcome reason, std::string_view text
   context_.finish(request, reason);
 }
 
-/// Notifies the forwarding node that nothing was appended here.
+/// Fails the request with `no_leader`, which tells the node that forwarded it that nothing was appended to the log.
 void MemberChanger::refuse_no_leader(Request& request) { context_.finish(request, Outcome::no_leader); }
 
 void MemberChanger::on_deadline(Request& request) {
@@ -431,7 +432,7 @@ void MemberChanger::on_deadline(Request& request) {
     active_.ticket = 0;  // the change continues in the core, but no request waits for it any more
   }
   if (!request.origin.is_none()) {
-    // The forwarding node has its own deadline. A refusal would claim, perhaps wrongly, that nothing was appended.
+    // Do not respond: the forwarding node times out by itself, and a refusal could wrongly imply nothing was appended.
     context_.requests.release(request);
     return;
   }

@@ -46,7 +46,7 @@ class MemberChanger {
   void on_role_changed();
   void on_configuration_changed(const consensus::ConfigurationChanged& change);
   void on_refused_by_core(RequestId request_id, consensus::ReconfigureRefusal reason);
-  /// False if `request_id` does not belong to a membership change.
+  /// Handles a proposal that the core has dropped. Returns false if `request_id` is not a membership change.
   bool on_dropped(RequestId request_id, consensus::Dropped::Outcome outcome);
   void retry();
   [[nodiscard]] bool has_waiting() const { return !waiting_.empty() || !joining_.empty() || !done_.empty(); }
@@ -60,7 +60,7 @@ class MemberChanger {
   /// The membership change that was given to the consensus core and is still in progress.
   struct Active {
     Ticket ticket = 0;     ///< the request that waits for the change; 0 if none
-    RequestId request_id;  ///< none: no change is in the core
+    RequestId request_id;  ///< identifies the change submitted to the core; none if there is no such change
     consensus::Membership target;
     LogIndex appended;  ///< the log index of the change; none: not appended yet
     Term term;          ///< the leader's term when the change was proposed
@@ -72,7 +72,7 @@ class MemberChanger {
   void transfer_to(NodeId successor);
   void propose(MemberPlan next, Ticket ticket);
   void note_joining();
-  /// Promotes a learner that was added as a voter and has caught up.
+  /// Promotes a new voter that joined as a learner, once it has caught up.
   void promote_joining();
   void wait(Request& request);
   /// Completes forwarded changes whose leader was deposed and cannot respond. The committed membership shows whether

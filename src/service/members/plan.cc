@@ -64,8 +64,7 @@ Outcome check_fit(std::size_t voters, const MemberView& view) {
 }
 
 /// Checks that one more voter may be added to `voters`: the voters that have started must form a quorum of the enlarged
-/// set.
-/// Their reachability does not matter (M-13 in docs/internals/scenarios.md). A single-member cluster may always add a
+/// set. They need not be reachable now (M-13 in docs/internals/scenarios.md). A single-member cluster may always add a
 /// second member.
 Outcome check_started(const MemberView& view, const std::vector<NodeId>& voters, bool newcomer_has_started) {
   const std::size_t started = count_started(voters, view) + (newcomer_has_started ? 1 : 0);
@@ -79,7 +78,7 @@ Outcome check_linked(const std::vector<NodeId>& voters, const MemberView& view) 
                                                                                  : Outcome::ok;
 }
 
-/// Checks an addition: even if the new member is never reachable, the others must be a quorum of the larger cluster.
+/// Checks that the steadily connected voters still form a quorum after a member is added, even if it never starts.
 /// The check also applies when adding a learner, because a learner may be promoted.
 Outcome check_steady_for_addition(const std::vector<NodeId>& voters, const MemberView& view) {
   const bool is_enough =
@@ -87,7 +86,8 @@ Outcome check_steady_for_addition(const std::vector<NodeId>& voters, const Membe
   return is_enough ? Outcome::ok : Outcome::unhealthy_cluster;
 }
 
-/// An unreachable voter may always be removed. A reachable one may be removed only if the others are still a quorum.
+/// Checks whether the remaining voters can still form a quorum if the voter `node` is removed. Strict mode counts only
+/// voters that have started and, if `node` is reachable, only those that are steadily connected.
 Outcome check_removal(NodeId node, const MemberView& view) {
   std::vector<NodeId> rest = view.membership.voters;
   std::erase(rest, node);
@@ -113,8 +113,8 @@ bool is_in_sync(NodeId node, const MemberView& view) {
   return found != view.progress.end() && found->match.value() * 10 >= view.commit.value() * 9;
 }
 
-/// True if a service spreads its data over the members. Learners then store data too, and are not future voters. So the
-/// usual checks for adding a learner are skipped: a new one may be needed precisely because a voter is dead.
+/// True if a service spreads its data over the members. A learner then exists to store data, not to become a voter. So
+/// the usual checks for adding a learner are skipped: a new one may be needed precisely because a voter is dead.
 bool has_work_for_learners(const MemberView& view) { return view.needs && view.needs(NodeId()); }
 
 Outcome plan_addition(const MemberChange& change, const MemberView& view, Membership& target) {
@@ -145,8 +145,8 @@ Outcome plan_addition(const MemberChange& change, const MemberView& view, Member
                         : fits;
 }
 
-/// A replacement does not grow the cluster, and the lost member was already unavailable for quorums. So the checks of
-/// an addition do not apply.
+/// Plans the replacement of a lost member by a new learner. The checks for adding a member are skipped, because the
+/// cluster does not grow and the lost member was already unavailable for quorums.
 Outcome plan_replacement(const MemberChange& change, const MemberView& view, Membership& target) {
   if (view.membership.contains(change.node)) {
     return Outcome::ok;  // a repeated request
@@ -271,10 +271,11 @@ Outcome plan_following_with_weights(const MemberChange& change, const MemberView
              : Outcome::unhealthy_cluster;
 }
 
-/// Adopts the members of another group. A new member begins as a learner. When all future voters have caught up, they
-/// get their votes, and the removed members leave in the same step. Until then a removed member keeps its vote,
-/// because its successor may never come; it loses the vote early only if it has long been unreachable. A voter that is
-/// only demoted to learner keeps its vote until that step, even if it is unreachable.
+/// Plans the next step that makes this group's membership match another group's. A new member begins as a learner. When
+/// all future voters have caught up, they get their votes, and the removed members leave in the same step. Until then a
+/// removed member keeps its vote, because its replacement may never catch up; it loses the vote early only if it has
+/// long been unreachable. A voter that is only demoted to learner keeps its vote until that step, even if it is
+/// unreachable.
 Outcome plan_following(const MemberChange& change, const MemberView& view, Membership& target) {
   if (!view.membership.weights.empty()) {
     return plan_following_with_weights(change, view, target);
@@ -351,7 +352,7 @@ bool is_safe_for_other_groups(const Membership& target, const MemberView& view) 
          std::ranges::all_of(view.following, [&](const auto& group) { return is_safe_for(group, target, view); });
 }
 
-/// The reason why a service needs one of the members that would leave, if any.
+/// If a service still needs a member that `target` would remove, returns the reason.
 std::optional<std::string> find_need(const Membership& target, const MemberView& view) {
   std::vector<NodeId> leaving = view.membership.all_nodes();
   std::erase_if(leaving, [&target](NodeId node) { return target.contains(node); });
@@ -443,8 +444,8 @@ MemberPlan plan_member_change(const MemberChange& change, const MemberView& view
     member.will_vote |= change.kind == Kind::add || has(present_and_future_voters(view), change.replaced);
   }
   for (auto& [node, member] : member_urls) {
-    // `will_vote` marks a learner that is to become a voter. It stays set in the change that promotes the learner,
-    // because nodes see the flag before that change is in force, and clients may send requests to the member meanwhile.
+    // `will_vote` marks a learner that is to become a voter. The change that promotes the learner keeps it set: nodes
+    // see the new value before the promotion takes effect, and the learner may get client requests in between.
     member.will_vote &= std::ranges::binary_search(plan.target.learners, node) ||
                         std::ranges::binary_search(view.membership.learners, node);
     member.will_vote &= change.kind != Kind::demote || node != change.node;

@@ -34,7 +34,8 @@ struct MemberView {
   std::function<bool(NodeId)> is_gone;  ///< the member has been disconnected for a long time
   bool is_strict = true;                ///< ServiceConfig::strict_reconfiguration; applies to additions and removals
   std::vector<FollowingGroup> following{};  ///< the other groups of this node, if they follow this one
-  std::function<std::optional<std::string>(NodeId)> needs{};  ///< NodeGroups::needs(); empty: no member is needed
+  /// Returns why a service still needs a member, if one does. If null, no member is needed.
+  std::function<std::optional<std::string>(NodeId)> needs{};
 };
 
 struct MemberPlan {
@@ -44,7 +45,7 @@ struct MemberPlan {
   bool is_unsafe_for_other_group = false;
   consensus::Membership target;
   std::vector<consensus::MemberUrls> member_urls;  ///< the URLs of all members before or after the change, ascending
-  std::string reason{};                            ///< only for Outcome::member_is_needed
+  std::string reason{};                            ///< why the member is needed; only for Outcome::member_is_needed
 };
 
 /// True if `group` matches `voters` and `learners`, the members of the group that it follows, as closely as it can. A
@@ -58,12 +59,12 @@ struct MemberPlan {
 /// True if the voters of `group` for which `counts` holds can elect a leader and commit.
 [[nodiscard]] bool has_quorum(const FollowingGroup& group, const std::function<bool(NodeId)>& counts);
 
-/// True if `committed` shows that the change was made, by any node. False if it does not, or cannot show it (`update`).
+/// True if the `committed` membership already reflects `change`. Always false for `update`, which changes only URLs.
 [[nodiscard]] bool has_happened(const MemberChange& change, const consensus::Membership& committed);
 
-/// For a group that mirrors the cluster's membership, and whose leader `self` was removed from the cluster: returns a
-/// remaining voter to transfer leadership to. `self` should not keep leading, because the group may be waiting for new
-/// members that do not know how to reach it. None if `self` was not removed, or if no other voter can lead.
+/// Returns the voter that should take over from the leader `self` if `self` was removed from the cluster, because new
+/// members may not know how to reach `self`. None if `self` was not removed, or if no other voter can lead.
+/// Used for groups that mirror the cluster's membership.
 [[nodiscard]] NodeId successor_of(NodeId self, const MemberChange& change, const MemberView& view);
 
 [[nodiscard]] MemberPlan plan_member_change(const MemberChange& change, const MemberView& view);

@@ -34,7 +34,7 @@ struct Budget {
 
 struct Bounds {
   std::string_view name;
-  std::size_t nodes = 3;  ///< n1, n2, ...: all are voters at the beginning
+  std::size_t nodes = 3;  ///< the number of nodes, named n1, n2, ...; all start as voters
   /// The search starts from a state in which n1 is the leader, all nodes know it, and n1 has been asked to change the
   /// membership to targets[0]. That change is only in the log of n1.
   bool begins_with_change = false;
@@ -59,8 +59,8 @@ struct Bounds {
   bool reduced = true;
 };
 
-/// The model that is explored, shared by every step. The protocol supplies the message descriptions for
-/// counterexamples, the messages that nodes ignore, and the order of its terms and nodes.
+/// The protocol and bounds that a search explores. `protocol` also describes messages for counterexamples, tells which
+/// messages a node would ignore, and defines the order of terms and nodes.
 struct Model {
   consensus::Protocol protocol;
   Bounds bounds;

@@ -116,8 +116,8 @@ class ObservationChecker {
            to_text({known.entry}) + " and " + to_text(replica_.id) + " decides " + to_text({entry});
   }
 
-  /// Records the first decision at an index. If a step decides several entries, only the last is checked, because
-  /// deciding it implicitly decides the earlier ones.
+  /// Records the first decision at an index, and returns the violation that it causes, if any. If a step decides
+  /// several entries, only the last is checked, because deciding it implicitly decides the earlier ones.
   [[nodiscard]] std::string enter(const Entry& entry, const DecidedUpTo& reached) const {
     history_.decided.push_back({.entry = entry, .term = reached.term});
     if (entry.id.index != reached.up_to) {

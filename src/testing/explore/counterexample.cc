@@ -38,7 +38,7 @@ Counterexample build_counterexample(Tables& tables, Symmetry& symmetry, std::spa
   Counterexample scenario;
   CombinedSteps combined(tables);
   std::vector<Action> how;
-  State kept = initial_state(tables, how);  // the state with the node names that the search used
+  State kept = initial_state(tables, how);  // nodes are numbered as in the search, not as printed
   State reported = first_incarnations(tables.steps.model());
   Permutation to_printed = symmetry.normalise(kept).inverse();
   std::size_t number = 0;

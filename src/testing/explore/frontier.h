@@ -26,7 +26,7 @@ class Frontier {
     ++size_;
   }
 
-  /// Returns false if the frontier is empty.
+  /// Removes a state of the lowest rank. Returns false if the frontier is empty.
   bool pop(State& state, std::uint32_t& number) {
     while (lowest_ < ranks_.size() && ranks_[lowest_].size() == 0) {
       // Frees the exhausted rank's last block.
@@ -52,7 +52,7 @@ class Frontier {
   std::size_t nodes_;
   std::size_t lowest_ = 0;
   std::size_t size_ = 0;
-  /// Indexed by rank. Each record holds a state's number, followed by the packed state.
+  /// One stack of states for each rank (search priority). A record holds a state's number, then the packed state.
   std::vector<BlockArray<std::uint32_t>> ranks_;
 };
 

@@ -1,6 +1,6 @@
 #pragma once
-// The history of a state: the events on the path to it that the invariants need, namely leaders, decisions and pending
-// reads.
+// The past events that the invariants need in order to check a state: the leaders, decisions and pending reads on the
+// path to that state.
 //
 // A value type. HistoryTable interns each history and assigns it a number.
 

@@ -21,11 +21,11 @@ class InboxTable {
  public:
   explicit InboxTable(StepTable& steps) : steps_(steps) { (void)intern({}); }
 
-  /// Returns the number of the set of these packets, which must be sorted. The empty set has number 0.
+  /// Returns the id of this set of packets, adding the set if it is new. `packets` must be sorted. The empty set is 0.
   [[nodiscard]] std::uint32_t intern(std::vector<std::uint32_t> packets);
   /// Returns the set of packets that the step in StepTable row `row` sends to the node with index `node`.
   [[nodiscard]] std::uint32_t sent(std::uint32_t row, std::size_t node);
-  /// Returns the union of `set` and those packets of the set `added` that can still have an effect on `receiver`.
+  /// Returns `set` plus the packets in `added` that can still affect `receiver`. All three sets are given by their ids.
   [[nodiscard]] std::uint32_t with(std::uint32_t set, std::uint32_t added, std::uint32_t receiver);
   /// `set` without the packets that `receiver` will always ignore from now on.
   [[nodiscard]] std::uint32_t heard_by(std::uint32_t receiver, std::uint32_t set);

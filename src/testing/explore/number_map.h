@@ -11,7 +11,7 @@
 
 namespace quorate::explore {
 
-/// Entries are never removed from the map.
+/// An insert-only hash map.
 class NumberMap {
  public:
   static constexpr std::uint32_t kNone = 0xFFFFFFFF;

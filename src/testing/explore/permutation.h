@@ -14,7 +14,7 @@ namespace quorate::explore {
 
 class Permutation {
  public:
-  /// The identity.
+  /// The identity permutation.
   Permutation() {
     for (std::size_t n = 0; n < kMaxNodes; ++n) {
       to_[n] = static_cast<std::uint8_t>(n);

@@ -16,7 +16,7 @@ namespace {
 /// All proposals and reads of a protocol without a log are about one cell.
 constexpr ByteView kCell = "k";
 
-/// Request ids of proposals must differ from those of reads.
+/// The first request id for proposals. It keeps their ids apart from those of reads.
 constexpr std::uint64_t kProposals = 1000;
 
 CoreConfig config_of(const Model& model, NodeId id, Incarnation incarnation) {
@@ -161,7 +161,7 @@ class Step {
     give(TimerFired{kind});
   }
 
-  /// Adds a line to the counterexample. Builds no text if none is being printed.
+  /// Adds a line to the counterexample, if one is being printed.
   template <class... Parts>
   void say(const Parts&... parts) {
     if (scenario_ != nullptr) {

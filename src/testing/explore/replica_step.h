@@ -21,7 +21,7 @@ enum class InputKind : std::uint8_t {
   election = 1,  ///< the election timer fires, repeatedly if needed, until the node requests votes
   heartbeat,     ///< the leader's heartbeat is due
   retry,         ///< a proposer that was rejected retries
-  notice,        ///< the longest delay of a leader's commit notification has passed
+  notice,        ///< the leader's timer for a delayed commit notification fires
   deliver,       ///< a message arrives; argument: the packet's number
   confirm,       ///< the oldest unsynced write becomes durable
   hang,          ///< from now on the disk syncs nothing
@@ -67,7 +67,7 @@ struct InvariantViolated {
 using Observation = std::variant<BecameLeader, DecidedUpTo, DecidedCell, ReadServed, ReadDropped, InvariantViolated>;
 
 struct StepResult {
-  Replica next;  ///< the replica after the step, already sealed
+  Replica next;  ///< the replica after the step; seal() has been called on it
   std::vector<Packet> sent;
   std::vector<Observation> observations;
 };

@@ -45,7 +45,7 @@ struct Result {
 
 using OnProgress = std::function<bool(const Progress&)>;
 
-/// `progress` is called every few thousand states. If it returns false, the search ends unfinished.
+/// Explores the model's states. `progress` is called every few thousand states, and may return false to stop early.
 [[nodiscard]] Result search(const Model& model, const OnProgress& progress);
 
 }  // namespace quorate::explore

@@ -74,7 +74,8 @@ void spend(Budget& left, InputKind kind) {
   }
 }
 
-/// Adds the effects of the step of `row` to the history. Returns a description of the violation, or an empty string.
+/// Adds the effects of the replica step in `row` to the state's history. Returns a description of the violation, or an
+/// empty string.
 std::string enter_into_history(Tables& tables, const StepTable::Row& row, const Action& action, Replicas replicas,
                                State& state) {
   const NodeId node(action.node + 1U);

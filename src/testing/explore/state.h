@@ -23,7 +23,7 @@ namespace quorate::explore {
 struct State {
   std::array<std::uint32_t, kMaxNodes> replicas{};  ///< node n is at position n - 1
   Budget budget;
-  std::array<std::uint32_t, kMaxNodes> inbox{};  ///< the messages to each node
+  std::array<std::uint32_t, kMaxNodes> inbox{};  ///< for each node, the id of the set of messages sent to it
   std::uint32_t history = 0;
 
   /// A hash of everything but `inbox`.
@@ -34,7 +34,7 @@ struct State {
   void unpack(std::size_t nodes, std::span<const std::uint32_t> words);
 };
 
-/// Everything that states refer to by number.
+/// The interning tables of a search. A State holds only indexes into them.
 struct Tables {
   explicit Tables(const Model& model) : steps(model), inbox(steps), arrivals(steps, inbox) {}
 
@@ -42,7 +42,7 @@ struct Tables {
   InboxTable inbox;
   ArrivalTable arrivals;
   HistoryTable histories;
-  /// Maps a history and a step to the history after that step. Caches only steps whose result depends on nothing else.
+  /// A cache: (history id, step id) -> id of the resulting history. Omits steps whose result depends on anything else.
   NumberMap history_after;
 };
 

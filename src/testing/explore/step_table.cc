@@ -10,7 +10,7 @@ namespace quorate::explore {
 namespace {
 
 std::uint64_t key_of(std::uint32_t replica, const StepInput& input) {
-  Hasher hasher;  // no collisions: replica and input are packed into one word, which is then mixed
+  Hasher hasher;  // cannot collide: replica and input fit into one word, and hashing one word is a bijection
   hasher.add(std::uint64_t{replica} << 32 | std::uint64_t{input.argument} << 4 |
              static_cast<std::uint64_t>(input.kind));
   return hasher.value();

@@ -28,7 +28,7 @@ class StepTable {
     std::uint32_t next = 0;        ///< the id of the replica's state after the step
     std::uint32_t first_sent = 0;  ///< index in `sent_` of the first packet that the step sent
     std::uint32_t sent_count = 0;
-    std::uint32_t observations = 0;  ///< see observations()
+    std::uint32_t observations = 0;  ///< index of the step's observations in `observations_`
     std::uint8_t receivers = 0;      ///< bit mask of the nodes that the step sends to, by node index
     bool log_changed = false;        ///< the durable content changed, or something was written
   };
@@ -41,8 +41,8 @@ class StepTable {
   };
 
   [[nodiscard]] const Model& model() const { return model_; }
-  /// Returns the row number of the step of `replica` on `input`, running the step if it is not cached yet. Replica
-  /// number n - 1 is the first incarnation of node n.
+  /// Applies `input` to the replica state numbered `replica`, unless that step is cached, and returns the step's row
+  /// number. The initial state of node n has the number n - 1.
   [[nodiscard]] std::uint32_t step(std::uint32_t replica, const StepInput& input);
   [[nodiscard]] const Row& row(std::uint32_t number) const { return rows_[number]; }
   /// The ids of the packets that the step of `row` sent, in sending order. Valid until the next step.

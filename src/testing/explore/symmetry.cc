@@ -77,7 +77,7 @@ std::uint32_t Symmetry::replica(RenameCache& cache, std::uint32_t number) {
   const StepTable::Origin origin = tables_.steps.origin_of_replica(number);
   std::uint32_t twin = 0;
   if (origin.replica == kNone) {
-    // An initial replica: its number is its node's index, so rename it like that index.
+    // A replica in its initial state is numbered by its node's index, so its renamed number is the renamed index.
     twin = static_cast<std::uint32_t>(cache.names.of_index(number));
   } else {
     const std::uint32_t before = replica(cache, origin.replica);

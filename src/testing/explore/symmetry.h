@@ -27,7 +27,7 @@ class Symmetry {
 
   /// Replaces `state` with the representative of its equivalence class. Returns the renaming.
   const Permutation& normalise(State& state);
-  /// The same action in the renamed state.
+  /// Returns `action` with its nodes renamed according to `names`.
   [[nodiscard]] Action renamed(const Action& action, const Permutation& names);
 
  private:

@@ -30,7 +30,7 @@ class VisitedSet {
   };
   struct Options {
     std::size_t nodes = 0;
-    bool keeps_all = false;  ///< disables covering: a state covers only itself
+    bool keeps_all = false;  ///< store every distinct state, even if another one covers it (see the top of this file)
     bool shortest = false;   ///< a state does not cover states that were reached with fewer events
   };
 
@@ -45,9 +45,9 @@ class VisitedSet {
   [[nodiscard]] std::uint64_t size() const { return origins_.size(); }
 
  private:
-  /// True if the stored state `link` makes it unnecessary to explore `state`. Stored states that differ only in their
-  /// messages form a linked list. Each `link` holds the message set of each node, the state's number, and the next
-  /// link.
+  /// True if the stored state at `link` makes it unnecessary to explore `state`. Stored states that differ only in
+  /// their messages form a linked list. `link` points to one element: each node's message set, the state's number, and
+  /// the next link.
   [[nodiscard]] bool covers(const std::uint32_t* link, const State& state, std::size_t events) const;
   [[nodiscard]] bool is_covered_by(const std::uint32_t* link, const State& state, std::size_t events) const;
 

@@ -49,7 +49,7 @@ struct TestDisk {
   std::map<std::string, Content> files;
   std::map<std::string, Content> removed;  ///< removed since the last directory sync; a crash may bring them back
 
-  /// Power loss. For each unsynced write `keep` returns the byte ranges [from, to) that reached the disk.
+  /// Simulates a power loss. For each unsynced write, `keep` returns the byte ranges [from, to) that reached the disk.
   using Ranges = std::vector<std::pair<std::size_t, std::size_t>>;
   void lose_power(const std::function<Ranges(const Write&)>& keep) {
     for (auto& [name, content] : files) {

@@ -1,5 +1,5 @@
 #pragma once
-// Three servers of ZooKeeper's tree, and the clients A, B and C, which compete for a lock.
+// A simulation of three ZooKeeper-compatible servers and the clients A, B and C, which compete for a lock.
 //
 // Actions: lock A, unlock A, kill A (its process ends, but not its session), crash N, restart N.
 // Owned by the caller.

@@ -24,7 +24,7 @@ class MemberChanges {
   /// Schedules the removal of `node`. Returns false if there is no leader, or if `node` is not a member or is the last
   /// voter.
   [[nodiscard]] bool remove(const scenarios::Cluster& cluster, NodeId node);
-  /// The node whose membership change advance() can take a step further now, or none.
+  /// The node that the next call of advance() would add, promote or remove; none if no change can proceed now.
   [[nodiscard]] NodeId next_node(const scenarios::Cluster& cluster) const;
   /// Asks the leader for the next change. Returns a node whose removal is committed, or none.
   [[nodiscard]] NodeId advance(scenarios::Cluster& cluster);

@@ -306,7 +306,8 @@ void Playground::handle_event(const Event& event) {
   }
 }
 
-/// A disk syncs one batch at a time. Writes that arrive during a sync go into the next batch.
+/// Schedules the events for pending disk syncs, queued writes and snapshots. A disk syncs one batch at a time; writes
+/// that arrive during a sync go into the next batch.
 void Playground::schedule_work() {
   const auto is_planned = [this](Event::Kind kind, NodeId node) {
     return std::ranges::any_of(events_, [&](const Event& one) { return one.kind == kind && one.node == node; });

@@ -110,7 +110,7 @@ class Playground : private scenarios::InvariantChecker {
     consensus::TimerKind timer = consensus::TimerKind::election;  ///< for timer: the kind of timer
     Duration min{};                                               ///< for timer: the delay is drawn between min and max
     Duration max{};
-    Duration set{};  ///< for timer: when the timer was set
+    Duration set{};  ///< for a timer event: when the timer was armed
   };
 
   std::string check(const scenarios::Cluster& cluster, NodeId node, const consensus::Effect& effect) override;

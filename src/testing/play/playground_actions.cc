@@ -154,7 +154,7 @@ bool Playground::do_link_action(const std::string& verb, NodeId one, NodeId othe
   return true;
 }
 
-/// A follower forwards a client's write to its known leader, as the service does.
+/// Submits a client's write at `node`. A follower forwards it to its known leader, as the real service does.
 void Playground::write(NodeId node, std::vector<std::string> commands) {
   if (!cluster().protocol().keeps_log()) {
     for (std::string& command : commands) {

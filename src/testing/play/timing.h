@@ -21,7 +21,7 @@ inline constexpr Timing kRandomTiming{.min_travel = std::chrono::milliseconds(3)
                                       .min_sync = std::chrono::milliseconds(1),
                                       .max_sync = std::chrono::milliseconds(3)};
 
-/// Round numbers that are typical of one data center, so that the user can add them up.
+/// Fixed delays that are typical of one data center. They are round numbers, so that the user can easily add them up.
 inline constexpr Timing kSteadyTiming{.min_travel = std::chrono::microseconds(500),
                                       .max_travel = std::chrono::microseconds(500),
                                       .between_messages = {},

@@ -1,6 +1,6 @@
 #pragma once
-// A client in a run without a log. It runs one operation at a time, each on a random live node. All clients compete for
-// a few keys, and move on to new keys when these are decided.
+// A simulated client for protocols without a log. It runs one operation at a time, each on a random live node. All
+// clients compete for a few keys, and move on to new keys once their values are decided.
 //
 // Invariants:
 //   1. An operation is recorded once, when its outcome is known or can no longer be known.
@@ -20,7 +20,7 @@
 
 namespace quorate::sim {
 
-/// The operation history and the current keys, shared by all clients of one group.
+/// State shared by all clients of one group: their operation history, and which keys are still undecided.
 struct SharedCells {
   std::vector<CellOperation> history;
   std::uint64_t first_key = 1;  ///< keys below this one are decided; clients only read them occasionally

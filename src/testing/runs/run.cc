@@ -210,7 +210,7 @@ class Run final : public RunBase {
     return false;
   }
 
-  /// Every node must accept a write for every group within the bound.
+  /// Writes to every group through every node. All these writes must succeed by `bound`.
   void final_puts(Instant bound) {
     for (std::uint32_t i = 0; i < settings_.nodes.group_count * cluster_.node_count(); ++i) {
       Client& client = *clients_[i % clients_.size()];

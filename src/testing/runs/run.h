@@ -32,7 +32,7 @@ struct RestorePoint {
 enum class Services : std::uint8_t {
   etcd,
   znode,         ///< ZooKeeper's tree: znode_run.h
-  both,          ///< both services, with an operator that changes the servers: ensemble/ensemble_run.h
+  both,          ///< etcd and ZooKeeper, while an operator changes the servers: ensemble/ensemble_run.h
   ranges,        ///< a key space in ranges: ranges/sim/range_run.h
   transactions,  ///< transactions over ranges
   library,       ///< state machines of the library: library/sim/search.h

@@ -47,7 +47,7 @@ class RunBase : public ReplicaObserver, public TraceSink, public FaultInjector::
   [[nodiscard]] std::uint32_t current_leader() const override;
 
  protected:
-  /// Notifies the clients that the outcomes of their requests to that node are unknown.
+  /// Notifies the clients that the outcomes of their requests to `node`, whose process has ended, are unknown.
   virtual void notify_clients_of_end(std::uint32_t node) = 0;
   /// Called after every event.
   virtual void after_step() {}

@@ -12,7 +12,7 @@ using std::chrono::milliseconds;
 
 /// A smaller run may pass just by chance, so it is rejected only after this many variants of it have passed too.
 constexpr std::uint64_t kVariants = 6;
-/// The run is shortened in steps of at least this size. Finer steps would not make it easier to read.
+/// The smallest step by which a failing run is shortened. Finer steps would not make the run easier to read.
 constexpr std::int64_t kStepMilliseconds = 5;
 
 class Shrinker {

@@ -25,7 +25,7 @@ namespace quorate::sim {
 struct ZnodeRunStats {
   std::uint64_t writes = 0;
   std::uint64_t events = 0;
-  std::uint64_t read_only = 0;  ///< responses from servers without a leader
+  std::uint64_t read_only = 0;  ///< number of responses from servers in read-only mode (no leader)
   std::uint64_t locks = 0;
   std::uint64_t sessions_lost = 0;
 };

@@ -32,7 +32,7 @@ class ScenarioPrinter {
   ScenarioPrinter(const consensus::Protocol& protocol, const SequenceDiagram::Print& print)
       : print_(print), transcript_(protocol) {}
 
-  /// Prints the disks that have changed, then a comment line of the scenario.
+  /// Prints a comment line of the scenario, preceded by the contents of any disks that have changed.
   void comment(const std::string& line) {
     if (diagram_) {
       show_disks();

@@ -14,7 +14,8 @@
 
 namespace quorate::scenarios {
 
-/// Ordered by protocol, then by name. The folder is the protocol: "raft" for src/consensus/raft/testdata/x.txt.
+/// All embedded scenarios, ordered by protocol, then by name. A scenario's folder is its protocol: "raft" for
+/// src/consensus/raft/testdata/x.txt.
 [[nodiscard]] std::span<const EmbeddedText> scenario_texts();
 
 /// The first sentence of the scenario's description.

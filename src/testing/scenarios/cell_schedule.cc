@@ -26,7 +26,7 @@ CellSchedule::CellSchedule(const consensus::Protocol& protocol, std::uint64_t se
 }
 
 void CellSchedule::run(int steps) {
-  // In some clusters faults are rare, in others they are frequent.
+  // Vary the fault rate between runs.
   const std::uint64_t fault_rarity = 1 + random_.uniform(4);
   for (int i = 0; i < steps && cluster_.violations().empty(); ++i) {
     const std::uint64_t choice = random_.uniform(100);

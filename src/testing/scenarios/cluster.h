@@ -36,7 +36,7 @@ struct Packet {
   NodeId to;
   Buffer message;
   std::vector<consensus::Entry> entries;
-  std::uint64_t id = 0;  ///< numbers the messages of a cluster; a duplicate has the same id
+  std::uint64_t id = 0;  ///< the message's serial number in the cluster; a duplicate has the same id
 };
 
 /// A leader wants to send a snapshot to a follower.
@@ -147,7 +147,7 @@ class Cluster {
 
   /// The decided value of each cell.
   [[nodiscard]] const std::map<std::string, std::string>& decided() const { return decided_; }
-  /// The cells that a live node knows as decided.
+  /// The cells (write-once values) that the running node `node` knows to be decided, by name.
   [[nodiscard]] const std::map<std::string, std::string>& known(NodeId node) const { return nodes_.at(node).known; }
 
   [[nodiscard]] const consensus::Protocol& protocol() const { return protocol_; }
@@ -167,7 +167,7 @@ class Cluster {
     std::set<consensus::TimerKind> timers;
     LogIndex commit;
     LogIndex applied;
-    std::map<std::string, std::string> known;  ///< cells that this incarnation knows as decided
+    std::map<std::string, std::string> known;  ///< the cells that this incarnation knows to be decided
     consensus::Loss loss;
     std::optional<WriteSeq> repaired;  ///< the data loss counts as repaired once this write is durable
   };

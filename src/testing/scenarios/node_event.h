@@ -1,5 +1,5 @@
 #pragma once
-// One event at a node, as text, with everything that is needed to draw it in the node's lane.
+// One event at a node, as text, with everything that is needed to draw it in a sequence diagram.
 //
 // All kinds of scenario use these events: transcripts print line_of(), and sequence_diagram.h draws them. A value type.
 
@@ -19,17 +19,17 @@ struct NodeEvent {
     missed,       ///< a message from `other` arrives while `node` is down
     wrote,        ///< `node` issues a write to its disk
     durable,      ///< a write of `node` has become durable
-    role,         ///< `node` changes its role to `role`, with the reason
+    role,         ///< `node` changes its role to `role`; the text is the reason
     trace_point,  ///< `node` passed a trace point of the protocol
     began,        ///< an incarnation of `node` started; the text is the content of its disk
     ended,        ///< an incarnation of `node` ended; the text is what its disk keeps
-    said,         ///< any other text of `node`, or of the whole cluster if there is no node
+    said,         ///< any other output about `node`, or about the whole cluster if `node` is none
   };
   Kind kind = Kind::said;
   NodeId node;
   NodeId other;
   consensus::Role role = consensus::Role::follower;
-  std::string text;  ///< does not repeat the names of `node` and `other`
+  std::string text;  ///< describes the event, without naming `node` or `other`
 };
 
 [[nodiscard]] std::string name_of(NodeId node);

@@ -45,7 +45,7 @@ RandomSchedule::RandomSchedule(const consensus::Protocol& protocol, std::uint64_
 }
 
 void RandomSchedule::run(int steps) {
-  // In some clusters faults are rare, so that they make much progress. In others faults are frequent.
+  // Vary the fault rate between runs: with rare faults, the cluster makes more progress.
   const std::uint64_t fault_rarity = 1 + random_.uniform(4);
   for (int i = 0; i < steps && cluster_.violations().empty(); ++i) {
     const std::uint64_t choice = random_.uniform(100);
@@ -53,7 +53,7 @@ void RandomSchedule::run(int steps) {
   }
 }
 
-/// The healed cluster must elect a leader, have every node as a member again, and commit.
+/// Ends all faults, then checks that the cluster elects a leader, has every node as a member again, and commits.
 std::string RandomSchedule::heal() {
   cluster_.cut_links.clear();
   cluster_.carries_snapshots = true;

@@ -47,7 +47,7 @@ class SequenceDiagram {
   [[nodiscard]] std::string marked(NodeId node, char mark) const;
 
   std::vector<NodeId> nodes_;
-  std::map<NodeId, char> marks_;  ///< one mark for each role; none while a node is down
+  std::map<NodeId, char> marks_;  ///< the symbol for each node's role; absent while the node is down
   Print print_;
   struct {
     std::vector<NodeEvent> sends;  ///< pending sends that differ only in the receiver

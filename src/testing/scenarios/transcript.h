@@ -55,7 +55,7 @@ class Transcript {
   [[nodiscard]] const Cluster& cluster() const { return *cluster_; }
   /// For callers that continue after the scenario. The command "nodes" replaces the cluster.
   [[nodiscard]] Cluster& cluster() { return *cluster_; }
-  /// Unknown commands and invariant violations.
+  /// The errors so far: unknown commands and invariant violations.
   [[nodiscard]] const std::vector<std::string>& problems() const { return problems_; }
   /// Names of the trace points that were reached.
   [[nodiscard]] const std::set<std::string_view>& trace_points() const { return trace_points_; }
@@ -86,7 +86,7 @@ class Transcript {
 
 /// True if the command begins with "quietly", which suppresses its output.
 [[nodiscard]] bool is_quiet(std::string_view command);
-/// False for events that only a sequence diagram shows: arrivals, and the start and end of incarnations.
+/// True if a transcript shows the event. It omits message arrivals, and the start and end of incarnations.
 [[nodiscard]] bool is_transcribed(const NodeEvent& event);
 
 struct Replay {

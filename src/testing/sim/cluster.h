@@ -49,7 +49,7 @@ class Cluster {
   [[nodiscard]] std::uint32_t alive_count() const;
   /// The first live node that believes that it leads `group`; 0 if there is none.
   [[nodiscard]] std::uint32_t leader_of(GroupId group);
-  /// See NodeMix::is_upgraded().
+  /// True if no node will start with the old version again.
   [[nodiscard]] bool is_upgraded() const { return mix_.is_upgraded(); }
   [[nodiscard]] EventQueue& queue() { return queue_; }
   [[nodiscard]] Network& network() { return network_; }

@@ -64,13 +64,13 @@ struct Change {
   friend bool operator==(const Change&, const Change&) = default;
 };
 
-/// The change that a replica applied or a watcher received. A delete has only a key.
+/// Converts an event that a replica applied or a watcher received into a Change. For a delete, only the key is kept.
 [[nodiscard]] Change change_of(const etcd::store::Event& event);
 
 /// Everything that happened at one revision, in sub-revision order.
 using Changes = std::vector<Change>;
 
-/// The events that one watcher received. The record begins at `from`. It ends when the watch was cancelled, the node
+/// The events that one watcher received, starting at revision `from`, until the watch was cancelled, the node
 /// died, or the run ended.
 struct WatchRecord {
   std::uint32_t client = 0;

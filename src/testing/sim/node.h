@@ -71,8 +71,8 @@ class Node {
   [[nodiscard]] Result<etcd::backup::ImportStats> restore(std::string_view file);
   /// Takes a backup of a group from this incarnation. `done` is not called if the incarnation ends first.
   void take_backup(GroupId group, BackupReader::Done done);
-  /// Moves the unreadable records of a stopped node aside, as `server` does. Every later incarnation is informed of
-  /// this, until an operator removes the damaged files.
+  /// Moves the unreadable records of a stopped node aside, as the real server does. The node is told so at every
+  /// later start, until remove_quarantined_records().
   void quarantine_records();
   void remove_quarantined_records() { directory_.records_quarantined = false; }
 
@@ -133,10 +133,10 @@ class Node {
   TraceSink& traces_;
   ReplicaObserver& observer_;
   NodeDirectory directory_;
-  /// Holds the saved indexes. It is kept when the directory or the records are replaced, so that stores also encounter
-  /// index files that do not match their records.
+  /// The disk for the etcd store's saved key indexes. It survives when the data directory or the records are replaced,
+  /// to test index files that do not match the records.
   Disk index_disk_;
-  /// The directory that an impostor (see above) runs on; null if there is none.
+  /// The wrong (empty or outdated) data directory that the node is running on; null if it uses its own.
   std::unique_ptr<NodeDirectory> impostor_;
   std::uint32_t incarnations_ = 0;  ///< incremented at every start and end, including those of impostors
   peer::ProcessInstance last_instance_;

@@ -51,7 +51,7 @@ Version NodeMix::draw_version(std::uint32_t node) {
   return versions_[node];
 }
 
-/// Randomizes the settings that an operator can set per node. Responses stay small enough to be built in one step.
+/// Randomizes the settings that an operator can set per node. The values never force a response to be streamed.
 void NodeMix::mix_flags(NodeSettings& settings) {
   if (random_.chance(1, 3)) {
     settings.store.recent_bytes = std::size_t{1} << random_.between(8, 20);

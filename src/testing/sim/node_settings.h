@@ -20,7 +20,7 @@ namespace quorate::sim {
 
 /// Settings that may differ between the nodes of a run, and between the incarnations of a node (node_mix.h).
 struct MixSettings {
-  bool versions = false;  ///< mix the versions that nodes run as; each node publishes its version, as in a real server
+  bool versions = false;  ///< nodes emulate different Quorate versions, and publish them as a real server does
   bool flags = false;     ///< mix per-node flags, which must not change the effect of any command
   friend bool operator==(const MixSettings&, const MixSettings&) = default;
 };
@@ -44,10 +44,10 @@ struct NodeSettings {
   std::uint64_t log_catch_up_entries = 1'000'000;
   Duration away_after{};
   std::size_t max_uncommitted_bytes = 64U << 20;
-  std::uint64_t apply_slice_work = 2048;  ///< see HostConfig
+  std::uint64_t apply_slice_work = 2048;  ///< see HostConfig::apply_slice_work
   group::SnapshotLimits snapshots;
   std::uint64_t snapshot_bytes_per_second = 0;
-  Duration scrub_interval{};  ///< 0: never
+  Duration scrub_interval{};  ///< time between checksum scans of the stored data; 0: never
   /// Seeds the options that are randomized per node. If unset, as in a scripted scenario, they are all disabled.
   std::optional<std::uint64_t> options_seed;
 };

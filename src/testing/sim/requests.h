@@ -35,7 +35,7 @@ struct KeyValue {
   friend bool operator==(const KeyValue&, const KeyValue&) = default;
 };
 
-/// The fields of all responses that a history needs. Absent fields keep their defaults.
+/// The response fields that the history records, for all response types. Absent fields keep their defaults.
 struct ResponseFields {
   bool well_formed = true;
   std::vector<KeyValue> kvs;  ///< from a RangeResponse; also a delete's previous values

@@ -1,6 +1,6 @@
 #pragma once
 // Sets up a simulated node's disk and records as `quorate snapshot restore` would: the backup's records, and an empty
-// log that continues after the one entry that stands for the whole backup.
+// log that begins after kRestoredEntry, a placeholder entry for the whole backup.
 //
 // Must be used before the node's first start. Fails if the backup is damaged or lacks a part of the state.
 

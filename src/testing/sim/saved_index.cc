@@ -9,7 +9,7 @@
 namespace quorate::sim {
 namespace {
 
-/// The generations whose meta record names a saved index.
+/// Returns the generations of `group` whose meta record refers to a saved key index file.
 std::vector<Generation> generations_with_index(env::RecordStore& records, GroupId group) {
   std::vector<Generation> found;
   const auto at = records.scan(group::RecordSpace::first_of(group).view(), group::RecordSpace::after_all(group).view());

@@ -5,7 +5,7 @@
 #include "base/assert.h"
 
 namespace quorate::sim {
-/// An open file of one incarnation; the content belongs to the disk.
+/// A simulated process's handle to an open file. The content belongs to the disk, and outlives the process.
 class DiskFile : public env::File {
  public:
   DiskFile(Disk& disk, std::shared_ptr<Disk::Content> content) : disk_(disk), content_(std::move(content)) {}

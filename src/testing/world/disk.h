@@ -47,7 +47,7 @@ class Disk : public env::FileSystem {
  public:
   Disk(EventQueue& queue, Random random) : queue_(queue), random_(random) {}
 
-  /// Sets the incarnation that the completions of later calls belong to.
+  /// Sets the process incarnation that receives the completion callbacks of subsequent disk calls.
   void set_owner(Owner owner) { owner_ = owner; }
   void on_process_crash();
   void on_power_loss();
@@ -109,7 +109,7 @@ class Disk : public env::FileSystem {
   struct NameChange {
     std::string remove;             ///< the name to remove; empty: none
     std::string add;                ///< the name to add; empty: none
-    std::shared_ptr<Content> file;  ///< set only for `add`
+    std::shared_ptr<Content> file;  ///< the file that gets the name `add`, if any
   };
   using Names = std::map<std::string, std::shared_ptr<Content>, std::less<>>;
 

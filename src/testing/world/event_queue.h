@@ -34,7 +34,7 @@ class EventQueue {
  public:
   [[nodiscard]] Instant now() const { return now_; }
 
-  /// Returns the event's number. An event in the past runs now, after those that are already due.
+  /// Schedules `action` and returns the event's number. If `at` is past, it runs after the events that are already due.
   std::uint64_t schedule(Instant at, Owner owner, Callback<> action) {
     heap_.push(Event{at < now_ ? now_ : at, ++scheduled_, owner, action});
     return scheduled_;

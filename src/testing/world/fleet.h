@@ -25,7 +25,7 @@ class Fleet : public DataCenter {
   /// The id that the next server gets.
   [[nodiscard]] NodeId next_id() const { return NodeId(servers_.size() + 1); }
   /// Starts the server, unless it is running or `is_gone`. ErrorCode::corrupt is returned to the caller; any other
-  /// error is a violation.
+  /// error fails the run.
   [[nodiscard]] Status try_to_start(Server& server);
   void start(Server& server);
   void end(Server& server, bool loses_power);
@@ -62,8 +62,8 @@ class Fleet : public DataCenter {
   std::function<bool(Server&, const Error&)> is_expected_stop;
 
  protected:
-  /// The identity of the next server, which must be among `members`. The first three members are voters, or the first
-  /// five if there are at least five.
+  /// The identity for the next server to be added, whose id must be in `members`. The voters are the first five
+  /// members, or the first three if there are fewer than five.
   [[nodiscard]] node::ClusterIdentity next_identity(std::span<const NodeId> members, bool is_initial_member) const;
   virtual void on_ended(Server& server) = 0;
 

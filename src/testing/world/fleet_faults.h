@@ -1,6 +1,6 @@
 #pragma once
-// Injects a random mix of faults into a fleet. Each fault heals automatically. Many are injected right after a critical
-// change that the service reports. Any number of servers may be down at once.
+// Injects a random mix of faults into a fleet of simulated servers. Each fault heals automatically. Many are injected
+// right after the service under test reports a critical change. Any number of servers may be down at once.
 //
 // A server's data is damaged only while all other replicas are intact, so that each committed entry has a good copy.
 // Owned by the run.
@@ -26,7 +26,7 @@ class FleetFaults {
   /// Injects faults for `time` from now, and then heals all of them.
   void start(Duration time);
   [[nodiscard]] bool have_ended() const { return fleet_.now() > end_; }
-  /// Reports that the server has just taken a step after which a fault is likely to expose a bug.
+  /// Signals a good moment to inject a fault: the server has just taken a step after which one may well expose a bug.
   void on_change(const Server& server);
   /// Ends the process, and starts a new one after `time`.
   void take_down(Server& server, bool loses_power, Duration time);
@@ -60,7 +60,7 @@ class FleetFaults {
   Duration interval_{};
   std::uint64_t percent_after_change_ = 0;
   Instant end_;
-  std::map<NodeId, ErrorCode> refusals_;  ///< the disk error that a server's current process may have received
+  std::map<NodeId, ErrorCode> refusals_;  ///< by server, the injected disk error that its current process may have hit
   NodeId damaged_;                        ///< the server that was damaged last; none if no damage has been injected
 };
 

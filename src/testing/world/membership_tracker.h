@@ -35,8 +35,7 @@ class MembershipTracker {
   void write(const ReplicaId& replica, const consensus::Persist& persist) { apply(persist, logs_.at(replica)); }
 
   [[nodiscard]] const Versions& of(const ReplicaId& replica) const { return logs_.at(replica); }
-  /// Returns the replica's latest membership as it would be after `persist`, or nullopt if `persist` does not change
-  /// it.
+  /// Returns the replica's latest membership after `persist`, or nullopt if `persist` leaves it unchanged.
   [[nodiscard]] std::optional<Version> new_latest(const ReplicaId& replica, const consensus::Persist& persist) const;
   /// The latest membership at or below `index`, or else the membership at the start of the log.
   [[nodiscard]] const Version& in_force_at(const ReplicaId& replica, LogIndex index) const;

@@ -76,14 +76,14 @@ class Network {
   /// One side of a connection.
   struct Side {
     Owner owner;
-    env::StreamEvents* events = nullptr;  ///< null: not accepted yet, closed or dead
+    env::StreamEvents* events = nullptr;  ///< null until accepted, and once this side is closed or its process ends
     bool closed = false;                  ///< the user has closed this side, or the incarnation has ended
     /// Arrival time of the latest data sent to this side; keeps the stream in order.
     Instant last_arrival{};
   };
   struct Link {
     Side sides[2];
-    std::vector<Buffer> history[2];  ///< some past chunks to side i, for replays
+    std::vector<Buffer> history[2];  ///< history[i]: some chunks already sent to side i, kept to be delivered again
   };
   struct Flight {
     enum class Kind : std::uint8_t { connect, opened, chunk, closed } kind = Kind::chunk;

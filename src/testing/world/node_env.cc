@@ -4,7 +4,7 @@ namespace quorate::sim {
 namespace {
 
 constexpr std::int64_t kMillion = 1'000'000;
-/// Every simulated clock starts here, so that no time before the start is negative.
+/// The initial value of every simulated clock. It is large so that subtracting a timeout gives no negative time.
 constexpr Duration kEpoch = std::chrono::hours(1);
 constexpr std::int64_t kWallEpochMs = 1'700'000'000'000;
 
@@ -18,8 +18,8 @@ Instant NodeEnv::local_time(Instant world) const {
 
 Instant NodeEnv::now() const { return local_time(queue_.now()); }
 
-/// The first instant at which this node's clock shows `local`. If a timer fired a tick early, it would be armed again
-/// for the same instant, and virtual time would stop.
+/// Converts this node's clock reading `local` to virtual time. It rounds up, because a timer that fired a tick early
+/// would be armed again for the same instant, and virtual time would stop.
 Instant NodeEnv::world_time(Instant local) const {
   if (clock_.drift_per_million == 0) {
     return Instant(local.time_since_epoch() - kEpoch);

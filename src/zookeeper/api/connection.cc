@@ -337,8 +337,8 @@ void Connection::drop_throttled() {
   }
 }
 
-/// True if the request must fail because it has waited too long in the throttle. The request's own age is checked in
-/// addition to throttled_for_, because it may have arrived while an earlier request was already waiting.
+/// True if the request must fail because it has waited too long in the throttle. The connection's waiting time
+/// (throttled_for_) is not enough to decide that, because this request may have arrived partway through the wait.
 bool Connection::has_waited_too_long(const Request& request) const {
   const Duration limit = front_end_.config_.request_throttle.wait_time;
   return limit != Duration() && throttled_for_ > limit && front_end_.clock_.now() - request.since > limit &&
@@ -614,7 +614,7 @@ bool Connection::check_timeouts(Instant now) {
       ++front_end_.traffic_.expired_without_session;
       has_timed_out_ = true;
       return false;
-    case State::listing: return true;     // no timeout: a listing's progress does not depend on any client
+    case State::listing: return true;     // no timeout: the server is still building a four-letter word's output
     case State::connecting: return true;  // the service enforces its own connect timeout
     case State::open:
       if (!is_reading_ && now - last_heard_ < std::chrono::milliseconds(timeout_ms_) + kMaxPause) {

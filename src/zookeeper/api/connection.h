@@ -46,7 +46,7 @@ class Connection final : public rpc::Connection, private ZnodeClient {
   [[nodiscard]] bool flush() override;
   bool on_drained() override;
   [[nodiscard]] bool check_timeouts(Instant now) override;
-  /// The protocol has no shutdown message. The connection closes after the submitted requests have completed.
+  /// Closes the connection once its submitted requests have completed. ZooKeeper has no message to announce this.
   void shut_down() override;
   [[nodiscard]] bool wants_flush() const override { return unwritten_bytes_ > 0; }
   [[nodiscard]] std::size_t held_bytes() const override {
@@ -119,10 +119,10 @@ class Connection final : public rpc::Connection, private ZnodeClient {
   /// Like add_identity(), for a client that has a session.
   void add_session_identity(tree::Identity identity);
   [[nodiscard]] bool has_room_for(const tree::Identity& identity) const;
-  /// False if the client must authenticate first.
+  /// True if the client may send requests; false if it must authenticate first.
   [[nodiscard]] bool may_submit() const;
   void refuse_frame(std::int32_t length);
-  /// `reason`, `bytes` and `limit`: see BrokenConnection.
+  /// Reports why the server is dropping this connection. The arguments are the fields of a BrokenConnection.
   void report_broken(std::string_view reason, std::int64_t bytes, std::size_t limit) const;
   void handle_four_letter_word(const std::string& word);
   void continue_listing();
@@ -155,7 +155,7 @@ class Connection final : public rpc::Connection, private ZnodeClient {
   /// If true, a closing connection stays open so that the client can read the last responses: until the client closes
   /// it, or kLinger has passed.
   bool lets_client_read_ = false;
-  /// Close without sending the rest: too much output is unsent, or a long response was invalidated.
+  /// If true, closing discards the queued output, because there is too much of it or a long response was invalidated.
   bool drops_output_ = false;
   bool has_timed_out_ = false;  ///< the server is closing the connection because the client is silent
 
@@ -169,18 +169,18 @@ class Connection final : public rpc::Connection, private ZnodeClient {
   std::vector<Buffer> chunks_;
   std::size_t unwritten_bytes_ = 0;
   LongResponses long_responses_{output_, front_end_.slices_};  ///< written before the output in `chunks_`
-  std::unique_ptr<ListedWord> listed_;                         ///< not null in the state `listing`
+  std::unique_ptr<ListedWord> listed_;                         ///< the command being served in State::listing
   std::size_t long_text_bytes_ = 0;  ///< this connection's share of FrontEnd::long_text_bytes_
 
-  ZnodeConnection* service_ = nullptr;  ///< set from the ConnectRequest until the service connection closes
+  ZnodeConnection* service_ = nullptr;  ///< this client's handle in the service; null before connect and after close
   std::vector<tree::Identity> identities_;
   std::unique_ptr<DigestMd5> sasl_;           ///< set while the client authenticates with DIGEST-MD5
   std::unique_ptr<KerberosLogin> kerberos_;   ///< set while the client authenticates with Kerberos
   std::optional<std::int32_t> kerberos_xid_;  ///< xid of the SASL request whose Kerberos step is in progress
-  Fifo<InFlight> in_flight_;                  ///< in response order
+  Fifo<InFlight> in_flight_;                  ///< the unanswered requests, in response order
   std::size_t in_flight_bytes_ = 0;
   Instant last_heard_;
-  Instant state_since_;  ///< when `fresh` or `closing` began, or the time of the last slice of a long response
+  Instant state_since_;  ///< when state_ became `fresh` or `closing`; reset by each slice of a long response
 
   Traffic traffic_;
   std::int64_t session_ = 0;

@@ -20,7 +20,7 @@ constexpr std::size_t kMaxIdentityBytes = 16U << 10;
 
 /// Handles an auth packet. The response is sent at once, ahead of the responses to earlier requests, as clients expect.
 void Connection::authenticate(std::int32_t xid, tree::JuteReader packet) {
-  (void)packet.int32();  // always 0
+  (void)packet.int32();  // skip the packet's `type` field, which is always 0
   const ByteView scheme = packet.string();
   const ByteView credentials = packet.string();
   if (packet.ok() && scheme == "ensemble" && front_end_.config_.ensemble_names) {
@@ -48,8 +48,8 @@ void Connection::authenticate(std::int32_t xid, tree::JuteReader packet) {
   write_response(xid, 0, tree::ErrorCode::ok, {});
 }
 
-/// A client of another ensemble is disconnected without an error. After an error it would give up instead of trying its
-/// next server.
+/// Checks the ensemble name that the client expects. On a mismatch, closes the connection without an error response,
+/// which would make the client give up instead of trying its next server.
 void Connection::check_ensemble(std::int32_t xid, ByteView name) {
   const FrontEndConfig& config = front_end_.config_;
   if (name.empty() || config.ensemble_names->empty() || std::ranges::count(*config.ensemble_names, name) > 0) {
@@ -108,8 +108,8 @@ void Connection::on_kerberos_step(std::uint64_t /*unused*/, SaslStep step) {
   send_sasl_response(xid, step);
 }
 
-/// Like the response to an auth packet, a SASL response overtakes the responses to earlier requests. Requests that
-/// follow the client's last token have not been read yet, because `kerberos_xid_` pauses reading.
+/// Sends the result of a SASL step at once, ahead of pending responses to earlier requests (as for an auth packet).
+/// Later requests have not been read yet, because reading is paused while `kerberos_xid_` is set.
 void Connection::send_sasl_response(std::int32_t xid, const SaslStep& step) {
   const FrontEndConfig& config = front_end_.config_;
   if (tree::Identity identity{.scheme = "sasl", .id = step.user}; !step.user.empty() && has_room_for(identity)) {

@@ -21,7 +21,7 @@ struct ConnectionThrottleConfig {
   std::chrono::milliseconds freeze_time{-1};  ///< minimum interval between changes of refused_share(); -1: disabled
   double drop_increase = 0.02;
   double drop_decrease = 0.002;
-  double decrease_ratio = 0;               ///< the bucket counts as full if at most this fraction of it is missing
+  double decrease_ratio = 0;               ///< the drop rate falls while at most this share of the tokens is used
   std::int64_t global_session_weight = 1;  ///< tokens for a new session
   std::int64_t renew_session_weight = 1;   ///< tokens to resume a session
 };
@@ -30,7 +30,7 @@ class ConnectionThrottle {
  public:
   explicit ConnectionThrottle(const ConnectionThrottleConfig& config);
 
-  /// False if the client must retry later.
+  /// Decides whether to accept a connect request. False if the client must retry later.
   [[nodiscard]] bool admit(bool is_new_session, Instant now);
   /// The fraction of clients that are refused even if tokens are available.
   [[nodiscard]] double refused_share() const { return refused_share_; }

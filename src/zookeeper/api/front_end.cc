@@ -91,7 +91,7 @@ void FrontEnd::reset_connections() {
 std::size_t FrontEnd::shed_connections(std::size_t percentage) {
   constexpr std::size_t kAll = 100;
   std::size_t closed = 0;
-  std::size_t share = kAll - 1;  // starts high, so that even a small percentage closes at least one connection
+  std::size_t share = kAll - 1;  // accumulator; starts nearly full, so that any percentage closes a connection
   for (Connection* connection : connections_) {
     share += percentage;
     if (share >= kAll) {

@@ -112,7 +112,7 @@ class FrontEnd {
   friend class Connection;
   struct Address {
     std::size_t connections = 0;
-    /// A refused connection has been reported; cleared when the address drops below its connection limit.
+    /// True once a refused connection from this address was reported; reset when it is below its limit again.
     bool is_reported = false;
   };
 

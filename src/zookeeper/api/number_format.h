@@ -15,7 +15,7 @@ namespace quorate::zookeeper {
 
 [[nodiscard]] inline std::string in_hex(std::int64_t value) { return in_hex(static_cast<std::uint64_t>(value)); }
 
-/// Uses one to four decimal places, as Java prints a rounded number.
+/// Formats like ZooKeeper: rounded to four decimal places, without trailing zeros, but with at least one decimal.
 [[nodiscard]] inline std::string as_decimal(double value) {
   char text[32];
   std::snprintf(text, sizeof text, "%.4f", value);

@@ -20,7 +20,8 @@ class QueueSlot {
   QueueSlot(const QueueSlot&) = delete;
   QueueSlot& operator=(const QueueSlot&) = delete;
 
-  /// Adds the connection to the queue, unless it is already queued. It gets a flush call when it reaches the front.
+  /// Adds the connection to the queue, unless it is already queued. When it reaches the front, it is woken by a flush
+  /// request.
   void enqueue() {
     if (!position_) {
       position_ = queue_.insert(queue_.end(), &output_);

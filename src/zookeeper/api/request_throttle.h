@@ -2,7 +2,8 @@
 // ZooKeeper's request throttle: limits how many requests a server processes concurrently, across all clients.
 //
 // Above the limit, connections wait in a queue. Each submits one request when it reaches the front.
-// Invariant: if the limit allows another request, the first connection in the queue has been asked to flush.
+// Invariant: if the limit allows another request, the first connection in the queue has been woken (by a flush
+// request).
 // Owned by the frontend, on the loop.
 
 #include <chrono>
@@ -19,8 +20,8 @@ struct RequestThrottleConfig {
   std::chrono::milliseconds wait_time{0};
 };
 
-/// In all methods, a connection is represented by its rpc::Output, and `outstanding` is the number of pending requests
-/// of all clients.
+/// Limits the number of concurrent requests. In all methods, a connection is represented by its rpc::Output, and
+/// `outstanding` is the number of pending requests of all clients.
 class RequestThrottle {
  public:
   explicit RequestThrottle(std::size_t max_requests) : max_requests_(max_requests) {}

@@ -1,5 +1,5 @@
 #pragma once
-// Information about the node, for four-letter words. Each method is called only for the words that need it.
+// Information about the node for ZooKeeper's four-letter commands. Each command calls only the methods that it needs.
 
 #include <cstddef>
 #include <cstdint>
@@ -11,7 +11,7 @@
 
 namespace quorate::zookeeper {
 
-/// The members of the tree's group.
+/// The status of the servers that replicate the znode tree.
 struct EnsembleStatus {
   std::size_t voters = 1;
   std::size_t observers = 0;

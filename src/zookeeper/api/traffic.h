@@ -29,7 +29,7 @@ struct Latencies {
   }
 };
 
-/// Latencies with a histogram of the times, for quantiles.
+/// Latency statistics that also keep a histogram, for quantiles.
 struct DetailedLatencies : Latencies {
   void add(Duration latency) {
     Latencies::add(latency);

@@ -141,7 +141,7 @@ class ZookeeperConfig {
     return {};
   }
 
-  /// Returns nothing if there is no myid file.
+  /// Reads the server's id from the myid file. Returns nullopt if there is no such file.
   Result<std::optional<std::uint64_t>> read_own_id() const {
     const std::string path = options_.zookeeper.data_dir + "/myid";
     const Result<std::string> text = read_zookeeper_file(path);
@@ -231,7 +231,7 @@ class ZookeeperConfig {
     QUORATE_TRY(use_servers({server}, server));
     if (!std::ranges::all_of(options_.server.peers.listen_urls, can_listen_at)) {
       settings_[key] = "";
-      // Only the listen address is replaced. The member keeps its name and advertised address for a later start.
+      // Listen on any local port instead. The member keeps its name and advertised address, for later starts.
       options_.server.peers.listen_urls = {any_local_port()};
     }
     return {};
@@ -523,7 +523,7 @@ Result<std::string> read_java_flags(const std::string& config_file) {
     }
     variables = before;
   }
-  return all(variables);  // if a flag is given twice, the last one wins
+  return all(variables);  // if a JVM flag is given twice, the last one wins
 }
 
 Status make_zookeeper_directories(const ZookeeperSettings& zookeeper) {

@@ -24,10 +24,10 @@ namespace quorate::zookeeper {
                                                                       std::string_view java_flags,
                                                                       const ZookeeperOptions& options);
 
-/// The JVM flags in SERVER_JVMFLAGS and JVMFLAGS, for apply_zookeeper_config(). As with zkServer.sh, the scripts
-/// zookeeper-env.sh and java.env beside zoo.cfg may set them. Fails if such a script has ZooKeeper settings but cannot
-/// be parsed, unless the variables show that it has already run. Otherwise its settings, which often protect the
-/// server, would be silently missing.
+/// Reads SERVER_JVMFLAGS and JVMFLAGS, for apply_zookeeper_config(). As with zkServer.sh, the scripts zookeeper-env.sh
+/// and java.env beside zoo.cfg may set them. Fails if such a script has ZooKeeper settings but cannot be parsed, so
+/// that security settings are not silently dropped. Does not fail if the environment shows that the script has already
+/// run.
 [[nodiscard]] Result<std::string> read_java_flags(const std::string& config_file);
 
 /// Creates `dataDir` and `dataLogDir` with their parent folders, unless `datadir.autocreate` is off.

@@ -29,13 +29,14 @@ struct KerberosKey {
   std::string file;       ///< a keytab; empty: the system's default keytab
 };
 
-/// The content of a section.
+/// One section of a JAAS file, such as `Server { ... };`.
 struct JaasSection {
   Properties users;                     ///< passwords by name
   std::optional<KerberosKey> kerberos;  ///< if set, ZooKeeper ignores `users`
 };
 
-/// Returns nothing if there is no such section. Fails if the text is malformed, or if Kerberos does not use a keytab.
+/// Parses one section of a JAAS file; nullopt if there is no such section. Fails if the text is malformed, or if it
+/// configures Kerberos without a keytab.
 [[nodiscard]] Result<std::optional<JaasSection>> parse_jaas_config(std::string_view text, std::string_view section);
 
 [[nodiscard]] Result<std::optional<JaasSection>> read_jaas_config(const std::string& path, std::string_view section);

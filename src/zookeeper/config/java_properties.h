@@ -9,10 +9,10 @@
 
 namespace quorate::zookeeper {
 
-/// Sorted; if a key appears twice, the last value wins. Spaces around keys and values are removed, as ZooKeeper does.
+/// Parsed Java properties. For a repeated key, the last value wins. Keys and values are trimmed, as in ZooKeeper.
 using Properties = std::map<std::string, std::string, std::less<>>;
 
-/// Supports comments (# and !), the separators `=`, `:` and space, continued lines, and backslash escapes.
+/// Parses a properties file, with comments (# and !), the separators `=`, `:` and space, continued lines and escapes.
 [[nodiscard]] Properties parse_properties(std::string_view text);
 
 /// The properties in the flags of a Java program: "-Dname=value -Xmx1g".

@@ -75,7 +75,7 @@ Status set_tls_for_clients(Properties& settings, const ZookeeperOptions& options
   std::string authorities;
   QUORATE_TRY(take_store(settings, "ssl.trustStore.", authorities, tls.trusted_ca_password));
   if (requests_certificate) {
-    if (authorities.empty()) {  // otherwise any certificate from a public CA would be accepted
+    if (authorities.empty()) {  // without a trust store, any certificate from a public CA would be accepted
       return fail(ErrorCode::invalid, "clients with TLS need ssl.trustStore.location, or ssl.clientAuth=none");
     }
     tls.client_cert_auth = true;

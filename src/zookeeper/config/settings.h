@@ -57,7 +57,7 @@ struct ZookeeperSettings {
   bool skips_acl = false;
 
   bool writes_audit_log = false;  ///< `audit.enable`
-  // The deletion of empty containers: the JVM flags `znode.container.*`.
+  // Settings for deleting empty container znodes, from the JVM flags `znode.container.*`.
   std::chrono::milliseconds container_interval = std::chrono::minutes(1);
   std::uint32_t containers_per_minute = 10'000;
   std::chrono::milliseconds unused_container_time{};  ///< 0: containers that never had a child are kept
@@ -77,10 +77,10 @@ struct ZookeeperSettings {
   bool unifies_ports = false;              ///< `client.portUnification`: the plaintext port also accepts TLS
   bool makes_directories = true;           ///< `datadir.autocreate`
   std::string data_dir;                    ///< ZooKeeper's dataDir; Quorate uses a subdirectory
-  std::string log_dir;                     ///< like `data_dir`, for transaction logs; empty: use `data_dir`
+  std::string log_dir;                     ///< ZooKeeper's dataLogDir; empty: use `data_dir`
   std::uint64_t own_id = 0;                ///< `myid`
   std::string dynamic_file;                ///< `dynamicConfigFile`; empty: there is none
-  std::string init_limit;                  ///< this field and the next two are only displayed, by the word `conf`
+  std::string init_limit;                  ///< this field and the next two only appear in the output of `conf`
   std::string sync_limit;
   std::uint16_t election_port = 0;
   std::string kerberos_config;            ///< `java.security.krb5.conf`; empty: the system default

@@ -14,7 +14,7 @@
 namespace quorate::zookeeper {
 namespace {
 
-constexpr std::size_t kMaxTried = 16;  // maximum number of voters for which all subsets are checked
+constexpr std::size_t kMaxTried = 16;  // voter limit for mean_majorities(), which tries every subset of the voters
 
 /// Calls `visit` with each part of "1:2:3".
 template <class Visit>
@@ -34,8 +34,8 @@ Status read_number(const std::string& key, const std::string& value, std::string
              : bad_setting(key, value, "must be a number, at most " + std::to_string(max));
 }
 
-/// True if the weights make no difference: a set of voters is a weighted quorum exactly if it is a simple majority. The
-/// voters must have the node ids 1, 2, ...
+/// True if the weights make no difference: the weighted quorums are exactly the simple majorities. The voters
+/// must have the node ids 1, 2, ...
 bool mean_majorities(std::vector<quorum::VoterWeight> weights) {
   if (weights.size() > kMaxTried) {
     return false;

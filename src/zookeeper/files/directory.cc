@@ -30,7 +30,7 @@ struct DataFile {
 struct Unusable {
   DataFile file;
   Error reason;
-  bool is_covered = false;  ///< its zxid was reached anyway, from an older snapshot and the log
+  bool is_covered = false;  ///< true if an older snapshot plus the log reaches this snapshot's zxid anyway
 };
 
 std::string shown_zxid(std::int64_t zxid) { return "0x" + hex(static_cast<std::uint64_t>(zxid)); }
@@ -77,7 +77,7 @@ std::unexpected<Error> name_file(const std::string& path, const Error& reason) {
   return fail(reason.code, "'" + path + "': " + reason.text);
 }
 
-/// Reads one directory.
+/// Reads a ZooKeeper server's snapshot and transaction logs into a ZookeeperDirectory.
 class Reader {
  public:
   Reader(ZookeeperDirectory& result, std::string folder, std::string log_folder)

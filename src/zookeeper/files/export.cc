@@ -69,7 +69,7 @@ Result<ClusterId> check_directory(const std::string& path) {
   return (*identity)->who.effective_cluster();
 }
 
-/// Reads the tree's log from a member's WAL. `named`: a data directory, or the dataDir of a zoo.cfg.
+/// Reads the znode group's log from a member's WAL. `named` is a data directory, or the dataDir of a zoo.cfg.
 Result<TreeLog> read_tree_log(const std::string& named) {
   std::error_code error;
   const std::string path = fs::is_directory(named + "/quorate", error) ? named + "/quorate" : named;

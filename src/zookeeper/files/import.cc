@@ -21,8 +21,8 @@ std::uint64_t hash_of(const files::ServerState& state) {
   return hasher.value();
 }
 
-/// Each ZooKeeper leader writes /zookeeper/config with its own timestamp, bypassing the log, so the node may differ
-/// between servers. Clears it; Quorate later writes its own content.
+/// Clears /zookeeper/config, which may differ between servers: each ZooKeeper leader writes it with its own timestamp,
+/// bypassing the log. Quorate later writes its own content.
 void forget_config(tree::Tree& tree) {
   tree::NodeImage image = tree.image(tree.nodes().find(tree::kConfigPath));
   image.mzxid = image.mtime_ms = 0;

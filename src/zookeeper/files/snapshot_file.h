@@ -11,7 +11,8 @@
 
 namespace quorate::zookeeper {
 
-/// Errors: io if the file cannot be opened; corrupt if it is damaged or incomplete. The messages omit the file name.
+/// Loads a snapshot file into `state`. Fails with `io` if it cannot be opened, and with `corrupt` if it is damaged or
+/// incomplete. The error texts omit the file name.
 [[nodiscard]] Status read_zookeeper_snapshot(const std::string& path, files::ServerState& state);
 
 }  // namespace quorate::zookeeper

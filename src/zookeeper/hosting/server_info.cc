@@ -118,7 +118,7 @@ std::string ZookeeperServerInfo::environment() const {
 }
 
 std::string ZookeeperServerInfo::system_properties() const {
-  constexpr std::string_view kHostName = "host.name=";  // Java has no such property
+  constexpr std::string_view kHostName = "host.name=";  // in environment(), but not a Java system property
   std::string lines = environment();
   lines.erase(0, lines.starts_with(kHostName) ? lines.find('\n') + 1 : 0);
   for (const std::string& property : settings_.java_properties) {

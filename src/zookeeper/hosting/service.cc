@@ -36,7 +36,7 @@ constexpr std::string_view kZookeeperVersion = "3.9.5-quorate, built on 2026-02-
 ZnodeConfig znode_config_of(const server::ServiceContext& context, const ZookeeperSettings& settings,
                             const service::GroupContext& place) {
   ZnodeConfig config;
-  config.max_deferred_saves = 32;  // saves are 10 to 50 ms apart, so this defers a change by 0.3 to 1.6 s at most
+  config.max_deferred_saves = 32;  // at 10 to 50 ms per save, a change reaches the storage engine within 1.6 s
   static_cast<service::ServiceConfig&>(config) = place.config;
   // Space for the identities that each write carries; see zookeeper/api/connection_authentication.cc.
   constexpr std::size_t kIdentities = 64U << 10;
@@ -55,7 +55,7 @@ ZnodeConfig znode_config_of(const server::ServiceContext& context, const Zookeep
   }
   config.linearizable_reads = settings.linearizable_reads;
   config.lists_single_server = !settings.allows_standalone;
-  // With a zoo.cfg, its server lines provide the client addresses.
+  // `data_dir` is set only by a zoo.cfg, whose server lines already provide the client addresses.
   config.announces_client_address = settings.data_dir.empty();
   if (settings.writes_audit_log) {
     config.on_ephemeral_deleted = [&log = context.log](std::int64_t session, std::int64_t zxid, ByteView path) {

@@ -15,7 +15,7 @@ using Clock = std::chrono::steady_clock;
 constexpr auto kTimeout = std::chrono::seconds(15);
 constexpr auto kPollInterval = std::chrono::milliseconds(5);
 constexpr int kCounts = 5;  // attempts to count connections, which may open and close during a count
-// How long to wait for the members to close the connections over which they responded.
+// How long to wait for the members to close their connections after they have responded.
 constexpr auto kConnectionsEnd = std::chrono::seconds(2);
 
 /// The operator's side of the cutover protocol in migrator.h.
@@ -66,7 +66,7 @@ class Cutover {
                                    ": delete it");
   }
 
-  /// Fails with `busy` if an old server has clients that bypass the members' relays.
+  /// Fails with `busy` if clients are connected to an old ZooKeeper server directly instead of through a Quorate relay.
   Status check_clients() {
     const Clock::time_point begin = Clock::now();
     Status alone = look_for_clients();
@@ -77,7 +77,8 @@ class Cutover {
     return alone;
   }
 
-  /// Replaces the "stop" command with the final command, "take". Fails if a member has aborted the cutover meanwhile.
+  /// Commits the cutover by changing the command in the znode kRoot from "stop" to "take". Fails if a member has
+  /// aborted the cutover meanwhile.
   [[nodiscard]] Status take() { return link_.replace(kRoot, "stop " + number_, "take " + number_); }
   /// Aborts the cutover. Opens a new connection, because the server used so far may be down.
   [[nodiscard]] Status resume(std::vector<std::string> servers) const {
@@ -102,7 +103,7 @@ class Cutover {
   EnsembleClient& link_;
   const std::vector<std::string>& servers_;
   const std::string number_;
-  std::map<std::string, std::size_t> counts_;  ///< the number of connections from members, by old server
+  std::map<std::string, std::size_t> counts_;  ///< for each old server, its connections from Quorate members
 };
 
 }  // namespace

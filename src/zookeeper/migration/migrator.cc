@@ -13,7 +13,8 @@ namespace {
 constexpr Duration kBetweenLeaders = std::chrono::milliseconds(300);
 // How long to wait for responses to requests already relayed to an old server.
 constexpr Duration kResponseTimeout = std::chrono::seconds(2);
-constexpr Duration kCommandTimeout = std::chrono::seconds(10);  // how long to wait for the command that follows "stop"
+// After the migration's "stop" command, how long to wait for the next command before giving up on the cutover.
+constexpr Duration kCommandTimeout = std::chrono::seconds(10);
 // How long ZooKeeper's leader may be silent; it normally pings twice per tickTime.
 constexpr Duration kLeaderTimeout = std::chrono::seconds(20);
 constexpr Duration kCheckInterval = std::chrono::milliseconds(5);
@@ -192,7 +193,7 @@ void Migrator::give_up(std::uint64_t) {
   const std::string go = "go " + command_.substr(command_.find(' ') + 1);
   Result<EnsembleClient> link = EnsembleClient::open(servers_);
   const Status said = link ? link->replace(kRoot, command_, go) : std::unexpected(link.error());
-  // `busy` means that another command has already replaced "stop".
+  // Retry on failure, except on `busy`, which means that another command has already replaced "stop" in the znode.
   if (!said && said.error().code != ErrorCode::busy) {
     static_cast<void>(loop_.arm(loop_.now() + kBetweenLeaders, Callback<>::to<&Migrator::give_up>(this)));
   }

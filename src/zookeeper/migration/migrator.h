@@ -61,7 +61,7 @@ class Migrator final : private files::LearnerEvents {
   /// Reads the operator's latest command from the znode kRoot, and acts on it if it has changed.
   void poll_command();
   void wait_for_responses(std::uint64_t);
-  /// Aborts the cutover. Called if no command has followed "stop" in time.
+  /// Aborts the cutover. Called if the operator sends "stop" and then no further command before the timeout.
   void give_up(std::uint64_t);
   void watch_leader(std::uint64_t);
   [[nodiscard]] Status respond(std::string_view word);

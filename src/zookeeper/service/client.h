@@ -78,7 +78,7 @@ enum class DisconnectReason : std::uint8_t {
   refused,  ///< the last response was an error after which ZooKeeper closes the connection
 };
 
-/// Implemented by the frontend.
+/// Receives the responses and events for one client connection. Implemented by the frontend.
 class ZnodeClient {
  public:
   virtual ~ZnodeClient() = default;
@@ -105,18 +105,17 @@ class ZnodeConnection {
   /// `ping` and unknown operations. `body` is the data after the RequestHeader.
   virtual void submit(std::int32_t xid, std::int32_t operation, Buffer body) = 0;
 
-  /// An alternative to submit() that rejects the request. The client gets this error after the responses to earlier
-  /// requests.
+  /// Rejects a request instead of submitting it. The client gets `error` after the responses to earlier requests.
   virtual void refuse(std::int32_t xid, tree::ErrorCode error) = 0;
 
   /// Reports that the client is alive. Needed only for messages that do not go through submit(), such as auth packets.
   virtual void touch() = 0;
 
-  /// See ZnodeClient::accepts_responses().
+  /// Resumes serving reads. Call it when ZnodeClient::accepts_responses() becomes true again.
   virtual void resume() = 0;
 
-  /// If true, stop reading from the client until the next on_response(), then check again. Only a connection with
-  /// pending requests can be full.
+  /// True if the connection can take no more requests now. Stop reading from the client until the next on_response(),
+  /// then check again. Only a connection with pending requests can be full.
   [[nodiscard]] virtual bool is_full() const = 0;
   /// The number of pending requests.
   [[nodiscard]] virtual std::size_t pending() const = 0;

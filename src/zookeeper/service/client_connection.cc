@@ -85,7 +85,7 @@ ClientConnection::Kind ClientConnection::kind_of(std::int32_t operation) const {
     return Kind::write;
   }
   if (operation == std::to_underlying(Operation::reconfigure)) {
-    // If `reconfig` is disabled, it is submitted as a write. The store then rejects it, which consumes a zxid.
+    // If reconfiguration is disabled, submit the request as a write, so that the store rejects it and consumes a zxid.
     return node_.tree.config().members != nullptr ? Kind::reconfiguration : Kind::write;
   }
   const bool is_linearizable = node_.tree.config().linearizable_reads && tree::is_read(operation);
@@ -177,8 +177,8 @@ void ClientConnection::send_waiting() {
   }
 }
 
-/// A read may be delayed only if none of this client's writes is in flight. Otherwise it could observe a write that the
-/// client sent after it.
+/// True if the next read should wait, for backpressure or fairness. Never true while this client has a write in flight:
+/// a delayed read could then observe a write that the client sent after it.
 bool ClientConnection::must_wait() {
   return in_log_ == 0 &&
          (held_bytes_ > kManyHeldBytes || !client_->accepts_responses() || !node_.reads.has_time(number_));

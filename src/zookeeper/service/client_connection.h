@@ -7,10 +7,10 @@
 //
 //   get a | set a=1 | get a | set a=2       The second get runs while "a=1" is being applied.
 //
-// Writes wait for an earlier sync. Otherwise a read between the two would see the later write. Writes also wait behind
-// a long run of reads, and behind a read that is blocked by a slow client. A write that reaches the leader out of order
-// has no effect. It is resent, with all later writes, when the earlier requests are done. Pings are the only requests
-// that do not wait for a `reconfig`, which may take longer than the client's timeout.
+// A write is not proposed while an earlier sync is pending; otherwise, in "sync, get, set", the get could see the set.
+// Writes also wait behind a long run of reads, and behind a read that is blocked by a slow client. A write that reaches
+// the leader out of order has no effect. It is resent, with all later writes, when the earlier requests are done. Only
+// pings may overtake a `reconfig`, because it may take longer than the client's timeout.
 //
 // Invariants:
 //   1. The invariants of client.h.
@@ -105,7 +105,7 @@ class ClientConnection final : public ZnodeConnection {
   };
 
   static constexpr int kRenewalsPerTimeout = 6;
-  /// The placeholder ticket for writes in collected_. The request engine never issues it.
+  /// The placeholder ticket for writes that wait in collected_ to be submitted. The request engine never issues it.
   static constexpr Ticket kCollected = UINT64_MAX;
 
   void on_connected(const tree::Reply& reply);
@@ -144,7 +144,7 @@ class ClientConnection final : public ZnodeConnection {
   const ConnectionContext& node_;
   const std::uint64_t number_;
   ZnodeClient* client_;                            ///< null: the connection has ended
-  std::shared_ptr<const std::string> identities_;  ///< never null; see tree::Caller
+  std::shared_ptr<const std::string> identities_;  ///< the client's encoded identities (tree::Caller); never null
   std::string password_;
   std::int64_t last_zxid_seen_ = 0;
   std::int64_t session_ = 0;
@@ -156,7 +156,7 @@ class ClientConnection final : public ZnodeConnection {
   std::deque<ClientRequest> operations_;
   std::vector<ClientRequest*> collected_;  ///< writes in operations_ that wait for send_collected()
   std::uint64_t last_sequence_ = 0;
-  std::size_t syncs_ = 0;    ///< number of pending requests for which holds_back() is true
+  std::size_t syncs_ = 0;    ///< number of pending syncs and reconfigs; later requests wait for them
   std::size_t unsent_ = 0;   ///< number of writes that are not sent yet
   std::size_t in_log_ = 0;   ///< number of writes in flight, including those in collected_
   bool is_waiting_ = false;  ///< the first pending request is a read, delayed by must_wait()

@@ -34,8 +34,8 @@ class ClientWrites {
   [[nodiscard]] Ticket connect(std::uint64_t connection, const tree::ConnectCommand& command);
   /// Sends the writes in as few commands as possible, and sets their tickets.
   void send(const Sender& sender, std::span<ClientRequest* const> writes);
-  /// Call it when the store has applied a write. Takes `reply` and returns true if a client of this node sent the
-  /// write.
+  /// Call it when the store has applied a write. If a client of this node sent that write, moves from `reply` and
+  /// returns true.
   [[nodiscard]] bool take_reply(const group::RequestOrigin& origin, tree::Reply& reply);
 
   /// True if all members can apply tree::CommandKind::write_batch.

@@ -111,8 +111,8 @@ std::optional<Ensemble> ConfigNode::correct(const Ensemble& present) const {
       if (server.clients.empty() && known != config_.client_addresses.end()) {
         server.clients = known->second;
       }
-      // Use zoo.cfg's election port only for a new line, because `reconfig` may have changed an existing line after the
-      // file was read.
+      // Use zoo.cfg's election port only for a new server, because `reconfig` may have changed an existing server's
+      // port after the file was read.
       const auto port = config_.election_ports.find(server.address);
       if (port != config_.election_ports.end() &&
           std::ranges::count(present.servers, server.address, &EnsembleServer::address) == 0) {

@@ -30,10 +30,10 @@ class ConfigNode {
              const ZnodeConfig& config, Callback<> on_complete)
       : context_(context), engine_(engine), store_(store), config_(config), on_complete_(on_complete) {}
 
-  /// Call it after the replica was attached.
+  /// Starts checking the znode. Call it once the service has its replica.
   void start();
   void shut_down() { timer_.cancel(); }
-  /// Call it when the leader or the members have changed.
+  /// Rechecks the znode early if clients are not admitted yet. Call it when the leader or the members have changed.
   void check();
   /// True if a new client must wait until /zookeeper/config is complete; `on_complete` is then called later. Call it
   /// once the client's session is open, which implies that this server has caught up.
@@ -57,7 +57,7 @@ class ConfigNode {
   const tree::Store& store_;
   const ZnodeConfig& config_;
   const Callback<> on_complete_;
-  /// Not armed while a write is in progress.
+  /// Schedules the next check of the znode. Not armed while a write is in progress.
   env::Timer timer_{context_.loop, Callback<>::to<&ConfigNode::compare>(this)};
   bool admits_clients_ = config_.client_address.empty();  ///< false while new clients must wait; never reverts to false
   std::optional<Instant> waited_since_;                   ///< when the first client began to wait

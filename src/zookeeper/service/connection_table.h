@@ -30,7 +30,7 @@ class ConnectionTable {
     return *(read_only_[number] = std::move(connection));
   }
   void set_session(std::uint64_t number, std::int64_t session) { sessions_[session] = number; }
-  /// Call it when the connection has closed.
+  /// Removes a connection that has closed. It is destroyed at the end of the loop iteration.
   void release(std::uint64_t number);
   void end_read_only();
   void end_all(DisconnectReason reason);

@@ -22,7 +22,7 @@ class ContainerManager {
                    const ZnodeConfig& config)
       : context_(context), engine_(engine), store_(store), config_(config) {}
 
-  /// Call it when the tree or the leader has changed.
+  /// Arms the cleanup timer if needed. Call it when the tree or the leader has changed.
   void check();
   void shut_down() { timer_.cancel(); }
 

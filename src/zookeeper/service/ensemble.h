@@ -35,7 +35,7 @@ struct Ensemble {
   std::vector<EnsembleServer> servers;  ///< sorted by id
   std::int64_t version = 0;
 
-  /// Ignores lines that it cannot parse.
+  /// Parses the content of /zookeeper/config, skipping malformed lines.
   [[nodiscard]] static Ensemble parse(ByteView text);
   [[nodiscard]] std::string text() const;
 };
@@ -55,9 +55,9 @@ struct EnsembleMember {
 /// "http://host:port,..." -> "host:port", the address in a server's line.
 [[nodiscard]] std::string member_address(std::string_view urls);
 
-/// Builds the server list for `members`. A server that is already in `known` keeps the other fields of its line. A
-/// member without an explicit id keeps its id from `known`, or gets the lowest free id if it is new or that id is
-/// taken.
+/// Builds the server list for `members`. A server that is already in `known` keeps the fields of its "server.N" line
+/// that `members` does not specify. A member without an explicit id keeps its id from `known`, or gets the lowest free
+/// id if it is new or that id is taken.
 [[nodiscard]] std::vector<EnsembleServer> keep_known(const Ensemble& known, std::span<const EnsembleMember> members);
 
 }  // namespace quorate::zookeeper

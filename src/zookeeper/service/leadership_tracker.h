@@ -16,7 +16,7 @@ namespace quorate::zookeeper {
 /// Totals since the server started. The histograms are in nanoseconds.
 struct LeadershipStats {
   std::uint64_t losses = 1;  ///< number of periods without a known leader, including startup
-  /// Time without a known leader; 0 if one leader directly succeeded another.
+  /// The time without a known leader before each new leader; 0 if one leader directly succeeded another.
   Histogram elections{kFineLatencyBounds};
   Histogram outages{kFineLatencyBounds};      ///< like `elections`, excluding the one at startup
   Histogram own_outages{kFineLatencyBounds};  ///< the outages that ended because this server became leader
@@ -28,7 +28,7 @@ class LeadershipTracker {
  public:
   explicit LeadershipTracker(Instant began) : lost_(began) {}
 
-  /// Call it whenever the leader may have changed. `last` and `committed` are log indexes.
+  /// Call it whenever the leader may have changed. `last` is the last log index, `committed` the commit index.
   void update(const service::Leadership& leadership, LogIndex last, LogIndex committed, Instant now);
   [[nodiscard]] LeadershipStats stats(LogIndex committed, Instant now) const;
 

@@ -9,7 +9,7 @@
 
 namespace quorate::zookeeper {
 
-/// Sums over all quotas at or below one top-level node. An unset limit counts as -1.
+/// The total limits and usage of all quotas at or below one top-level znode. An unset limit adds -1 to its total.
 struct QuotaReport {
   std::int64_t count_limit = 0;
   std::int64_t bytes_limit = 0;
@@ -17,7 +17,7 @@ struct QuotaReport {
   std::int64_t bytes = 0;
 };
 
-/// Keyed by the name of the top-level node, without a slash.
+/// Returns the tree's quotas, keyed by the name of the top-level node without its slash.
 [[nodiscard]] std::map<std::string, QuotaReport> report_quotas(const tree::Tree& tree);
 
 }  // namespace quorate::zookeeper

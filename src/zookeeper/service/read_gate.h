@@ -17,7 +17,7 @@ class ReadGate {
  public:
   ReadGate(const ReplicatedTree& tree, const ConnectionTable& table) : tree_(tree), table_(table) {}
 
-  /// False while the store applies a transaction in several steps.
+  /// False while the store is partway through a transaction. `connection` is then paused, and resumed afterwards.
   [[nodiscard]] bool may_read(std::uint64_t connection) {
     if (tree_.store().is_readable()) {
       return true;
@@ -43,7 +43,7 @@ class ReadGate {
   void resume() { table_.wake(paused_, &ClientConnection::resume); }
 
  private:
-  static constexpr std::uint64_t kWorkAtOnce = 20'000;  // about 10 ms
+  static constexpr std::uint64_t kWorkAtOnce = 20'000;  // read budget per loop iteration; about 10 ms
 
   void on_next_iteration(std::uint64_t) {
     work_ = 0;

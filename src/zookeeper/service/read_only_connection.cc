@@ -87,7 +87,7 @@ tree::ReadResult ReadOnlyConnection::execute(std::int32_t operation, ByteView bo
 }
 
 /// Sends the events that the client missed while it was disconnected. This cannot be postponed: the client records the
-/// response's zxid as seen, so it would never ask for them again.
+/// response's zxid as seen, so it would never ask for those events again.
 tree::ReadResult ReadOnlyConnection::report_missed(ByteView watches, bool has_persistent) const {
   const bool is_well_formed = restore_watches(
       store_.tree(), watches, has_persistent,

@@ -60,7 +60,7 @@ std::optional<EnsembleServer> parse_server(std::string_view line) {
   if (!id || !second || !take_port(rest) || rest.empty() || !take_port(host_of_clients) || host_of_clients.empty()) {
     return std::nullopt;
   }
-  // Print and parse the line, so that the result is the same as on every other server.
+  // Normalize the server's line by formatting and parsing it, so that the result is the same as on every other server.
   server.second_port = std::to_string(*second);
   return Ensemble::parse(Ensemble{{server}}.text()).servers.at(0);
 }

@@ -128,7 +128,7 @@ std::vector<PresentMember> Reconfiguration::present_members() const {
   return members;
 }
 
-/// Runs the checks in the same order as ZooKeeper, so that the client gets the same error if several apply.
+/// Validates a reconfig request. The checks run in ZooKeeper's order, so the error is the same if several fail.
 ErrorCode Reconfiguration::check(const PendingRequest& requested) {
   const tree::Tree& tree = store_.tree();
   const tree::NodeIndex node = tree.nodes().find(tree::kConfigPath);
@@ -189,7 +189,7 @@ void Reconfiguration::on_changed(std::uint64_t, const service::Response& respons
   const bool may_be_too_early = response.outcome == service::Outcome::unhealthy_cluster ||
                                 response.outcome == service::Outcome::not_enough_started;
   if (may_be_too_early && now < deadline_ - kReconfigurationTimeout + kTimeToGetSteady) {
-    // If no change is done yet, the changes are planned again, because a server may have connected meanwhile.
+    // If no change has been made yet, plan again from scratch, because a server may have connected meanwhile.
     retry_later(has_changed_ ? &Reconfiguration::continue_changes : &Reconfiguration::consider);
     return;
   }

@@ -29,7 +29,7 @@ class Reconfiguration {
   using Result = std::optional<tree::ReadResult>;
   using End = std::function<void(std::uint64_t connection, const Result& result)>;
 
-  /// If `config.members` is null, submit() must not be called.
+  /// `end` receives the result of each request. If `config.members` is null, submit() must not be called.
   Reconfiguration(service::EngineContext& context, service::RequestEngine& engine, const tree::Store& store,
                   const ZnodeConfig& config, End end)
       : context_(context),
@@ -83,7 +83,7 @@ class Reconfiguration {
   std::vector<EnsembleServer> wanted_;
   std::deque<service::MemberChange> changes_;  ///< membership changes still to be made
   bool has_changed_ = false;                   ///< at least one change has been made
-  std::vector<NodeId> promoted_;  ///< promoted members; they become voters in the tree's group slightly later
+  std::vector<NodeId> promoted_;  ///< members promoted to voter; the tree's consensus group follows slightly later
   Ticket changing_ = 0;
   Step retried_step_ = nullptr;
   env::Timer timer_{context_.loop, Callback<>::to<&Reconfiguration::on_retry>(this)};

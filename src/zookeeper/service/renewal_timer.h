@@ -28,7 +28,7 @@ class RenewalTimer {
   }
 
  private:
-  // For comparison, ZooKeeper batches renewals for up to half a tick.
+  // How long session renewals are collected before they are sent. ZooKeeper waits for up to half a tick.
   static constexpr Duration kDelay = std::chrono::milliseconds(100);
 
   void on_due(std::uint64_t) { table_.wake(waiting_, &ClientConnection::renew_if_due); }

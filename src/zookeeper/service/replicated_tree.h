@@ -1,7 +1,7 @@
 #pragma once
-// The znode store on top of the request engine, without client connections. It gives the engine session expiry and the
-// leader's settings (tree::LeaderFlags). It also serves the commands and queries of operator tools
-// (ZnodeService::propose() and read()).
+// Connects the znode store to the request engine, which replicates it. Client connections are handled elsewhere. It
+// tells the engine how to expire sessions, and supplies the leader's settings (tree::LeaderFlags). It also serves the
+// commands and queries of operator tools (ZnodeService::propose() and read()).
 //
 // Owned by the service, on the loop.
 
@@ -18,7 +18,7 @@ namespace quorate::zookeeper {
 
 class ReplicatedTree final : private service::ServiceState {
  public:
-  /// `group_changed`: see service::ServiceState::on_group_changed().
+  /// `group_changed` is called when this node becomes the leader or loses its leader, or the membership changes.
   ReplicatedTree(const ZnodeConfig& config, const service::GroupContext& context, tree::StoreObserver& observer,
                  Callback<> group_changed);
 
@@ -32,15 +32,15 @@ class ReplicatedTree final : private service::ServiceState {
   [[nodiscard]] const tree::Store& store() const { return store_; }
   [[nodiscard]] Instant now() const { return context_.clock.now(); }
 
-  /// See service::NodeGroups::lacks_votes().
+  /// True while this member is waiting to become a voter in some group.
   [[nodiscard]] bool lacks_votes() const;
   /// True if there has been no leader for long enough to accept read-only clients.
   [[nodiscard]] bool is_read_only() const;
   /// The statistics, except for those of connections and watches.
   [[nodiscard]] ZnodeStats stats() const;
 
-  /// Call it for each applied write, whichever node proposed it. On the leader, it makes a batch count as one commit
-  /// per write instead of one per log entry.
+  /// Updates the leader's commit statistics, so that each write in a batch counts as a commit. Call it for each applied
+  /// write, whichever node proposed it.
   void count_reply(const tree::Reply& reply) {
     additional_commits_ += !reply.is_last && context_.leadership.is_leader() ? 1 : 0;
   }
@@ -48,7 +48,7 @@ class ReplicatedTree final : private service::ServiceState {
   void respond_to_tool(const group::RequestOrigin& origin, const tree::Reply& reply);
   /// Serves the paused queries. Call it when the store has finished applying a transaction.
   void resume_queries();
-  /// See tree::StoreObserver::on_saved().
+  /// Records that the tree is durable in the storage engine up to `zxid`.
   void on_saved(std::int64_t zxid);
 
  private:
@@ -83,7 +83,7 @@ class ReplicatedTree final : private service::ServiceState {
   // For stats().
   mutable SizeRange proposals_;  ///< sizes of the proposed writes; recorded in decide(), on the leader
   mutable std::uint64_t proposed_ = 0;
-  std::uint64_t additional_commits_ = 0;  ///< writes applied as leader, beyond the first of each batch
+  std::uint64_t additional_commits_ = 0;  ///< batched writes applied while leader, not counting each batch's first
   LeadershipTracker leadership_tracker_{Instant()};
   SavedState saved_;
 };

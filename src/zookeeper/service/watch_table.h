@@ -51,7 +51,7 @@ class WatchTable {
   void add(Watcher watcher, ByteView path, WatchKind kind);
   /// Removes the watcher's watches of the given `kinds` at `path`. Returns the kinds that were actually removed.
   WatchKinds remove(Watcher watcher, ByteView path, WatchKinds kinds);
-  /// Removes the watches of one connection at up to `max` paths. True if it has none left.
+  /// Removes the watches of `watcher` from at most `max` paths. Returns true if it has no watches left.
   [[nodiscard]] bool remove_some(Watcher watcher, std::size_t max);
   [[nodiscard]] WatchKinds find(Watcher watcher, ByteView path) const;
   /// The memory that the watches of one connection need.
@@ -91,7 +91,7 @@ class WatchTable {
 
   /// Appends the watchers of `path` that have one of `kinds`, and removes the matching standard watches.
   void take(ByteView path, WatchKinds kinds, std::vector<Watcher>& watchers);
-  /// Call it when the watcher has no watch left at `path`, which must be the key stored in paths_.
+  /// Removes `path` from the watcher's set of watched paths. `path` must be the key in paths_ itself, not a copy.
   void forget(Watcher watcher, const std::string& path);
 
   Paths paths_;

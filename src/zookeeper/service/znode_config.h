@@ -37,8 +37,8 @@ struct ZnodeConfig : service::ServiceConfig {
   /// Returns ZooKeeper's server id of the member with this address, for /zookeeper/config. If the function is null or
   /// returns nothing, the member keeps its id or gets a free one.
   std::function<std::optional<std::uint64_t>(NodeId member, const std::string& address)> find_server_id{};
-  /// The client addresses from the server lines, by peer address. This lets /zookeeper/config list them before those
-  /// servers start.
+  /// The client addresses from the `server.N` lines of zoo.cfg, by peer address. This lets /zookeeper/config list them
+  /// before those servers start.
   std::map<std::string, std::string, std::less<>> client_addresses{};
   /// The election ports from the server lines, by peer address. They only appear in /zookeeper/config.
   std::map<std::string, std::string, std::less<>> election_ports{};
@@ -51,12 +51,13 @@ struct ZnodeConfig : service::ServiceConfig {
   std::chrono::milliseconds unused_container_time{};  ///< lifetime of a container that never had a child; 0: no limit
   /// Each client read waits for a ReadIndex, as `sync` does, so it sees every previously acknowledged write.
   bool linearizable_reads = false;
-  /// How many consecutive writes to the storage engine the store may skip while the same nodes change repeatedly. This
-  /// is safe because the changes are in the log, and it coalesces the updates of a record into one write.
+  /// How many times in a row the store may postpone its write to the storage engine while the same znodes keep
+  /// changing. That coalesces their updates into one write. It is safe, because the changes are in the log.
   std::uint32_t max_deferred_saves = 0;
   /// Performs the membership changes of `reconfig`; null if that is disabled.
   service::ClusterMembers* members = nullptr;
-  /// ZooKeeper's extendedTypesEnabled, enforceQuota and skipACL. The leader's values apply to all servers.
+  /// The next three fields are ZooKeeper's extendedTypesEnabled, enforceQuota and skipACL. The leader's values apply to
+  /// all servers.
   bool allows_ttl = true;
   bool enforces_quota = false;
   bool skips_acl = false;

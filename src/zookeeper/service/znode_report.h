@@ -30,7 +30,7 @@ struct SizeRange {
 
 /// The latest state that is durable in the storage engine. It is the equivalent of ZooKeeper's latest snapshot.
 struct SavedState {
-  std::int64_t zxid = -1;    ///< -1: none since startup
+  std::int64_t zxid = -1;    ///< -1: no state was saved since startup
   std::int64_t unix_s = -1;  ///< when it became durable
 };
 

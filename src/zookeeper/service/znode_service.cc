@@ -257,7 +257,7 @@ void ZnodeServiceImpl::on_quota_exceeded(const tree::ExceededQuota& quota) {
   }
 }
 
-/// Relies on events of the same type being adjacent in fired_.
+/// Records in the histograms how many watchers each event has triggered. Events of one type must be adjacent in fired_.
 void ZnodeServiceImpl::count_watchers() {
   for (auto event = fired_.begin(); event != fired_.end();) {
     const auto end =

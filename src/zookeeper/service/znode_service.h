@@ -43,12 +43,12 @@ struct ZnodeStats {
   bool has_leader = false;
   bool is_serving = false;    ///< has a leader, has caught up, and accepts new clients
   bool is_read_only = false;  ///< has no leader, but accepts read-only clients
-  bool lacks_votes = false;   ///< see NodeGroups::lacks_votes()
+  bool lacks_votes = false;   ///< this member is still waiting to become a voter in some group
 };
 
 class ZnodeService : public service::ReplicatedService {
  public:
-  /// `context.config` is not used.
+  /// Creates the service. Its settings come from `config`; `context.config` is ignored.
   [[nodiscard]] static std::unique_ptr<ZnodeService> make(const ZnodeConfig& config,
                                                           const service::GroupContext& context);
 
@@ -66,7 +66,7 @@ class ZnodeService : public service::ReplicatedService {
 
   [[nodiscard]] virtual ZnodeStats stats() const = 0;
 
-  /// See group::Replica::pin_records().
+  /// Gives `to` a consistent view of the tree's records, for a backup. See group::Replica::pin_records().
   virtual void pin_records(Callback<group::PinnedRecords> to) = 0;
   /// True if a client with these identities has all permissions on the root.
   [[nodiscard]] virtual bool has_root(const std::vector<tree::Identity>& identities) const = 0;

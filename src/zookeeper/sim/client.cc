@@ -14,8 +14,8 @@ namespace {
 constexpr std::string_view kLock = "/lock";
 constexpr std::string_view kQueue = "/queue";
 constexpr std::string_view kPairs = "/pairs";
-constexpr std::string_view kGuarded = "/guarded";  ///< this node's ACL lets no client write
-constexpr std::string_view kLimited = "/limited";  ///< this node has a quota
+constexpr std::string_view kGuarded = "/guarded";  ///< a znode whose ACL lets no client write
+constexpr std::string_view kLimited = "/limited";  ///< a znode with a quota
 constexpr std::string_view kQuota = "/zookeeper/quota/limited";
 
 /// A multi that creates two ephemeral nodes.

@@ -40,12 +40,12 @@ class ZnodeWatcher {
 
   /// Call it after reconnecting. Returns the setWatches2 request to send. `since`: the last zxid that the client saw.
   [[nodiscard]] std::string reconnect(std::int64_t since);
-  /// Call it when the client's session has ended, which ends its watches too.
+  /// Forgets all watches. Call it when the client's session has ended.
   void forget() { nodes_.clear(); }
 
  private:
   struct Version {
-    std::int64_t zxid = 0;  ///< 0: there is no node
+    std::int64_t zxid = 0;  ///< 0: the znode does not exist
     std::int32_t number = 0;
     friend bool operator==(const Version&, const Version&) = default;
   };
@@ -78,7 +78,7 @@ class ZnodeWatcher {
   [[nodiscard]] std::string on_removed(const Request& request, bool was_there);
   /// Applies a watch event to the client's model of the node. Returns false if the event contradicts that model.
   [[nodiscard]] bool on_change(const std::string& path, Part part, const zookeeper::ZnodeEvent& event);
-  /// Like on_change(), for an event that setWatches2 triggered.
+  /// Like on_change(), for an event that the client missed while disconnected and got through setWatches2.
   [[nodiscard]] static bool on_missed(Node& node, zookeeper::tree::EventType type);
 
   std::map<std::string, Node, std::less<>> nodes_;

@@ -64,7 +64,7 @@ class AclTable {
 /// The client that a request comes from. Its identities are decoded only when an ACL needs them.
 class Caller {
  public:
-  /// `identities`: see encode(). It must outlive this object.
+  /// `identities` is the output of encode(), and must outlive this object.
   explicit Caller(ByteView identities, bool skips_checks = false) : encoded_(identities), skips_checks_(skips_checks) {}
   /// Encodes the identities as a jute vector of Id records.
   [[nodiscard]] static std::string encode(const std::vector<Identity>& identities);
@@ -103,8 +103,8 @@ class Caller {
 /// The size that `list` would have after resolve_acl(), without removing duplicates. Stops counting once it exceeds
 /// `max`. `list` is encoded as by encode_acl().
 [[nodiscard]] std::size_t resolved_bytes(ByteView list, const Caller& caller, std::size_t max);
-/// True if the list has a malformed Kerberos principal or certificate subject. resolve_acl() accepts such names,
-/// because existing logs contain them. `list`: see encode_acl().
+/// True if the encoded ACL `list` has a malformed Kerberos principal or certificate subject. This check is not part of
+/// resolve_acl(), which must keep accepting such names in existing log entries.
 [[nodiscard]] bool has_malformed_name(ByteView list);
 
 /// Returns the ACL without password hashes, for a caller that lacks the `admin` permission.

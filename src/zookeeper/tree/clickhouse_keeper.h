@@ -26,9 +26,9 @@ struct KeeperList {
   [[nodiscard]] static KeeperList read(Operation operation, JuteReader& in);
 };
 
-/// Serves one of Keeper's list operations. `node` must exist, and the caller must be allowed to read it. The result may
-/// contain gaps (see Gap in read.h). Filling a gap fails with no_auth if it would reveal more than the name of a child
-/// that the caller may not read. A recursive list above kMaxReadBytes fails with bad_arguments.
+/// Serves a ClickHouse Keeper list operation. `node` must exist, and the caller must be allowed to read it. Parts of
+/// the result may be filled in later (see Gap in read.h). That fails with no_auth if it would reveal more than the name
+/// of a child that the caller may not read. A recursive list above kMaxReadBytes fails with bad_arguments.
 [[nodiscard]] ReadResult list_as_keeper(const Tree& tree, Operation operation, NodeIndex node, const KeeperList& list,
                                         const Caller& caller);
 

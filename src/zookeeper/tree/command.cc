@@ -17,7 +17,7 @@ std::optional<Command> if_good(const codec::Reader& in, const Command& command) 
   return in.finished() ? std::optional(command) : std::nullopt;
 }
 
-/// A write and a batch begin with the same fields. The encoded identities follow them.
+/// Encodes the leading fields that write and batch commands share. The caller appends the encoded identities.
 template <class Command>
 codec::ShortWriter encode_sender(const Command& command) {
   codec::ShortWriter out;

@@ -15,8 +15,8 @@
 
 namespace quorate::zookeeper::tree {
 
-/// An operation added in a later version needs a new command kind. An older binary would treat an unknown operation as
-/// a failed request and diverge, whereas it stops at an unknown kind.
+/// The kinds of commands in the log. A client operation added in a later version needs a new kind: an older binary
+/// stops at an unknown kind, but would treat an unknown operation as a failed request and diverge.
 enum class CommandKind : std::uint8_t {
   connect = 1,  ///< opens a session, or resumes it on another connection
   write = 2,    ///< a client's request
@@ -50,7 +50,7 @@ inline constexpr std::size_t kPasswordBytes = 16;
 struct ConnectCommand {
   std::int64_t session = 0;  ///< 0: create a new session
   std::int32_t timeout_ms = 0;
-  ByteView password;  ///< kPasswordBytes
+  ByteView password;  ///< the session's password, kPasswordBytes long
 };
 
 /// `connect_index` is the log index of the client's connect command. `sequence` numbers the writes of that connection
@@ -73,7 +73,7 @@ struct WriteBatchCommand {
   ByteView identities;
   ByteView writes;  ///< built with append_write(); at least one
 
-  /// Removes the first write. `writes` must not be empty.
+  /// Removes and returns the first write. `writes` must not be empty.
   [[nodiscard]] WriteCommand take_first();
 };
 
@@ -83,7 +83,7 @@ void append_write(codec::Writer& writes, std::int32_t operation, ByteView body);
 struct ExpireCommand {
   std::int64_t session = 0;
   /// The log index of the session's last connect command, as the leader saw it. If the client has reconnected since,
-  /// the session is not expired.
+  /// this command has no effect.
   std::uint64_t connect_index = 0;
 };
 

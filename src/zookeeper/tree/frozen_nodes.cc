@@ -84,7 +84,8 @@ void FrozenReaders::before_change(const NodeTable& nodes, NodeIndex node) {
   save(FrozenNodes::Part::child_contents, nodes.at(node).parent, node);
 }
 
-/// Also saves the node's predecessor in the sibling and owner lists, because the removal changes its `next` link.
+/// Saves, for open readers, everything that removing `node` changes. That includes the previous element in its parent's
+/// child list and in its session's ephemeral list, whose `next` link changes.
 void FrozenReaders::before_removal(const NodeTable& nodes, NodeIndex node) {
   const Node& place = nodes.at(node);
   before_change(nodes, node);

@@ -33,7 +33,7 @@ class FrozenNodes {
     /// The paths of a session's ephemeral nodes; a reader cannot freeze both this part and child_names.
     owned_paths,
   };
-  /// An element of a list. The view is valid until the next call.
+  /// An element of a list of nodes. `name` is valid until the next call to this FrozenNodes object.
   struct Link {
     ByteView name;  ///< a name or a path
     NodeIndex next = kNoNode;
@@ -51,7 +51,7 @@ class FrozenNodes {
 
   /// Freezes a part in its current state. Must not be called inside a transaction. `id`: the node or the session.
   void freeze(Part part, std::int64_t id);
-  /// Counts `bytes` of memory that the owning LongResponse uses against the shared memory limit.
+  /// Charges `bytes` to the memory limit that all views share. For memory used by the LongResponse that owns this view.
   void charge(std::size_t bytes);
   /// True if the view was invalidated, because its saved values exceeded the memory limit or a snapshot replaced the
   /// tree. The view must not be read after that.
@@ -85,25 +85,25 @@ class FrozenNodes {
   const bool skips_checks_;
   std::weak_ptr<FrozenReaders> readers_;
   std::uint64_t number_ = 0;
-  std::vector<Key> keys_;  ///< the keys of this object in readers_
+  std::vector<Key> keys_;  ///< the keys under which this object is registered in readers_
   std::unordered_map<NodeIndex, SavedLink> links_;
   std::unordered_map<NodeIndex, SavedContent> contents_;
-  std::string path_;  ///< the path from the last call of owned()
+  std::string path_;  ///< backing storage for the path that owned() last returned
   std::size_t bytes_ = 0;
   bool is_lost_ = false;
 };
 
-/// The FrozenNodes of one tree, indexed by the parts that they freeze. Owned by the tree.
+/// All point-in-time views (FrozenNodes) of one tree, indexed by the parts of the tree they cover. Owned by the tree.
 class FrozenReaders {
  public:
   static constexpr std::size_t kMaxBytes = 256U << 20;
-  /// A reader that grows is invalidated when the memory of all readers exceeds kMaxBytes. For a reader that holds at
-  /// most kFewBytes itself, the higher limit kMaxBytesOfAll applies instead.
+  /// A reader that needs more memory is invalidated if all readers together exceed kMaxBytes. For a small reader (at
+  /// most kFewBytes), the higher limit kMaxBytesOfAll applies instead.
   static constexpr std::size_t kFewBytes = 1U << 20;
   static constexpr std::size_t kMaxBytesOfAll = kMaxBytes + kMaxBytes / 4;
 
   [[nodiscard]] bool empty() const { return by_part_.empty(); }
-  /// Call it just before the node's stat, data or ACL changes.
+  /// Lets the views save the node's old state. Call it just before the node's stat, data or ACL changes.
   void before_change(const NodeTable& nodes, NodeIndex node);
   void before_removal(const NodeTable& nodes, NodeIndex node);
 

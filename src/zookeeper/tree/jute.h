@@ -56,7 +56,7 @@ class JuteReader {
   }
   /// Reads a string. Null is read as empty, because no request field distinguishes the two.
   [[nodiscard]] ByteView string() { return buffer().value_or(ByteView()); }
-  /// The count of a vector whose elements take at least `min_element_bytes` each. Null reads as 0.
+  /// Reads a vector's length (0 if null). Fails if that many elements of `min_element_bytes` cannot fit in the input.
   [[nodiscard]] std::size_t count(std::size_t min_element_bytes) {
     const std::int32_t count = int32();
     if (!ok_ || count == -1) {

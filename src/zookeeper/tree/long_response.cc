@@ -27,7 +27,7 @@ void LongResponse::freeze() {
                   : gap.kind == Gap::Kind::paths ? Part::owned_paths
                                                  : Part::child_names,
                   gap.id);
-    // A list that returns the children's stats or data always has a permission check, so this covers all such lists.
+    // Freeze the children's contents too. Every list that returns their stats or data has a permission check gap.
     if (gap.kind == Gap::Kind::check) {
       nodes_.freeze(Part::child_contents, gap.id);
     }

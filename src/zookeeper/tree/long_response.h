@@ -25,21 +25,22 @@ class LongResponse {
  public:
   static constexpr std::size_t kSliceBytes = 512U << 10;
 
-  /// `gaps` refer to offsets in `bytes`, in ascending order. Call freeze() before the tree changes.
+  /// `bytes` is the response without its large parts; `gaps` describe those parts, in ascending order of their offsets
+  /// in `bytes`. Call freeze() before the tree changes.
   LongResponse(const Tree& tree, const Caller& caller, std::string bytes, std::vector<Gap> gaps);
   void freeze();
 
-  /// See FrozenNodes::is_lost(). If true, no other method may be called.
+  /// True if the response's view of the tree was invalidated (FrozenNodes::is_lost()). Call no other method then.
   [[nodiscard]] bool is_lost() const { return nodes_.is_lost(); }
-  /// Measures the next slice. Call it until is_measured().
+  /// Adds the size of the response's next slice to the total. Call it repeatedly until is_measured().
   void measure();
   [[nodiscard]] bool is_measured() const { return is_measured_; }
-  /// Valid once is_measured(). no_auth: see Gap::Kind::check. bad_arguments: the response is too large for a frame, or
-  /// a multiRead walks too many nodes.
+  /// The read's error, valid once is_measured(). no_auth: a permission check failed (Gap::Kind::check). bad_arguments:
+  /// the response is too large for a frame, or a multiRead walks too many nodes.
   [[nodiscard]] ErrorCode error() const { return error_; }
-  /// Valid once is_measured(); 0 if there is an error.
+  /// The size of the response, valid once is_measured(); 0 if there is an error.
   [[nodiscard]] std::size_t size_bytes() const { return size_bytes_; }
-  /// The next slice, which may be empty. Call it until is_read().
+  /// Returns the next slice of the response, which may be empty. Call it repeatedly until is_read().
   [[nodiscard]] std::string read();
   [[nodiscard]] bool is_read() const { return is_measured_ && read_bytes_ == size_bytes_; }
   /// Returns all remaining slices at once.

@@ -37,7 +37,7 @@ bool is_allowed(std::uint32_t point) {
   return point > 0x1F && (point < 0x7F || point > 0x9F) && (point < 0xD800 || point > 0xF8FF) && point < 0xFFF0;
 }
 
-/// The names "", "." and ".." are forbidden.
+/// True if the first path component of `text` is "", "." or "..".
 bool begins_with_forbidden_name(ByteView text) {
   const std::size_t dots = text.starts_with("..") ? 2 : text.starts_with('.') ? 1 : 0;
   return text.size() == dots || text[dots] == '/';

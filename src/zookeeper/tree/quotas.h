@@ -31,7 +31,7 @@ struct QuotaLimits {
 struct ExceededQuota {
   std::string path;
   Usage usage;
-  Usage limit;  ///< -1: none
+  Usage limit;  ///< the soft limits; -1 in a field means no limit
 };
 
 class Quotas {

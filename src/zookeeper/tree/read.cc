@@ -112,7 +112,7 @@ bool is_allowed_in_multi_read(Operation operation) {
   return has_watch(operation) || operation == Operation::list_recursive;
 }
 
-/// Reads one path. The result may contain placeholders for long parts (see Gap).
+/// Serves a read of one path. Large parts of the result may be left as placeholders (Gap), to be filled in later.
 ReadResult read_one(const Tree& tree, Operation operation, ByteView body, const Caller& caller, std::int64_t session,
                     Budget& budget) {
   JuteReader in(body);
@@ -170,7 +170,7 @@ void write_failure(std::int32_t type, ErrorCode error, ReadErrors errors, JuteWr
   }
 }
 
-/// Appends the result of one read to that of a multiRead.
+/// Appends the result of one read operation to the multiRead response in `out`.
 void write_part(std::int32_t type, ReadResult part, ReadErrors errors, JuteWriter& out, std::vector<Gap>& gaps) {
   if (part.error != ErrorCode::ok) {
     write_failure(type, part.error, errors, out);
@@ -180,8 +180,8 @@ void write_part(std::int32_t type, ReadResult part, ReadErrors errors, JuteWrite
   MultiHeader{type, false, 0}.write(out);
   for (Gap& gap : part.gaps) {
     gap.at += out.size();
-    // This gap is a deferred permission check. If it fails, an error record must replace only this read's result, so
-    // that the other reads of the multiRead still succeed.
+    // A gap of kind `check` is a permission check that runs later. If it fails, an error record must replace only this
+    // read's result, so that the other reads of the multiRead still succeed.
     if (gap.kind == Gap::Kind::check) {
       JuteWriter failure;
       write_failure(type, ErrorCode::no_auth, errors, failure);

@@ -23,12 +23,12 @@ class LongResponse;
 /// recursive list, and the short fields of a multiRead.
 inline constexpr std::size_t kMaxReadBytes = 16U << 20;
 
-/// A part of a response that may be long. A LongResponse fills it.
+/// A placeholder for a potentially long part of a response. A LongResponse fills it in later.
 struct Gap {
-  static constexpr std::size_t kBytes = 256;  ///< memory for one gap, including its entries in tables
+  static constexpr std::size_t kBytes = 256;  ///< estimated memory use of one Gap, including bookkeeping
   enum class Kind : std::uint8_t {
     data,   ///< the data of one node
-    names,  ///< the children's names. This kind, `stats` and `child_data` are vectors with one element per child
+    names,  ///< a vector of the children's names; `stats` and `child_data` also have one element per child
     stats,
     child_data,
     paths,  ///< a vector of the session's ephemeral paths that start with `text`
@@ -42,9 +42,9 @@ struct Gap {
   NodeIndex first = kNoNode;           ///< the first znode whose content fills this gap in the response
   std::optional<bool> is_ephemeral{};  ///< child filter; true: ephemeral only, false: non-ephemeral only, unset: all
   std::string text{};
-  std::size_t checked_bytes = 0;  ///< for Kind::check: the bytes from `at` on that need the permission
+  std::size_t checked_bytes = 0;  ///< for Kind::check: the number of body bytes from `at` on that the check covers
   std::size_t checked_gaps = 0;   ///< for Kind::check: the number of following Gaps that the permission check covers
-  // Set when the response is measured.
+  // The remaining fields are set when the response's size is computed.
   std::uint32_t count = 0;
   bool is_refused = false;
 };
@@ -55,7 +55,7 @@ struct ReadResult {
   ByteView path{};     ///< points into the request
   bool wants_watch = false;
   std::uint64_t visited = 0;                  ///< number of znodes that the read visited but did not return
-  std::vector<Gap> gaps{};                    ///< the gaps in `body`; execute_read() always returns this empty
+  std::vector<Gap> gaps{};                    ///< parts of `body` still to be built; empty once execute_read() returns
   std::shared_ptr<LongResponse> long_body{};  ///< if set, used instead of `body`; it may still fail with an error
 };
 

@@ -34,7 +34,7 @@ struct LoggedDigest {
   std::int64_t value = 0;
 };
 
-/// Returns nothing if the input is malformed.
+/// Decodes a transaction; nullopt if the input is malformed.
 [[nodiscard]] std::optional<Transaction> decode_transaction(ByteView bytes);
 
 /// Applies one transaction to the tree. The caller must track sessions: see opened_timeout_ms(). Returns false if the

@@ -293,8 +293,8 @@ bool Store::defer_step() {
   return is_busy && unsaved_.is_repetitive() && ++deferred_saves_ <= max_deferred_saves_;
 }
 
-/// Records are saved in steps, each covering a run of log entries (unsaved_records.h). A step goes into `batch` only
-/// once all its entries are durable in the log. So a step that this call closes is usually saved by a later call.
+/// Moves the records of the next step, a run of log entries (unsaved_records.h), into `batch`, but only once all those
+/// entries are durable in the log. So a step that this call closes is usually saved by a later call.
 LogIndex Store::collect(LogIndex durable, env::RecordBatch& batch) {
   if (!unsaved_.has_step() && step_end_ < live_->index && !is_applying() && !defer_step()) {
     end_step();
@@ -389,7 +389,7 @@ Status Store::restore(ByteView key, ByteView value) {
       return {};
     }
   }
-  constexpr unsigned char kFirstOptional = 0x80;  // kinds from here on are optional records of later versions
+  constexpr unsigned char kFirstOptional = 0x80;  // later versions use kinds >= this for ignorable records
   return static_cast<unsigned char>(key.front()) >= kFirstOptional ? Status() : damaged("an unknown kind");
 }
 

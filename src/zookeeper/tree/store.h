@@ -37,10 +37,10 @@ namespace quorate::zookeeper::tree {
 
 struct Reply {
   ErrorCode error = ErrorCode::ok;
-  std::int64_t zxid = 0;         ///< the zxid of the last change
+  std::int64_t zxid = 0;         ///< the zxid of the tree's latest change
   bool is_out_of_order = false;  ///< rejected because the client's previous write is missing
   Buffer body{};                 ///< as on the wire, after the header
-  std::int64_t session = 0;      ///< set by a connect command that succeeded
+  std::int64_t session = 0;      ///< the session id; set by a successful connect command
   bool is_last = true;           ///< false: the command is a batch, and further replies follow
 };
 
@@ -49,10 +49,10 @@ struct Reply {
 class StoreObserver {
  public:
   virtual ~StoreObserver() = default;
-  /// False if on_reply() would ignore the body of the reply to this request.
+  /// True if on_reply() needs the body of the reply to this request.
   [[nodiscard]] virtual bool wants_reply(const group::RequestOrigin& origin) const = 0;
 
-  /// The changes of one zxid. Their ACL ids are valid during the call.
+  /// Called with the changes of one zxid. Their ACL ids are valid only during the call.
   virtual void on_changes(std::int64_t zxid, std::span<const Change> changes) = 0;
   /// Called when a change has made a subtree exceed its soft quota.
   virtual void on_quota_exceeded(const ExceededQuota& /*quota*/) {}
@@ -68,7 +68,7 @@ class StoreObserver {
 
 class Store final : public group::StateMachine {
  public:
-  /// `runs_as`: the version that this node runs as. `max_deferred_saves`: see ZnodeConfig::max_deferred_saves.
+  /// `runs_as`: the version whose behaviour this node follows. `max_deferred_saves`: see ZnodeConfig.
   Store(GroupId group, env::RecordStore& records, StoreObserver& observer, Version runs_as = kNewestVersion,
         HashKey hash_key = {}, std::uint32_t max_deferred_saves = 0);
 
@@ -153,7 +153,7 @@ class Store final : public group::StateMachine {
   /// A step is a run of log entries whose records are saved together (unsaved_records.h). Ends the open step if it is
   /// full, so that encoding its records does not block the loop for long. Called after each entry.
   void end_full_step();
-  /// True if the open step should not be saved yet, because the next entries will probably change the same records.
+  /// True if saving the latest changes should wait, because the next entries will probably change the same records.
   [[nodiscard]] bool defer_step();
 
   const GroupId group_;
@@ -169,7 +169,7 @@ class Store final : public group::StateMachine {
   std::uint64_t additional_writes_ = 0;
   ReplyWriter replies_;
   UnsavedRecords unsaved_;
-  LogIndex step_end_;                 ///< the last log index of the last finished step (see unsaved_records.h)
+  LogIndex step_end_;                 ///< end of the last run of entries whose records were encoded (unsaved_records.h)
   std::uint32_t deferred_saves_ = 0;  ///< how often collect() has postponed saving the latest changes
   LogIndex deferred_at_;              ///< the applied index at the last call of defer_step()
   LogIndex collected_;                ///< log index of the last step passed to the storage engine

@@ -368,7 +368,8 @@ void Tree::update(const std::string& target, Quotas::Quota& quota, const Quotas:
 }
 
 void Tree::show_usage(ByteView target, const Usage& usage) {
-  // Only the node's data is updated: its stat stays the same, and no watch fires.
+  // Write the usage to the quota's statistics znode. Only its data changes: its stat stays the same, and no watch
+  // fires.
   if (const NodeIndex node = nodes_.find(Quotas::usage_path(target)); node != kNoNode) {
     before_change(node);
     nodes_.change(node, nodes_.history(node), Quotas::usage_text(usage));

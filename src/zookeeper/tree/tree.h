@@ -129,7 +129,7 @@ class Tree {
   /// Restores a node from its record, replacing any existing node. Returns false if the parent is missing.
   [[nodiscard]] bool restore(ByteView path, const NodeImage& image);
   [[nodiscard]] bool restore(ByteView path, const ChildrenImage& children);
-  /// Call it after the last restore().
+  /// Rebuilds the quotas from the restored nodes. Call it after the last restore().
   void finish_restore();
   void hash_into(Hasher& hasher) const;
 
@@ -147,7 +147,7 @@ class Tree {
     std::optional<NodeImage> usage{};
   };
 
-  /// Inserts a node into the tree. `quota`: when a deletion is undone, the quota that the node defined.
+  /// Inserts a node into the tree. When undoing a deletion, pass the quota that the node defined, if any.
   NodeIndex link(NodeIndex parent, ByteView path, const NodeImage& image, std::optional<ByteView> data,
                  const std::optional<Quotas::Quota>& quota = {});
   void unlink(NodeIndex node, ByteView path);
@@ -162,7 +162,7 @@ class Tree {
   /// Updates a quota, and records it if it newly exceeds a soft limit.
   void update(const std::string& target, Quotas::Quota& quota, const Quotas::Quota& after);
   void show_usage(ByteView target, const Usage& usage);
-  /// The usage node of the quota that the node `path` defines, if it defines one.
+  /// If `path` is a znode that holds a quota's limits, returns the znode that reports that quota's usage.
   [[nodiscard]] NodeIndex usage_node_of(ByteView path) const;
   [[nodiscard]] Usage usage_of(NodeIndex node) const;
 

@@ -49,8 +49,8 @@ bool UnsavedRecords::is_step_full() const {
   return nodes_.size() + erased_.size() + sessions_.size() >= kManyChanges || bytes_ >= kManyBytes;
 }
 
-/// Deferring a step helps only records that change repeatedly. Otherwise it merely makes the loop encode more records
-/// at once.
+/// True if nearly all unsaved changes are to records that change often. Only then does it pay to defer encoding them;
+/// otherwise the loop would merely have to encode more records at once.
 bool UnsavedRecords::is_repetitive() const {
   constexpr std::size_t kFewChanges = 64;
   return rare_nodes_ + erased_.size() <= kFewChanges;
@@ -82,7 +82,7 @@ void UnsavedRecords::end_step(const StateRecord& state, const Tree& tree, const 
   std::ranges::sort(parents_);
   parents_.erase(std::ranges::unique(parents_).begin(), parents_.end());
   for (const NodeIndex parent : parents_) {
-    // The index may now belong to another node. If that node never had children, it must not get this record.
+    // The index may have been reused for another node. A node that never had children must have no children record.
     if (tree.nodes().is_used(parent) && tree.children(parent).created != 0) {
       put(RecordKind::children, tree.nodes().path(parent), encode(tree.children(parent)));
     }

@@ -43,7 +43,8 @@ class UnsavedRecords {
   /// Ends a step at `state`: encodes the records of all dirty nodes and sessions.
   void end_step(const StateRecord& state, const Tree& tree, const Sessions& sessions, group::RecordSpace space);
   [[nodiscard]] bool has_step() const { return !steps_.empty(); }
-  /// Moves the first step to `batch`, if its last entry is not after `durable`. Returns the state at its end.
+  /// Moves the records of the oldest step (a run of log entries) to `batch`, and returns the state after it. Returns
+  /// nullopt if there is no step, or if it ends after the log index `durable`.
   [[nodiscard]] std::optional<StateRecord> take_step(LogIndex durable, env::RecordBatch& batch);
 
  private:
@@ -60,7 +61,7 @@ class UnsavedRecords {
     std::size_t bytes = 0;   ///< the bytes that this znode added to bytes_ in `step`
   };
 
-  /// `bytes`: the approximate size of the node's record.
+  /// Marks the node as dirty. `bytes` is the approximate size of its record.
   void note_node(NodeIndex node, std::size_t bytes);
 
   // The dirty nodes and sessions. They may have been deleted since.
@@ -69,7 +70,7 @@ class UnsavedRecords {
   std::vector<Erased> erased_;
   std::unordered_set<std::int64_t> sessions_;
   std::size_t bytes_ = 0;       ///< approximate size of the dirty records
-  std::size_t rare_nodes_ = 0;  ///< number of dirty nodes that did not change in a recent step
+  std::size_t rare_nodes_ = 0;  ///< number of dirty znodes that rarely change, and so are not in any recent Step
 
   std::unordered_map<NodeIndex, Recent> recent_;  ///< the dirty nodes, plus the nodes changed in recent steps
   std::uint64_t step_ = 1;                        ///< number of the current step, which end_step() increments

@@ -157,7 +157,7 @@ Done erase_container(Tree& tree, const WriteRequest& request, const WriteContext
       extra.owner != Tree::kContainer &&
       tree.nodes().history(node).mtime_ms >= context.stamp.time_ms - (extra.owner & Tree::kMaxTimeToLive);
   if (extra.owner == 0 || Tree::is_session(extra.owner) || has_time_left) {
-    // A client may have changed the node since the ContainerManager chose to delete it.
+    // The znode is no longer due for deletion: a client has changed it since the ContainerManager selected it.
     return {ErrorCode::bad_version};
   }
   tree.erase(node, context.stamp);
@@ -395,7 +395,7 @@ bool has_invalid_acl(Operation operation, ByteView body, const Caller& caller) {
   if (operation == Operation::set_data || operation == Operation::erase) {
     return false;  // the most frequent writes have no ACL
   }
-  // Limit per ACL, because a node's ACL is rewritten on each change to the node.
+  // The size of each ACL is limited, because a node's ACL is rewritten on each change to the node.
   constexpr std::size_t kMaxBytes = 32U << 10;
   constexpr std::size_t kMaxBytesOfAll = 16U << 20;
   std::size_t bytes_of_all = 0;

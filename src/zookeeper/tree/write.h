@@ -13,7 +13,7 @@
 
 namespace quorate::zookeeper::tree {
 
-/// The leader's settings, which all replicas apply.
+/// Settings that affect a write's outcome. All replicas use the leader's values.
 struct WriteRules {
   bool allows_ttl = true;
   bool enforces_quota = false;
@@ -32,9 +32,8 @@ struct WriteContext {
 [[nodiscard]] ErrorCode apply_write(Tree& tree, Operation operation, ByteView body, const WriteContext& context,
                                     JuteWriter& result);
 
-/// True if the request has an ACL with a malformed name, or one that is too expensive to apply. Call it
-/// before the request is logged. apply_write() accepts such lists, because members of all versions must get the same
-/// result.
+/// True if the request has an ACL with a malformed name, or one that is too expensive to apply. Call it before the
+/// request is logged: apply_write() cannot reject such an ACL, because all Quorate versions must apply an entry alike.
 [[nodiscard]] bool has_invalid_acl(Operation operation, ByteView body, const Caller& caller);
 
 }  // namespace quorate::zookeeper::tree

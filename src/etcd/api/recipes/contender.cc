@@ -156,8 +156,8 @@ void Contender::on_failure(rpc::Code code, const std::string& text) {
   }
 }
 
-/// Deletes the contender's key when the deadline passes. Stages before `looking` need no action here, because their
-/// inner request times out at the same deadline.
+/// Deletes the contender's key when the deadline passes. Before Stage::looking there is nothing to do, because the
+/// pending store request times out at the same deadline.
 void Contender::on_deadline(std::uint64_t) {
   if (stage_ >= Stage::looking && stage_ != Stage::leaving) {
     leave(kDeadlinePassed.code, kDeadlinePassed.text);
@@ -168,7 +168,7 @@ bool Contender::on_client_gone() {
   if (stage_ >= Stage::looking && stage_ != Stage::leaving) {
     leave(rpc::Code::cancelled, {});
   }
-  // If the client's key may have been created, keep this object alive, to delete the key once the pending request ends.
+  // Returning true keeps this object alive. If the client's key may exist, it is deleted once the pending request ends.
   return stage_ != Stage::granting;
 }
 

@@ -23,7 +23,7 @@ void Unlock::on_response(ByteView message) {
   finish(response);
 }
 
-/// Changes only the value. The key keeps the leader's lease.
+/// Updates the value of the election leader's key. The key keeps its lease.
 void Proclaim::begin() {
   const election::LeaderKey& leader = request_.leader();
   pb::TxnRequest txn = if_created_at(leader.key(), leader.rev());

@@ -62,7 +62,7 @@ class Recipe : public rpc::CallOwner {
   std::unique_ptr<InnerCall> inner_;
 };
 
-/// Decodes the response to a call that this server made to itself, so it is always valid.
+/// Decodes the response to a call that this server made to itself. Such a response is always well-formed.
 template <class Message>
 [[nodiscard]] Message read(ByteView bytes) {
   Message message;

@@ -10,7 +10,7 @@
 namespace quorate::etcd {
 namespace {
 
-/// Metadata values may be any bytes, but the value of client-api-version must be UTF-8.
+/// True if `text` is valid UTF-8, as the gRPC metadata value client-api-version must be.
 bool is_utf8(std::string_view text) {
   for (std::size_t i = 0; i < text.size();) {
     const auto lead = static_cast<unsigned char>(text[i]);
@@ -96,7 +96,7 @@ void Api::on_call(rpc::Call& call) {
     responder_.finish(call, refusal);
     return;
   }
-  // No client is identified here, because a stream's handler does that for each message.
+  // The client is not authenticated here, because a stream's handler does that for each message.
   Request request{context_, call, group_, call.deadline()};
   methods_.of(call).handler(request);
 }

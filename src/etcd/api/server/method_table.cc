@@ -54,7 +54,8 @@ void lease_time_to_live(Request& request) {
   });
 }
 
-// Learners serve the same requests as in etcd, and Quorate's own methods that show or change the membership.
+// All gRPC methods. A learner serves the ones that an etcd learner serves, plus Quorate's own methods that show or
+// change the membership.
 // clang-format off
 constexpr Method kMethods[] = {
     {"/etcdserverpb.KV/Range", AuthPolicy::service, forward<&KvService::range, reply_large>,

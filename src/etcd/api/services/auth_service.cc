@@ -67,7 +67,7 @@ std::optional<AuthRequest> read_role(Operation operation, ByteView bytes) {
                        [](const Message& message, AuthRequest& to) { to.fields.name = message.role(); });
 }
 
-/// Returns nullopt if the message is malformed.
+/// Decodes the request of an Auth call. Returns nullopt if it is malformed.
 std::optional<AuthRequest> read_auth_request(Operation operation, ByteView message) {
   switch (operation) {
     case Operation::enable: return read_empty<pb::AuthEnableRequest>(operation, message);

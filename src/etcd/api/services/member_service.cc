@@ -205,7 +205,7 @@ void describe_node(const ApiConfig& config, KvService& service, const quorate::v
 
 // ---- changes
 
-/// `read(message, change)` fills in the change, or returns why the request is invalid.
+/// Parses a membership request and submits it. `read(message, change)` fills in the change, or returns an error status.
 template <class Message, class Read>
 void change_members(Request& request, Continuation then, Read read) {
   google::protobuf::Arena arena;
@@ -245,7 +245,7 @@ void reply_added(Request& request, const service::Response& done) {
   request.reply(0, done.term, encode(response));
 }
 
-/// MemberRemove, MemberUpdate, MemberPromote and Set have the same response.
+/// Responds to MemberRemove, MemberUpdate, MemberPromote or Set, whose responses have the same layout.
 void reply_changed(Request& request, const service::Response& done) {
   google::protobuf::Arena arena;
   auto& response = make<pb::MemberRemoveResponse>(arena);

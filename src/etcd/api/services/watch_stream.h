@@ -59,7 +59,7 @@ class WatchStream final : public BidiStream, public WatchSink {
     std::string_view reason = {};
   };
 
-  /// False if the message is not a WatchRequest.
+  /// Handles one message from the client. Returns false if it is not a WatchRequest.
   [[nodiscard]] bool serve(ByteView message);
   [[nodiscard]] static bool parse_create(ByteView message, CreateRequest& out);
   void create(CreateRequest& request);
@@ -79,7 +79,7 @@ class WatchStream final : public BidiStream, public WatchSink {
   std::map<std::int64_t, WatcherId> by_id_;
   std::unordered_map<WatcherId, Watcher> by_hub_id_;
   std::vector<WatcherId> hub_ids_;
-  std::vector<Buffer> parts_;  ///< parts of the message being sent; a member so that its memory is reused
+  std::vector<Buffer> parts_;  ///< parts of the message being sent; kept here to avoid reallocating
 };
 
 }  // namespace quorate::etcd

@@ -64,7 +64,7 @@ AuthConversion add_user(const Fields& fields, ByteView salt, HashPassword hash) 
                        fields.bytes[4], salt, hash);
 }
 
-/// The request is decoded as an authpb.Role, because AuthRoleGrantPermissionRequest has the same fields.
+/// Converts an AuthRoleGrantPermissionRequest. It is decoded as an authpb.Role, which has the same fields.
 AuthConversion grant_permission(const Fields& fields, ByteView request) {
   std::optional<auth::Role> role = auth::read_role(request);
   if (!role) {

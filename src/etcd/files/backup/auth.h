@@ -18,7 +18,7 @@ using HashPassword = std::string (*)(const std::string& password, ByteView salt)
 struct AuthConversion {
   enum class Outcome : std::uint8_t { command, no_effect, unknown, malformed };
   Outcome outcome = Outcome::command;
-  Buffer request;  ///< the request for a command of the kind `auth`
+  Buffer request;  ///< the converted request: the payload for a CommandKind::auth command
 };
 
 /// Converts one Auth request. `number` is its field number in etcdserverpb.InternalRaftRequest, from 1000 to 1299.

@@ -18,12 +18,12 @@ namespace quorate::etcd::backup {
 
 class EtcdCommands {
  public:
-  /// `alarms` are the alarms in the database. Under NOSPACE etcd rejects writes that take space, and under CORRUPT all
-  /// changes to keys and leases. The rejected requests are still in its log.
+  /// `alarms` are the alarms in the database. They are needed because etcd's log also contains requests that an alarm
+  /// made it reject: writes that take space under NOSPACE, and all changes to keys and leases under CORRUPT.
   EtcdCommands(Alarms alarms, HashPassword hash) : alarms_(std::move(alarms)), hash_(hash) {}
 
-  /// Returns nullopt if the entry changes no key, lease, user or role. Fails with `invalid` if etcd's result depended
-  /// on data that is not imported, or if a later etcd version wrote the entry. The error text says what to do.
+  /// Converts an etcd log entry to a store command; nullopt if it changes no key, lease, user or role. Fails with
+  /// `invalid` and advice if the entry's effect depends on data that is not imported, or a later etcd version wrote it.
   [[nodiscard]] Result<std::optional<Buffer>> convert(const EtcdEntry& entry);
 
   /// True if the CORRUPT alarm is active after the entries so far.

@@ -35,7 +35,7 @@ class EtcdWal {
   [[nodiscard]] Status add_file(ByteView bytes, bool is_last);
 
   [[nodiscard]] const std::vector<EtcdEntry>& entries() const { return entries_; }
-  /// The term of the last entry, even if that entry was skipped; 0 if there is none.
+  /// The term of the last entry, even if entries() omits it as already applied; 0 if there is none.
   [[nodiscard]] std::uint64_t last_term() const { return last_term_; }
   [[nodiscard]] std::uint64_t last_index() const { return last_index_; }
   [[nodiscard]] std::uint64_t member_id() const { return member_id_; }

@@ -118,7 +118,7 @@ Status Exporter::add_revision(ByteView key, ByteView value) {
   const store::Revision at{static_cast<std::int64_t>(number(key.substr(0, kMainBytes))),
                            static_cast<std::int64_t>(number(key.substr(kMainBytes)))};
   if (at.main > meta_.revision) {
-    return {};  // skip this version: its large revision is only partly written and not yet visible
+    return {};  // skip this version: it belongs to a large write that is only partly applied, so not yet visible
   }
   enter(kKeyBucket);
   writer_.add(store::EtcdRevisionKey(at, view->tombstone).view(), view->key_value);

@@ -28,15 +28,15 @@ class FileCursor final : public env::RecordCursor {
   FileCursor(std::shared_ptr<env::RecordCursor> measured, std::shared_ptr<env::RecordCursor> written)
       : measured_(std::move(measured)), written_(std::move(written)) {}
 
-  /// The cursor yields the file as records. A record with an empty value is a step of the measuring pass; any other
-  /// record is the next chunk of the file. To advance by a single record, read a page with a limit of one byte.
+  /// The cursor yields the file as records. A first pass only computes the file's size, and yields empty values. After
+  /// that, each value is the next chunk of the file. To advance by one record, read a page with a limit of one byte.
   [[nodiscard]] bool valid() const override { return stage_ != Stage::ended && status_.has_value(); }
   [[nodiscard]] ByteView key() const override { return "."; }
   [[nodiscard]] ByteView value() const override { return chunk_; }
   void next() override;
   [[nodiscard]] Status status() const override { return status_; }
 
-  /// The size of the file without its checksum; 0 during measuring.
+  /// The size of the file without its checksum; 0 until the first pass has measured it.
   [[nodiscard]] std::uint64_t database_bytes() const { return totals_.bytes(); }
 
  private:

@@ -69,7 +69,7 @@ Status Importer::on_auth(ByteView key, ByteView value) {
   return {};
 }
 
-/// Quorate's records use the same encoding for users and roles as etcd.
+/// Validates a user or role, and stores it unchanged: Quorate uses the same encoding as etcd.
 Status Importer::on_user_or_role(ByteView name, ByteView value) {
   const auto kind = bucket_ == kUserBucket ? auth::ChangedRecord::Kind::user : auth::ChangedRecord::Kind::role;
   if (auth::AuthState ignored; !ignored.restore(kind, name, value)) {
@@ -172,7 +172,7 @@ Result<ImportStats> Importer::finish() {
   }
   if (auth_.is_enabled || auth_.revision > 1) {
     QUORATE_TRY(put(keys_.auth(auth::ChangedRecord::Kind::status, {}), auth::encode_status(auth_)));
-    // Auth commands need cluster version 1. A new cluster would reach it only after its last member has started.
+    // Start at cluster version 1, which auth commands need. Otherwise they would fail until every member has started.
     QUORATE_TRY(put(keys_.version(), store::encode_version_record({.version = 1})));
   }
   QUORATE_TRY(put(keys_.meta(), store::encode_meta({applied_, stats_.revision, stats_.compact_revision})));

@@ -30,7 +30,8 @@ Writer::Writer(Totals totals) : promised_(totals) { write_head(totals); }
 
 void Writer::pad() { out_.append((kPageBytes - out_.size() % kPageBytes) % kPageBytes, '\0'); }
 
-/// Both meta pages are equal except for the transaction number: bbolt opens the one with the higher number.
+/// Writes the start of the file. Its two meta pages are equal except for the transaction number: bbolt opens the one
+/// with the higher number.
 void Writer::write_head(Totals totals) {
   for (PageId page = 0; page < kFreelist; ++page) {
     codec::Writer meta;

@@ -31,10 +31,10 @@ struct Totals {
 
 class Writer {
  public:
-  /// `totals` is the result of finish() from the first pass, or empty in the first pass.
+  /// A database is written in two passes. Omit `totals` in the first; in the second, pass the first one's finish().
   explicit Writer(Totals totals = {});
 
-  /// Buckets may come in any order, each once. Keys must be ascending within a bucket.
+  /// Starts a bucket. Buckets may be written in any order, each once. Keys must be ascending within a bucket.
   void begin_bucket(ByteView name);
   void add(ByteView key, ByteView value);
   void end_bucket();

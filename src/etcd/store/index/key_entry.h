@@ -35,7 +35,7 @@ struct Version {
   [[nodiscard]] Revision revision() const { return {main, sub}; }
 };
 
-/// A version with the create_revision and version of its KeyValue.
+/// A Version, plus the fields `create_revision` and `version` of the corresponding etcd KeyValue.
 struct VersionInfo {
   Version at;
   std::int64_t create_revision = 0;
@@ -60,7 +60,7 @@ class KeyEntry {
 
   /// Adds a put as the latest version, with the create_revision and version of its KeyValue.
   void put(const Version& at, std::int64_t create_revision, std::int64_t version);
-  /// Adds a tombstone as the latest version. Only during recovery may this be the entry's first version.
+  /// Adds a tombstone as the latest version. The entry must already have a version, except during recovery.
   void erase(const Version& at);
 
   /// Finds the version that a read at main revision `revision` sees. False if the key does not exist at that revision.
@@ -78,7 +78,7 @@ class KeyEntry {
   void drop_oldest(std::size_t count);
   /// The i-th oldest version.
   [[nodiscard]] const Version& version_at(std::size_t i) const;
-  /// Like version_at(), with create_revision and version. The version must not be a tombstone.
+  /// The i-th oldest version, which must not be a tombstone, with etcd's `create_revision` and `version` fields.
   [[nodiscard]] VersionInfo info_at(std::size_t i) const;
 
  private:

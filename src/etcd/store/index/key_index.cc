@@ -26,7 +26,7 @@ KeyIndex::Cursor::Cursor(Leaf* leaf, unsigned position) : leaf_(leaf), position_
 
 KeyEntry& KeyIndex::Cursor::entry() const { return *leaf_->entries[position_]; }
 
-/// Entries are scattered in memory, so the cursor prefetches them a few positions ahead.
+/// Advances the cursor. Entries are scattered in memory, so it prefetches the one a few positions ahead.
 void KeyIndex::Cursor::next() {
   constexpr unsigned kAhead = 8;
   const unsigned ahead = position_ + kAhead;

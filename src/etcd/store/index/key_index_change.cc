@@ -187,7 +187,7 @@ void KeyIndex::remove_child(const Path& path, unsigned level, unsigned child) {
   }
 }
 
-/// Like shrink_leaf(), for the inner node below `level`.
+/// Removes an empty inner node, or merges a sparse one with a sibling. Its parent is `path.steps[level - 1]`.
 void KeyIndex::shrink_inner(Inner& inner, const Path& path, unsigned level) {
   const auto [parent, child] = path.steps[level - 1];
   unsigned right_child = child;

@@ -96,8 +96,8 @@ struct KeyIndex::Leaf : Node {
     }
     return at;
   }
-  /// True if the entry at position `at` has this key. It compares the stored word first, because the entry is rarely in
-  /// the CPU cache.
+  /// True if the entry at position `at` has this key. It first compares the eight key bytes cached in `words`, because
+  /// the entry itself is rarely in the CPU cache.
   [[nodiscard]] bool has(unsigned at, ByteView key) const {
     return at < size && words[at] == word_of(key, skip) && entries[at]->key() == key;
   }

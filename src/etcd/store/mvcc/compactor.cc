@@ -7,7 +7,7 @@
 namespace quorate::etcd::store {
 namespace {
 
-/// A limit on LastCompaction::removed; this many versions take 24 MiB.
+/// The maximum number of versions remembered from the last compaction (LastCompaction::removed). They take 24 MiB.
 constexpr std::size_t kMaxRemembered = 1U << 20;
 
 }  // namespace
@@ -27,7 +27,7 @@ group::WorkStatus Compactor::compact(ApplyTask& task) {
   return group::WorkStatus::done;
 }
 
-/// The last compaction may not have removed everything, so this starts one pass over the index.
+/// Starts a new pass over the key index, because the last compaction may have been interrupted.
 void Compactor::restart() {
   is_active_ = mvcc_.compact_revision() > 0;
   command_index_ = LogIndex();

@@ -16,9 +16,9 @@ namespace quorate::etcd::store {
 /// Remembers the versions that the last Compact command removed, because a HashKV at exactly the compacted revision
 /// must still hash them. Not persisted.
 struct LastCompaction {
-  std::int64_t before = -1;      ///< the compacted revision before that command
+  std::int64_t before = -1;      ///< the compacted revision before the last Compact command
   bool is_known = false;         ///< false after a restart or a snapshot, or if the command removed too many versions
-  std::vector<Version> removed;  ///< versions that existed before that command
+  std::vector<Version> removed;  ///< the versions that the Compact command removed
 };
 
 class Compactor {
@@ -26,7 +26,7 @@ class Compactor {
   explicit Compactor(Mvcc& mvcc) : mvcc_(mvcc) {}
 
   [[nodiscard]] group::WorkStatus compact(ApplyTask& task);
-  /// Must be called after recovery or a snapshot has replaced the store's keys.
+  /// Resets the compactor's progress. Call it after recovery or a snapshot has replaced the store's keys.
   void restart();
   [[nodiscard]] bool is_active() const { return is_active_; }
   [[nodiscard]] bool is_in_pass() const { return !pass_key_.empty(); }

@@ -18,7 +18,8 @@ bool holds(std::int32_t result, std::strong_ordering order) {
   }
 }
 
-/// A missing key has zero in all numeric fields, and no value to compare. An unknown target compares equal, as in etcd.
+/// Evaluates a comparison from a key's metadata, which is all zero for a missing key. Value comparisons get here only
+/// for a missing key, and are false. An unknown target compares equal, as in etcd.
 bool holds_for(const CompareRequest& request, const VersionInfo& info, std::int64_t lease) {
   const std::int64_t operand = request.operand_of == request.target ? request.operand : 0;
   switch (request.target) {

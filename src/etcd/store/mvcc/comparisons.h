@@ -20,9 +20,9 @@ class Comparisons {
   Comparisons(const wire::TxnRequest& txn, std::int64_t revision)
       : revision_(revision), txn_(txn), compares_(txn.compares()) {}
 
-  /// The caller must wrap each call in begin() and finish() of the view's reader.
+  /// Starts or continues the evaluation. The caller must wrap each call in begin() and finish() of the view's reader.
   [[nodiscard]] group::WorkStatus run(const KeyIndex& index, View& view, group::Work& work);
-  /// For each transaction, whether its comparisons succeeded. Nested transactions follow their parent.
+  /// For each transaction, whether its comparisons succeeded. Nested transactions are listed after their parent.
   [[nodiscard]] const std::vector<bool>& branches() const { return branches_; }
 
  private:
@@ -41,7 +41,7 @@ class Comparisons {
   /// Operations of the current branch that remain to be searched for nested txns.
   wire::TxnFields ops_;
   std::vector<wire::TxnFields> outer_ops_;  ///< the rest of the branch of each enclosing transaction
-  std::uint64_t unspent_keys_ = 0;          ///< work not yet charged, in keys
+  std::uint64_t unspent_keys_ = 0;          ///< keys visited but not yet charged to the work budget
   bool is_done_ = false;
 
   // The transaction being evaluated.
@@ -51,7 +51,7 @@ class Comparisons {
   wire::CompareRequest compare_;
   bool has_compare_ = false;  ///< compare_ holds a comparison that is only partly evaluated
   bool has_found_key_ = false;
-  std::string next_key_;  ///< the key at which compare_ resumes
+  std::string next_key_;  ///< the key at which the evaluation of `compare_` resumes
 };
 
 }  // namespace quorate::etcd::store

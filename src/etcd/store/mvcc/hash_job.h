@@ -48,7 +48,7 @@ class HashJob {
     std::int64_t store_compacted = -2;  ///< the store's compacted revision when the job began
     bool is_active = false;
     std::uint32_t hash = 0;
-    std::string next_key;  ///< the key at which the search resumes
+    std::string next_key;  ///< the key at which the search for versions to hash resumes
     /// The versions that the search has found, oldest on top. This is a heap, because sorting millions of versions at
     /// once would block the loop for as long as an election timeout.
     std::vector<Found> found;
@@ -57,8 +57,8 @@ class HashJob {
     Revision last_taken;          ///< the last revision popped from the heap
     std::vector<Revision> batch;  ///< revisions popped from the heap, whose records are read together
     std::size_t next_in_batch = 0;
-    Revision next;        ///< the next revision above `compacted` to hash
-    Revision prefetched;  ///< the last revision from which a page was read ahead
+    Revision next;        ///< the next revision to hash; always above the compacted revision
+    Revision prefetched;  ///< the revision at which the last prefetch began
   };
 
   void run_slice();

@@ -6,7 +6,7 @@
 namespace quorate::etcd::store {
 namespace {
 
-constexpr std::int64_t kRevisionsAPage = 4096;  ///< maximum revisions that one call checks
+constexpr std::int64_t kRevisionsAPage = 4096;  ///< maximum revisions examined for one HistoryPage
 constexpr std::int64_t kRecordsAPage = 4096;    ///< maximum records that one call checks; a revision can be very large
 /// The number of revisions to prefetch when a record is not in memory.
 constexpr std::int64_t kRevisionsAhead = 256;

@@ -175,7 +175,7 @@ void Mvcc::compact(LogIndex index, std::int64_t revision) {
   observer_.on_compacted(compact_revision_);
 }
 
-/// Records are erased oldest first, so that a crash leaves a history without gaps.
+/// Removes the key's `count` oldest versions, oldest first, so that a crash leaves no gap in its history.
 void Mvcc::remove_oldest(KeyEntry& entry, std::size_t count, LogIndex index) {
   stats_.compacted_records += count;
   for (std::size_t i = 0; i < count; ++i) {

@@ -48,7 +48,7 @@ std::shared_ptr<IncrementalScan> Reads::pin(std::int64_t revision) {
   return scan;
 }
 
-/// A transaction reads the latest versions, so it must wait while the command in progress has uncommitted changes.
+/// Runs a read-only transaction. It reads the latest versions, so it must wait while a write is only partly applied.
 group::WorkStatus Reads::read_txn(ByteView bytes, Reply& reply, Callback<> ready) {
   reply = Reply{.revision = mvcc_.revision()};
   if (mvcc_.has_changes()) {
@@ -77,8 +77,8 @@ std::shared_ptr<IncrementalScan> Reads::scan_txn(Buffer bytes) {
                                    [this](Buffer range) { return scan(std::move(range)); });
 }
 
-/// Returns null, and calls `ready` later, while a partly applied command has uncommitted changes. The scan starts from
-/// the lease's current keys, so it would see those changes.
+/// Starts a scan of the lease's keys. While a command is only partly applied, the scan would see its uncommitted
+/// changes, so this returns null instead and calls `ready` later.
 std::shared_ptr<IncrementalScan> Reads::scan_lease(std::int64_t id, Buffer head, Callback<> ready) {
   if (mvcc_.has_changes()) {
     waiting_.push_back(ready);

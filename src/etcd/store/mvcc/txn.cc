@@ -64,7 +64,7 @@ group::WorkStatus Deletion::run(Mvcc& mvcc, View& view, const wire::DeleteRangeR
     ++deleted_;
     work.spend(1);
     if (work.is_used_up()) {
-      next_key_.assign(entry.key());  // this key is deleted now, so the next call skips it
+      next_key_.assign(entry.key());  // resume here; this key is already deleted, so it will be skipped
       return group::WorkStatus::paused;
     }
   }
@@ -169,7 +169,7 @@ group::WorkStatus Txn::run_range(const wire::RangeRequest& request, wire::TxnRep
   if (large_range_ || selection.is_large || (!request.keys_only && !is_within(read_limit_, selection.found))) {
     return source_ == nullptr ? group::WorkStatus::paused : scan_range(request, reply, work);
   }
-  // At an older revision the keys are counted one by one.
+  // Filtering, sorting and counting at an older revision all visit every key of the range.
   const bool reads_all = has_filters(request) || !is_in_key_order(request) || request.revision > 0;
   const std::size_t keys = reads_all ? static_cast<std::size_t>(selection.count) : selection.found.size();
   std::size_t bytes = 0;

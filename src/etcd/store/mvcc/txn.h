@@ -120,7 +120,7 @@ class Txn {
   wire::TxnRequest request_;
   std::optional<Comparisons> comparisons_;
   std::size_t next_branch_ = 0;
-  std::vector<Frame> frames_;  ///< empty until the checks have passed
+  std::vector<Frame> frames_;  ///< the stack of nested transactions; empty until the checks have passed
   wire::RequestOp op_;
   bool has_op_ = false;  ///< op_ holds an operation that has not finished yet
   Deletion deletion_;    ///< the deletion that op_ performs

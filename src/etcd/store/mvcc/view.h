@@ -63,7 +63,8 @@ class View {
   [[nodiscard]] RecordReader& reader() { return reader_; }
   /// Reads a record that must exist. False if it is being fetched.
   bool read_value(const Version& at, Buffer& value);
-  /// Prefetches the records of the keys from `at` on. Called when one of them must be fetched anyway.
+  /// Prefetches the records of the keys from `at` on. Called after a cache miss, when the reader has to wait for the
+  /// disk anyway.
   void fetch_records(KeyIndex::Cursor at, const KeyRange& range, std::int64_t revision);
 
   void select(const wire::RangeRequest& request, const ReadLimit& read_limit, Selection& out);

@@ -94,8 +94,8 @@ group::WorkStatus Writes::revoke_lease(ApplyTask& task, group::Work& work) {
     return task.fail(Failure::malformed);
   }
   const Term term_of_expiry = expired_in(task.command.header);
-  // A leader that was paused may propose an expiry after its successor renewed the lease. The entry then has a
-  // different term from the one in which the expiry was seen, so the command is ignored (E-04).
+  // Ignore an expiry that was detected in one term but appended in another: the old leader may have been paused while
+  // its successor renewed the lease (E-04).
   const bool void_expiry = !term_of_expiry.is_none() && term_of_expiry != task.id.term;
   if (void_expiry || !mvcc_.leases().contains(request.id)) {
     return task.fail(Failure::lease_not_found);

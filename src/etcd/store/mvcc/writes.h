@@ -29,12 +29,12 @@ class Writes {
   [[nodiscard]] group::WorkStatus put(ApplyTask& task);
   [[nodiscard]] group::WorkStatus delete_range(ApplyTask& task, group::Work& work);
   [[nodiscard]] group::WorkStatus txn(ApplyTask& task, group::Work& work);
-  /// `min_ttl`: see StoreOptions::min_lease_ttl.
+  /// Applies a LeaseGrant. `min_ttl` is the minimum TTL for old log entries; see StoreOptions::min_lease_ttl.
   [[nodiscard]] group::WorkStatus grant_lease(ApplyTask& task, std::int64_t min_ttl);
   [[nodiscard]] group::WorkStatus revoke_lease(ApplyTask& task, group::Work& work);
-  /// True if the command is waiting for a scan rather than for the reader.
+  /// True if the command is waiting for a range scan, rather than for individual records to be read.
   [[nodiscard]] bool is_scan_pending() const { return txn_ && txn_->is_scan_pending(); }
-  /// Must be called before the ApplyTask is destroyed.
+  /// Drops the state of the current command. Must be called before that command's ApplyTask is destroyed.
   void end_command() {
     deletion_.reset();
     txn_.reset();

@@ -41,8 +41,8 @@ void RecentRecords::mark_collected(std::int64_t last) {
   next_ = first_of(last + 1);
 }
 
-/// A revision becomes unreadable in one step, but its records are freed over several calls. They count toward bytes_
-/// until they are freed.
+/// Evicts the oldest revisions while over the size limit. A revision becomes unreadable in one step, but its records
+/// are freed over several calls. They count toward bytes_ until they are freed.
 void RecentRecords::trim() {
   constexpr std::size_t kMaxFreed = 16'384;  // records freed per call; more than one engine batch contains
   for (std::size_t freed = 0; freed < kMaxFreed;) {

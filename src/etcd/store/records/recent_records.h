@@ -46,8 +46,8 @@ class RecentRecords {
     mark_collected(last);
     return true;
   }
-  /// Removes the oldest collected records until the remaining ones fit the byte limit. Call it only after the engine
-  /// has received the collected records.
+  /// Evicts the oldest records until the rest fit the byte limit, but only those already collected into a write batch.
+  /// Call it only after the storage engine has received that batch.
   void trim();
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
 

@@ -6,7 +6,7 @@
 //      revision.
 //   2. A revision's value is one flag byte and the encoded mvccpb.KeyValue, as in etcd. Responses and hashes copy it
 //      unchanged.
-// Pure.
+// Pure functions.
 
 #include <array>
 #include <cstdint>
@@ -35,7 +35,7 @@ enum class RecordKind : std::uint8_t {
   revision = 0x10
 };
 
-/// Later versions may add kinds that older versions skip. Any other unknown kind stops the node from starting.
+/// True for the record kinds that a version may skip if it does not know them. Any other unknown kind prevents startup.
 [[nodiscard]] constexpr bool is_skipped_if_unknown(RecordKind kind) { return static_cast<std::uint8_t>(kind) >= 0x80; }
 
 using group::kSpaceBytes;
@@ -54,7 +54,7 @@ struct Meta {
   std::int64_t compact_revision = -1;
 };
 
-/// Keys of one group's records.
+/// Builds the storage engine keys for one group's records.
 class RecordKeys {
  public:
   explicit RecordKeys(group::RecordSpace space);
@@ -80,7 +80,7 @@ class RecordKeys {
 /// A revision's record while its command is being applied: key and value in one block.
 class NewRecord {
  public:
-  /// The KeyValue of a tombstone has only the key.
+  /// Encodes the record for one revision of a key. For a tombstone, `kv` has only the key set.
   [[nodiscard]] static NewRecord make(const RevisionKey& key, const wire::KeyValue& kv, bool tombstone);
 
   void mark_last() { block_[kRevisionKeyBytes] = static_cast<char>(block_[kRevisionKeyBytes] | kLastFlag); }
@@ -136,14 +136,14 @@ class EtcdRevisionKey {
   std::size_t size_;
 };
 
-/// `index_head` identifies the saved index that matches the records (saved_index/format.h), or is empty if there is
-/// none.
+/// Encodes the meta record. `index_head` identifies the saved key index that matches the records
+/// (saved_index/format.h), or is empty if there is none.
 [[nodiscard]] Buffer encode_meta(const Meta& meta, ByteView index_head = {});
 [[nodiscard]] Result<Meta> decode_meta(ByteView value, ByteView* index_head = nullptr);
 [[nodiscard]] Buffer encode_lease(std::int64_t granted_ttl);
-/// Returns the granted TTL.
+/// Decodes a lease's record, and returns its granted TTL.
 [[nodiscard]] Result<std::int64_t> decode_lease(ByteView value);
-/// An alarm's record has no data: its presence means that the alarm is active.
+/// Validates an alarm's record. There is nothing to decode: the record's presence means that the alarm is active.
 [[nodiscard]] Status check_alarm(ByteView value);
 
 }  // namespace quorate::etcd::store

@@ -101,7 +101,8 @@ void RecordReader::read_ahead(std::span<const Revision> revisions, Callback<> re
   records_.read_async(std::move(missing), Callback<Result<env::RecordPage>>::to<&RecordReader::on_page>(this));
 }
 
-/// If the page cannot be read, no records are added. The caller then reads the record individually and gets the error.
+/// Keeps the records of a page that was read ahead. A read error is ignored here: the caller then reads its record
+/// individually and gets the error.
 void RecordReader::on_page(std::uint64_t, Result<env::RecordPage> page) {
   if (page.has_value()) {
     const Buffer bytes = Buffer::adopt(std::move(page->bytes));

@@ -41,7 +41,7 @@ class RecordReader {
   /// Reads the value of the record at revision `at`. Returns `pending` if the record must first be fetched from the
   /// engine. The caller may then read other records before it calls finish().
   env::Lookup::State read(Revision at, Buffer& value);
-  /// True if every read of this attempt found its record.
+  /// True if no read() since begin() has returned `pending`.
   [[nodiscard]] bool complete() const { return missed_ == 0; }
   /// Ends the attempt. Returns `done` if it was complete. Otherwise `ready` will be called once.
   group::WorkStatus finish(Callback<> ready);
@@ -63,7 +63,7 @@ class RecordReader {
   struct Held {
     Buffer value;
     std::uint64_t round = 0;
-    bool is_of_page = false;  ///< the record shares the memory of a whole page, so it must not be cached
+    bool is_of_page = false;  ///< `value` points into a page of records; caching it would pin the whole page
   };
 
   void on_arrived(std::uint64_t round);
@@ -84,7 +84,7 @@ class RecordReader {
   std::map<Revision, Held> held_;
   std::size_t held_bytes_ = 0;
   Callback<> ahead_;            ///< the callback of the read_ahead() in flight, if any
-  std::vector<Revision> used_;  ///< the held records that were read since begin()
+  std::vector<Revision> used_;  ///< the fetched records that the caller has read since begin()
   std::size_t missed_ = 0;
   bool keep_all_ = false;
 };

@@ -18,7 +18,7 @@ class ValueCache {
   explicit ValueCache(std::size_t max_bytes) : max_bytes_(max_bytes) {}
 
   [[nodiscard]] bool find(Revision at, Buffer& value) const;
-  /// Values larger than 1/64 of the limit are not cached.
+  /// Caches the value, unless it is larger than 1/64 of `max_bytes`.
   void insert(Revision at, const Buffer& value);
   void clear();
   [[nodiscard]] std::size_t bytes() const { return bytes_; }

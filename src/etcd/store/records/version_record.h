@@ -32,12 +32,12 @@ struct VersionRaise {
 
 /// The value of the version record.
 struct VersionRecord {
-  quorate::Version version = 0;          ///< programs that run as an older version cannot read the records
+  quorate::Version version = 0;          ///< the cluster version; older programs cannot read the records
   std::uint64_t next_version_marks = 0;  ///< number of applied CommandKind::next_version_mark commands
 };
 [[nodiscard]] Buffer encode_version_record(const VersionRecord& record);
-/// Returns nullopt if the value is malformed. If the record needs a newer version than `runs_as`, only its version is
-/// read.
+/// Decodes the record; nullopt if it is malformed. If the cluster version in it is newer than `runs_as`, the other
+/// fields are not read.
 [[nodiscard]] std::optional<VersionRecord> read_version_record(ByteView value,
                                                                quorate::Version runs_as = kNewestVersion);
 

@@ -14,9 +14,9 @@ void WriteBuffer::restart(group::RecordSpace space, const Meta& state, Buffer in
   index_head_ = std::move(index_head);
 }
 
-/// The records of a large revision are written in several batches, and only the last batch advances the applied index
-/// and the revision in the meta record. A crash in between is harmless, because records above the meta record's
-/// revision are ignored.
+/// Moves buffered records to `batch`. A large revision takes several batches, and only the last one advances the
+/// applied index and the revision in the meta record. A crash in between is harmless, because records above the meta
+/// record's revision are ignored.
 LogIndex WriteBuffer::collect(LogIndex applied, env::RecordBatch& batch) {
   constexpr std::size_t kBatchCost = 2U << 20;  // the engine takes a few milliseconds to write such a batch
   recent_.trim();

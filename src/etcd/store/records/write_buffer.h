@@ -22,7 +22,7 @@ class WriteBuffer {
   WriteBuffer(GroupId group, std::size_t recent_bytes)
       : keys_({group, group::kFirstGeneration}), recent_(2, recent_bytes) {}
   /// Clears the buffer and switches to the records of `space`. `state` and `index_head` (see encode_meta()) are the
-  /// contents of the meta record that the engine has there.
+  /// contents of the meta record stored in that space.
   void restart(group::RecordSpace space, const Meta& state, Buffer index_head);
 
   [[nodiscard]] const RecordKeys& keys() const { return keys_; }
@@ -41,10 +41,10 @@ class WriteBuffer {
   /// Sets the encoded IndexHead, which identifies the file with the saved key index. It is written to the meta record
   /// once collect() has taken the log entry at `index` and all earlier changes.
   void set_index_head(LogIndex index, Buffer head) { put(index, {}, std::move(head)); }
-  /// The saved index's head, as it was written in the last batch for the engine.
+  /// The encoded IndexHead (which identifies the saved key index file) in the last batch for the engine.
   [[nodiscard]] const Buffer& written_index_head() const { return index_head_; }
 
-  /// See StateMachine::collect(). Entries up to `applied` are applied and durable.
+  /// Moves the records of entries up to `applied`, which must be durable, to `batch`. See StateMachine::collect().
   [[nodiscard]] LogIndex collect(LogIndex applied, env::RecordBatch& batch);
   /// Writes changes that background work, such as compaction, has made for entries that were already collected. If the
   /// write fails, the changes stay buffered, and the runtime sees the error when it writes its next batch.
@@ -54,10 +54,10 @@ class WriteBuffer {
   using Op = env::RecordBatch::Op;
   struct IndexedOp {
     LogIndex index;
-    Op op;  ///< an empty key marks an op from set_index_head(), whose value goes into the meta record
+    Op op;  ///< if the key is empty, the value is for the meta record, and comes from set_index_head()
   };
 
-  /// Adds the changes of collected entries, and the meta record. Returns the number of changes.
+  /// Adds the buffered ops up to log index `collected_`, and the meta record, to `batch`. Returns the number of ops.
   std::size_t add_changes(env::RecordBatch& batch);
   void forget_changes(std::size_t count);
 

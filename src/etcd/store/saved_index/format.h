@@ -41,7 +41,7 @@ using IndexPageSize = std::uint32_t;
 
 /// Encodes the description of the saved index file, for the store's meta record. Returns an empty buffer for nullopt.
 [[nodiscard]] Buffer encode_index_head(const std::optional<IndexHead>& head);
-/// Returns nullopt if `value` is empty or has an unknown format.
+/// The inverse of encode_index_head(). Returns nullopt if `value` is empty or has an unknown format.
 [[nodiscard]] std::optional<IndexHead> decode_index_head(ByteView value);
 
 /// The fields of a revision's record that the index needs.
@@ -53,7 +53,7 @@ struct IndexRow {
 
 class IndexPageWriter {
  public:
-  /// The row's key must stay valid until the next call.
+  /// Appends a row to the page. Its key must stay valid until the next add().
   void add(const IndexRow& row);
   [[nodiscard]] std::size_t size_bytes() const { return out_.size(); }
   /// Returns the page, and updates the row count, size and checksum in `head`.
@@ -67,8 +67,8 @@ class IndexPageWriter {
 
 class IndexPageReader {
  public:
-  /// `page` excludes the length prefix. `checksum` must be the previous page's, or first_checksum(). It is updated to
-  /// this page's checksum.
+  /// Reads `page`, given without its length prefix. On entry, `checksum` must be the previous page's checksum, or
+  /// first_checksum() for the first page. On return it is this page's.
   IndexPageReader(ByteView page, std::uint32_t& checksum);
   /// False at the end, or if the page is damaged. The row's key is valid until the next call.
   [[nodiscard]] bool next(IndexRow& row);

@@ -45,7 +45,7 @@ bool add_pages(env::FileSystem& files, GroupId group, LoadedState& loaded) {
   return rows == head.rows && checksum == head.checksum;
 }
 
-/// Returns false if there is no usable saved index. `loaded` must be discarded in that case.
+/// Fills `loaded` with the help of the saved index. Returns false if there is no usable one; then discard `loaded`.
 bool read_with_saved_index(env::RecordStore& records, group::RecordSpace space, env::FileSystem& files,
                            LoadedState& loaded) {
   const RecordKeys keys(space);

@@ -12,7 +12,7 @@
 
 namespace quorate::etcd::store {
 
-/// Returns the complete state. An error means that the records are not a valid state, or cannot be read.
+/// Loads the store's complete state from its records. Fails if they cannot be read, or are not a valid state.
 [[nodiscard]] Result<std::unique_ptr<LoadedState>> recover_state(env::RecordStore& records, group::RecordSpace space,
                                                                  const StoreOptions& limits);
 

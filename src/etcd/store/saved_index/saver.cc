@@ -50,8 +50,8 @@ bool IndexSaver::end_if_done(LogIndex index) {
   return true;
 }
 
-/// Keeps the file open while unlinking it, so that its space is freed on close, which does not block the loop. Errors
-/// are ignored here: if the file cannot be removed, the next save to it fails.
+/// Deletes an index file. It is unlinked while open, so that the slow freeing of its space happens on close, which does
+/// not block the loop. Errors are ignored here: if the file cannot be removed, the next save to it fails.
 void IndexSaver::remove_file(std::uint8_t file) {
   const std::string name = index_file_name(group_, file);
   const auto opened = options_.files->open(name, env::OpenMode::existing);
@@ -84,9 +84,9 @@ void IndexSaver::set_head(const std::optional<IndexHead>& head, LogIndex index) 
   stats_.saved_index_revision = head ? head->revision : 0;
 }
 
-/// Writes the buffered changes to the engine, and starts a flush once a new index head is written. Changes that belong
-/// to a log entry that is not collected yet stay in the write buffer. The runtime later writes and flushes them
-/// together with that entry.
+/// Writes the buffered changes to the engine, and starts a flush once the record that points to a new index file (the
+/// index head) is written. A change stays buffered if its log entry has not been passed to the engine yet; the runtime
+/// later writes and flushes both together.
 void IndexSaver::write() {
   if (saved_ || !is_small() || is_head_new_) {
     write_buffer_.write_late_changes(records_);

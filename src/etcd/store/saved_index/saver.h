@@ -33,22 +33,22 @@ class IndexSaver {
   /// that index and would have to read all records.
   [[nodiscard]] std::int64_t removable_revision() const { return saved_ ? saved_->revision : INT64_MAX; }
 
-  /// Begins a save, unless the previous head is not durable yet. If the store is below `min_bytes`, it removes the
-  /// saved index instead.
+  /// Begins saving the key index, unless the previous save's IndexHead is not durable yet. If the store is smaller than
+  /// `min_bytes`, removes the saved index instead.
   void try_to_begin(LogIndex index);
   /// Finishes the save if its file is complete or has failed. Returns true in that case.
   [[nodiscard]] bool end_if_done(LogIndex index);
-  /// Called when a compactor pass has removed everything that is obsolete at `revision`.
+  /// Called when compaction has removed all records that are obsolete at `revision`.
   void on_removed(std::int64_t revision, LogIndex index);
-  /// If the store is large, writes the changes of the last background slice to the engine. This is needed because the
-  /// runtime never calls collect() on an idle store.
+  /// If the store is large, writes the changes made by background work, such as compaction, to the engine. Otherwise
+  /// they would stay buffered, because the runtime never calls collect() on an idle store.
   void write();
 
  private:
   [[nodiscard]] bool is_small() const { return mvcc_.size_bytes() < options_.min_bytes; }
   void remove_file(std::uint8_t file);
   void set_head(const std::optional<IndexHead>& head, LogIndex index);
-  /// A failed flush only makes the next start slower. The engine reports it to the node.
+  /// Ignores errors: here a failed flush only slows the next start, and the storage engine reports it to the node.
   void on_flushed(std::uint64_t, Status) { --running_flushes_; }
 
   const GroupId group_;
@@ -60,9 +60,9 @@ class IndexSaver {
 
   std::optional<IndexHead> saved_;
   std::optional<IndexFileWriter> writer_;  ///< the save in progress
-  /// Mvcc::added_bytes() when the last save began. If unset, the index is saved immediately if the store is large.
+  /// Mvcc::added_bytes() when the last save began. While it is unset, a large store saves its index immediately.
   std::optional<std::uint64_t> added_bytes_at_save_;
-  bool is_head_new_ = false;  ///< the head has changed, and no flush has started since
+  bool is_head_new_ = false;  ///< the IndexHead has changed, and no flush has started since
   int running_flushes_ = 0;
 };
 

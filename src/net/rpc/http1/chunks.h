@@ -29,7 +29,7 @@ class ChunkedBody {
 
   Part part_ = Part::size;
   std::string line_;
-  std::size_t line_bytes_ = 0;  ///< total length of the lines in the current Part
+  std::size_t line_bytes_ = 0;  ///< line bytes read while in `part_`; limited to kMaxLineBytes
   std::size_t left_ = 0;        ///< remaining bytes of the current chunk
 };
 

@@ -25,7 +25,7 @@ bool is_field_value(std::string_view text) {
   });
 }
 
-/// Accepts only digits, and not so many that the number overflows.
+/// Parses a decimal size. Accepts only digits, and not so many that the number overflows.
 bool parse_size(std::string_view text, std::size_t& value) {
   constexpr std::size_t kMaxDigits = 15;
   if (text.empty() || text.size() > kMaxDigits) {
@@ -41,7 +41,8 @@ bool parse_size(std::string_view text, std::size_t& value) {
   return true;
 }
 
-/// Proxies send an absolute URL as the target. Its host replaces the Host header (RFC 9112, section 3.2.2).
+/// If the target is an absolute URL, as proxies send it, reduces it to its path and query, and puts its host in the
+/// Host header (RFC 9112, section 3.2.2).
 void use_origin_form(HttpRequest& request) {
   const std::size_t scheme = request.target.find("://");
   const std::string name = lower_case(std::string_view(request.target).substr(0, scheme));

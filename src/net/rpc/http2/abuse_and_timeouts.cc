@@ -8,7 +8,7 @@
 namespace quorate::rpc {
 namespace {
 
-// Gives the handler time to respond before the call times out.
+// Extra time after a call's deadline, so that the handler can respond before the session ends the call.
 constexpr Duration kDeadlineGrace = std::chrono::seconds(1);
 constexpr Duration kOverfullTimeout = std::chrono::seconds(5);
 constexpr Duration kCheckInterval = std::chrono::seconds(1);  // the interval of check_timeouts()

@@ -34,9 +34,9 @@ std::string_view digits(Code code) {
 
 }  // namespace
 
-// Responses are sent round-robin, one frame each, so that a small one does not wait for a large one. Bidirectional
-// streams (watch events, lease renewals) have priority, unless the client reads them too slowly: they would then starve
-// the other responses.
+// Sets the priority of the call's stream. Responses are sent round-robin, one frame each, so that a small one does not
+// wait for a large one. Bidirectional streams (watch events, lease renewals) go first, unless the client reads them too
+// slowly: they would then starve the other responses.
 void Http2Session::choose_priority(ServerCall& call) {
   const bool goes_first =
       call.method_->client_streams && call.method_->server_streams && call.queued_bytes_ <= kResumeBelowBytes;
@@ -93,7 +93,7 @@ void Http2Session::message_queued(ServerCall& call) {
   if (call.method_->server_streams) {
     part_queued(call);
   } else {
-    call.progressed_ = now_;  // a unary call's message is not sent until finish()
+    call.progressed_ = now_;  // only note the progress: a unary response is not sent until finish()
   }
 }
 
@@ -156,7 +156,7 @@ void Http2Session::frame_sent(const nghttp2_frame& frame) {
   if (frame.hd.type == NGHTTP2_RST_STREAM) {
     output_.on_stream_reset(nghttp2_http2_strerror(frame.rst_stream.error_code));
     if (frame.rst_stream.error_code == NGHTTP2_REFUSED_STREAM) {
-      count_control_frame();  // the call exceeded the limit of concurrent calls, and caused no work
+      count_control_frame();  // not counted as a reset: the call was over the concurrency limit, so it caused no work
     } else if (frame.rst_stream.error_code != NGHTTP2_NO_ERROR) {
       count_reset(call_of(frame.hd.stream_id));
     }

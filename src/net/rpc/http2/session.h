@@ -105,8 +105,8 @@ class Http2Session {
   [[nodiscard]] std::size_t unsent_bytes_of(const ServerCall& call) const;
   /// Marks the call as congested. It gets on_writable() once the client has read most of its responses.
   void note_congestion(const ServerCall& call);
-  /// Once a congested call has little output queued itself, it waits only for the connection to drain. This function
-  /// then adds it to await_output_ or await_room_.
+  /// Adds a congested call to await_output_ or await_room_ if its own output queue is short, so that it is waiting only
+  /// for the connection to drain.
   void await_connection(const ServerCall& call);
   void forget_congestion(ServerCall& call);
   [[nodiscard]] bool can_resume_producers() const;
@@ -174,18 +174,18 @@ class Http2Session {
   std::size_t decompressed_bytes_ = 0;  ///< sum of ServerCall::decompressed_bytes_ over all calls
   /// The work that MessageReader::decompress() may still do; each flush renews it.
   std::ptrdiff_t decompression_budget_ = 0;
-  // Stream ids, in order of arrival.
+  // The next three sets hold stream ids, which sort in order of arrival.
   std::set<std::int32_t> compressed_;  ///< streams that wait for decompression
   std::set<std::int32_t> resumed_;     ///< streams whose buffered messages the next flush delivers
   std::set<std::int32_t> waiting_;     ///< streams whose calls are waiting to begin
   // These two maps hold the streams whose producer has paused because of unsent output, keyed by
-  // ServerCall::congestion_. A stream is added only after send_data() has shortened its own queue, so the calls that
-  // can resume are found without a search. Streams in await_output_ wait for the socket to drain.
+  // ServerCall::congestion_. A stream is added only once send_data() has drained enough of that stream's queue, so
+  // finding the calls that can resume needs no search. Streams in await_output_ wait for the socket to drain.
   std::map<std::uint64_t, std::int32_t> await_output_;
   std::map<std::uint64_t, std::int32_t> await_room_;  ///< congested streams that also wait until has_room() is true
   std::uint64_t last_congestion_ = 0;
   Instant checked_;              ///< when check_timeouts() was last called, or a stall was noticed
-  std::string_view end_reason_;  ///< the reason that enhance_your_calm() was given
+  std::string_view end_reason_;  ///< why the connection is being closed with ENHANCE_YOUR_CALM
   bool is_broken_ = false;       ///< fatal nghttp2 error: nothing more can be sent
   bool is_closing_ = false;      ///< closes when the queued bytes are written
   bool is_draining_ = false;     ///< GOAWAY was sent; the client closes the connection when its last call has ended
@@ -202,7 +202,7 @@ class Http2Session {
   bool is_flush_full_ = false;  ///< the current flush has reached its byte limit
   std::uint64_t written_bytes_ = 0;
   std::uint64_t taken_bytes_ = 0;  ///< the part of written_bytes_ that the socket had accepted at the last check
-  Instant taken_at_;               ///< when taken_bytes_ last changed, or when nothing was waiting
+  Instant taken_at_;               ///< the last check at which taken_bytes_ had grown or no output was pending
 };
 
 }  // namespace quorate::rpc

@@ -1,10 +1,10 @@
 #pragma once
-// The frames of WebSockets (RFC 6455, section 5), on the server's side and without extensions.
+// Server-side WebSocket framing (RFC 6455, section 5), without extensions.
 //
 // Invariants:
 //   1. A message's length is checked before memory is allocated for it, and memory grows only with the bytes that
 //   arrived.
-//   2. Time is linear in the bytes.
+//   2. Parsing takes time linear in the input size.
 // Pure. FrameReader is owned by one WebSocket.
 
 #include <cstddef>
@@ -27,7 +27,7 @@ class FrameReader {
   /// After close, too_large or invalid, it must not be called again.
   [[nodiscard]] Event next(ByteView& input, std::string& content);
 
-  /// True if no part of an incomplete message or frame has arrived.
+  /// True between messages: no frame or message is partly received.
   [[nodiscard]] bool at_boundary() const { return head_.empty() && !is_in_message_; }
   [[nodiscard]] std::size_t held_bytes() const { return message_.size(); }
 

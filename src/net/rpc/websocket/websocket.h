@@ -30,7 +30,7 @@ class Upgradable : public HttpResponder {
   /// Sends the head with status 101. From now on add() sends its bytes as they are, end() closes the connection, and
   /// `socket` receives the client's bytes.
   virtual void upgrade(const HttpResponse& head, std::shared_ptr<WebSocket> socket) = 0;
-  /// See Output::set_reading().
+  /// Pauses or resumes reading from the connection; see env::Stream::set_reading().
   virtual void set_reading(bool reads) = 0;
   [[nodiscard]] virtual ServerLimits limits() const = 0;
 };
@@ -66,7 +66,7 @@ class WebSocket final : public HttpResponder, private HttpProducer {
   void receive(std::string_view bytes);
   /// Returns false if a message from the client has stayed incomplete for longer than the message timeout.
   [[nodiscard]] bool check_timeouts(Instant now);
-  /// Called when the server stops. If the handler has taken a message, it must end the response itself.
+  /// Closes the WebSocket because the server stops, unless the handler has taken a message and so must end it itself.
   void shut_down();
   [[nodiscard]] std::size_t held_bytes() const {
     return input_.size() + reader_.held_bytes() + (message_ ? message_->size() : 0);

@@ -26,7 +26,7 @@ namespace quorate::ranges {
   return std::max(now + left, not_before);
 }
 
-/// True if `measured` erases only some of the expired keys, so the next scan should follow soon.
+/// True if the scan result `measured` lists only some of the expired keys, so the next scan should follow soon.
 [[nodiscard]] inline bool leaves_expired_keys(const Measured& measured, WallTime wall) {
   return measured.next_expiry_s != 0 && !measured.expired.empty() && measured.next_expiry_s <= wall.unix_ms / 1000;
 }

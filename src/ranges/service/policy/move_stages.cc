@@ -32,7 +32,7 @@ MoveStage next_stage(const MoveFacts& facts, const std::vector<NodeId>& target) 
     if (successor != target.end()) {
       return *successor;
     }
-    // Stay a voter until one of the new voters can take over leadership.
+    // This node, the leader, stays a voter until one of the new voters can take over leadership.
     voters.insert(std::ranges::upper_bound(voters, facts.self), facts.self);
   }
   return consensus::Membership{.voters = voters, .outgoing_voters = {}, .learners = {}};

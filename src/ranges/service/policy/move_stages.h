@@ -26,10 +26,10 @@ struct MoveFacts {
 
 struct MoveWaits {};
 struct MoveIsDone {};
-/// A Membership is the one to propose. A NodeId is the voter to transfer leadership to.
+/// The next action of a replica move: wait, finish, propose the Membership, or transfer leadership to the NodeId.
 using MoveStage = std::variant<MoveWaits, MoveIsDone, consensus::Membership, NodeId>;
 
-/// `target`: the wanted voters, ascending.
+/// Returns the next stage of moving a range to the voters `target`, which must be sorted.
 [[nodiscard]] MoveStage next_stage(const MoveFacts& facts, const std::vector<NodeId>& target);
 
 }  // namespace quorate::ranges

@@ -21,7 +21,7 @@ class NodeLiveness {
         down_after_(kElectionTimeoutsUntilDown * election_timeout),
         dead_after_(std::max(dead_after, kMinElectionTimeoutsUntilDead * election_timeout)) {}
 
-  /// `is_serving` is false while the sender starts or stops.
+  /// Records a heartbeat. `is_serving` is false while the sender is starting or stopping.
   void on_heartbeat(NodeId from, Instant now, bool is_serving) { last_heartbeats_[from] = {now, is_serving}; }
 
   [[nodiscard]] NodeView::Health health_of(NodeId node, Instant now, bool is_linked) const {

@@ -17,7 +17,7 @@ namespace quorate::ranges {
 
 class PendingVoters {
  public:
-  /// `inherited`: the pending voters that the previous leader reported.
+  /// `inherited`: the voters that the previous leader reported as pending (lagging).
   explicit PendingVoters(std::span<const NodeId> inherited) : pending_(inherited.begin(), inherited.end()) {}
 
   /// Recomputes voters(). Returns all voters that lag or are being repaired, even if they have not lagged for `timeout`

@@ -24,7 +24,7 @@ class RangeLoad {
   /// `per_second`: the load that the previous leader measured.
   RangeLoad(Instant now, std::uint32_t per_second) : since_(now), per_second_(per_second) {}
 
-  /// Counts a request. True if it is the first of its period.
+  /// Counts a request. Returns true if it is the first one in the current measurement period.
   [[nodiscard]] bool count(Instant now, ByteView key);
   /// Ends the current measurement period. Keys are sampled while the load is at least `hot` requests per second; a
   /// `hot` of 0 disables sampling.
@@ -44,7 +44,7 @@ class RangeLoad {
   std::uint32_t per_second_ = 0;
   std::uint32_t sample_every_ = 0;  ///< sample the key of every nth request; 0 while the range is not hot
   std::uint32_t hot_periods_ = 0;
-  std::vector<std::string> sample_;  ///< in the order of the requests
+  std::vector<std::string> sample_;  ///< the sampled keys, in request order
 };
 
 }  // namespace quorate::ranges

@@ -15,7 +15,7 @@ namespace quorate::ranges {
 
 class SplitBySize {
  public:
-  /// `write_pause`: after only small changes, the range is scanned once no write has arrived for this long.
+  /// `write_pause`: how long a range that has changed only a little must go without writes before it is scanned.
   SplitBySize(std::uint64_t max_bytes, Duration write_pause) : max_bytes_(max_bytes), write_pause_(write_pause) {}
 
   /// True if the range is probably too large, and must be scanned at once.

@@ -1,7 +1,7 @@
 #pragma once
-// The copies of keys that survive a lost majority, and the choice of the newest one for each key.
+// For unsafe recovery of a range that lost its majority: chooses the newest surviving copy of each of its keys.
 //
-// Any replica may have a copy: one of the lost range, or an older one that has missed a split, a merge or a move.
+// A copy may be in a replica of that range, or in a stale replica that has missed a split, a merge or a move.
 // Plain value types and pure functions.
 
 #include <cstdint>
@@ -20,8 +20,8 @@ struct Copy {
   std::string end{};  ///< empty means unbounded
   NodeId node{};
   RangeId range{};  ///< the replica's range; none if no replica has these keys
-  /// The replica's version, or the later version at which a merge in its log adds these keys. A split in the log does
-  /// not count: it changes no key, and it may never have been committed.
+  /// The range version of the replica. If it gains these keys only through a merge in its log, the version after that
+  /// merge. A split in the log does not raise the version: it changes no key, and it may never have been committed.
   std::uint64_t version = 0;
   LogIndex applied{};
   EntryId last{};           ///< the last entry of the replica's log
@@ -39,7 +39,7 @@ struct Copy {
 /// the keys for which it was selected. An empty `end` means unbounded.
 [[nodiscard]] std::vector<Copy> newest_copies(std::span<const Copy> copies, ByteView start, ByteView end);
 
-/// Layout: docs/internals/formats/ranges.md.
+/// Encodes `copies` in the format described in docs/internals/formats/ranges.md.
 [[nodiscard]] std::string encode_copies(std::span<const Copy> copies);
 /// Returns nullopt if the bytes are malformed.
 [[nodiscard]] std::optional<std::vector<Copy>> decode_copies(ByteView bytes);

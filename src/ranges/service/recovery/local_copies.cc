@@ -51,7 +51,7 @@ bool LocalCopies::is_needed(const LocalRange& range) const {
   }
   for (auto at = range_table_.ranges.find(first->descriptor.start); at != range_table_.ranges.end(); ++at) {
     const Descriptor& listed = at->second.descriptor;
-    // Also check the ranges that replace this one: a merge in the replica's log may have extended it past `own.end`.
+    // Stop at `own.end`, except for replacements of this range: a merge in its log may have extended it further.
     if (&at->second != first && !own.contains(listed.start) && at->second.replaced_range != range.id) {
       break;
     }

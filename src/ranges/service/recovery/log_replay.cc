@@ -16,8 +16,8 @@ Copy applied_copy_of(const LocalRange& range) {
   const consensus::CoreStatus status = range.replica->status();
   EntryId last = group::LogReader::of(*range.replica).last_entry();
   if (range.waits_for_replacement && !range.leader.is_none()) {
-    // Applying is paused at a split that gives away the keys to be recovered. The log keeps growing under its leader,
-    // but the unapplied entries do not change those keys, so ignore them.
+    // This replica has stopped applying at a split that moves the keys being recovered to another range. Its leader
+    // keeps appending, but entries after the split cannot change those keys, so ignore them.
     last.index = range.state_machine.applied();
   }
   return {.start = range.descriptor().start,

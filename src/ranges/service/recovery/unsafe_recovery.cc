@@ -28,8 +28,8 @@ bool lacks_majority(const Descriptor& range, const auto& is_out) {
          (!range.is_steady() && 2 * (voters + learners) + 1 >= range.voters.size() + range.learners.size());
 }
 
-/// Returns `range`, extended over the neighbours that it absorbs in merges that only its replicas' logs record so far.
-/// These neighbours are already sealed for the merge, so they no longer serve requests.
+/// Returns `range`, extended by the merges that are in its replicas' logs but not yet in the range table. The absorbed
+/// neighbours are already sealed for the merge, so they no longer serve requests.
 Descriptor with_logged_merges(Descriptor range, const std::vector<Copy>& copies) {
   for (const Copy& copy : copies) {
     if (copy.range == range.id && copy.version > range.version) {
@@ -40,7 +40,7 @@ Descriptor with_logged_merges(Descriptor range, const std::vector<Copy>& copies)
   return range;
 }
 
-/// Consecutive copies on the same node form one replacement range. Returns all such ranges except the first.
+/// Returns the start key and node of each replacement range but the first. Adjacent copies on one node form one range.
 std::vector<Replacement> further_replacements(const std::vector<Copy>& copies) {
   std::vector<Replacement> replacements;
   for (std::size_t i = 1; i < copies.size(); ++i) {

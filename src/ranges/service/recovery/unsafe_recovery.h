@@ -20,7 +20,7 @@ class UnsafeRecovery {
  public:
   UnsafeRecovery(Context& context, RangeTableService& range_table, const ClusterView& cluster);
 
-  // See KeySpace::run_admin_command() and plan_recovery().
+  // Run a recovery, or only plan it. They implement KeySpace::run_admin_command() and KeySpace::plan_recovery().
   Ticket add_command(RecoverCommand command, Instant deadline, Callback<const Status&> to);
   Ticket add_plan(RecoverCommand command, Instant deadline, Callback<const Result<RecoveryPlan>&> to);
   void on_copies(NodeId from, CopiesResponse reported);

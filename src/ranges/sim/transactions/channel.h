@@ -33,7 +33,7 @@ class Channel {
 
   void after(Duration delay, Action action);
 
-  // ---- the calls of Transactions.
+  // ---- calls to a server's Transactions object.
   /// Sends the request to the route's leader, or to any server if that leader is unknown or down. With `is_routed`, it
   /// always goes to any server, which forwards it (KeySpace::route()). A lost response gives ReplyCode::unknown.
   void submit(const Route& route, mvcc::Operation operation, bool is_routed, OnReply then);
@@ -88,7 +88,7 @@ class Channel {
   TransactionChecker& checker_;
   HistoryRecorder& recorder_;
   /// The percentage of timestamp calls that go to a random server instead of the range table's leader. It is 0 in most
-  /// runs, to test servers that never see the latest timestamps.
+  /// runs, so that the other servers never see the latest timestamps, a case that needs testing.
   const std::uint64_t percent_forwarded_ = random_.chance(2, 3) ? 0 : 50;
   std::map<std::uint64_t, Action> actions_;
   std::map<std::uint64_t, Call> calls_;

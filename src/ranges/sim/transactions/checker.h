@@ -44,7 +44,7 @@ struct Seen {
 
 class TransactionChecker {
  public:
-  /// The history at the moment when a request reached its server.
+  /// How far the history had advanced when a request reached its server. The reply is checked against it.
   struct Before {
     Timestamp floor = 0;  ///< every newly issued timestamp must be greater than this
     std::size_t commits = 0;
@@ -61,7 +61,7 @@ class TransactionChecker {
   // ---- writes
   /// The client is about to send its first prewrite.
   void on_prepared(Timestamp start_ts, std::vector<Write> writes, Timestamp min_commit_ts);
-  /// A replica has applied a commit of the transaction. The first one takes effect.
+  /// Called when a replica applies a commit of the transaction. The transaction takes effect at the first such call.
   [[nodiscard]] std::string on_commit(Timestamp start_ts, Timestamp commit_ts);
   /// A client or server has learned or decided the transaction's outcome.
   [[nodiscard]] std::string on_outcome(mvcc::Outcome outcome);
@@ -78,7 +78,7 @@ class TransactionChecker {
   /// Records a safe point seen in a range table or a range, and checks it against the service safe points.
   [[nodiscard]] std::string on_safe_point(Timestamp safe_point);
   [[nodiscard]] std::string on_read_refused(Timestamp ts) const;
-  /// A service safe point is granted. It does not expire during the run.
+  /// Records that a service safe point was granted. It does not expire during the run.
   [[nodiscard]] std::string on_service_safe_point(const std::string& name, Timestamp at);
   /// The client is about to release the service safe point `name`.
   void on_release(const std::string& name) { service_safe_points_.erase(name); }

@@ -119,7 +119,7 @@ std::string TransactionClients::clean_up() {
   if (side_.cluster.transaction_options().retention != Duration() || has_raised_safe_point_) {
     return leftovers();
   }
-  // Run a backup: it reads every key, and so resolves the expired locks of crashed clients. Nothing else does here.
+  // Run a backup: it reads every key, and so resolves the expired locks of crashed clients, which would otherwise stay.
   if (!has_backup()) {
     continue_backup();
     return "a backup";

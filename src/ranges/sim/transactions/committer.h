@@ -41,8 +41,8 @@ class Committer {
 
   Session& session_;
   mvcc::Prewrite whole_;
-  Keys keys_;         ///< primary first, as in `locked_keys_`
-  Keys locked_keys_;  ///< the keys that get a lock
+  Keys keys_;         ///< the keys of all mutations, primary first
+  Keys locked_keys_;  ///< the keys that get a lock, primary first
   bool has_tried_one_phase_ = false;
   bool is_open_ = true;
 };

@@ -11,7 +11,7 @@ namespace quorate::ranges::simulated {
 [[nodiscard]] std::string time_text(mvcc::Timestamp ts);
 [[nodiscard]] std::string gc_state_text(const mvcc::GcState& gc_state);
 [[nodiscard]] std::string operation_text(const mvcc::Operation& operation);
-/// The result is empty or begins with a space.
+/// Formats a reply for appending to a line: the text is empty or begins with a space.
 [[nodiscard]] std::string reply_text(const mvcc::Reply& reply);
 
 }  // namespace quorate::ranges::simulated

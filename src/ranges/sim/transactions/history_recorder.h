@@ -38,7 +38,7 @@ class HistoryRecorder {
   /// Reports the outcomes and locks that the reply implies to the checker. Call it only if the operation succeeded.
   void take_outcomes(const Before& before, const mvcc::Operation& operation, const mvcc::Reply& reply);
   void take_scan(const Before& before, const Descriptor& range, const mvcc::Scan& scan, const mvcc::Reply& reply);
-  /// Checks the rows of a read that covered `keys`, in this order.
+  /// Checks the rows that a read returned. `keys` are the keys that it covered, in the order in which it read them.
   void take_rows(const Before& before, const mvcc::Snapshot& snapshot, const Keys& keys, bool has_values,
                  const mvcc::Reply& reply);
   void take_commit(Timestamp start_ts, Timestamp commit_ts, std::string_view trace_point);

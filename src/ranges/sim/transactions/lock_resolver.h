@@ -16,7 +16,7 @@ struct LockConflict {
 
 /// The lock of the first error; null if that error is not Locked, or if there is none.
 [[nodiscard]] const mvcc::Lock* lock_in(const mvcc::Reply& reply);
-/// Calls `again` when the request that hit the lock is worth retrying.
+/// Tries to resolve the conflicting lock. Calls `again` when the request that hit the lock is worth retrying.
 void resolve_lock(Session& session, const LockConflict& conflict, const Action& again);
 
 }  // namespace quorate::ranges::simulated

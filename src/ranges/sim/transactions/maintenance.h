@@ -10,8 +10,8 @@ namespace quorate::ranges::simulated {
 /// Reads all keys at one timestamp, under a service safe point. The servers resolve the locks that it encounters.
 class ClientBackup final : public Session {
  public:
-  /// If `faults` lets the backup crash, its service safe point expires soon. Otherwise that safe point lasts until the
-  /// backup releases it.
+  /// The backup's service safe point gets a short TTL if `faults` allows this client to crash. Otherwise the safe point
+  /// lasts until the backup releases it.
   ClientBackup(ClientContext& side, Instant end, ClientFaults faults);
 
   [[nodiscard]] bool is_complete() const { return is_complete_; }
@@ -30,11 +30,11 @@ class ClientBackup final : public Session {
   bool is_complete_ = false;
 };
 
-/// Raises the safe point. Often it resolves the older locks first, as client-go does.
+/// A simulated client that advances the GC safe point. It often resolves the older locks first, as client-go does.
 class ClientGc final : public Session {
  public:
-  /// `is_last`: this is the final GC of the run. It has no client faults, lets the servers resolve all locks, and keeps
-  /// no old version.
+  /// If `is_last`, this is the final GC of the run: no client faults are injected, the servers resolve all locks, and
+  /// all old versions are removed.
   ClientGc(ClientContext& side, Instant end, bool is_last);
 
  private:

@@ -37,7 +37,7 @@ class Session {
   enum class Stage : std::uint8_t { lock, prewrite, commit, secondaries, rollback, resolve, backup };
   enum class ClientFaults : std::uint8_t { none, stalls, stalls_and_crashes };
 
-  /// One request for each range that has some of the keys.
+  /// An operation on many keys, sent in batches: one request per range that contains some of the keys.
   struct Batches {
     /// The two ways to continue after a reply: complete the batch, or resend it. If `on_reply` calls neither, `then` is
     /// never called.
@@ -46,7 +46,7 @@ class Session {
       Action again;
     };
     std::function<mvcc::Operation(const Keys& batch)> make{};
-    /// If null, any reply completes the batch.
+    /// Handles the reply to a batch. If null, any reply completes the batch.
     std::function<void(const Keys& batch, const mvcc::Reply& reply, const Next& next)> on_reply{};
     Action then{};               ///< called when all batches are done
     bool is_only_first = false;  ///< only the batch with the first key is sent
@@ -64,7 +64,7 @@ class Session {
   [[nodiscard]] bool is_in_doubt() const { return is_in_doubt_; }
   [[nodiscard]] ClientContext& side() const { return side_; }
   [[nodiscard]] bool chance(std::uint64_t parts, std::uint64_t of) const { return side_.random.chance(parts, of); }
-  /// A random time; the bounds are in tenths of an election timeout.
+  /// A random duration between `min` and `max` tenths of an election timeout.
   [[nodiscard]] Duration tenths(std::uint64_t min, std::uint64_t max) const;
   /// A timestamp up to `max_tenths` tenths of an election timeout before `ts`.
   [[nodiscard]] Timestamp before(Timestamp ts, std::uint64_t max_tenths) const;

@@ -28,7 +28,7 @@ ClientTransaction::ClientTransaction(ClientContext& side, Instant end, const Tra
   });
 }
 
-/// The keys are in random order, so that deadlocks happen. Often they are neighbours, so that one range has them all.
+/// Picks up to `max` keys, in random order to provoke deadlocks. Often they are neighbours, so one range has them all.
 Keys ClientTransaction::draw_keys(std::uint64_t max) const {
   sim::Random& random = side().random;
   const std::uint64_t spread = chance(1, 2) ? 2 : mix_.keys.size();
@@ -194,7 +194,7 @@ void ClientTransaction::lock(const Keys& keys, Timestamp for_update_ts) {
               }});
 }
 
-/// A pessimistic lock that returns a value is checked as a read at its for_update_ts.
+/// Passes the rows that a pessimistic lock request returned to the checker, as reads at its for_update_ts.
 void ClientTransaction::on_locked(const mvcc::PessimisticLock& request, const Keys& batch, const mvcc::Reply& reply) {
   for (std::size_t i = 0; i < batch.size() && (request.returns_values || request.checks_existence); ++i) {
     const mvcc::Row& row = reply.rows.at(i);

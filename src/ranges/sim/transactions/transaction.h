@@ -1,7 +1,7 @@
 #pragma once
 // One random transaction of a client, up to its commit: reads, then pessimistic locks if it is pessimistic.
 //
-// Its values are unique and do not depend on what it has read, because the checker knows the timestamps of its reads.
+// It writes unique values. They need not depend on its reads, because the checker verifies reads by their timestamps.
 
 #include <cstdint>
 #include <deque>

@@ -45,7 +45,7 @@ class Ensemble final : public DataCenter {
   void finalize_result();
 
   node::ServerList servers;       ///< the operator's zoo.cfg, which all servers read
-  node::ServerList test_servers;  ///< the zoo.cfg of the test hosts
+  node::ServerList test_servers;  ///< the zoo.cfg of the test hosts, which run on copied disks
   std::string test_error;         ///< the last error with which a test host stopped itself
 
  private:

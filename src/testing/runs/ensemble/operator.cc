@@ -140,8 +140,8 @@ void Operator::remove_and_add_again(SimHost& host) {
   bool may_be_added = false;  // an attempt had an unknown outcome, so a later peer_url_exists means that it succeeded
   retry("add " + host.name(), [&] {
     if (host.member() != former) {
-      // The server has already rejoined. It saw an earlier attempt to add it, which a deposed leader had appended, and
-      // then asked to be added itself.
+      // The server has already rejoined. It saw the log entry of an earlier attempt to add it, appended by a leader
+      // that was then deposed, and went on to ask the cluster to add it.
       return true;
     }
     const std::optional<service::Outcome> outcome =
@@ -187,8 +187,8 @@ std::optional<service::Outcome> Operator::change_members(const MemberChange& cha
 }
 
 /// Waits until `host` serves an etcd read (if `by_etcd`), or else until its ZooKeeper service is serving. If the server
-/// restarts during the wait, only the ZooKeeper check is used from then on. A member that restarts as a voter in only
-/// one of the two groups no longer knows that it is still joining, so an etcd read would prove too little.
+/// restarts during the wait, only the ZooKeeper check is used from then on, because a restarted member may serve etcd
+/// reads while it is a voter in only one of the two groups: it has forgotten that it is still joining.
 void Operator::wait_until_serving(SimHost& host, bool by_etcd) {
   std::optional<std::uint32_t> first;
   retry("see " + host.name() + " serve", [&] {

@@ -171,8 +171,8 @@ void SimHost::lose_power() {
   ++incarnations_;
   process_.reset();
   shared_.on_process_ended(index_);
-  // Make the disk keep writes in order. Otherwise the power loss may leave the log with an uncertain tail, and a group
-  // cannot tolerate that and a replaced disk at the same time.
+  // Make the disk keep writes in order. Otherwise the power loss may damage the log's last batch, and a group cannot
+  // recover from that while another server's disk is being replaced.
   directory_->disk->behaviour.writes_in_order = true;
   directory_->disk->on_power_loss();
   shared_.network.on_power_loss(index_);

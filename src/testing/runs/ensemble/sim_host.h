@@ -34,8 +34,8 @@ class SimHost {
     EventQueue& queue;
     Network& network;
     TraceSink& traces;
-    const node::ServerList& servers;  ///< the operator's zoo.cfg
-    bool own_entry_is_wildcard;       ///< each server's file has 0.0.0.0 instead of its own address
+    const node::ServerList& servers;  ///< the server list in the operator's zoo.cfg
+    bool own_entry_is_wildcard;       ///< each server's zoo.cfg has 0.0.0.0 instead of its own address
     std::function<void(const std::string& what)> log_event;
     std::function<void(const std::string& violation)> fail;
     std::function<void(std::uint32_t index)> on_process_ended;
@@ -91,7 +91,7 @@ class SimHost {
   /// Restarts the process in a later event.
   void restart_bootstrap();
   /// Restarts the process. If the server was removed, or has no identity or log on its disk, the new process first asks
-  /// the other servers for its identity. A nonzero `opens_node` skips that query.
+  /// the other servers for its identity. If `opens_node` is nonzero, it starts the node without asking.
   void on_restart(std::uint64_t opens_node);
   void on_added_again(std::uint64_t);
 
@@ -101,7 +101,7 @@ class SimHost {
   ClockBehaviour clock_;
   std::string name_;
   std::unique_ptr<NodeDirectory> directory_;
-  std::optional<node::ClusterIdentity> identity_;  ///< counts as part of the disk's content
+  std::optional<node::ClusterIdentity> identity_;  ///< the stored identity; treated as part of the simulated disk
   NodeId removed_;                                 ///< this server's former id, once it has learned of its removal
   std::set<NodeId> old_ids_;                       ///< the ids of the members that this server knew when it was removed
   std::uint32_t incarnations_ = 0;                 ///< incremented at every start and every end of a process

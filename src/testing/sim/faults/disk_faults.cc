@@ -68,10 +68,10 @@ bool DiskFaults::all_repaired() const {
          all_nodes([](const group::Host& host) { return host.groups_in_repair() == 0; });
 }
 
-/// True if all nodes run on healthy, repaired disks. It is also false in these cases:
-/// - A replica whose log has an uncertain tail after a power loss does not vote, just like a damaged one.
-/// - During a membership change it is unknown which nodes must stay intact.
-/// - A paused node may hold a membership change request that no other node knows of.
+/// True if all nodes run on healthy, repaired disks. Even then, it is false while:
+/// - a replica may have lost its log's tail in a power loss, because it does not vote, just like a damaged one;
+/// - the membership is changing, because it is unknown which nodes must stay intact;
+/// - a node is paused, because it may hold a membership change request that no other node knows of.
 bool DiskFaults::all_healthy() const {
   for (std::uint32_t node = 1; node <= cluster_.node_count(); ++node) {
     if (cluster_.wakes_at(node) > cluster_.now()) {

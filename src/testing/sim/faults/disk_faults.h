@@ -1,10 +1,11 @@
 #pragma once
-// Disk faults beyond a power loss: disks that fail writes (F-D4, F-D5), are full (F-D9), or damage synced data in the
-// log or the records (F-D6 to F-D8).
+// Injects disk faults other than power loss: write errors, a full disk, and corruption of synced log or record data
+// (F-D4 to F-D9 in docs/internals/scenarios.md).
 //
 // Invariants:
 //   1. A node stops itself only if its disk has failed a write or damaged data.
-//   2. A node is damaged only while the other replicas are intact and could decide everything without it. So every
+//   2. A node is damaged only while the other replicas are intact and can elect a leader and commit without it. So
+//   every
 //      committed entry has a good copy.
 // Owned by the fault injector.
 
@@ -50,9 +51,9 @@ class DiskFaults {
   /// Damages the log of the node, which may be running. `place` is a random number that selects the location. Returns
   /// false if the log has no data that can be damaged.
   [[nodiscard]] bool damage_log(std::uint32_t node, Disk::Corruption how, std::uint64_t place);
-  /// Damages a different payload of the group in each node's log, among the last payloads that all logs have. `first`
-  /// selects the node that loses the last payload. Call it while all nodes are healthy and idle. Returns false if
-  /// nothing was damaged.
+  /// Damages one entry's payload on each node, a different entry on each, among the group's newest entries that all
+  /// nodes have. `first` selects the node that loses the newest. Call it while all nodes are healthy and idle. Returns
+  /// false if nothing was damaged.
   [[nodiscard]] bool scatter_damage(GroupId group, std::uint32_t first);
   /// True if all nodes are running, and no replica is in repair, has an uncertain tail or is changing its membership.
   [[nodiscard]] bool all_healthy() const;

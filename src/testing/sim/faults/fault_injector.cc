@@ -10,11 +10,12 @@ namespace {
 std::uint64_t percent_of(Fault fault) {
   switch (fault) {
     case Fault::change_membership:
-    // These two are rare. A group that has shrunk acknowledges few writes, and checking a backup needs a second run.
+    // Membership changes are rare because a shrunken group acknowledges few writes. Backups are rare because checking
+    // one needs a second run.
     case Fault::take_backup:
     case Fault::lost_directory:
     case Fault::old_copy: return 20;
-    case Fault::black_hole:  // rare, because no write is acknowledged while these faults last
+    case Fault::black_hole:  // these two are kept rare, because no write is acknowledged while they last
     case Fault::hanging_disk: return 10;
     default: break;
   }
@@ -153,7 +154,7 @@ std::uint32_t FaultInjector::random_node() {
   return static_cast<std::uint32_t>(random_.between(1, cluster_.node_count()));
 }
 
-/// Half of the time the victim is a leader, because such faults find the most bugs.
+/// Picks the node for a fault: the leader half of the time, because that finds the most bugs; else a random node.
 std::uint32_t FaultInjector::draw_victim() {
   const std::uint32_t leader = listener_.current_leader();
   return leader != 0 && random_.chance(1, 2) ? leader : random_node();
@@ -174,7 +175,7 @@ void FaultInjector::inject() {
   const bool can_lose_one = disks_.healthy_count() > majority && cluster_.node(victim).is_alive();
   const bool loses_power = event_.fault == Fault::power_loss || event_.fault == Fault::power_loss_all;
   if (loses_power && !disks_.all_repaired()) {
-    return;  // a log with an uncertain tail plus a damaged log may leave too few nodes for a quorum
+    return;  // one log is already damaged; if a power loss left another's tail uncertain, there might be no quorum
   }
   switch (event_.fault) {
     case Fault::crash:

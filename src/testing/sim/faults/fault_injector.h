@@ -38,7 +38,7 @@ class FaultInjector {
     [[nodiscard]] virtual std::uint32_t current_leader() const = 0;
   };
 
-  /// Draws the faults from `random`, unless there is a schedule.
+  /// Injects the faults in `schedule` if it is set; otherwise draws them from `random`.
   FaultInjector(Cluster& cluster, Random random, std::optional<FaultSchedule> schedule, Listener& listener);
 
   /// Injects faults until `until`.

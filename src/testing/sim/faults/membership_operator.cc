@@ -5,8 +5,8 @@
 namespace quorate::sim {
 namespace {
 
-constexpr std::uint64_t kRoles = 4;  // 0 and 1: voter, 2: learner, 3: not a member
-/// No node leaves this group. A node that is in no group would be removed from the cluster, and could not come back.
+constexpr std::uint64_t kRoles = 4;  // number of role codes; 0 and 1: voter, 2: learner, 3: not a member
+/// The group that keeps all nodes as members, because a node in no group would be removed from the cluster for good.
 constexpr GroupId kGroupOfAll(1);
 constexpr std::uint64_t kRequestIds = std::uint64_t{1} << 62;  // start of a request id range that no service uses
 constexpr Duration kRestoreInterval = std::chrono::milliseconds(20);

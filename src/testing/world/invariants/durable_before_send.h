@@ -1,7 +1,7 @@
 #pragma once
 // I-02 Durable before send: a message is sent only when everything that it reveals is durable at its sender. A Send
 // must therefore wait for the hard state (term and vote, or promised ballot) in which it was created. (R-02, R-03;
-// Ongaro and Ousterhout 2014, figure 2 "before responding"; Lamport 2001, 2.5.) For every protocol.
+// Ongaro and Ousterhout 2014, figure 2 "before responding"; Lamport 2001, 2.5.) Applies to every protocol.
 
 #include "testing/world/invariants/invariant.h"
 #include "testing/world/log_tracker.h"

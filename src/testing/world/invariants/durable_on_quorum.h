@@ -19,8 +19,8 @@ namespace quorate::sim {
 
 class DurableOnQuorum : public Invariant {
  public:
-  /// `memberships` is null for protocols that use a membership only when it is committed. Their leaders may commit
-  /// entries that they learned from others.
+  /// `memberships` is null for protocols in which a membership change takes effect only once it is committed. In those
+  /// protocols a leader may also commit decided entries that it learned from other replicas.
   explicit DurableOnQuorum(const LogTracker& logs, const MembershipTracker* memberships, quorum::PhaseSizes sizes = {})
       : logs_(logs), memberships_(memberships), sizes_(sizes) {}
   [[nodiscard]] std::string_view id() const override { return "I-05"; }

@@ -1,6 +1,6 @@
 #pragma once
-// I-10 Election safety: a group has at most one leader in a term (Ongaro and Ousterhout 2014, figure 3). For every
-// protocol, because a term has one proposer.
+// I-10 Election safety: a group has at most one leader in a term (Ongaro and Ousterhout 2014, figure 3). This applies
+// to every protocol, because in each of them a term or ballot has only one proposer.
 
 #include <map>
 

@@ -1,7 +1,7 @@
 #pragma once
 // I-44 A follower commits only what a leader has committed, in a term that the follower has accepted (Junqueira, Reed
-// and Serafini 2011: a follower delivers on COMMIT; ZOOKEEPER-3911). I-40 checks that its log has these entries. For
-// protocols whose entry ids identify a log prefix.
+// and Serafini 2011: a follower delivers on COMMIT; ZOOKEEPER-3911). I-40 checks that the follower's log has these
+// entries. Applies to protocols in which two logs that share an entry id are identical up to that entry.
 
 #include <algorithm>
 #include <map>
@@ -23,7 +23,7 @@ class FollowerCommit : public Invariant {
     if (commit == nullptr) {
       return {};
     }
-    // The role comes from the effects, not from the core's status: the step may change the role after the commit.
+    // Use the role tracked in `leads_`: the core's status is from the end of the step, when the role may have changed.
     std::map<Term, LogIndex>& by_leaders = committed_[replica.group];
     if (const Term leads = leads_[replica]; !leads.is_none()) {
       by_leaders[leads] = std::max(by_leaders[leads], commit->up_to);

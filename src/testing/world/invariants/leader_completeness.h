@@ -1,8 +1,8 @@
 #pragma once
 // I-13 Leader completeness: the log of every leader is long enough to contain everything that was committed in lower
 // terms (Ongaro and Ousterhout 2014, figure 3). Only the length of the log at the election is checked here; I-03
-// compares the contents. For protocols whose entry ids identify a log prefix. In other protocols, a leader may lack
-// decided entries, and learns them.
+// compares the contents. Applies only to protocols with log matching (I-12). In the others, a new leader may lack
+// decided entries and learn them later.
 
 #include <map>
 

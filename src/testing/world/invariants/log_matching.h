@@ -1,7 +1,7 @@
 #pragma once
 // I-12 Log matching: if two logs have an entry with the same index and term, they are equal up to it (Ongaro and
 // Ousterhout 2014, figure 3). This class checks that an entry has the same predecessor in every log. The rest follows
-// by induction. For protocols whose entry ids identify a log prefix, which means exactly this property.
+// by induction. Checked only for protocols that guarantee this property.
 
 #include <map>
 

@@ -1,7 +1,7 @@
 #pragma once
-// I-15 Every entry up to a member's settled index, as the leader records it, is durable at that member (Ongaro and
+// I-15 Every entry up to the match index that the leader records for a member is durable at that member (Ongaro and
 // Ousterhout 2014, figure 2, matchIndex). The leader relies on that when it commits, and when it removes entries that
-// all members have. For every protocol whose leaders count acknowledgements.
+// all members have. Applies to every protocol whose leaders count acknowledgements.
 //
 // A member in a later term may have removed entries that it had acknowledged. In that case the leader is already
 // deposed, without knowing it.

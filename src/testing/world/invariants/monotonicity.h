@@ -1,8 +1,8 @@
 #pragma once
 // I-01 Monotonicity: the term, the commit index and the applied index never decrease within an incarnation. The term
 // does not decrease across incarnations either, because it was durable before any other node heard of it (Ongaro and
-// Ousterhout 2014, 5.2; thesis 3.8). For every protocol. The exception is a replica that reports that it lost its
-// promises to disk damage.
+// Ousterhout 2014, 5.2; thesis 3.8). For every protocol. The exception is a replica that reports that disk damage has
+// destroyed the record of its votes and acknowledgements.
 
 #include <map>
 

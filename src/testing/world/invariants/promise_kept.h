@@ -4,7 +4,7 @@
 // messages imply a promise (CoreFactory::promise_in).
 //
 // A promise binds the current incarnation as soon as the core emits it. It binds later incarnations once the message
-// was sent. The exception is a replica that reports that it lost its promises to disk damage.
+// was sent. A replica is exempt if it reports that disk damage destroyed the record of its promises.
 
 #include <algorithm>
 #include <deque>

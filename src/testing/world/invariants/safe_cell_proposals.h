@@ -91,8 +91,8 @@ class SafeCellProposals : public Invariant {
   }
 
   std::string check_decided(const ReplicaId& replica, const Cell& cell, const std::string& value, std::size_t quorum) {
-    // Search from the latest ballot backwards, because in an earlier ballot the proposer's own acceptor may have
-    // refused.
+    // Take the latest matching ballot: the + 1 assumes that the proposer itself accepted, which may be false for an
+    // earlier one.
     for (const auto& [ballot, proposal] : std::views::reverse(proposals_[cell])) {
       if (proposal.value == value && proposal.accepted.size() + 1 >= quorum) {
         chosen_.try_emplace(cell, ballot, value);

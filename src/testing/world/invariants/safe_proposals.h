@@ -1,6 +1,6 @@
 #pragma once
 // I-43 A proposer proposes only safe values: no new value at an index that was decided in its own or a lower term
-// (Lamport 2001, 2.2, P2b). For every protocol. An index counts as decided when a leader has committed it.
+// (Lamport 2001, 2.2, P2b). Applies to every protocol. An index counts as decided when a leader has committed it.
 
 #include <algorithm>
 #include <map>

@@ -88,7 +88,7 @@ class VoteRule : public Invariant {
     std::map<Term, NodeId> reported;
     WriteSeq durable;  ///< the last durable write of this incarnation
     std::deque<Held> held;
-    std::set<std::pair<Term, NodeId>> compared;  ///< the (term, candidate) votes whose logs have been compared
+    std::set<std::pair<Term, NodeId>> compared;  ///< votes (term, candidate) already checked against both nodes' logs
   };
 
   static bool is_newer(EntryId a, EntryId b) { return std::tie(a.term, a.index) > std::tie(b.term, b.index); }

@@ -16,7 +16,7 @@ namespace quorate::zookeeper {
 [[nodiscard]] std::string_view admin_command_of(std::string_view name);
 
 /// Returns an empty Listing of the kind that must be collected for the command's ServerReport, or nullopt if the
-/// command needs none. `command`: a primary name.
+/// command needs none. `command` must be the command's primary name, not an alias.
 [[nodiscard]] std::optional<Listing> listing_for_admin_command(std::string_view command);
 
 /// HTML with a link to each command below `url`.

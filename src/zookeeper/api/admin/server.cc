@@ -90,7 +90,7 @@ std::optional<std::vector<tree::Identity>> AdminServer::identities_of(const rpc:
   return user ? std::optional(front_end_.identities_of(std::move(*user))) : std::nullopt;
 }
 
-// The order of the checks, the status codes and the error texts match ZooKeeper's.
+// Returns the error response if the request is not authorized. The checks, their order and the errors are ZooKeeper's.
 std::optional<rpc::HttpResponse> AdminServer::refuse_unauthorized(std::string_view command,
                                                                   const rpc::HttpRequest& request) const {
   const auto refuse = [command](int status, std::string_view reason) {
@@ -116,7 +116,7 @@ std::optional<rpc::HttpResponse> AdminServer::refuse_snapshot(const rpc::HttpReq
     return json_response(refuse_admin_command("snapshot", reason), status);
   };
   const ZnodeStats tree = service_.stats();
-  if (tree.has_leader && !tree.is_serving) {  // a leaderless server still sends its tree, as a last resort
+  if (tree.has_leader && !tree.is_serving) {  // without a leader, allow the snapshot as a last resort
     return refuse(503, "This ZooKeeper instance is not currently serving requests");
   }
   if (std::optional<rpc::HttpResponse> refusal = refuse_unauthorized("snapshot", request)) {

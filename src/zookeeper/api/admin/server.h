@@ -47,7 +47,8 @@ class AdminServer final : public rpc::HttpHandler {
     std::shared_ptr<rpc::HttpResponder> responder;
   };
 
-  /// Returns nullopt if the command must collect a listing first. The response is then sent through `responder` later.
+  /// Runs an admin command and returns its response. Returns nullopt if the command must collect a long listing first;
+  /// the response is then sent through `responder` later.
   [[nodiscard]] std::optional<rpc::HttpResponse> make_response(const rpc::HttpRequest& request,
                                                                const std::shared_ptr<rpc::HttpResponder>& responder);
   void schedule_slice();

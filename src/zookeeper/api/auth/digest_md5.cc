@@ -14,7 +14,7 @@
 namespace quorate::zookeeper {
 namespace {
 
-constexpr std::string_view kRealm = "zk-sasl-md5";  // ZooKeeper's clients expect it
+constexpr std::string_view kRealm = "zk-sasl-md5";  // the SASL realm that ZooKeeper's clients expect
 constexpr std::string_view kFirstUse = "00000001";  // `nc` in the RFC, for the first use of a nonce
 constexpr std::size_t kMaxResponseBytes = 4096;     // the RFC's limit
 constexpr std::size_t kNonceBytes = 24;

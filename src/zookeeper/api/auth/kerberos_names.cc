@@ -12,7 +12,7 @@ struct Principal {
   std::string host;  ///< empty if the principal has no host component
 };
 
-/// Returns nothing for a name that ZooKeeper cannot parse either, such as one with three components.
+/// Parses "name[/host]@REALM". Like ZooKeeper, rejects any other form, such as "a/b/c@REALM".
 std::optional<Principal> parse_principal(const std::string& text) {
   static const std::regex kForm("([^/@\\\\]+)(?:/([^/@\\\\]+))?@([^/@\\\\]+)");
   std::smatch parts;

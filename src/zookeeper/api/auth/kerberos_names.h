@@ -19,7 +19,7 @@ struct KerberosRule {
   /// RULE:[COMPONENTS:FORM](CONDITION)s/REPLACED/REPLACEMENT/g
   bool is_default = true;  ///< DEFAULT: maps a principal of the server's realm to its first component
   std::size_t components = 0;
-  std::string form;  ///< $0 is the realm, $1 the first component
+  std::string form;  ///< template for the name: $0 is the principal's realm, $1 its first component
   std::optional<std::regex> condition;
   std::optional<std::regex> replaced;
   std::string replacement;

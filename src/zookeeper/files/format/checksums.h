@@ -7,7 +7,7 @@
 
 namespace quorate::zookeeper::files {
 
-/// `seed`: the checksum of the preceding bytes.
+/// To continue a checksum, pass the checksum of the preceding bytes as `seed`.
 [[nodiscard]] std::uint32_t adler32(ByteView bytes, std::uint32_t seed = 1);
 [[nodiscard]] std::uint32_t crc32(ByteView bytes, std::uint32_t seed = 0);
 

@@ -36,13 +36,13 @@ class LearnerEvents {
 
 class Learner final : private env::StreamEvents {
  public:
-  /// `id`: a server id that is unused in the ensemble.
+  /// `id`: the ZooKeeper server id that this learner presents. No server of the ensemble may use it.
   Learner(env::Transport& transport, std::int64_t id, LearnerEvents& events)
       : transport_(transport), id_(id), events_(events) {}
 
-  /// `address`: the leader's quorum address (the first port in its server.N line).
+  /// Connects to the leader at its quorum address (the first port in its server.N line).
   void connect(std::string_view address);
-  /// Closes the connection. state() is unchanged, and on_ended() is not called. It may be called from any callback.
+  /// Closes the connection, without changing state() or calling on_ended(). Safe to call from any callback.
   void leave() { stream_.reset(); }
   [[nodiscard]] ServerState& state() { return *state_; }
   [[nodiscard]] bool is_connected() const { return stream_ != nullptr; }
@@ -78,7 +78,7 @@ class Learner final : private env::StreamEvents {
   std::unique_ptr<ServerState> state_;
   std::unique_ptr<SnapshotReader> snapshot_;
   Reads reads_ = Reads::packets;
-  std::int64_t leader_zxid_ = 0;  ///< the zxid of NEWLEADER, which acknowledgements echo
+  std::int64_t leader_zxid_ = 0;  ///< the zxid in the leader's NEWLEADER packet; sent back in acknowledgements
   std::string rest_;
   std::size_t used_ = 0;              ///< bytes of rest_ already consumed
   std::deque<std::string> proposed_;  ///< proposed transactions that are not committed yet

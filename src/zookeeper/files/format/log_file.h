@@ -16,7 +16,7 @@ namespace quorate::zookeeper::files {
 
 class LogFile {
  public:
-  /// `bytes` must outlive the object and the transactions.
+  /// `bytes` is the file's content. It must outlive this object and the transactions that next() returns.
   explicit LogFile(ByteView bytes) : bytes_(bytes) {}
 
   /// Returns the next transaction, or nullopt at the end of the file. A `corrupt` error includes the offset.

@@ -25,7 +25,7 @@ class FileBytes {
  public:
   explicit FileBytes(const std::function<Result<std::string>()>& read) : read_(read) {}
 
-  /// Returns false at the end of the file.
+  /// Appends the file's next bytes to the buffer. Returns false at the end of the file.
   [[nodiscard]] Result<bool> read_more() {
     Result<std::string> more = read_();
     QUORATE_TRY(more);

@@ -19,7 +19,7 @@ namespace quorate::zookeeper::files {
 /// Reads sessions, ACLs and nodes: everything but the header and the checksums of a file.
 class SnapshotReader {
  public:
-  /// `state` must be freshly constructed.
+  /// Reads into `state`, which must be freshly constructed.
   explicit SnapshotReader(ServerState& state) : state_(state) {}
 
   /// Consumes complete records from the front of `bytes`, and returns their size. Pass the rest again, followed by more
@@ -52,7 +52,7 @@ class SnapshotWriter {
   /// the ids, in `acl`, of all ACLs that the nodes use.
   void begin(const std::map<std::int64_t, std::int32_t>& sessions, const std::set<tree::AclId>& lists,
              const tree::AclTable& acl);
-  /// Parents must be added before their children.
+  /// Writes one znode. Parents must be added before their children.
   void add(ByteView path, const tree::NodeImage& node, const tree::ChildrenImage& children);
   void finish(std::int64_t zxid);
 
@@ -68,7 +68,7 @@ class SnapshotWriter {
   void seal();
 
   tree::JuteWriter out_;
-  std::string summed_;  ///< the bytes before `out_`, already included in the checksum
+  std::string summed_;  ///< output that precedes `out_` and is already checksummed; returned by take()
   std::uint32_t sum_ = 1;
   std::uint64_t digest_ = 0;
 };

@@ -32,7 +32,7 @@ class SnapshotCursor final : public env::RecordCursor {
   SnapshotCursor(env::RecordStore& store, std::shared_ptr<env::RecordCursor> records);
 
   /// value() is empty during the first pass over the records, which only collects sessions and ACLs. After that, it is
-  /// the next chunk of the file. To get one chunk at a time, read pages with a limit of one byte.
+  /// the next chunk of the file. A page read with a limit of one byte returns one chunk.
   [[nodiscard]] bool valid() const override { return stage_ != Stage::ended && status_.has_value(); }
   [[nodiscard]] ByteView key() const override { return "."; }
   [[nodiscard]] ByteView value() const override { return chunk_; }

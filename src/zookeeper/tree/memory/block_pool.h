@@ -16,7 +16,7 @@ namespace quorate::zookeeper::tree {
 
 class BlockPool {
  public:
-  /// The location of a block. It is smaller than a pointer and a size.
+  /// The location of a block. A handle takes less memory than a pointer plus a size.
   struct Handle {
     std::uint32_t page = 0;
     std::uint16_t unit = 0;

@@ -78,13 +78,13 @@ class NodeTable {
   [[nodiscard]] NodeExtra extra(NodeIndex index) const;
   /// As above, but faster if the caller already has the node's history.
   [[nodiscard]] NodeExtra extra(NodeIndex index, const NodeHistory& history) const;
-  /// Allocates the NodeExtra if the node has none.
+  /// Returns the node's NodeExtra, and first allocates it if the node has none.
   [[nodiscard]] NodeExtra& mutable_extra(NodeIndex index);
 
   /// False if no node has this index now.
   [[nodiscard]] bool is_used(NodeIndex index) const { return nodes_[index].text != BlockPool::Handle(); }
 
-  /// "/" or "" is the root. Returns kNoNode if the node does not exist.
+  /// Returns the node at `path`, or kNoNode if there is none. "/" or "" is the root.
   [[nodiscard]] NodeIndex find(ByteView path) const;
   [[nodiscard]] NodeIndex child(NodeIndex parent, ByteView name) const;
   [[nodiscard]] NodeContent content(NodeIndex index) const;
@@ -94,12 +94,12 @@ class NodeTable {
   [[nodiscard]] NodeHistory history(NodeIndex index) const { return content(index).history; }
 
   [[nodiscard]] std::string path(NodeIndex index) const;
-  /// Replaces the node's history and data. `data` must be the node's whole current data, or must not overlap it.
+  /// Replaces the node's history and data. `data` may point into the node's current data only if it covers all of it.
   void change(NodeIndex index, const NodeHistory& history, std::optional<ByteView> data);
 
-  /// The parent must not have a child of this name.
+  /// Adds a node under `parent`, which must not already have a child of this name.
   NodeIndex add(NodeIndex parent, ByteView name, const NodeHistory& history, std::optional<ByteView> data);
-  /// The node must have no children.
+  /// Removes a node, which must have no children.
   void remove(NodeIndex index);
 
   /// All node indexes are below this value.
@@ -108,8 +108,8 @@ class NodeTable {
   [[nodiscard]] std::uint64_t data_bytes() const { return data_bytes_; }
 
  private:
-  /// Open addressing with linear probing; 0 is an empty slot. The hash table is sharded so that no single rehash takes
-  /// long.
+  /// A shard of the hash table, which is split so that no single rehash takes long. Uses open addressing with linear
+  /// probing; 0 is an empty slot.
   struct Shard {
     std::vector<NodeIndex> slots;
     std::uint32_t used = 0;
