@@ -100,6 +100,7 @@ MISTAKES = [
     ("snapshot status junk", 1, "'junk' has no SHA-256 at its end", "--skip-hash-check"),
     ("snapshot status junk -w xml", 2, "--write-out xml: must be simple or table or json"),
     ("snapshot restore junk --data-dir mine", 1, "'mine' is not empty", "specify another directory"),
+    ("snapshot restore junk --join a:1", 2, "unknown flag `--join`"),
     ("snapshot restore junk --bump-revision 5", 2, "--bump-revision and --mark-compacted must be used together"),
     ("snapshot restore junk --initial-cluster n1", 2, "--initial-cluster=n1", "n1=http://127.0.0.1:2380"),
     # quorate paxos
