@@ -4,7 +4,7 @@
 
 #include <sys/utsname.h>
 
-#include "etcd/api/version.h"
+#include "etcd/api/reported_version.h"
 #include "products.h"
 #include "server/serve.h"
 

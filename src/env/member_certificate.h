@@ -1,6 +1,6 @@
 #pragma once
-// The verified certificate of a node that has connected to the peer port. net/peer/certificate_check.h uses it to
-// verify which member the node is. Owned by its stream.
+// The verified certificate of a node that has connected to the peer port. net/peer/member_certificate_check.h uses it
+// to verify which member the node is. Owned by its stream.
 
 #include <cstddef>
 #include <string>

@@ -19,8 +19,8 @@
 #include "env/loop.h"
 #include "env/record_store.h"
 #include "group/replica/write_throttle.h"
-#include "group/snapshot/limits.h"
 #include "group/snapshot/rate_limiter.h"
+#include "group/snapshot/transfer_limits.h"
 #include "net/peer/mesh.h"
 #include "wal/log.h"
 
@@ -28,7 +28,7 @@ namespace quorate::group {
 
 class EngineWriter;
 class ReplicaImpl;
-class SliceBudget;
+class ApplyTimeBudget;
 class SnapshotSlots;
 
 /// The interface through which replicas notify and query their host.
@@ -81,7 +81,7 @@ struct HostContext {
 
   // Shared by the ranges (range_groups.h).
   std::vector<std::vector<consensus::Effect>> spare_effects;  ///< pool of empty vectors, each lent for one core step
-  SliceBudget* slices = nullptr;
+  ApplyTimeBudget* slices = nullptr;
   SnapshotSlots* sending_slots = nullptr;
   SnapshotSlots* receiving_slots = nullptr;
   std::uint64_t snapshot_sessions = 0;  ///< node-wide counter, so that a re-added range never reuses a session number

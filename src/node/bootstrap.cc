@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "net/peer/certificate_check.h"
 #include "net/peer/handshake.h"
+#include "net/peer/member_certificate_check.h"
 
 namespace quorate::node {
 namespace {

@@ -10,9 +10,9 @@
 #include <vector>
 
 #include "group/host/host.h"
+#include "node/can_stop_check.h"
 #include "node/history/node_history.h"
 #include "node/snapshot_counts.h"
-#include "node/stop_check.h"
 
 namespace quorate::node {
 
@@ -25,7 +25,7 @@ class GroupObserver final : public group::GroupEvents {
     bool is_quiet = true;                         ///< do not log role or membership changes
     history::NodeHistory* history = nullptr;      ///< null: the history does not track this group
     std::function<void()> on_members_restored{};  ///< called when a snapshot has restored a membership; may be null
-    StopCheck* stop_check = nullptr;              ///< null unless this group carries the stop check's messages
+    CanStopCheck* stop_check = nullptr;           ///< null unless this group carries the stop check's messages
   };
 
   GroupObserver(const Node& node, Subject subject, const group::StateMachine& state_machine,
@@ -41,7 +41,7 @@ class GroupObserver final : public group::GroupEvents {
   void on_term_applied(Term term) override { service_.on_term_applied(term); }
   void on_read_ready(RequestId id) override { service_.on_read_ready(id); }
   void on_service_message(NodeId from, Buffer message) override {
-    if (subject_.stop_check != nullptr && StopCheck::is_message(message.view())) {
+    if (subject_.stop_check != nullptr && CanStopCheck::is_message(message.view())) {
       subject_.stop_check->on_message(from, message.view());
     } else {
       service_.on_service_message(from, std::move(message));

@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "env/timer.h"
-#include "node/health/conditions.h"
-#include "node/health/trends.h"
+#include "node/health/finding_log.h"
+#include "node/health/lag_skew_and_restarts.h"
 #include "node/node_context.h"
 #include "node/service.h"
 
@@ -41,7 +41,7 @@ class HealthMonitor {
   NodeEvents& owner_;
   const NodeContext& context_;
   health::Trends trends_;
-  health::Conditions conditions_;
+  health::FindingLog conditions_;
   std::set<const Service*> ready_;
   /// False until the node is ready or knows a leader. Until then no health conditions are logged, because the startup
   /// code already logs "waiting for a majority".

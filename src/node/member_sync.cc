@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/injected_bug.h"
-#include "service/members/plan.h"
+#include "service/members/change_safety_checks.h"
 
 namespace quorate::node {
 namespace {
@@ -19,7 +19,7 @@ bool has_committed_vote(const consensus::CoreStatus& group, NodeId member) {
 }  // namespace
 
 void MemberSync::add(FollowingService service) {
-  followers_.push_back(std::make_unique<MemberFollower>(context_, *members_, std::move(service)));
+  followers_.push_back(std::make_unique<MembershipMirror>(context_, *members_, std::move(service)));
 }
 
 void MemberSync::remove(GroupId group) {

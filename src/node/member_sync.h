@@ -21,7 +21,7 @@
 #include <vector>
 
 #include "env/timer.h"
-#include "node/member_follower.h"
+#include "node/membership_mirror.h"
 #include "node/node_context.h"
 #include "service/cluster_members.h"
 #include "service/node_groups.h"
@@ -72,7 +72,7 @@ class MemberSync final : public service::NodeGroups {
 
   const NodeContext context_;
   service::ClusterMembers* members_ = nullptr;
-  std::vector<std::unique_ptr<MemberFollower>> followers_;
+  std::vector<std::unique_ptr<MembershipMirror>> followers_;
   Needs needs_;
   std::function<void()> joined_;  ///< the callback given to start(); cleared once it has been called
   bool lacks_votes_ = false;

@@ -8,8 +8,8 @@
 #include "env/remapping_store.h"
 #include "group/range_groups.h"
 #include "node/damage_report.h"
-#include "node/listed_transport.h"
 #include "node/member_group.h"
+#include "node/server_list_transport.h"
 
 namespace quorate::node {
 namespace {
@@ -36,7 +36,8 @@ health::ServiceReport NodeEvents::describe_absent(GroupId group) const {
 Node::Node(NodeOptions options, const group::Environment& environment, NodeEvents& events)
     : options_(completed(std::move(options))),
       records_(std::make_unique<env::RemappingStore>(environment.records)),
-      listed_transport_(options_.auto_join ? std::make_unique<ListedTransport>(*this, environment.transport) : nullptr),
+      listed_transport_(options_.auto_join ? std::make_unique<ServerListTransport>(*this, environment.transport)
+                                           : nullptr),
       environment_{environment.clock,
                    environment.loop,
                    environment.entropy,
@@ -47,7 +48,7 @@ Node::Node(NodeOptions options, const group::Environment& environment, NodeEvent
       events_(events),
       context_{options_.identity.self, options_.core.election_timeout, environment.clock, environment.loop,
                [&events](const Notice& notice) { events.on_notice(notice); }},
-      duplicate_guard_(context_, options_.host.mesh, environment.files, options_.advice_for_copy),
+      cloned_disk_guard_(context_, options_.host.mesh, environment.files, options_.advice_for_copy),
       history_(environment.clock),
       member_sync_(context_) {
   options_.service.node_groups = &member_sync_;
@@ -106,8 +107,8 @@ Status Node::open(std::vector<std::unique_ptr<Service>> services) {
     return {};
   }
   const std::optional<AutoJoinConfig>& listed = options_.auto_join;
-  lookup_ = std::make_unique<MemberLookup>(context_, identity().cluster, member_sync_.members(), *host_,
-                                           environment_.transport, listed ? listed->read_list : nullptr);
+  lookup_ = std::make_unique<NewMemberDiscovery>(context_, identity().cluster, member_sync_.members(), *host_,
+                                                 environment_.transport, listed ? listed->read_list : nullptr);
   const bool is_member = learn_members();
   if (listed) {
     AutoJoinConfig config = *listed;
@@ -154,7 +155,7 @@ bool Node::must_separate() const {
 }
 
 Status Node::start() {
-  QUORATE_TRY(duplicate_guard_.check_start());
+  QUORATE_TRY(cloned_disk_guard_.check_start());
   QUORATE_TRY(host_->start());
   health_ = std::make_unique<HealthMonitor>(*this, events_);
   waits_for_ = services_.size() + 1;
@@ -229,7 +230,7 @@ Status Node::start_group(const Service& owner, const GroupSpec& group, group::St
     subject.on_members_restored = [this] { on_members_restored(); };
   }
   if (stop_check_ == nullptr) {
-    stop_check_ = std::make_unique<StopCheck>(*this, group.id);
+    stop_check_ = std::make_unique<CanStopCheck>(*this, group.id);
     subject.stop_check = stop_check_.get();
   }
   auto observer = std::make_unique<GroupObserver>(*this, std::move(subject), state_machine, events);
@@ -322,14 +323,14 @@ void Node::on_peer_rejected(NodeId peer, std::string_view reason) {
   if (auto_join_ != nullptr) {
     auto_join_->on_peer_rejected();
   }
-  if (const Status goes_on = duplicate_guard_.on_peer_rejected(peer, reason); !goes_on) {
+  if (const Status goes_on = cloned_disk_guard_.on_peer_rejected(peer, reason); !goes_on) {
     events_.on_failed(goes_on.error());
   }
 }
 
 void Node::on_link_event(NodeId peer, peer::LinkEvent event) {
   if (event == peer::LinkEvent::established) {
-    duplicate_guard_.on_link_up();
+    cloned_disk_guard_.on_link_up();
   }
   events_.on_link_event(peer, event);
 }
@@ -386,7 +387,7 @@ quorum::PhaseSizes Node::quorum_sizes_of(GroupId group) const {
 
 // ---- stop -----------------------------------------------------------------------------------------------
 
-void Node::check_stop(NodeId member, StopCheck::Done done) {
+void Node::check_stop(NodeId member, CanStopCheck::Done done) {
   if (stop_check_ == nullptr) {
     done("this check needs a protocol with a log");
   } else {

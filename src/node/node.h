@@ -26,13 +26,13 @@
 
 #include "group/host/host.h"
 #include "node/auto_join.h"
-#include "node/duplicate_guard.h"
+#include "node/cloned_disk_guard.h"
 #include "node/group_observer.h"
 #include "node/health_monitor.h"
 #include "node/history/node_history.h"
 #include "node/identity.h"
-#include "node/member_lookup.h"
 #include "node/member_sync.h"
+#include "node/new_member_discovery.h"
 #include "node/publishing/publisher.h"
 #include "node/service.h"
 #include "service/replicated_service.h"
@@ -44,7 +44,7 @@ class RemappingStore;
 
 namespace quorate::node {
 
-class ListedTransport;
+class ServerListTransport;
 class MemberGroup;
 
 struct NodeOptions {
@@ -113,7 +113,7 @@ class Node final : private group::HostEvents {
   /// caller must then discard this Node and open a new one, with HostConfig::force_new_cluster and a new cluster id.
   [[nodiscard]] bool must_separate() const;
   /// Listens for peers, and starts the groups and the services. Fails with ErrorCode::foreign if this directory was
-  /// refused as a copy (duplicate_guard.h).
+  /// refused as a copy (cloned_disk_guard.h).
   [[nodiscard]] Status start();
   /// The first step of a graceful stop: transfers the leadership of this node's groups to other members.
   void begin_graceful_stop();
@@ -172,8 +172,8 @@ class Node final : private group::HostEvents {
   /// range is named like "range 7".
   [[nodiscard]] std::string name_of(GroupId group) const;
   [[nodiscard]] quorum::PhaseSizes quorum_sizes_of(GroupId group) const;
-  /// Checks whether `member` can safely stop now. Call only after start(). See StopCheck::start_check().
-  void check_stop(NodeId member, StopCheck::Done done);
+  /// Checks whether `member` can safely stop now. Call only after start(). See CanStopCheck::start_check().
+  void check_stop(NodeId member, CanStopCheck::Done done);
 
   /// True once member sync and every service have reported that they are ready, until the node stops.
   [[nodiscard]] bool is_ready() const { return waits_for_ == 0 && !is_stopping_; }
@@ -216,11 +216,11 @@ class Node final : private group::HostEvents {
 
   NodeOptions options_;
   const std::unique_ptr<env::RemappingStore> records_;
-  const std::unique_ptr<ListedTransport> listed_transport_;  ///< null without NodeOptions::auto_join
+  const std::unique_ptr<ServerListTransport> listed_transport_;  ///< null without NodeOptions::auto_join
   const group::Environment environment_;
   NodeEvents& events_;
   const NodeContext context_;
-  DuplicateGuard duplicate_guard_;
+  ClonedDiskGuard cloned_disk_guard_;
   history::NodeHistory history_;
   MemberSync member_sync_;
   service::RequestBudget request_budget_;
@@ -229,12 +229,12 @@ class Node final : private group::HostEvents {
   std::map<GroupId, Group> groups_;
   GroupId membership_group_;  ///< none: the members are fixed
   std::unique_ptr<group::Host> host_;
-  std::unique_ptr<AutoJoin> auto_join_;   ///< null: only operators add members
-  std::unique_ptr<MemberLookup> lookup_;  ///< null if the members are fixed
+  std::unique_ptr<AutoJoin> auto_join_;         ///< null: only operators add members
+  std::unique_ptr<NewMemberDiscovery> lookup_;  ///< null if the members are fixed
   std::unique_ptr<Publisher> publisher_;
   std::unique_ptr<HealthMonitor> health_;
-  std::unique_ptr<StopCheck> stop_check_;  ///< null if no group has a log
-  std::size_t waits_for_ = 1;              ///< number of parts (member sync, services) that are not ready yet
+  std::unique_ptr<CanStopCheck> stop_check_;  ///< null if no group has a log
+  std::size_t waits_for_ = 1;                 ///< number of parts (member sync, services) that are not ready yet
   bool is_stopping_ = false;
   bool is_removed_ = false;
 };

@@ -6,16 +6,17 @@
 
 #include "base/text.h"
 #include "env/rocksdb/store.h"
+#include "server/config/consensus_protocol.h"
 #include "server/config/node_config.h"
-#include "server/config/protocol_choice.h"
 #include "server/data/disk_space.h"
 #include "server/data/unused_directory.h"
 #include "server/listen/tls_setup.h"
 #include "server/members/can_stop.h"
-#include "server/members/join.h"
+#include "server/members/identity_resolution.h"
 #include "server/members/members_port.h"
 #include "server/members/server_file_bootstrap.h"
 #include "server/metrics/node_metrics.h"
+#include "server/shutdown_timeouts.h"
 
 namespace quorate::server {
 namespace {
@@ -26,10 +27,6 @@ const std::string kQuarantined = "engine.damaged-";
 constexpr Duration kConnectTime = std::chrono::seconds(1);              // to dial a peer, plus an election timeout
 constexpr Duration kStopCheckInterval = std::chrono::milliseconds(50);  // how often a node checks whether to stop
 constexpr Duration kStopStep = std::chrono::milliseconds(10);           // polling interval during a graceful stop
-constexpr Duration kTransferTimeout = std::chrono::seconds(2);          // limit for the leadership transfer
-constexpr Duration kDrainTimeout = std::chrono::seconds(5);             // limit for in-flight requests
-constexpr Duration kCloseTimeout = std::chrono::seconds(1);             // limit for idle clients to disconnect
-constexpr Duration kFlushTime = std::chrono::milliseconds(100);         // time to write the last responses
 
 // This file exists if the last start used --force-new-cluster. It holds the cluster id, so it is ignored after a
 // restore, which changes that id.

@@ -10,12 +10,12 @@
 #include <vector>
 
 #include "consensus/contract/protocol.h"
-#include "net/rpc/client_memory.h"
+#include "net/rpc/client_memory_limit.h"
 #include "node/node.h"
 #include "server/config/options.h"
 #include "server/data/node_resources.h"
 #include "server/logging/event_log.h"
-#include "server/metrics/load.h"
+#include "server/metrics/load_report.h"
 #include "server/metrics/metrics.h"
 #include "server/ui/api.h"
 #include "service/operator_call.h"

@@ -12,7 +12,7 @@
 
 #include "consensus/contract/core.h"
 #include "group/host/host.h"
-#include "service/members/change.h"
+#include "service/members/change_request.h"
 #include "service/response.h"
 
 namespace quorate::service {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <optional>
 
-#include "service/forwarder.h"
+#include "service/service_transport.h"
 
 namespace quorate::service {
 
@@ -18,7 +18,7 @@ void EngineContext::finish(Request& request, Response response) {
                     .number = request.origin_number,
                     .attempt = request.origin_attempt,
                     .bytes = response.body.view()};
-    forwarder->reply(request.origin, request.origin_incarnation, item);
+    transport->reply(request.origin, request.origin_incarnation, item);
     requests.release(request);
     return;
   }
@@ -52,7 +52,7 @@ Request* EngineContext::accept_query(RequestKind kind, NodeId from, Incarnation 
 }
 
 void EngineContext::refuse_query(NodeId from, Incarnation from_incarnation, const Item& item, Refusal reason) {
-  forwarder->reply(from, from_incarnation,
+  transport->reply(from, from_incarnation,
                    {.kind = ItemKind::refuse,
                     .detail = static_cast<std::uint8_t>(reason),
                     .number = item.number,

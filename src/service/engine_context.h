@@ -14,7 +14,7 @@
 #include "env/loop.h"
 #include "group/replica/replica.h"
 #include "service/catch_up_after_restart.h"
-#include "service/leadership.h"
+#include "service/leader_tracker.h"
 #include "service/request_table.h"
 #include "service/response_queue.h"
 #include "service/service_config.h"
@@ -24,7 +24,7 @@
 
 namespace quorate::service {
 
-class Forwarder;
+class ServiceTransport;
 
 struct EngineContext {
   EngineContext(ServiceConfig the_config, GroupId the_group, NodeId the_self, Incarnation the_incarnation,
@@ -73,16 +73,16 @@ struct EngineContext {
   ServiceState& state;
   group::Replica* replica = nullptr;  ///< set by attach()
   RequestStats stats;
-  Leadership leadership;
+  LeaderTracker leadership;
   bool is_stopped = false;
 
  protected:
-  friend class Expiry;
+  friend class Lessor;
   friend class LeadershipTransfer;
   friend class MemberChanger;
   friend class Reads;
   friend class RequestEngine;
-  friend class Writes;
+  friend class WriteRouter;
 
   /// Fails the request and returns true if ServiceState::check_caller() refuses it.
   [[nodiscard]] bool refuse_if_unauthorized(Request& request);
@@ -99,7 +99,7 @@ struct EngineContext {
   /// The effective deadline of a request that arrives now with the client's `deadline`.
   [[nodiscard]] Instant response_deadline(Instant deadline, bool waits_for_catch_up) const;
 
-  Forwarder* forwarder = nullptr;  ///< for responses to requests of other nodes
+  ServiceTransport* transport = nullptr;  ///< for responses to requests of other nodes
   RequestTable requests;
   ResponseQueue responses;
   CatchUp catch_up;

@@ -16,13 +16,13 @@ Duration retry_interval(const ServiceConfig& config) { return config.election_ti
 
 RequestEngine::RequestEngine(EngineContext& context)
     : context_(context),
-      forwarder_(context_, *this),
-      writes_(context_, forwarder_),
+      transport_(context_, *this),
+      writes_(context_, transport_),
       reads_(context_, Callback<Request&>::to<&RequestEngine::on_confirmed>(this)),
-      expiry_(context_, forwarder_, reads_, writes_),
+      expiry_(context_, transport_, reads_, writes_),
       transfer_(context_),
-      member_changer_(context_, forwarder_, reads_) {
-  context_.forwarder = &forwarder_;
+      member_changer_(context_, transport_, reads_) {
+  context_.transport = &transport_;
 }
 
 void RequestEngine::attach(group::Replica& replica) {
@@ -128,7 +128,7 @@ Ticket RequestEngine::query_expiry(RequestKind how, Buffer query, Instant deadli
 
 Ticket RequestEngine::query_member(NodeId member, Buffer query, Instant deadline, ResponseCallback to) {
   const bool can_all_read_it = context_.replica->cluster_version() >= 1;  // older members do not know this query
-  if (context_.is_stopped || !can_all_read_it || !forwarder_.can_send(member)) {
+  if (context_.is_stopped || !can_all_read_it || !transport_.can_send(member)) {
     return refuse(Outcome::timed_out_connection, {}, to);
   }
   Request* added =
@@ -139,7 +139,7 @@ Ticket RequestEngine::query_member(NodeId member, Buffer query, Instant deadline
   added->stage = Stage::forwarded;
   added->sent_to = member;
   added->attempt = context_.requests.new_attempt();
-  forwarder_.send(member, {.kind = ItemKind::query,
+  transport_.send(member, {.kind = ItemKind::query,
                            .detail = static_cast<std::uint8_t>(QueryKind::own_state),
                            .number = added->number,
                            .attempt = added->attempt,
@@ -265,7 +265,7 @@ void RequestEngine::on_role_changed(const consensus::RoleChanged& change) {
   context_.leadership.on_role_changed(change, context_.clock.now());
   if (context_.leadership.has_leader() && !context_.leadership.is_leader()) {
     // Called for its side effect: it starts the handshake with the leader, ahead of the first forwarded write.
-    static_cast<void>(forwarder_.can_send(context_.leadership.leader()));
+    static_cast<void>(transport_.can_send(context_.leadership.leader()));
   }
   begin_catch_up();
   writes_.on_role_changed();
@@ -318,7 +318,7 @@ void RequestEngine::on_read_ready(RequestId request_id) {
 
 void RequestEngine::on_service_message(NodeId from, Buffer message) {
   if (!context_.is_stopped && context_.replica != nullptr) {
-    forwarder_.on_message(from, message);
+    transport_.on_message(from, message);
     arm_timers();
   }
 }
@@ -326,7 +326,7 @@ void RequestEngine::on_service_message(NodeId from, Buffer message) {
 void RequestEngine::on_peer_down(NodeId node) {
   if (!context_.is_stopped && context_.replica != nullptr) {
     context_.leadership.on_link_down(node, context_.clock.now());
-    forwarder_.on_peer_down(node);
+    transport_.on_peer_down(node);
     arm_timers();
   }
 }
@@ -406,7 +406,7 @@ void RequestEngine::arm_timers() {
     return;
   }
   if (!retry_timer_.is_armed() && (writes_.has_waiting() || reads_.has_waiting() || expiry_.has_waiting() ||
-                                   member_changer_.has_waiting() || forwarder_.has_waiting())) {
+                                   member_changer_.has_waiting() || transport_.has_waiting())) {
     retry_timer_.arm(context_.clock.now() + retry_interval(context_.config));
   }
   if (const std::optional<Instant> due = context_.requests.next_due()) {
@@ -439,7 +439,7 @@ void RequestEngine::on_deadline_timer(std::uint64_t) {
 }
 
 void RequestEngine::on_retry_timer(std::uint64_t) {
-  forwarder_.retry();
+  transport_.retry();
   writes_.retry_waiting();
   expiry_.retry();
   member_changer_.retry();

@@ -23,16 +23,16 @@
 #include "group/host/host.h"
 #include "group/state_machine/command.h"
 #include "service/engine_context.h"
-#include "service/expiry.h"
-#include "service/forwarder.h"
 #include "service/leadership_transfer.h"
+#include "service/lease_renewal_and_revocation.h"
+#include "service/linearizable_reads.h"
 #include "service/members/member_changer.h"
-#include "service/reads.h"
-#include "service/writes.h"
+#include "service/service_transport.h"
+#include "service/write_routing_and_retries.h"
 
 namespace quorate::service {
 
-class RequestEngine final : public group::GroupEvents, private ForwarderEvents {
+class RequestEngine final : public group::GroupEvents, private ServiceTransportEvents {
  public:
   /// The state that a read is served from.
   enum class ReadConsistency : std::uint8_t {
@@ -58,11 +58,11 @@ class RequestEngine final : public group::GroupEvents, private ForwarderEvents {
   /// Renews a lease or session if `how` is RequestKind::renew, or queries its TTL if it is RequestKind::time_to_live.
   /// ServiceState::id_in() extracts the lease or session id from `query`.
   Ticket query_expiry(RequestKind how, Buffer query, Instant deadline, ResponseCallback to);
-  /// Queries the local state of `member`. Fails immediately if this node has not yet completed the Forwarder's
+  /// Queries the local state of `member`. Fails immediately if this node has not yet completed the transport's
   /// handshake with it; see can_query().
   Ticket query_member(NodeId member, Buffer query, Instant deadline, ResponseCallback to);
   /// True if the hello exchange with `member` is complete, so that it can be queried. Otherwise sends it a hello.
-  [[nodiscard]] bool can_query(NodeId member) { return forwarder_.can_send(member); }
+  [[nodiscard]] bool can_query(NodeId member) { return transport_.can_send(member); }
   /// Completes when a read with this consistency could be served, but reads no data.
   Ticket barrier_read(ReadConsistency from, Instant deadline, ResponseCallback to);
   Ticket move_leader(NodeId to, Instant deadline, ResponseCallback to_whom);
@@ -95,8 +95,8 @@ class RequestEngine final : public group::GroupEvents, private ForwarderEvents {
   /// meanwhile.
   [[nodiscard]] Request* find_waiting(Ticket ticket) { return context_.requests.find_waiting(ticket); }
   void on_state_replaced() { writes_.on_state_replaced(); }
-  [[nodiscard]] Expiry& expiry() { return expiry_; }
-  [[nodiscard]] const Expiry& expiry() const { return expiry_; }
+  [[nodiscard]] Lessor& expiry() { return expiry_; }
+  [[nodiscard]] const Lessor& expiry() const { return expiry_; }
 
   /// True if this node is a learner that stays one until an operator promotes it. False for a node that was added as a
   /// voter, even while it is still catching up and has no vote yet.
@@ -117,7 +117,7 @@ class RequestEngine final : public group::GroupEvents, private ForwarderEvents {
   }
 
  private:
-  // ForwarderEvents
+  // ServiceTransportEvents
   void on_item(NodeId from, Incarnation incarnation, const Item& item, const Buffer& message) override;
   void on_reachable(NodeId node) override;
   void on_not_sent(NodeId to, const Item& item) override;
@@ -135,10 +135,10 @@ class RequestEngine final : public group::GroupEvents, private ForwarderEvents {
   void on_retry_timer(std::uint64_t);
 
   EngineContext& context_;
-  Forwarder forwarder_;
-  Writes writes_;
+  ServiceTransport transport_;
+  WriteRouter writes_;
   Reads reads_;
-  Expiry expiry_;
+  Lessor expiry_;
   LeadershipTransfer transfer_;
   MemberChanger member_changer_;
   env::Timer deadline_timer_{context_.loop, Callback<>::to<&RequestEngine::on_deadline_timer>(this)};

@@ -11,7 +11,7 @@
 #include "base/bytes.h"
 #include "base/ids.h"
 #include "base/version.h"
-#include "service/expiry_times.h"
+#include "service/lease_expiry_times.h"
 #include "service/request_table.h"
 #include "service/response.h"
 
@@ -66,13 +66,13 @@ class ServiceState {
   /// Called when this node became the leader or lost its leader, or the membership changed.
   virtual void on_group_changed() {}
 
-  // ---- leases or sessions (expiry.h); by default there are none
+  // ---- leases or sessions (lease_renewal_and_revocation.h); by default there are none
   [[nodiscard]] virtual std::vector<Expiring> expiring() const { return {}; }
   /// Extracts the lease or session id from a renewal or TTL query; nullopt if the query is malformed.
   [[nodiscard]] virtual std::optional<std::int64_t> id_in(ByteView /*query*/) const { return std::nullopt; }
   /// The response to a renewal or TTL query, based on the leader's expiry times.
   [[nodiscard]] virtual Buffer describe(const Request& query, std::int64_t /*id*/,
-                                        const ExpiryTimes::View& /*times*/) const {
+                                        const LeaseExpiryTimes::View& /*times*/) const {
     QUORATE_UNREACHABLE("nothing expires here", query.number);
   }
   /// The command that revokes an expired lease or session.

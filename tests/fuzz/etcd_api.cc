@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "codec/field_writer.h"
-#include "etcd/api/credentials.h"
+#include "etcd/api/auth_interfaces.h"
 #include "etcd/api/server/api.h"
 #include "etcd/service/fake_service_for_test.h"
 #include "target.h"

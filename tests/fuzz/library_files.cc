@@ -2,7 +2,7 @@
 // and again with valid checksums, which a mutation cannot guess.
 
 #include "codec/crc32c.h"
-#include "library/service/entry.h"
+#include "library/service/log_entry.h"
 #include "library/state/metadata.h"
 #include "library/state/record_file.h"
 #include "target.h"

@@ -1,4 +1,4 @@
-"""Health is that of every service on a node. src/node/health/rules_test.cc has all rules; these are a few on real members."""
+"""Health is that of every service on a node. src/node/health/evaluation_test.cc has all rules; these are a few on real members."""
 
 import shutil
 import socket

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "cluster/health.h"
+#include "cluster/health_evaluation.h"
 
 namespace quorate {
 

@@ -9,7 +9,7 @@
 
 #include "cluster/client.h"
 #include "cluster/status.h"
-#include "dev/print.h"
+#include "dev/status_output.h"
 #include "server/command_line/command_line.h"
 #include "server/command_line/output.h"
 

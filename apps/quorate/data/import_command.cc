@@ -10,14 +10,14 @@
 #include "base/text.h"
 #include "data/live_migration.h"
 #include "data/member_flags.h"
-#include "etcd/files/directory.h"
+#include "etcd/files/etcd_data_directory.h"
 #include "etcd/files/restore.h"
 #include "server/command_line/command_line.h"
 #include "server/members/identity.h"
 #include "zookeeper/config/config.h"
 #include "zookeeper/config/consensus_protocol.h"
-#include "zookeeper/files/directory.h"
 #include "zookeeper/files/import.h"
+#include "zookeeper/files/zookeeper_data_directory.h"
 
 namespace quorate {
 namespace {

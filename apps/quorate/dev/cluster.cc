@@ -205,7 +205,7 @@ int chosen_port_of(const std::vector<NodePlan>& nodes) {
 
 Result<Cluster> Cluster::open(const std::string& directory, const ClusterPlan& plan, std::vector<std::string>& notes) {
   const std::size_t size = plan.size;
-  Result<DevFolder> folder = DevFolder::make_and_lock(directory);
+  Result<ClusterDirectory> folder = ClusterDirectory::make_and_lock(directory);
   QUORATE_TRY(folder);
   Cluster cluster(std::move(*folder));
   cluster.flags_ = plan.flags;

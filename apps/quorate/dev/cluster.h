@@ -1,5 +1,5 @@
 #pragma once
-// A local cluster for experiments: three or more `quorate serve` processes in one directory (folder.h).
+// A local cluster for experiments: three or more `quorate serve` processes in one directory (cluster_directory.h).
 //
 // There is no supervisor process, so every `quorate dev` command works from any terminal.
 
@@ -13,7 +13,7 @@
 #include <sys/types.h>
 
 #include "base/result.h"
-#include "dev/folder.h"
+#include "dev/cluster_directory.h"
 #include "server/faults/fault_file.h"
 
 namespace quorate::dev {
@@ -44,10 +44,10 @@ class Cluster {
   [[nodiscard]] static Result<Cluster> open(const std::string& directory, const ClusterPlan& plan,
                                             std::vector<std::string>& notes);
   /// `folder` must already list its nodes.
-  explicit Cluster(DevFolder folder) : folder_(std::move(folder)) {}
+  explicit Cluster(ClusterDirectory folder) : folder_(std::move(folder)) {}
 
-  [[nodiscard]] DevFolder& folder() { return folder_; }
-  [[nodiscard]] const DevFolder& folder() const { return folder_; }
+  [[nodiscard]] ClusterDirectory& folder() { return folder_; }
+  [[nodiscard]] const ClusterDirectory& folder() const { return folder_; }
   [[nodiscard]] const std::vector<NodePlan>& nodes() const { return folder_.nodes(); }
   /// True if open() created the cluster. None of its nodes has run yet.
   [[nodiscard]] bool is_new() const { return is_new_; }
@@ -74,7 +74,7 @@ class Cluster {
   [[nodiscard]] std::string last_output(const NodePlan& node) const;
 
  private:
-  DevFolder folder_;
+  ClusterDirectory folder_;
   std::vector<std::string> flags_;
   std::map<std::string, std::uintmax_t> log_begins_;  ///< size of a node's log when this object started the node
   bool is_new_ = false;

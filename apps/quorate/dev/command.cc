@@ -16,8 +16,8 @@
 #include "dev/faults.h"
 #include "dev/logs.h"
 #include "dev/options.h"
-#include "dev/play.h"
-#include "dev/print.h"
+#include "dev/playground.h"
+#include "dev/status_output.h"
 
 namespace quorate::dev {
 namespace {
@@ -260,7 +260,7 @@ int run_foreground(Cluster& cluster, const std::string& program) {
   std::fflush(stdout);
   cluster.folder().unlock();
   while (!g_interrupted) {
-    if (!DevFolder::find(cluster.folder().path())) {
+    if (!ClusterDirectory::find(cluster.folder().path())) {
       std::printf("the cluster was deleted by another command\n");
       return 0;
     }
@@ -312,7 +312,7 @@ int bring_up(const DevOptions& options) {
 }
 
 int show_environment(const DevOptions& options) {
-  std::optional<DevFolder> folder = DevFolder::find(options.directory);
+  std::optional<ClusterDirectory> folder = ClusterDirectory::find(options.directory);
   if (!folder || folder->nodes().empty()) {
     print_empty_environment();
     return no_cluster(options);
@@ -336,7 +336,7 @@ Result<std::vector<NodePlan>> named_nodes(const Cluster& cluster, const DevOptio
 }
 
 int change(const DevOptions& options) {
-  std::optional<DevFolder> folder = DevFolder::find_and_lock(options.directory);
+  std::optional<ClusterDirectory> folder = ClusterDirectory::find_and_lock(options.directory);
   const bool is_about_all = options.command == "down" || options.command == "reset";
   if (!folder || (folder->nodes().empty() && options.command != "reset")) {
     if (!is_about_all) {
@@ -364,7 +364,7 @@ int change(const DevOptions& options) {
 }
 
 int show_status(const DevOptions& options) {
-  std::optional<DevFolder> folder = DevFolder::find(options.directory);
+  std::optional<ClusterDirectory> folder = ClusterDirectory::find(options.directory);
   if (!folder || folder->nodes().empty()) {
     return no_cluster(options);
   }
@@ -374,7 +374,7 @@ int show_status(const DevOptions& options) {
 }
 
 int show_logs(const DevOptions& options) {
-  std::optional<DevFolder> folder = DevFolder::find(options.directory);
+  std::optional<ClusterDirectory> folder = ClusterDirectory::find(options.directory);
   if (!folder || folder->nodes().empty()) {
     return no_cluster(options);
   }

@@ -8,7 +8,7 @@
 #include <fstream>
 #include <thread>
 
-#include "dev/print.h"
+#include "dev/status_output.h"
 #include "env/posix/system_error.h"
 #include "server/command_line/output.h"
 #include "server/faults/fault_file.h"

@@ -9,7 +9,7 @@
 
 namespace quorate::dev {
 
-void print_logs(const DevFolder& folder, const std::vector<NodePlan>& nodes, bool follow) {
+void print_logs(const ClusterDirectory& folder, const std::vector<NodePlan>& nodes, bool follow) {
   constexpr auto kPollInterval = std::chrono::milliseconds(100);
   std::map<std::string, std::streamoff> offsets;
   for (;;) {

@@ -3,12 +3,12 @@
 
 #include <vector>
 
-#include "dev/folder.h"
+#include "dev/cluster_directory.h"
 
 namespace quorate::dev {
 
 /// Prints the log lines of `nodes` in timestamp order, each prefixed with its node's name. With `follow`, keeps waiting
 /// for new lines until the process is interrupted.
-void print_logs(const DevFolder& folder, const std::vector<NodePlan>& nodes, bool follow);
+void print_logs(const ClusterDirectory& folder, const std::vector<NodePlan>& nodes, bool follow);
 
 }  // namespace quorate::dev

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "base/text.h"
-#include "cluster/health.h"
+#include "cluster/health_evaluation.h"
 #include "cluster/metrics_text.h"
 #include "net/client/tcp_connect.h"
 #include "server/command_line/output.h"

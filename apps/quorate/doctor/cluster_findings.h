@@ -1,6 +1,6 @@
 #pragma once
-// The `quorate doctor` checks for a running cluster: its health (cluster/health.h), plus settings and metrics that
-// predict problems. No I/O: diagnosis.cc collects the observations.
+// The `quorate doctor` checks for a running cluster: its health (cluster/health_evaluation.h), plus settings and
+// metrics that predict problems. No I/O: diagnosis.cc collects the observations.
 
 #include <chrono>
 #include <cstdint>

@@ -10,7 +10,7 @@
 
 #include "codec/json.h"
 #include "dev/cluster.h"
-#include "dev/print.h"
+#include "dev/status_output.h"
 #include "doctor/diagnosis.h"
 #include "doctor/directory_findings.h"
 #include "server/command_line/command_line.h"
@@ -36,7 +36,7 @@ void expand_dev_folder(DoctorOptions& options) {
   if (options.directories.size() != 1) {
     return;
   }
-  std::optional<dev::DevFolder> folder = dev::DevFolder::find(options.directories.front());
+  std::optional<dev::ClusterDirectory> folder = dev::ClusterDirectory::find(options.directories.front());
   if (!folder || folder->nodes().empty()) {
     return;
   }

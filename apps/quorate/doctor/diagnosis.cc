@@ -6,7 +6,7 @@
 #include <thread>
 #include <utility>
 
-#include "cluster/health.h"
+#include "cluster/health_evaluation.h"
 #include "cluster/http_get.h"
 #include "doctor/cluster_findings.h"
 

@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "cluster/health.h"
+#include "cluster/health_evaluation.h"
 #include "doctor/cluster_findings.h"
 #include "doctor/directory_findings.h"
 

@@ -12,8 +12,8 @@
 #include "base/text.h"
 #include "env/posix/entropy.h"
 #include "range/backup_file.h"
-#include "range/commands.h"
-#include "range/pages.h"
+#include "range/paged_reader.h"
+#include "range/subcommands.h"
 #include "server/command_line/output.h"
 
 namespace quorate::range_cli {

@@ -6,7 +6,7 @@
 
 #include <CLI/CLI.hpp>
 
-#include "range/commands.h"
+#include "range/subcommands.h"
 #include "server/command_line/command_line.h"
 #include "server/command_line/output.h"
 

@@ -8,7 +8,7 @@
 #include "cluster/status.h"
 #include "codec/json.h"
 #include "etcd/rpc.pb.h"
-#include "range/commands.h"
+#include "range/subcommands.h"
 #include "server/command_line/output.h"
 
 namespace quorate::range_cli {

@@ -7,7 +7,7 @@
 #include "base/text.h"
 #include "cluster/status.h"
 #include "codec/json.h"
-#include "range/commands.h"
+#include "range/subcommands.h"
 #include "server/command_line/output.h"
 
 namespace quorate::range_cli {

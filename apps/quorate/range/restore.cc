@@ -8,8 +8,8 @@
 
 #include "env/posix/entropy.h"
 #include "range/backup_file.h"
-#include "range/commands.h"
-#include "range/pages.h"
+#include "range/paged_reader.h"
+#include "range/subcommands.h"
 #include "ranges/admin/key_text.h"
 #include "server/command_line/output.h"
 

@@ -8,7 +8,7 @@
 #include "base/text.h"
 #include "cluster/status.h"
 #include "codec/json.h"
-#include "range/commands.h"
+#include "range/subcommands.h"
 #include "ranges/admin/key_text.h"
 #include "ranges/admin/range_map.h"
 #include "server/command_line/output.h"

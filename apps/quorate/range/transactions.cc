@@ -9,8 +9,8 @@
 
 #include "cluster/status.h"
 #include "codec/json.h"
-#include "range/commands.h"
-#include "range/pages.h"
+#include "range/paged_reader.h"
+#include "range/subcommands.h"
 #include "ranges/admin/key_text.h"
 #include "ranges/admin/transaction_messages.h"
 

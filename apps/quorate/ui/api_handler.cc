@@ -12,7 +12,7 @@
 #include "etcd/rpc.pb.h"
 #include "net/client/rpc_client.h"
 #include "ranges/admin/messages.h"
-#include "server/metrics/load.h"
+#include "server/metrics/load_report.h"
 #include "service/operator_call.h"
 #include "ui/cluster_json.h"
 #include "ui/key_change.h"

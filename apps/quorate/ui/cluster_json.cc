@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/text.h"
-#include "cluster/health.h"
+#include "cluster/health_evaluation.h"
 #include "codec/json.h"
 
 namespace quorate {

@@ -9,7 +9,7 @@
 // Invariants:
 //   1. At most one heartbeat round for reads is in flight; reads that arrive meanwhile share the next round.
 //   2. A follower that is in touch with its leader supports no other candidate (thesis 4.2.3).
-// Part of a core. The definitions are in election_timeout.h, leader_timeouts.h, deferred_appends.h,
+// Part of a core. The definitions are in election_timeout.h, leader_step_down.h, deferred_appends.h,
 // local_readers.h, read_index.h and here.
 
 #include <algorithm>
@@ -24,8 +24,8 @@
 #include "consensus/contract/step_output.h"
 #include "consensus/contract/trace_names.h"
 #include "consensus/leadership/leader_state.h"
-#include "consensus/leadership/links.h"
 #include "consensus/leadership/membership_history.h"
+#include "consensus/leadership/peer_link_state.h"
 
 namespace quorate::consensus {
 
@@ -111,7 +111,7 @@ class LeaderBasedCore : public Core {
     return is_leader() || (!leader_.is_none() && leader_contact_ == LeaderContact::fresh);
   }
 
-  // ---- leader_timeouts.h
+  // ---- leader_step_down.h
   /// Called with every regular heartbeat. Returns false if the leader has lost its quorum and stepped down.
   [[nodiscard]] bool check_quorum();
   void transfer_if_disk_stalls();
@@ -294,6 +294,6 @@ void LeaderBasedCore<Self, Point, Leadership>::hash_shared(Hasher& hasher) const
 
 #include "consensus/leadership/deferred_appends.h"
 #include "consensus/leadership/election_timeout.h"
-#include "consensus/leadership/leader_timeouts.h"
+#include "consensus/leadership/leader_step_down.h"
 #include "consensus/leadership/local_readers.h"
 #include "consensus/leadership/read_index.h"

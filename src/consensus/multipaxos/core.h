@@ -26,7 +26,7 @@
 #include "consensus/leadership/leader_based_core.h"
 #include "consensus/multipaxos/acceptor_state.h"
 #include "consensus/multipaxos/ballot.h"
-#include "consensus/multipaxos/roles.h"
+#include "consensus/multipaxos/role_transitions.h"
 #include "consensus/multipaxos/slot_log.h"
 #include "consensus/multipaxos/state.h"
 #include "consensus/multipaxos/trace_points.h"

@@ -8,7 +8,7 @@
 #include "base/assert.h"
 #include "base/injected_bug.h"
 #include "consensus/contract/membership_codec.h"
-#include "consensus/leadership/membership_rules.h"
+#include "consensus/leadership/membership_change_validation.h"
 #include "consensus/multipaxos/core.h"
 
 namespace quorate::multipaxos {

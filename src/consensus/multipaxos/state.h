@@ -14,7 +14,7 @@
 #include "consensus/contract/entry.h"
 #include "consensus/contract/input.h"
 #include "consensus/leadership/leader_state.h"
-#include "consensus/multipaxos/follower.h"
+#include "consensus/multipaxos/follower_progress.h"
 #include "consensus/quorum/tally.h"
 
 namespace quorate::multipaxos {

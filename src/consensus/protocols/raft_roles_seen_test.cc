@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "consensus/raft/raft.h"
-#include "consensus/replicated_log/roles.h"
+#include "consensus/replicated_log/role_transitions.h"
 #include "testing/runs/run.h"
 #include "testing/scenarios/node_event.h"
 

@@ -1,7 +1,5 @@
 // Checks that the role diagram in README.md matches the table. QUORATE_REWRITE=1 regenerates it.
 
-#include "consensus/replicated_log/roles.h"
-
 #include <cstdlib>
 #include <fstream>
 #include <map>
@@ -10,6 +8,7 @@
 
 #include <gtest/gtest.h>
 
+#include "consensus/replicated_log/role_transitions.h"
 #include "testing/scenarios/node_event.h"
 
 namespace quorate::raft {
@@ -18,7 +17,7 @@ namespace {
 using namespace consensus;  // NOLINT(google-build-using-namespace)
 
 constexpr std::size_t kColumnWidth = 15;
-constexpr std::string_view kBegin = "<!-- drawn from roles.h by roles_test.cc -->\n```\n";
+constexpr std::string_view kBegin = "<!-- drawn from role_transitions.h by roles_test.cc -->\n```\n";
 constexpr std::string_view kEnd = "```\n<!-- end of the drawing -->\n";
 
 std::size_t column_of(Role role) { return static_cast<std::size_t>(role) * kColumnWidth; }

@@ -36,7 +36,7 @@
 #include "consensus/replicated_log/log_repair.h"
 #include "consensus/replicated_log/log_view.h"
 #include "consensus/replicated_log/quiescence.h"
-#include "consensus/replicated_log/roles.h"
+#include "consensus/replicated_log/role_transitions.h"
 #include "consensus/replicated_log/state.h"
 #include "consensus/replicated_log/step_context.h"
 #include "consensus/replicated_log/trace_points.h"
@@ -152,7 +152,7 @@ class ReplicatedLogCore : public LeaderBasedCore<typename Types::Core, Replicate
   void learn_commit(LogIndex leader_commit);
   void set_commit(LogIndex index);
 
-  // ---- replication.h
+  // ---- commit_and_heartbeats.h
   void append_proposals(std::span<const Proposal> batch);
   void append_noop();
   /// Tracks and replicates entries that the leader has just appended. `commands` holds the new commands; it is empty if
@@ -577,12 +577,12 @@ void ReplicatedLogCore<Types>::notify_deposed_leader(NodeId from, const One& mes
 }  // namespace quorate::consensus
 
 #include "consensus/replicated_log/append_entries.h"
+#include "consensus/replicated_log/commit_and_heartbeats.h"
 #include "consensus/replicated_log/election.h"
 #include "consensus/replicated_log/follower.h"
 #include "consensus/replicated_log/injected_bugs.h"
 #include "consensus/replicated_log/leadership_transfer.h"
 #include "consensus/replicated_log/membership.h"
 #include "consensus/replicated_log/reads.h"
-#include "consensus/replicated_log/replication.h"
 #include "consensus/replicated_log/snapshot.h"
 #include "consensus/replicated_log/state_hash.h"

@@ -2,7 +2,7 @@
 // Part of core.h: membership changes (thesis 4). A change of several voters, or any with `always_joint`, goes through
 // the joint state, which the leader leaves automatically. A change is in effect as soon as it is in the log (I-21).
 
-#include "consensus/leadership/membership_rules.h"
+#include "consensus/leadership/membership_change_validation.h"
 #include "consensus/replicated_log/core.h"
 
 namespace quorate::consensus {

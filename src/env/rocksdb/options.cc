@@ -9,7 +9,7 @@
 #include <rocksdb/filter_policy.h>
 #include <rocksdb/table.h>
 
-#include "env/rocksdb/selection.h"
+#include "env/rocksdb/cursors.h"
 
 namespace quorate::env {
 namespace {

@@ -25,9 +25,9 @@
 #include "base/assert.h"
 #include "env/merge_erasures.h"
 #include "env/posix/worker_thread.h"
-#include "env/rocksdb/background_limits.h"
+#include "env/rocksdb/compaction_rate_limit.h"
+#include "env/rocksdb/cursors.h"
 #include "env/rocksdb/options.h"
-#include "env/rocksdb/selection.h"
 
 namespace quorate::env {
 namespace {

@@ -1,6 +1,6 @@
 #include "etcd/api/authentication.h"
 
-#include "etcd/api/generated.h"
+#include "etcd/api/protobuf_arena.h"
 #include "etcd/api/token_user.h"
 #include "etcd/rpc.pb.h"
 

@@ -4,7 +4,7 @@
 //
 // While authentication is disabled, a call without credentials costs only a few branches.
 
-#include "etcd/api/request.h"
+#include "etcd/api/pending_requests.h"
 
 namespace quorate::etcd {
 

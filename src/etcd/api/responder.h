@@ -5,9 +5,9 @@
 
 #include <span>
 
-#include "etcd/api/context.h"
-#include "etcd/api/methods.h"
-#include "etcd/api/status.h"
+#include "etcd/api/api_context.h"
+#include "etcd/api/grpc_errors.h"
+#include "etcd/api/method_info.h"
 
 namespace quorate::etcd {
 

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <utility>
 
-#include "etcd/api/credentials.h"
+#include "etcd/api/auth_interfaces.h"
 #include "etcd/service/kv_service.h"
 
 namespace quorate::etcd {

@@ -9,7 +9,7 @@
 
 #include "base/text.h"
 #include "env/posix/data_directory.h"
-#include "etcd/files/directory.h"
+#include "etcd/files/etcd_data_directory.h"
 #include "etcd/files/restore.h"
 #include "server/data/unused_directory.h"
 #include "server/data/wal_directory.h"

@@ -1,12 +1,13 @@
 // Flags, ETCD_* variables and configuration files: effects, warnings and errors.
 
+#include "etcd/hosting/flags.h"
+
 #include <filesystem>
 #include <fstream>
 
 #include <gtest/gtest.h>
 #include <unistd.h>
 
-#include "etcd/hosting/options.h"
 #include "server/config/flag_parser.h"
 #include "server/config/server_flags.h"
 

@@ -11,7 +11,7 @@
 
 #include "env/posix/system_error.h"
 #include "env/posix/unix_socket.h"
-#include "etcd/api/status.h"
+#include "etcd/api/grpc_errors.h"
 #include "etcd/api/token_user.h"
 #include "net/rpc/http_target.h"
 #include "net/tls/openssl.h"

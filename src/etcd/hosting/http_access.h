@@ -7,7 +7,7 @@
 #include <optional>
 
 #include "env/clock.h"
-#include "etcd/api/credentials.h"
+#include "etcd/api/auth_interfaces.h"
 #include "etcd/service/authorizer.h"
 #include "net/rpc/server.h"
 #include "server/hosted_service.h"

@@ -12,7 +12,7 @@
 #include <string>
 
 #include "env/clock.h"
-#include "etcd/api/credentials.h"
+#include "etcd/api/auth_interfaces.h"
 
 struct evp_pkey_st;
 

@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "base/text.h"
-#include "etcd/api/version.h"
-#include "etcd/service/watch_hub.h"
+#include "etcd/api/reported_version.h"
+#include "etcd/service/watch_interface.h"
 #include "server/members/identity.h"
 #include "server/metrics/node_metrics.h"
 
@@ -219,11 +219,11 @@ void add_snapshots(server::Metrics& metrics, const node::SnapshotCounts& counts)
 }
 
 void add_stages(server::Metrics& metrics, const EtcdMetricSources& sources) {
-  for (std::size_t i = 0; i < group::PutStages::kNames.size(); ++i) {
-    const group::PutStages::Sum& sum = sources.stages.sums()[i];
+  for (std::size_t i = 0; i < group::PutLatencyStages::kNames.size(); ++i) {
+    const group::PutLatencyStages::Sum& sum = sources.stages.sums()[i];
     metrics.summary_of("quorate_put_stage_seconds", "Time spent in each stage of sampled put requests.", sum.count,
                        std::chrono::duration<double>(sum.total).count(),
-                       {{"stage", std::string(group::PutStages::kNames[i])}});
+                       {{"stage", std::string(group::PutLatencyStages::kNames[i])}});
   }
 }
 

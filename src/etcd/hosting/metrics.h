@@ -7,9 +7,9 @@
 #include "etcd/hosting/feature_gates.h"
 #include "etcd/http/http_endpoints.h"
 #include "etcd/service/kv_service.h"
-#include "group/replica/put_stages.h"
+#include "group/replica/put_latency_stages.h"
 #include "node/snapshot_counts.h"
-#include "server/metrics/load.h"
+#include "server/metrics/load_report.h"
 #include "server/metrics/metrics.h"
 
 namespace quorate::etcd {
@@ -22,7 +22,7 @@ struct EtcdMetricSources {
   std::int64_t quota_bytes = 0;  ///< negative means no quota
   std::uint64_t leader_changes = 0;
   const node::SnapshotCounts& snapshots;
-  const group::PutStages& stages;
+  const group::PutLatencyStages& stages;
   KvService& service;
   const FeatureGates& features;
   bool is_extensive = false;  ///< --metrics=extensive: adds latency histograms for all calls

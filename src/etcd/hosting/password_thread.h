@@ -19,7 +19,7 @@
 #include "base/bytes.h"
 #include "env/posix/task_runner.h"
 #include "env/posix/worker_thread.h"
-#include "etcd/api/credentials.h"
+#include "etcd/api/auth_interfaces.h"
 
 namespace quorate::etcd {
 

@@ -3,18 +3,14 @@
 #include <algorithm>
 #include <utility>
 
+#include "etcd/files/legacy_groups_check.h"
 #include "etcd/files/member_folder_import.h"
 #include "etcd/files/member_folder_removal.h"
-#include "etcd/files/single_store.h"
+#include "etcd/hosting/log_retention_limit.h"
 #include "etcd/hosting/service.h"
 
 namespace quorate::etcd {
 namespace {
-
-/// The log that is retained for slow members is limited to the storage quota, but to no less than kMinCatchUpBytes. If
-/// the quota is disabled, the limit is kCatchUpBytesWithoutQuota.
-constexpr std::uint64_t kMinCatchUpBytes = 512ULL << 20;
-constexpr std::uint64_t kCatchUpBytesWithoutQuota = 8ULL << 30;
 
 class EtcdProduct final : public server::Product {
  public:
@@ -23,8 +19,7 @@ class EtcdProduct final : public server::Product {
   [[nodiscard]] server::Flags flags(server::ServerOptions& /*server*/) override { return etcd_flags(options_); }
 
   [[nodiscard]] Status complete(server::ServerOptions& server, server::EventLog& log) override {
-    const std::uint64_t quota = options_.quota_bytes();
-    server.replication.log_catch_up_bytes = quota == 0 ? kCatchUpBytesWithoutQuota : std::max(quota, kMinCatchUpBytes);
+    server.replication.log_catch_up_bytes = log_retention_limit(options_.quota_bytes());
     server.member.has_restored_data = has_restored_folder(server.member.data_dir);
     QUORATE_TRY(options_.auto_compaction());
     return discover_members(options_.discovery, server.member, log);

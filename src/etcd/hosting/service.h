@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "etcd/api/server/api.h"
-#include "etcd/hosting/options.h"
+#include "etcd/hosting/flags.h"
 #include "etcd/http/http_endpoints.h"
 #include "etcd/service/auto_compaction.h"
 #include "etcd/service/corruption_check.h"

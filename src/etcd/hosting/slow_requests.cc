@@ -8,9 +8,11 @@ namespace quorate::etcd {
 
 void SlowRequests::on_slow(const SlowCall& call) {
   const Instant now = clock_.now();
-  const group::StageTimeline::Times times = stages_.during(now - call.took, now);
-  const auto time_of = [&times](group::PutStages::Stage stage) { return times[static_cast<std::size_t>(stage)]; };
-  const Duration apply_time = time_of(group::PutStages::Stage::apply);
+  const group::SlowStageHistory::Times times = stages_.during(now - call.took, now);
+  const auto time_of = [&times](group::PutLatencyStages::Stage stage) {
+    return times[static_cast<std::size_t>(stage)];
+  };
+  const Duration apply_time = time_of(group::PutLatencyStages::Stage::apply);
   const bool is_slow_apply = (call.is_read ? call.took : apply_time) > limits_.apply;
   if (!is_slow_apply && call.took <= limits_.unary) {
     return;
@@ -21,9 +23,9 @@ void SlowRequests::on_slow(const SlowCall& call) {
   }
   const std::string took = server::duration_text(call.took);
   const std::string request = request_text(call.method, call.request);
-  const std::string queue = server::duration_text(time_of(group::PutStages::Stage::receive));
-  const std::string consensus = server::duration_text(time_of(group::PutStages::Stage::replication));
-  const std::string disk = server::duration_text(time_of(group::PutStages::Stage::sync));
+  const std::string queue = server::duration_text(time_of(group::PutLatencyStages::Stage::receive));
+  const std::string consensus = server::duration_text(time_of(group::PutLatencyStages::Stage::replication));
+  const std::string disk = server::duration_text(time_of(group::PutLatencyStages::Stage::sync));
   const std::string apply = server::duration_text(apply_time);
   const std::string suppressed = std::to_string(*lines_left_out);
   const std::string response =

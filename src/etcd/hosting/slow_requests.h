@@ -9,7 +9,7 @@
 
 #include "env/clock.h"
 #include "etcd/api/call_latencies.h"
-#include "group/replica/put_stages.h"
+#include "group/replica/put_latency_stages.h"
 #include "server/logging/event_log.h"
 #include "server/logging/log_rate_limiter.h"
 
@@ -24,7 +24,8 @@ class SlowRequests {
  public:
   static constexpr std::uint32_t kPerSecond = 5;
 
-  SlowRequests(SlowThresholds limits, const env::Clock& clock, const group::PutStages& stages, server::EventLog& log)
+  SlowRequests(SlowThresholds limits, const env::Clock& clock, const group::PutLatencyStages& stages,
+               server::EventLog& log)
       : limits_(limits), clock_(clock), stages_(stages), log_(log) {}
 
   /// A call that takes less time than this is never logged.
@@ -36,7 +37,7 @@ class SlowRequests {
  private:
   const SlowThresholds limits_;
   const env::Clock& clock_;
-  const group::PutStages& stages_;
+  const group::PutLatencyStages& stages_;
   server::EventLog& log_;
   server::LogRateLimiter lines_{kPerSecond};
 };

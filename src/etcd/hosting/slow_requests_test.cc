@@ -27,7 +27,7 @@ class SlowRequestsTest : public ::testing::Test {
   const std::string file_ = ::testing::TempDir() + "quorate_slow_requests_" + std::to_string(::getpid());
   server::EventLog log_{server::LogFormat::json, "info", *server::open_log_outputs({file_}, std::nullopt)};
   testing::FakeTime time_;
-  group::PutStages stages_{time_};
+  group::PutLatencyStages stages_{time_};
   SlowRequests slow_{{}, time_, stages_, log_};
 };
 

@@ -8,7 +8,7 @@
 #include <netinet/in.h>
 #include <resolv.h>
 
-#include "server/config/same_address.h"
+#include "server/config/url_comparison.h"
 
 namespace quorate::etcd {
 namespace {

@@ -58,9 +58,9 @@ class HttpEndpoints : public rpc::HttpHandler {
   /// Adds the other services' checks to /readyz. They are not added to /livez or /health, whose failure usually
   /// triggers a restart, because a restart cannot restore a lost majority.
   void check_services(std::function<std::vector<ServiceCheck>()> checks) { services_ = std::move(checks); }
-  using StopCheck = std::function<void(std::shared_ptr<rpc::HttpResponder>)>;
+  using CanStopCheck = std::function<void(std::shared_ptr<rpc::HttpResponder>)>;
   /// Enables /can-stop.
-  void serve_stop_check(StopCheck check) { stop_check_ = std::move(check); }
+  void serve_stop_check(CanStopCheck check) { stop_check_ = std::move(check); }
   /// Enables /debug/pprof, which explains what to use instead of Go's profiles.
   void serve_profiles() { serves_profiles_ = true; }
   /// The callback `metrics` returns the response body for /metrics.
@@ -110,7 +110,7 @@ class HttpEndpoints : public rpc::HttpHandler {
   Versions versions_;
   std::function<std::string()> vars_;
   std::function<std::vector<ServiceCheck>()> services_;
-  StopCheck stop_check_;
+  CanStopCheck stop_check_;
   bool serves_profiles_ = false;
   std::vector<std::unique_ptr<Probe>> probes_;  ///< indexed by slot; null if the slot is free
   HealthCounts counts_;

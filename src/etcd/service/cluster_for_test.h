@@ -16,7 +16,7 @@
 
 #include "env/memory/record_store.h"
 #include "etcd/service/kv_service.h"
-#include "etcd/service/watch_hub.h"
+#include "etcd/service/watch_interface.h"
 #include "etcd/store/store.h"
 #include "etcd/wire/request.h"
 #include "testing/fakes/loop.h"

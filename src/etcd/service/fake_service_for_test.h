@@ -10,7 +10,7 @@
 #include "env/clock.h"
 #include "env/loop.h"
 #include "etcd/service/kv_service.h"
-#include "etcd/service/watch_hub.h"
+#include "etcd/service/watch_interface.h"
 
 namespace quorate::etcd::testing {
 

@@ -6,7 +6,7 @@
 
 #include "etcd/service/kv_context.h"
 #include "etcd/service/large_reads.h"
-#include "etcd/service/read_request.h"
+#include "etcd/service/read_permissions.h"
 
 namespace quorate::etcd {
 

@@ -22,12 +22,12 @@
 #include "etcd/service/simple_tokens.h"
 #include "etcd/store/store.h"
 #include "group/host/host.h"
-#include "service/members/change.h"
+#include "service/members/change_request.h"
 #include "service/response.h"
 
 namespace quorate::etcd {
 
-class WatchHub;  // etcd/service/watch_hub.h
+class WatchHub;  // etcd/service/watch_interface.h
 
 class KvService : public store::StoreObserver {
  public:

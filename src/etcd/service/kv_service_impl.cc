@@ -7,8 +7,8 @@
 
 #include "base/hash.h"
 #include "etcd/service/lease_messages.h"
-#include "etcd/service/lease_ttl.h"
-#include "etcd/service/read_request.h"
+#include "etcd/service/min_lease_ttl.h"
+#include "etcd/service/read_permissions.h"
 #include "etcd/store/records/version_record.h"
 #include "etcd/store/validate.h"
 #include "etcd/wire/reply.h"
@@ -337,7 +337,7 @@ std::optional<std::int64_t> KvServiceImpl::id_in(ByteView query) const {
 }
 
 Buffer KvServiceImpl::describe(const service::Request& query, std::int64_t id,
-                               const service::ExpiryTimes::View& times) const {
+                               const service::LeaseExpiryTimes::View& times) const {
   if (query.kind == service::RequestKind::renew) {
     return keep_alive_reply(id, times);
   }

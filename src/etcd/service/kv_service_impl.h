@@ -8,13 +8,13 @@
 #include <optional>
 #include <vector>
 
-#include "etcd/service/compaction.h"
+#include "etcd/service/compaction_pacing.h"
 #include "etcd/service/kv_context.h"
 #include "etcd/service/kv_reads.h"
 #include "etcd/service/kv_service.h"
 #include "etcd/service/quota_and_alarms.h"
 #include "etcd/service/version_monitor.h"
-#include "etcd/service/watch_hub_impl.h"
+#include "etcd/service/watch_event_delivery.h"
 #include "service/request_engine.h"
 
 namespace quorate::etcd {
@@ -122,7 +122,7 @@ class KvServiceImpl final : public KvService, private service::ServiceState {
   [[nodiscard]] std::vector<service::Expiring> expiring() const override;
   [[nodiscard]] std::optional<std::int64_t> id_in(ByteView query) const override;
   [[nodiscard]] Buffer describe(const service::Request& query, std::int64_t id,
-                                const service::ExpiryTimes::View& times) const override;
+                                const service::LeaseExpiryTimes::View& times) const override;
   [[nodiscard]] InternalCommand revoke_command(std::int64_t id) const override;
 
   Ticket write(store::CommandKind kind, Buffer request, store::Failure invalid, const Client& client,
@@ -135,7 +135,7 @@ class KvServiceImpl final : public KvService, private service::ServiceState {
   KvContext context_;
   service::RequestEngine engine_;
   KvReads reads_;
-  Compaction compaction_;
+  CompactionPacer compaction_;
   Watchers watchers_;
   VersionMonitor versions_;
   SimpleTokens tokens_;

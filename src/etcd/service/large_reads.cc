@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "etcd/service/lease_messages.h"
-#include "etcd/service/read_request.h"
+#include "etcd/service/read_permissions.h"
 
 namespace quorate::etcd {
 

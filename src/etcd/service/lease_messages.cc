@@ -41,12 +41,12 @@ Buffer encode_lease_query(const LeaseQuery& query) {
       .take_buffer();
 }
 
-Buffer keep_alive_reply(std::int64_t id, const service::ExpiryTimes::View& times) {
+Buffer keep_alive_reply(std::int64_t id, const service::LeaseExpiryTimes::View& times) {
   return codec::FieldWriter().number_if_set(2, id).number_if_set(kTtlField, seconds_of(times.ttl)).take_buffer();
 }
 
-Buffer time_to_live_reply(std::int64_t id, const service::ExpiryTimes::View& times, std::span<const Buffer> keys) {
-  const bool is_unknown = times.state == service::ExpiryTimes::State::unknown;
+Buffer time_to_live_reply(std::int64_t id, const service::LeaseExpiryTimes::View& times, std::span<const Buffer> keys) {
+  const bool is_unknown = times.state == service::LeaseExpiryTimes::State::unknown;
   codec::FieldWriter out;
   out.number_if_set(2, id);
   out.number_if_set(kTtlField, is_unknown ? -1 : seconds_of(times.remaining));

@@ -8,7 +8,7 @@
 
 #include "base/bytes.h"
 #include "etcd/auth/caller.h"
-#include "service/expiry_times.h"
+#include "service/lease_expiry_times.h"
 
 namespace quorate::etcd {
 
@@ -27,8 +27,8 @@ struct LeaseQuery {
 [[nodiscard]] Buffer encode_lease_query(const LeaseQuery& query);
 
 // These functions encode the lease responses without their headers.
-[[nodiscard]] Buffer keep_alive_reply(std::int64_t id, const service::ExpiryTimes::View& times);
-[[nodiscard]] Buffer time_to_live_reply(std::int64_t id, const service::ExpiryTimes::View& times,
+[[nodiscard]] Buffer keep_alive_reply(std::int64_t id, const service::LeaseExpiryTimes::View& times);
+[[nodiscard]] Buffer time_to_live_reply(std::int64_t id, const service::LeaseExpiryTimes::View& times,
                                         std::span<const Buffer> keys);
 [[nodiscard]] Buffer lease_list_reply(std::span<const std::int64_t> ids);
 [[nodiscard]] std::vector<ByteView> keys_in_time_to_live_reply(ByteView reply);

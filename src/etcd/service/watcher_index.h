@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "etcd/service/watch_hub.h"
+#include "etcd/service/watch_interface.h"
 
 namespace quorate::etcd {
 

@@ -13,7 +13,7 @@ using test::Dropped;
 using test::Submitted;
 using namespace std::chrono_literals;  // NOLINT(google-build-using-namespace): durations read as words
 
-TEST(Writes, PutOnTheLeaderCompletesWhenAppliedThere) {
+TEST(WriteRouter, PutOnTheLeaderCompletesWhenAppliedThere) {
   Cluster cluster;
   cluster.elect(1);
   cluster.commits = false;
@@ -27,7 +27,7 @@ TEST(Writes, PutOnTheLeaderCompletesWhenAppliedThere) {
   EXPECT_EQ(put.response.term, cluster.term);
 }
 
-TEST(Writes, FollowerForwardsWritesTogetherAndRespondsAfterApplying) {
+TEST(WriteRouter, FollowerForwardsWritesTogetherAndRespondsAfterApplying) {
   Cluster cluster;
   cluster.elect(1);
   cluster.settle();  // exchanges the hellos
@@ -50,7 +50,7 @@ TEST(Writes, FollowerForwardsWritesTogetherAndRespondsAfterApplying) {
   EXPECT_EQ(last.response.revision, 12);
 }
 
-TEST(Writes, AreRefusedWhileApplyingIsFarBehindTheCommits) {
+TEST(WriteRouter, AreRefusedWhileApplyingIsFarBehindTheCommits) {
   Cluster cluster(3, {{.max_unapplied_entries = 5}});
   cluster.elect(1);
   cluster.settle();
@@ -75,7 +75,7 @@ TEST(Writes, AreRefusedWhileApplyingIsFarBehindTheCommits) {
   EXPECT_TRUE(later.ok());
 }
 
-TEST(Writes, WithoutALeaderTheyWaitForOne) {
+TEST(WriteRouter, WithoutALeaderTheyWaitForOne) {
   Cluster cluster;
   Submitted& put = cluster.put(2, "a", "1");
   cluster.pass(3s);
@@ -86,7 +86,7 @@ TEST(Writes, WithoutALeaderTheyWaitForOne) {
   EXPECT_EQ(cluster.log.size(), 1U);
 }
 
-TEST(Writes, WithoutALeaderUntilTheDeadlineTheyTimeOut) {
+TEST(WriteRouter, WithoutALeaderUntilTheDeadlineTheyTimeOut) {
   Cluster cluster;
   Submitted& put = cluster.put(2, "a", "1");
   cluster.pass(6900ms);
@@ -97,7 +97,7 @@ TEST(Writes, WithoutALeaderUntilTheDeadlineTheyTimeOut) {
   EXPECT_FALSE(put.response.may_be_appended);
 }
 
-TEST(Writes, ADeadlineOfTheClientComesFirst) {
+TEST(WriteRouter, ADeadlineOfTheClientComesFirst) {
   Cluster cluster;
   Submitted& put = cluster.put(2, "a", "1", 0, cluster.loop.now() + 1s);
   cluster.pass(990ms);
@@ -106,7 +106,7 @@ TEST(Writes, ADeadlineOfTheClientComesFirst) {
   EXPECT_EQ(put.responses, 1);
 }
 
-TEST(Writes, ThoseDroppedWithoutEffectAreProposedAgain) {
+TEST(WriteRouter, ThoseDroppedWithoutEffectAreProposedAgain) {
   Cluster cluster;
   cluster.elect(1);
   cluster.commits = false;
@@ -121,7 +121,7 @@ TEST(Writes, ThoseDroppedWithoutEffectAreProposedAgain) {
 }
 
 // K-07, K-09.
-TEST(Writes, UnknownOnesAreNeverAppendedAgain) {
+TEST(WriteRouter, UnknownOnesAreNeverAppendedAgain) {
   Cluster cluster;
   cluster.elect(1);
   cluster.commits = false;
@@ -139,7 +139,7 @@ TEST(Writes, UnknownOnesAreNeverAppendedAgain) {
   EXPECT_TRUE(cluster.log.empty());
 }
 
-TEST(Writes, UnknownOnesSucceedWhenTheyAreApplied) {
+TEST(WriteRouter, UnknownOnesSucceedWhenTheyAreApplied) {
   Cluster cluster;
   cluster.elect(1);
   cluster.commits = false;
@@ -152,7 +152,7 @@ TEST(Writes, UnknownOnesSucceedWhenTheyAreApplied) {
   EXPECT_EQ(cluster.traces.count("service.unknown_applied"), 1);
 }
 
-TEST(Writes, ForwardedOnesWaitWhenTheLeaderChanges) {
+TEST(WriteRouter, ForwardedOnesWaitWhenTheLeaderChanges) {
   Cluster cluster;
   cluster.elect(1);
   cluster.settle();
@@ -169,7 +169,7 @@ TEST(Writes, ForwardedOnesWaitWhenTheLeaderChanges) {
 }
 
 // K-09: when a leader hangs or fails, a client waits only for the election.
-TEST(Writes, ForwardedOnesGoToTheNextLeaderWhenItsTermBeganWithoutThem) {
+TEST(WriteRouter, ForwardedOnesGoToTheNextLeaderWhenItsTermBeganWithoutThem) {
   Cluster cluster;
   cluster.elect(1);
   cluster.settle();
@@ -193,7 +193,7 @@ TEST(Writes, ForwardedOnesGoToTheNextLeaderWhenItsTermBeganWithoutThem) {
   EXPECT_EQ(cluster.log.size(), 1U) << "it was only for a leader of the first term";
 }
 
-TEST(Writes, OnesThatASnapshotMayContainAreNotSentAgain) {
+TEST(WriteRouter, OnesThatASnapshotMayContainAreNotSentAgain) {
   Cluster cluster;
   cluster.elect(1);
   cluster.settle();
@@ -209,7 +209,7 @@ TEST(Writes, OnesThatASnapshotMayContainAreNotSentAgain) {
 }
 
 // Members of the last version accept a write in any term, so its outcome is unknown.
-TEST(Writes, OnesForwardedToAnOlderVersionAreNotSentAgain) {
+TEST(WriteRouter, OnesForwardedToAnOlderVersionAreNotSentAgain) {
   Cluster cluster;
   cluster.forgets_hello = true;
   cluster.elect(1);
@@ -227,7 +227,7 @@ TEST(Writes, OnesForwardedToAnOlderVersionAreNotSentAgain) {
   EXPECT_TRUE(put.ok());
 }
 
-TEST(Writes, ATermThatRisesUnderTheSameLeaderIsLearnedByItsRefusal) {
+TEST(WriteRouter, ATermThatRisesUnderTheSameLeaderIsLearnedByItsRefusal) {
   Cluster cluster;
   cluster.elect(1);
   cluster.settle();
@@ -240,7 +240,7 @@ TEST(Writes, ATermThatRisesUnderTheSameLeaderIsLearnedByItsRefusal) {
 }
 
 // K-08: the origin retries on the new leader; no node forwards a forwarded write again.
-TEST(Writes, ARefusalOfANodeThatDoesNotLeadLetsThemTryAgain) {
+TEST(WriteRouter, ARefusalOfANodeThatDoesNotLeadLetsThemTryAgain) {
   Cluster cluster;
   cluster.elect(1);
   cluster.settle();
@@ -257,7 +257,7 @@ TEST(Writes, ARefusalOfANodeThatDoesNotLeadLetsThemTryAgain) {
 }
 
 // after a leadership transfer, a write must not wait for the next retry interval.
-TEST(Writes, ARefusalOfAFormerLeaderLetsThemAskTheNewOneAtOnce) {
+TEST(WriteRouter, ARefusalOfAFormerLeaderLetsThemAskTheNewOneAtOnce) {
   Cluster cluster;
   cluster.elect(1);
   cluster.settle();
@@ -269,7 +269,7 @@ TEST(Writes, ARefusalOfAFormerLeaderLetsThemAskTheNewOneAtOnce) {
   EXPECT_EQ(cluster.log.size(), 1U);
 }
 
-TEST(Writes, AWriteThatTheLeadersCoreDropsIsRefusedToItsOrigin) {
+TEST(WriteRouter, AWriteThatTheLeadersCoreDropsIsRefusedToItsOrigin) {
   Cluster cluster;
   cluster.elect(1);
   cluster.settle();
@@ -287,7 +287,7 @@ TEST(Writes, AWriteThatTheLeadersCoreDropsIsRefusedToItsOrigin) {
 }
 
 // A leader that was suspended refuses old writes before its links are connected again.
-TEST(Writes, ARefusalWaitsForTheLink) {
+TEST(WriteRouter, ARefusalWaitsForTheLink) {
   Cluster cluster;
   cluster.elect(1);
   cluster.settle();
@@ -311,7 +311,7 @@ TEST(Writes, ARefusalWaitsForTheLink) {
 }
 
 // K-07.
-TEST(Writes, RepeatedMessagesAppendNothingTwice) {
+TEST(WriteRouter, RepeatedMessagesAppendNothingTwice) {
   Cluster cluster;
   cluster.copies = 3;
   cluster.elect(1);
@@ -327,7 +327,7 @@ TEST(Writes, RepeatedMessagesAppendNothingTwice) {
   }
 }
 
-TEST(Writes, AMessageForAnEarlierIncarnationOfTheLeaderIsNotTaken) {
+TEST(WriteRouter, AMessageForAnEarlierIncarnationOfTheLeaderIsNotTaken) {
   Cluster cluster;
   cluster.elect(1);
   cluster.settle();
@@ -346,7 +346,7 @@ TEST(Writes, AMessageForAnEarlierIncarnationOfTheLeaderIsNotTaken) {
   EXPECT_TRUE(cluster.submitted.back()->ok());
 }
 
-TEST(Writes, ItemsThatTheLinkDidNotTakeAreSentLater) {
+TEST(WriteRouter, ItemsThatTheLinkDidNotTakeAreSentLater) {
   Cluster cluster;
   cluster.elect(1);
   cluster.settle();
@@ -359,7 +359,7 @@ TEST(Writes, ItemsThatTheLinkDidNotTakeAreSentLater) {
   EXPECT_TRUE(put.ok());
 }
 
-TEST(Writes, PushedBackTheyWaitForRoom) {
+TEST(WriteRouter, PushedBackTheyWaitForRoom) {
   Cluster cluster;
   cluster.elect(1);
   cluster.settle();
@@ -379,7 +379,7 @@ TEST(Writes, PushedBackTheyWaitForRoom) {
 }
 
 // K-09.
-TEST(Writes, TimeOutsNameTheLikelyCause) {
+TEST(WriteRouter, TimeOutsNameTheLikelyCause) {
   Cluster cluster;
   cluster.elect(1);
   cluster.commits = false;
@@ -408,7 +408,7 @@ TEST(Writes, TimeOutsNameTheLikelyCause) {
   EXPECT_EQ(link.response.outcome, service::Outcome::timed_out_connection);
 }
 
-TEST(Writes, QueuesAndRequestsAreBounded) {
+TEST(WriteRouter, QueuesAndRequestsAreBounded) {
   KvConfig config;
   config.max_pending_requests = 3;
   config.max_request_bytes = 100;
@@ -424,7 +424,7 @@ TEST(Writes, QueuesAndRequestsAreBounded) {
   EXPECT_EQ(cluster.put(1, "a", std::string(100, 'x')).response.outcome, service::Outcome::request_too_large);
 }
 
-TEST(Writes, InvalidOnesAreRefusedAtOnce) {
+TEST(WriteRouter, InvalidOnesAreRefusedAtOnce) {
   Cluster cluster;
   const Submitted& put = cluster.put(1, "", "1");
   EXPECT_EQ(put.response.outcome, service::Outcome::failed);
@@ -432,7 +432,7 @@ TEST(Writes, InvalidOnesAreRefusedAtOnce) {
 }
 
 // K-11.
-TEST(Writes, AFullStoreRaisesTheAlarmAndAcceptsOnlyWritesThatDoNotGrowIt) {
+TEST(WriteRouter, AFullStoreRaisesTheAlarmAndAcceptsOnlyWritesThatDoNotGrowIt) {
   KvConfig config;
   config.quota_bytes = 4000;
   Cluster cluster(3, config);
@@ -467,7 +467,7 @@ TEST(Writes, AFullStoreRaisesTheAlarmAndAcceptsOnlyWritesThatDoNotGrowIt) {
   EXPECT_TRUE(cluster[3].store->alarms().empty());
 }
 
-TEST(Writes, AbandonedOnesGetNoResponse) {
+TEST(WriteRouter, AbandonedOnesGetNoResponse) {
   Cluster cluster;
   cluster.elect(1);
   Submitted& put = cluster.put(1, "a", "1");
@@ -483,7 +483,7 @@ TEST(Writes, AbandonedOnesGetNoResponse) {
   EXPECT_EQ(cluster[1].store->revision(), 2) << "it happened all the same";
 }
 
-TEST(Writes, PhysicalCompactionCompletesAfterTheRemoval) {
+TEST(WriteRouter, PhysicalCompactionCompletesAfterTheRemoval) {
   Cluster cluster;
   cluster.elect(1);
   for (int i = 0; i < 5; ++i) {
@@ -503,7 +503,7 @@ TEST(Writes, PhysicalCompactionCompletesAfterTheRemoval) {
 }
 
 // O-08.
-TEST(Writes, ShuttingDownCompletesEverything) {
+TEST(WriteRouter, ShuttingDownCompletesEverything) {
   Cluster cluster;
   Submitted& put = cluster.put(1, "a", "1");
   Submitted& range = cluster.range(1, "a");

@@ -4,7 +4,7 @@
 
 #include "etcd/service/authorizer.h"
 #include "etcd/service/lease_messages.h"
-#include "etcd/service/watch_hub.h"
+#include "etcd/service/watch_interface.h"
 #include "etcd/wire/request.h"
 
 namespace quorate::sim {

@@ -8,7 +8,7 @@
 #include <map>
 #include <string>
 
-#include "etcd/service/watch_hub.h"
+#include "etcd/service/watch_interface.h"
 #include "testing/sim/cluster.h"
 #include "testing/sim/history.h"
 #include "testing/world/random.h"

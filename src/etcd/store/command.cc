@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "etcd/auth/auth_state.h"
+#include "etcd/auth/roles_and_permissions.h"
 
 namespace quorate::etcd::store {
 

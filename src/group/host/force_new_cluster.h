@@ -6,7 +6,7 @@
 // nothing that was acknowledged and is on this disk is lost. The other members must never run again, because they could
 // still form a majority without this replica. Pure functions, used at start.
 
-#include "group/repair/log_repair.h"
+#include "group/repair/damage_assessment.h"
 
 namespace quorate::group {
 

@@ -103,7 +103,8 @@ void begin_after_snapshot(wal::RecoveredGroup& group, const consensus::SnapshotR
 }  // namespace
 
 GroupRecovery::GroupRecovery(const HostConfig& config, wal::Recovery found, HostContext& node,
-                             const HostedGroups& groups, GroupRemovals& removals, MemberLinks& members, Router& router)
+                             const HostedGroups& groups, GroupRemovals& removals, MemberLinks& members,
+                             MessageRouter& router)
     : config_(config),
       logged_(std::move(found)),
       node_(node),

@@ -24,8 +24,8 @@
 #include "group/host/hosted_groups.h"
 #include "group/host/logged_groups.h"
 #include "group/host/member_links.h"
-#include "group/host/router.h"
-#include "group/repair/log_repair.h"
+#include "group/host/message_router.h"
+#include "group/repair/damage_assessment.h"
 #include "group/repair/payload_repair.h"
 
 namespace quorate::group {
@@ -34,7 +34,7 @@ class GroupRecovery final : private PayloadRepairOwner {
  public:
   /// `found`: the result of the log's recovery.
   GroupRecovery(const HostConfig& config, wal::Recovery found, HostContext& node, const HostedGroups& groups,
-                GroupRemovals& removals, MemberLinks& members, Router& router);
+                GroupRemovals& removals, MemberLinks& members, MessageRouter& router);
 
   /// Checks the group's log and records, and determines the initial state of its state machine and core.
   /// `state_machine`: null for a group without a log, which has no records.
@@ -110,7 +110,7 @@ class GroupRecovery final : private PayloadRepairOwner {
   const HostedGroups& groups_;
   GroupRemovals& removals_;
   MemberLinks& members_;
-  Router& router_;
+  MessageRouter& router_;
   PayloadRepair payload_repair_;
   std::map<GroupId, Repairing> repairing_;
   /// Groups that check_recovered() polls: at least all with lost data or an uncertain tail.

@@ -17,11 +17,11 @@
 #include "group/host/group_removals.h"
 #include "group/host/hosted_groups.h"
 #include "group/host/member_links.h"
-#include "group/host/router.h"
+#include "group/host/message_router.h"
 #include "group/range_groups.h"
 #include "group/repair/scrubber.h"
-#include "group/replica/slice_budget.h"
-#include "group/snapshot/slots.h"
+#include "group/replica/apply_time_budget.h"
+#include "group/snapshot/concurrency_limit.h"
 
 namespace quorate::group {
 namespace {
@@ -78,7 +78,7 @@ class HostImpl final : public Host, private ReplicaOwner, private wal::LogEvents
   [[nodiscard]] consensus::CoreStatus status(GroupId group) const override {
     return hosted(group).runtime->core().status();
   }
-  [[nodiscard]] const PutStages& put_stages(GroupId group) const override {
+  [[nodiscard]] const PutLatencyStages& put_stages(GroupId group) const override {
     return hosted(group).replica->put_stages();
   }
   [[nodiscard]] std::vector<peer::LinkStatus> links() const override {
@@ -156,7 +156,7 @@ class HostImpl final : public Host, private ReplicaOwner, private wal::LogEvents
   std::size_t ranges_ = 0;
   std::uint64_t groups_with_entries_ = 0;  ///< the value of LogStats::groups_with_entries at the last share_limits()
   RateLimiter rate_limiter_;
-  SliceBudget slices_;
+  ApplyTimeBudget slices_;
   SnapshotSlots sending_slots_;
   SnapshotSlots receiving_slots_;
   HostContext node_;
@@ -165,7 +165,7 @@ class HostImpl final : public Host, private ReplicaOwner, private wal::LogEvents
   GroupRemovals removals_;
   HostedGroups groups_;
   MemberLinks members_;
-  Router router_;
+  MessageRouter router_;
   GroupRecovery recovery_;
   std::map<GroupId, Leaving> leaving_;  ///< groups whose removal is requested but has not begun
   bool found_damaged_records_ = false;  ///< damaged records have stopped this host

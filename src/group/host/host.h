@@ -30,9 +30,9 @@
 #include "env/transport.h"
 #include "group/host/member_url_table.h"
 #include "group/replica/cell_replica.h"
-#include "group/replica/put_stages.h"
+#include "group/replica/put_latency_stages.h"
 #include "group/replica/replica.h"
-#include "group/snapshot/limits.h"
+#include "group/snapshot/transfer_limits.h"
 #include "group/state_machine/cell_state_machine.h"
 #include "group/state_machine/state_machine.h"
 #include "net/peer/mesh.h"
@@ -210,7 +210,7 @@ class Host {
   [[nodiscard]] virtual CellReplica& cells(GroupId group) = 0;
   /// The status of a replica of either kind, with or without a log.
   [[nodiscard]] virtual consensus::CoreStatus status(GroupId group) const = 0;
-  [[nodiscard]] virtual const PutStages& put_stages(GroupId group) const = 0;
+  [[nodiscard]] virtual const PutLatencyStages& put_stages(GroupId group) const = 0;
   [[nodiscard]] virtual std::vector<peer::LinkStatus> links() const = 0;
   [[nodiscard]] virtual const wal::LogStats& log_stats() const = 0;
   /// The latencies of the storage engine's flushes.

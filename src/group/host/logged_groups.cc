@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "group/repair/log_repair.h"
+#include "group/repair/damage_assessment.h"
 
 namespace quorate::group {
 

@@ -7,7 +7,7 @@
 #include "base/injected_bug.h"
 #include "consensus/contract/membership_codec.h"
 #include "group/range_groups.h"
-#include "group/replica/slice_budget.h"
+#include "group/replica/apply_time_budget.h"
 
 namespace quorate::group {
 
@@ -30,7 +30,7 @@ void SliceWork::on_slice(std::uint64_t used, Duration took, std::uint64_t replic
 }
 
 Applier::Applier(GroupId group, HostContext& node, const ReplicaLimits& limits, StateMachine& state_machine,
-                 Proposals& proposals, LogIndex applied, Callback<> resume)
+                 ProposalQueue& proposals, LogIndex applied, Callback<> resume)
     : group_(group),
       node_(node),
       limits_(limits),

@@ -6,7 +6,7 @@
 // 2. An entry that must wait is retried before any later entry. Waiting never blocks the loop.
 // 3. A loop iteration applies at most one slice, limited in entries, bytes and work: neither a long catch-up nor one
 //    large entry delays heartbeats. If several replicas on a node have a backlog, they divide one slice's work budget
-//    among them. Replicas of ranges are served in rotation instead: see slice_budget.h.
+//    among them. Replicas of ranges are served in rotation instead: see apply_time_budget.h.
 // 4. Payloads come from the log's cache. Missing ones are first read from the disk into it.
 // Owned by the replica's runtime, on the node's loop. After a wait it calls `resume`, and the runtime calls run()
 // again.
@@ -19,7 +19,7 @@
 #include "consensus/contract/entry.h"
 #include "env/timer.h"
 #include "group/host_context.h"
-#include "group/replica/proposals.h"
+#include "group/replica/proposal_queue.h"
 #include "group/state_machine/state_machine.h"
 #include "wal/log.h"
 
@@ -45,7 +45,7 @@ class SliceWork {
 class Applier {
  public:
   Applier(GroupId group, HostContext& node, const ReplicaLimits& limits, StateMachine& state_machine,
-          Proposals& proposals, LogIndex applied, Callback<> resume);
+          ProposalQueue& proposals, LogIndex applied, Callback<> resume);
   ~Applier() { stop(); }
   Applier(const Applier&) = delete;
   Applier& operator=(const Applier&) = delete;
@@ -91,7 +91,7 @@ class Applier {
   HostContext& node_;
   const ReplicaLimits& limits_;
   StateMachine& state_machine_;
-  Proposals& proposals_;
+  ProposalQueue& proposals_;
   Callback<> resume_;
   LogIndex committed_;
   LogIndex applied_;
@@ -99,7 +99,7 @@ class Applier {
   Term applied_term_;
   Waiting waiting_ = Waiting::nothing;
   bool stopped_ = false;
-  SliceBudget* const budget_;  ///< the apply time budget that ranges share; null for other groups
+  ApplyTimeBudget* const budget_;  ///< the apply time budget that ranges share; null for other groups
   bool awaits_budget_ = false;
   env::Timer next_iteration_{node_.loop, Callback<>::to<&Applier::on_next_iteration>(this)};
   std::vector<wal::LogEntry> slice_;  ///< the entries being applied; empty between runs

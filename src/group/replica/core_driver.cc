@@ -2,7 +2,7 @@
 
 #include "base/assert.h"
 #include "group/range_groups.h"
-#include "group/repair/log_repair.h"
+#include "group/repair/damage_assessment.h"
 
 namespace quorate::group {
 

@@ -38,8 +38,9 @@ struct ReplicaStart {
   consensus::Membership membership;  ///< the membership in effect at `discarded`
   std::vector<std::pair<LogIndex, consensus::Membership>> changes;  ///< later memberships in the log, by index
   Generation last_generation;  ///< the highest generation for which the storage engine may hold records
-  /// The operations that repair the log (group/repair/log_repair.h). They are held back until just before the replica's
-  /// first write, so that the damaged log is not modified before other members have responded to this replica.
+  /// The operations that repair the log (group/repair/damage_assessment.h). They are held back until just before the
+  /// replica's first write, so that the damaged log is not modified before other members have responded to this
+  /// replica.
   std::vector<wal::LogOp> repair_log;
   /// True if terms never decrease along the log: see consensus::CoreFactory::ids_identify_prefix.
   bool terms_rise = false;

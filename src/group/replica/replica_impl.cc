@@ -7,7 +7,7 @@
 #include "base/assert.h"
 #include "base/injected_bug.h"
 #include "group/range_groups.h"
-#include "group/repair/log_repair.h"
+#include "group/repair/damage_assessment.h"
 
 namespace quorate::group {
 

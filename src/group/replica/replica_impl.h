@@ -25,8 +25,8 @@
 #include "group/replica/durable_watermark.h"
 #include "group/replica/log_reader.h"
 #include "group/replica/outbox.h"
-#include "group/replica/proposals.h"
-#include "group/replica/put_stages.h"
+#include "group/replica/proposal_queue.h"
+#include "group/replica/put_latency_stages.h"
 #include "group/replica/record_pins.h"
 #include "group/replica/replica.h"
 #include "group/replica/waiting_reads.h"
@@ -72,7 +72,7 @@ class ReplicaImpl final : public CoreDriver,
   /// Sends bytes to this group on another node. False if not sent.
   bool send(NodeId to, peer::Channel channel, Buffer message);
   [[nodiscard]] GroupEvents& events() { return events_; }
-  [[nodiscard]] const PutStages& put_stages() const { return stages_; }
+  [[nodiscard]] const PutLatencyStages& put_stages() const { return stages_; }
   /// Returns the data loss that this replica must report to its core if its log entries are deleted.
   [[nodiscard]] consensus::Loss loss_without_entries() const;
   /// True while the storage engine has not yet durably stored the index that was passed to persist_commit().
@@ -195,7 +195,7 @@ class ReplicaImpl final : public CoreDriver,
   StateMachine& state_machine_;
   FileStateMachine* files_;  ///< the same state machine, if it is file-based; null after stop()
   GroupEvents& events_;
-  Proposals proposals_;
+  ProposalQueue proposals_;
   WriteThrottle throttle_;
   /// Armed while proposals are held back so that a slow follower can catch up.
   env::Timer throttle_timer_{node_.loop, Callback<>::to<&ReplicaImpl::on_throttle_timer>(this)};
@@ -205,7 +205,7 @@ class ReplicaImpl final : public CoreDriver,
   bool reported_readers_ = false;  ///< the value of the last LocalReaders input given to the core
   WaitingReads reads_;
   DurableWatermark durable_;
-  PutStages stages_;
+  PutLatencyStages stages_;
   Outbox outbox_;
   Applier applier_;
   SnapshotSender sender_;

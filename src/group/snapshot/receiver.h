@@ -25,9 +25,9 @@
 #include "env/record_store.h"
 #include "env/timer.h"
 #include "group/host_context.h"
+#include "group/snapshot/concurrency_limit.h"
 #include "group/snapshot/message.h"
 #include "group/snapshot/sender.h"
-#include "group/snapshot/slots.h"
 #include "group/state_machine/file_state_machine.h"
 #include "group/state_machine/state_machine.h"
 

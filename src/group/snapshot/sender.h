@@ -8,8 +8,8 @@
 // 2. Each session that the core asked for is reported to it once, as delivered or not. The exception is a session that
 //    is replaced by one with a newer view: it ends without a report.
 // 3. The log keeps all entries after a snapshot that is being sent: see oldest().
-// 4. A range's replica holds one of the node's limited snapshot slots (slots.h) from before its session begins until
-//    all chunks have arrived.
+// 4. A range's replica holds one of the node's limited snapshot slots (concurrency_limit.h) from before its session
+//    begins until all chunks have arrived.
 // Owned by the replica's runtime, on the node's loop.
 
 #include <deque>
@@ -24,8 +24,8 @@
 #include "env/timer.h"
 #include "group/host/host.h"
 #include "group/host_context.h"
+#include "group/snapshot/concurrency_limit.h"
 #include "group/snapshot/message.h"
-#include "group/snapshot/slots.h"
 #include "group/state_machine/file_state_machine.h"
 
 namespace quorate::group {

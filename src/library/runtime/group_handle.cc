@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "library/service/state_machine_errors.h"
+#include "library/service/state_machine_exceptions.h"
 
 namespace quorate::library {
 

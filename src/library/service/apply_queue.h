@@ -23,7 +23,7 @@
 #include "library/service/group_service.h"
 #include "library/service/job_queue.h"
 #include "library/service/snapshot_policy.h"
-#include "library/service/snapshots.h"
+#include "library/service/snapshot_transfer_and_backup.h"
 #include "library/service/state_machine_runner.h"
 #include "library/state/manifest.h"
 

@@ -18,9 +18,9 @@
 #include <string>
 
 #include "base/fifo.h"
-#include "library/service/batch.h"
-#include "library/service/entry.h"
+#include "library/service/call_batch.h"
 #include "library/service/group_config.h"
+#include "library/service/log_entry.h"
 #include "service/pending_calls.h"
 #include "service/request_engine.h"
 

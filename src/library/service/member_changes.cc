@@ -5,7 +5,7 @@
 
 #include "consensus/contract/membership_codec.h"
 #include "library/service/member_options.h"
-#include "service/members/plan.h"
+#include "service/members/change_safety_checks.h"
 
 namespace quorate::library {
 namespace {

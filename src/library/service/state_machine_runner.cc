@@ -8,7 +8,7 @@
 
 #include "base/hash.h"
 #include "group/state_machine/command.h"
-#include "library/service/state_machine_errors.h"
+#include "library/service/state_machine_exceptions.h"
 #include "library/state/group_number.h"
 
 namespace quorate::library {

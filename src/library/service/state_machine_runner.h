@@ -15,8 +15,8 @@
 #include <optional>
 #include <string>
 
-#include "library/service/batch.h"
-#include "library/service/entry.h"
+#include "library/service/call_batch.h"
+#include "library/service/log_entry.h"
 #include "library/service/workers.h"
 #include "library/state/group_files.h"
 #include "library/state/metadata.h"

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/injected_bug.h"
-#include "library/service/state_machine_errors.h"
+#include "library/service/state_machine_exceptions.h"
 #include "library/service/state_machine_runner.h"
 #include "library/state/real_files.h"
 

@@ -5,8 +5,8 @@
 
 #include "base/text.h"
 #include "env/timer.h"
-#include "net/peer/certificate_check.h"
 #include "net/peer/link.h"
+#include "net/peer/member_certificate_check.h"
 
 namespace quorate::peer {
 namespace {

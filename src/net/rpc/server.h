@@ -210,7 +210,7 @@ struct ServerLimits {
   std::size_t max_http_body_bytes = 3U << 20;           ///< enough for a message as JSON with base64-encoded bytes
   std::size_t max_header_bytes = 16U << 10;
   std::size_t max_unsent_bytes = 64U << 20;  ///< per connection; above it, a client that does not read is disconnected
-  /// Rate limit for HTTP/2 stream resets that a client sends or provokes (abuse_guard.h). The burst is at least
+  /// Rate limit for HTTP/2 stream resets that a client sends or provokes (frame_rate_limits.h). The burst is at least
   /// max_concurrent_streams, so a client can cancel all its calls at once. The rate allows 256 resets per 100 ms.
   std::uint32_t reset_burst = 65'536;
   std::uint32_t resets_per_second = 2560;

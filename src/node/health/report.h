@@ -1,5 +1,5 @@
 #pragma once
-// A node's report about itself, its links and each of its services. Facts only: rules.h evaluates them.
+// A node's report about itself, its links and each of its services. Facts only: evaluation.h evaluates them.
 //
 // Value types. docs/internals/formats/health.md describes the encoding in which the CLI receives a report.
 

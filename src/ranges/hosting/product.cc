@@ -4,8 +4,8 @@
 #include <string>
 #include <utility>
 
+#include "ranges/hosting/flags.h"
 #include "ranges/hosting/service.h"
-#include "ranges/hosting/settings.h"
 
 namespace quorate::ranges {
 namespace {

@@ -36,8 +36,8 @@ RangesService::RangesService(const server::ServiceContext& context, const Ranges
                                                 : std::make_unique<Transactions>(key_space_, settings.transactions)),
       statistics_(key_space_, settings.key_space.placement, *context.resources.loop,
                   kElectionTimeoutsBeforeFinding * context.node.options().core.election_timeout),
-      admin_(std::make_unique<AdminCalls>(key_space_, transactions_.get(), statistics_, *context.resources.loop,
-                                          *context.resources.loop, context.node.identity().self)) {}
+      admin_(std::make_unique<AdminRpcHandlers>(key_space_, transactions_.get(), statistics_, *context.resources.loop,
+                                                *context.resources.loop, context.node.identity().self)) {}
 RangesService::~RangesService() = default;
 
 Status RangesService::open() { return key_space_.open(); }

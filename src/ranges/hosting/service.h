@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "ranges/admin/calls.h"
-#include "ranges/hosting/settings.h"
+#include "ranges/admin/rpc_handlers.h"
+#include "ranges/hosting/flags.h"
 #include "ranges/service/key_space.h"
 #include "ranges/transactions/transactions.h"
 #include "server/hosted_service.h"
@@ -51,8 +51,8 @@ class RangesService final : public server::HostedService {
   KeySpace key_space_;
   std::unique_ptr<Transactions> transactions_;  ///< null in the raw key space
   mutable StatisticsCache statistics_;
-  std::unique_ptr<AdminCalls> admin_;  ///< null after close()
-  std::unique_ptr<TikvPort> port_;     ///< null before listen() and after close()
+  std::unique_ptr<AdminRpcHandlers> admin_;  ///< null after close()
+  std::unique_ptr<TikvPort> port_;           ///< null before listen() and after close()
 };
 
 }  // namespace quorate::ranges

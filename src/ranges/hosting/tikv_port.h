@@ -12,7 +12,7 @@
 
 #include "env/posix/tcp_transport.h"
 #include "net/tls/transport.h"
-#include "ranges/hosting/settings.h"
+#include "ranges/hosting/flags.h"
 #include "ranges/tikv/api.h"
 #include "server/hosted_service.h"
 #include "server/listen/client_listener.h"

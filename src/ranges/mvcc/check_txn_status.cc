@@ -4,8 +4,8 @@
 #include <cstdint>
 
 #include "base/injected_bug.h"
-#include "ranges/mvcc/checks.h"
-#include "ranges/mvcc/rules.h"
+#include "ranges/mvcc/lock_checks.h"
+#include "ranges/mvcc/percolator.h"
 
 namespace quorate::ranges::mvcc {
 namespace {

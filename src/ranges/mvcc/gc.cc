@@ -2,7 +2,7 @@
 
 #include "base/injected_bug.h"
 #include "ranges/mvcc/key_encoding.h"
-#include "ranges/mvcc/rules.h"
+#include "ranges/mvcc/percolator.h"
 
 namespace quorate::ranges::mvcc {
 

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "base/injected_bug.h"
-#include "ranges/mvcc/checks.h"
-#include "ranges/mvcc/rules.h"
+#include "ranges/mvcc/lock_checks.h"
+#include "ranges/mvcc/percolator.h"
 
 namespace quorate::ranges::mvcc {
 namespace {

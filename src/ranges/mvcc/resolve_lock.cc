@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "base/injected_bug.h"
-#include "ranges/mvcc/rules.h"
+#include "ranges/mvcc/percolator.h"
 
 namespace quorate::ranges::mvcc {
 

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "ranges/mvcc/checks.h"
-#include "ranges/mvcc/rules.h"
+#include "ranges/mvcc/lock_checks.h"
+#include "ranges/mvcc/percolator.h"
 
 namespace quorate::ranges::mvcc {
 

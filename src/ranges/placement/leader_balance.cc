@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "ranges/placement/exchange.h"
+#include "ranges/placement/range_swap.h"
 
 namespace quorate::ranges::placement {
 namespace {
@@ -21,7 +21,7 @@ constexpr std::int64_t kMinShiftPercent = 1;
 
 class LeaderBalance {
  public:
-  explicit LeaderBalance(Layout& layout)
+  explicit LeaderBalance(ProjectedCluster& layout)
       : layout_(layout),
         nodes_(layout.usable().begin(), layout.usable().end()),
         transferable_(layout.nodes().size() * layout.nodes().size()) {
@@ -157,14 +157,14 @@ class LeaderBalance {
     return true;
   }
 
-  Layout& layout_;
+  ProjectedCluster& layout_;
   std::vector<Node*> nodes_;  ///< the usable ones
   std::vector<std::vector<Range*>> transferable_;
 };
 
 }  // namespace
 
-void drain_leaders(Layout& layout) {
+void drain_leaders(ProjectedCluster& layout) {
   for (Range& range : layout.ranges()) {
     if (!range.is_idle() || !range.leader->view->is_draining || !layout.may_transfer()) {
       continue;
@@ -177,7 +177,7 @@ void drain_leaders(Layout& layout) {
   }
 }
 
-void balance_leaders(Layout& layout) {
+void balance_leaders(ProjectedCluster& layout) {
   if (layout.usable().size() > 1 && layout.knows_leaders()) {
     LeaderBalance(layout).run();
   }

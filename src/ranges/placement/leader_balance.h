@@ -2,14 +2,14 @@
 // Plans leadership transfers: away from draining nodes, to balance leader counts, and to balance load as long as the
 // counts stay even.
 
-#include "ranges/placement/layout.h"
+#include "ranges/placement/projected_cluster.h"
 
 namespace quorate::ranges::placement {
 
 /// Plans leadership transfers away from draining nodes. These are quick, so they finish long before the replicas have
 /// moved.
-void drain_leaders(Layout& layout);
+void drain_leaders(ProjectedCluster& layout);
 
-void balance_leaders(Layout& layout);
+void balance_leaders(ProjectedCluster& layout);
 
 }  // namespace quorate::ranges::placement

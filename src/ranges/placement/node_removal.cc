@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "base/injected_bug.h"
-#include "ranges/placement/layout.h"
 #include "ranges/placement/placement.h"
+#include "ranges/placement/projected_cluster.h"
 
 namespace quorate::ranges {
 namespace placement {
@@ -49,7 +49,7 @@ std::optional<std::string> needs(std::span<const NodeView> nodes, std::span<cons
     return "members with ranges must leave one at a time";
   }
   const PlacementOptions options;
-  placement::Layout layout(nodes, ranges, {}, options);
+  placement::ProjectedCluster layout(nodes, ranges, {}, options);
   const placement::Node* const leaving = layout.find(node);
   if (leaving == nullptr) {
     return std::nullopt;

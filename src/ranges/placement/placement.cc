@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "ranges/placement/layout.h"
 #include "ranges/placement/leader_balance.h"
-#include "ranges/placement/merges.h"
+#include "ranges/placement/merge_selection.h"
+#include "ranges/placement/projected_cluster.h"
 #include "ranges/placement/replica_balance.h"
 #include "ranges/placement/replica_repair.h"
 
@@ -12,7 +12,7 @@ namespace quorate::ranges {
 
 std::vector<Step> plan(std::span<const NodeView> nodes, std::span<const RangeView> ranges,
                        std::span<const Step> in_progress, const PlacementOptions& options) {
-  placement::Layout layout(nodes, ranges, in_progress, options);
+  placement::ProjectedCluster layout(nodes, ranges, in_progress, options);
   const bool is_repaired = placement::repair(layout);
   placement::drain_leaders(layout);
   // Balancing would take snapshot slots and bandwidth from the replicas that are catching up.

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "ranges/placement/exchange.h"
+#include "ranges/placement/range_swap.h"
 
 namespace quorate::ranges::placement {
 namespace {
@@ -31,7 +31,7 @@ int crowding_of(Nodes nodes) {
 
 class ReplicaBalance {
  public:
-  explicit ReplicaBalance(Layout& layout)
+  explicit ReplicaBalance(ProjectedCluster& layout)
       : layout_(layout),
         movable_(layout.nodes().size()),
         size_step_(static_cast<std::int64_t>(layout.options().range_max_bytes / kSizeStepsPerRange) + 1) {}
@@ -208,7 +208,7 @@ class ReplicaBalance {
     return true;
   }
 
-  Layout& layout_;
+  ProjectedCluster& layout_;
   std::vector<std::vector<Range*>> movable_;                            ///< each node's movable ranges, by Node::index
   std::map<std::pair<std::size_t, std::size_t>, bool> may_enter_zone_;  ///< cache of may_enter_zone()
   const std::int64_t size_step_;
@@ -216,7 +216,7 @@ class ReplicaBalance {
 
 }  // namespace
 
-void balance_replicas(Layout& layout) {
+void balance_replicas(ProjectedCluster& layout) {
   if (layout.usable().size() > layout.options().replicas) {
     ReplicaBalance(layout).run();
   }

@@ -2,10 +2,10 @@
 // Moves replicas of healthy ranges between usable nodes. The goals, in order: isolation by zone and host, even replica
 // counts, even sizes. A later goal never worsens an earlier one, so the moves terminate.
 
-#include "ranges/placement/layout.h"
+#include "ranges/placement/projected_cluster.h"
 
 namespace quorate::ranges::placement {
 
-void balance_replicas(Layout& layout);
+void balance_replicas(ProjectedCluster& layout);
 
 }  // namespace quorate::ranges::placement

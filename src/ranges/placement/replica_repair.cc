@@ -28,7 +28,7 @@ Safety safety_of(const Range& range) {
           std::ranges::count_if(range.voters, &Node::stays)};
 }
 
-std::string reason_for_repair(const Range& range, Layout& layout) {
+std::string reason_for_repair(const Range& range, ProjectedCluster& layout) {
   const Descriptor& descriptor = range.descriptor();
   for (const NodeId id : descriptor.voters) {
     const Node* const voter = layout.find(id);
@@ -49,7 +49,7 @@ std::string reason_for_repair(const Range& range, Layout& layout) {
 /// Chooses the voters of one range.
 class VoterChoice {
  public:
-  VoterChoice(Layout& layout, const Range& range)
+  VoterChoice(ProjectedCluster& layout, const Range& range)
       : layout_(layout), range_(range), wanted_(layout.options().replicas) {}
 
   /// Computes voters(). Returns false if the repair must wait because the best target node is busy with other moves.
@@ -127,7 +127,7 @@ class VoterChoice {
     }
   }
 
-  Layout& layout_;
+  ProjectedCluster& layout_;
   const Range& range_;
   const std::size_t wanted_;
   std::vector<Node*> voters_;
@@ -140,7 +140,7 @@ bool changes_members(const Range& range, Nodes voters) {
 
 }  // namespace
 
-bool repair(Layout& layout) {
+bool repair(ProjectedCluster& layout) {
   std::map<Safety, std::vector<Range*>> by_safety;
   for (Range& range : layout.ranges()) {
     if (range.is_free && needs_repair(range, layout.options().replicas)) {

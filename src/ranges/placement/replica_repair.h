@@ -6,12 +6,12 @@
 //   1. A majority of the new voters is up.
 //   2. A drain never lowers the number of replicas below the target. It waits for another node instead.
 
-#include "ranges/placement/layout.h"
+#include "ranges/placement/projected_cluster.h"
 
 namespace quorate::ranges::placement {
 
 /// Plans repairs, starting with the ranges most at risk. Returns false if some ranges must wait because of the limits
 /// on moves.
-[[nodiscard]] bool repair(Layout& layout);
+[[nodiscard]] bool repair(ProjectedCluster& layout);
 
 }  // namespace quorate::ranges::placement

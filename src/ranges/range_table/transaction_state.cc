@@ -21,7 +21,7 @@ enum TransactionCommandKind : std::uint8_t {
   kRaiseSafePoint
 };
 
-void reserve_window(const ReserveWindow& take, Window& window) {
+void reserve_window(const ReserveWindow& take, TimestampWindow& window) {
   if (take.time_ms < window.time_ms) {
     return;
   }
@@ -71,11 +71,11 @@ constexpr auto kServiceSafePointFields = [](auto& field, auto& service_safe_poin
   field.in_order(service_safe_point.name, service_safe_point.at, service_safe_point.expires_ms);
 };
 constexpr auto kTransactionStateFields = [](auto& field, auto& state) {
-  field.if_set(1, state.window.holder);
-  field.if_set(2, state.window.incarnation);
-  field.if_set(3, state.window.begin_ms);
-  field.if_set(4, state.window.end_ms);
-  field.if_set(5, state.window.time_ms);
+  field.if_set(1, state.timestamp_window.holder);
+  field.if_set(2, state.timestamp_window.incarnation);
+  field.if_set(3, state.timestamp_window.begin_ms);
+  field.if_set(4, state.timestamp_window.end_ms);
+  field.if_set(5, state.timestamp_window.time_ms);
   field.if_set(6, state.txn_safe_point);
   field.if_set(7, state.safe_point);
   field.if_set(8, state.wanted);
@@ -87,7 +87,7 @@ constexpr auto kTransactionStateFields = [](auto& field, auto& state) {
 
 void TransactionState::apply(const TransactionCommand& command) {
   std::visit(
-      Match{[&](const ReserveWindow& one) { reserve_window(one, window); },
+      Match{[&](const ReserveWindow& one) { reserve_window(one, timestamp_window); },
             [&](const SetServiceSafePoint& one) { set_service_safe_point(one, *this); },
             [&](const RequestSafePoint& one) {
               if (one.at > wanted) {

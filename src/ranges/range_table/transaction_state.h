@@ -25,13 +25,13 @@ inline constexpr std::size_t kMaxServiceSafePoints = 64;
 inline constexpr std::size_t kMaxServiceIdBytes = 256;
 
 /// A time interval whose timestamps only the holder may issue.
-struct Window {
+struct TimestampWindow {
   NodeId holder{};
   Incarnation incarnation{};
   std::uint64_t begin_ms = 0;
   std::uint64_t end_ms = 0;   ///< exclusive; no timestamp at or above it has been issued
   std::uint64_t time_ms = 0;  ///< the cluster's time when the window was reserved or last extended
-  friend bool operator==(const Window&, const Window&) = default;
+  friend bool operator==(const TimestampWindow&, const TimestampWindow&) = default;
 };
 
 struct ServiceSafePoint {
@@ -42,7 +42,7 @@ struct ServiceSafePoint {
 
 /// Reserves timestamps for `node`. If this incarnation of the node holds the current window, the window is extended.
 /// Otherwise the node gets a new window, which begins after the current window. Ignored if `time_ms` is before
-/// Window::time_ms.
+/// TimestampWindow::time_ms.
 struct ReserveWindow {
   NodeId node{};
   Incarnation incarnation{};
@@ -75,7 +75,7 @@ using TransactionCommand =
     std::variant<ReserveWindow, SetServiceSafePoint, RequestSafePoint, RaiseTxnSafePoint, RaiseSafePoint>;
 
 struct TransactionState {
-  Window window{};
+  TimestampWindow timestamp_window{};
   /// A transaction with a lower start_ts cannot take new locks in a range that has applied this value.
   mvcc::Timestamp txn_safe_point = 0;
   /// The GC safe point: reads at a lower timestamp may be rejected, and versions that only such reads need may be

@@ -17,11 +17,11 @@ TEST(TransactionState, ANewHolderBeginsAfterTheLastWindow) {
   TransactionState state;
   run(state, ReserveWindow{NodeId(1), Incarnation(1), 5000, 1000});
   run(state, ReserveWindow{NodeId(1), Incarnation(1), 5500, 1000});
-  EXPECT_EQ(state.window, (Window{NodeId(1), Incarnation(1), 0, 6500, 5500}));
+  EXPECT_EQ(state.timestamp_window, (TimestampWindow{NodeId(1), Incarnation(1), 0, 6500, 5500}));
   run(state, ReserveWindow{NodeId(1), Incarnation(2), 5600, 1000});
-  EXPECT_EQ(state.window, (Window{NodeId(1), Incarnation(2), 6500, 7500, 6500}));
+  EXPECT_EQ(state.timestamp_window, (TimestampWindow{NodeId(1), Incarnation(2), 6500, 7500, 6500}));
   run(state, ReserveWindow{NodeId(2), Incarnation(1), 6000, 1000});
-  EXPECT_EQ(state.window.holder, NodeId(1)) << "a late command of an earlier leader";
+  EXPECT_EQ(state.timestamp_window.holder, NodeId(1)) << "a late command of an earlier leader";
 }
 
 TEST(TransactionState, TheTxnSafePointAndServiceSafePointsBoundEachOther) {

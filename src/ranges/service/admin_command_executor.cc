@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "ranges/mvcc/key_encoding.h"
-#include "ranges/service/coordinator.h"
+#include "ranges/service/placement_coordinator.h"
 
 namespace quorate::ranges {
 namespace {

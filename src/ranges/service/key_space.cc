@@ -5,11 +5,11 @@
 #include "base/injected_bug.h"
 #include "base/match.h"
 #include "ranges/service/admin_command_executor.h"
-#include "ranges/service/cluster_voters.h"
-#include "ranges/service/coordinator.h"
 #include "ranges/service/descriptor_reporter.h"
-#include "ranges/service/extension.h"
+#include "ranges/service/key_space_extension.h"
 #include "ranges/service/leader_task_scheduler.h"
+#include "ranges/service/membership_voter_changer.h"
+#include "ranges/service/placement_coordinator.h"
 #include "ranges/service/readiness.h"
 #include "ranges/service/recovery/unsafe_recovery.h"
 
@@ -49,7 +49,7 @@ struct KeySpace::Parts final : RangeEvents, RangeTableEvents {
     leader_tasks.on_changed(range);
     reporter.note(range);
     requests.on_leader_changed(range);
-    notify_extension(&Extension::on_range_changed, range);
+    notify_extension(&KeySpaceExtension::on_range_changed, range);
   }
   void on_changed(LocalRange& range) override {
     if (range.replica != nullptr) {
@@ -58,7 +58,7 @@ struct KeySpace::Parts final : RangeEvents, RangeTableEvents {
       ranges.reconcile_soon(range.id);
       leader_tasks.on_changed(range);
       reporter.note(range);
-      notify_extension(&Extension::on_range_changed, range);
+      notify_extension(&KeySpaceExtension::on_range_changed, range);
     }
   }
   bool on_split_child(LocalRange& parent, const Descriptor& child, LogIndex index) override {
@@ -86,22 +86,23 @@ struct KeySpace::Parts final : RangeEvents, RangeTableEvents {
       timer.arm_no_later_than(context.now());
     }
   }
-  void on_range_table_changed() override { notify_extension(&Extension::on_range_table_changed); }
+  void on_range_table_changed() override { notify_extension(&KeySpaceExtension::on_range_table_changed); }
   void on_message(NodeId from, Message message) override {
-    std::visit(Match{[&](const NodeHeartbeat& one) { cluster.on_node_heartbeat(from, one); },
-                     [&](const ResyncRequest&) { cluster.on_resync_request(from); },
-                     [&](const ExecuteStep& one) { leader_tasks.execute_step(one.step); },
-                     [&](AdoptStep& one) { coordinator.adopt(std::move(one.step)); },
-                     [&](const RoutedRequest& one) { router.on_routed_request(from, one); },
-                     [&](const RoutedReply& one) { router.on_reply(one); },
-                     [&](const CopiesRequest& one) {
-                       if (std::optional<std::vector<Copy>> copies = ranges.copies().list(one.start, one.end)) {
-                         range_table.send(from, CopiesResponse{one.incarnation, one.number, std::move(*copies)});
-                       }
-                     },
-                     [&](CopiesResponse& one) { unsafe_recovery.on_copies(from, std::move(one)); },
-                     [&](const ExtensionMessage& one) { notify_extension(&Extension::on_message, from, one.bytes); }},
-               message);
+    std::visit(
+        Match{[&](const NodeHeartbeat& one) { cluster.on_node_heartbeat(from, one); },
+              [&](const ResyncRequest&) { cluster.on_resync_request(from); },
+              [&](const ExecuteStep& one) { leader_tasks.execute_step(one.step); },
+              [&](AdoptStep& one) { coordinator.adopt(std::move(one.step)); },
+              [&](const RoutedRequest& one) { router.on_routed_request(from, one); },
+              [&](const RoutedReply& one) { router.on_reply(one); },
+              [&](const CopiesRequest& one) {
+                if (std::optional<std::vector<Copy>> copies = ranges.copies().list(one.start, one.end)) {
+                  range_table.send(from, CopiesResponse{one.incarnation, one.number, std::move(*copies)});
+                }
+              },
+              [&](CopiesResponse& one) { unsafe_recovery.on_copies(from, std::move(one)); },
+              [&](const ExtensionMessage& one) { notify_extension(&KeySpaceExtension::on_message, from, one.bytes); }},
+        message);
   }
 
   void register_node(bool has_joined = false) {
@@ -122,7 +123,7 @@ struct KeySpace::Parts final : RangeEvents, RangeTableEvents {
       ranges.follow_range_table();
       cluster.set_serving(!context.is_stopping);
       coordinator.start();
-      notify_extension(&Extension::on_registered);
+      notify_extension(&KeySpaceExtension::on_registered);
     }
     timer.arm_no_later_than(context.now() + (is_registered ? Duration() : context.election_timeout / 10));
   }
@@ -162,10 +163,10 @@ struct KeySpace::Parts final : RangeEvents, RangeTableEvents {
   RequestRouter router{context, range_table, cluster, requests};
   Splitter splitter{context, range_table, router};
   LeaderTaskScheduler leader_tasks{context, {range_table, cluster, requests, router, splitter, reader}};
-  Coordinator coordinator{context, range_table, cluster};
+  PlacementCoordinator coordinator{context, range_table, cluster};
   AdminCommandExecutor admin_commands{context, range_table, cluster, splitter};
   UnsafeRecovery unsafe_recovery{context, range_table, cluster};
-  std::optional<ClusterVoters> voters{context.node};
+  std::optional<MembershipVoterChanger> voters{context.node};
   std::function<void()> ready;  ///< the callback passed to start(); cleared when it is called
   Instant waits_for_ranges_until;
   bool is_registering = false;
@@ -178,7 +179,7 @@ KeySpace::KeySpace(node::Node& node, const node::Service& owner, KeySpaceOptions
 
 KeySpace::~KeySpace() = default;
 
-ExtensionContext KeySpace::extend(Extension& extension) {
+ExtensionContext KeySpace::extend(KeySpaceExtension& extension) {
   parts_->context.extension = &extension;
   return {parts_->context, parts_->range_table, parts_->ranges};
 }

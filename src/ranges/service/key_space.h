@@ -20,12 +20,12 @@
 #include "node/node.h"
 #include "ranges/range_table/range_table.h"
 #include "ranges/service/options.h"
-#include "ranges/service/recovery/copy.h"
+#include "ranges/service/recovery/newest_copy.h"
 #include "ranges/store/range_state_machine.h"
 
 namespace quorate::ranges {
 
-class Extension;
+class KeySpaceExtension;
 struct ExtensionContext;
 
 using ReplyCallback = Callback<const Reply&>;
@@ -80,8 +80,8 @@ class KeySpace {
   KeySpace(const KeySpace&) = delete;
   KeySpace& operator=(const KeySpace&) = delete;
 
-  /// Attaches a layer such as transactions (extension.h). Call it at most once, before open().
-  [[nodiscard]] ExtensionContext extend(Extension& extension);
+  /// Attaches a layer such as transactions (key_space_extension.h). Call it at most once, before open().
+  [[nodiscard]] ExtensionContext extend(KeySpaceExtension& extension);
 
   // ---- as in node::Service
   [[nodiscard]] Status open();

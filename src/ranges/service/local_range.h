@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "group/host/host.h"
-#include "ranges/service/context.h"
+#include "ranges/service/key_space_context.h"
 #include "ranges/store/range_state_machine.h"
 
 namespace quorate::ranges {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "ranges/placement/placement.h"
-#include "ranges/service/recovery/copy.h"
+#include "ranges/service/recovery/newest_copy.h"
 #include "ranges/store/request.h"
 
 namespace quorate::ranges {
@@ -71,7 +71,7 @@ struct CopiesResponse {
   std::uint64_t number = 0;
   std::vector<Copy> copies{};
 };
-/// An opaque message between the key space extensions on two nodes (extension.h).
+/// An opaque message between the key space extensions on two nodes (key_space_extension.h).
 struct ExtensionMessage {
   Buffer bytes{};
 };

@@ -22,7 +22,8 @@ namespace quorate::ranges {
 
 struct KeySpaceOptions {
   KeySpaceKind kind = KeySpaceKind::raw;
-  /// If true, this key space chooses the cluster's voters (cluster_voters.h). False for a node's second key space.
+  /// If true, this key space chooses the cluster's voters (membership_voter_changer.h). False for a node's second key
+  /// space.
   bool chooses_voters = true;
   consensus::CoreFactory cores{};  ///< creates the consensus core of each range; it must support quiescing
   std::string address{};           ///< HOST:PORT at which clients reach this node

@@ -8,7 +8,7 @@
 #include <optional>
 
 #include "ranges/range_table/range_table_state_machine.h"
-#include "ranges/service/context.h"
+#include "ranges/service/key_space_context.h"
 #include "ranges/service/messages.h"
 #include "service/replicated_service.h"
 #include "service/request_engine.h"
@@ -21,7 +21,7 @@ class RangeTableEvents {
   /// Called when the range table's entry for `range` has changed. `range` is none if a snapshot may have changed all
   /// entries.
   virtual void on_entry_changed(RangeId range) = 0;
-  /// Called when the range table has a new leader or TransactionState; see Extension::on_range_table_changed().
+  /// Called when the range table has a new leader or TransactionState; see KeySpaceExtension::on_range_table_changed().
   virtual void on_range_table_changed() = 0;
   virtual void on_message(NodeId from, Message message) = 0;
 };

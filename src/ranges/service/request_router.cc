@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-#include "ranges/service/extension.h"
+#include "ranges/service/key_space_extension.h"
 
 namespace quorate::ranges {
 namespace {

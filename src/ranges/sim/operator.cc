@@ -7,7 +7,7 @@
 #include <variant>
 
 #include "base/text.h"
-#include "node/health/rules.h"
+#include "node/health/evaluation.h"
 #include "ranges/mvcc/key_encoding.h"
 #include "ranges/sim/clients.h"
 #include "ranges/sim/event_text.h"

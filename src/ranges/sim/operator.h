@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "ranges/sim/cluster.h"
-#include "service/members/change.h"
+#include "service/members/change_request.h"
 #include "service/response.h"
 
 namespace quorate::ranges::simulated {

@@ -97,7 +97,7 @@ ServerOptions draw_options(const sim::RunSettings& settings) {
   };
   options.transactions = {.retention = random.chance(1, 4) ? Duration() : timeouts(2, 6),
                           .client_safe_point_lasts = timeouts(1, 4),
-                          .window = timeouts(1, 8) / 2,
+                          .timestamp_window = timeouts(1, 8) / 2,
                           .lock_wait = timeouts(1, 4) / 2,
                           .wake_delay = timeouts(1, 10) / 50,
                           .old_lock_after = timeouts(3, 20),

@@ -17,7 +17,7 @@
 #include "base/callback.h"
 #include "env/clock.h"
 #include "env/timer.h"
-#include "ranges/store/measurement.h"
+#include "ranges/store/range_measurement.h"
 #include "ranges/store/range_state_machine.h"
 
 namespace quorate::ranges {

@@ -4,7 +4,7 @@
 #include <array>
 #include <utility>
 
-#include "ranges/store/fields.h"
+#include "ranges/store/field_codec.h"
 
 namespace quorate::ranges {
 namespace fields {

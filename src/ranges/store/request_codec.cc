@@ -5,7 +5,7 @@
 #include <utility>
 #include <variant>
 
-#include "ranges/store/fields.h"
+#include "ranges/store/field_codec.h"
 #include "ranges/store/request.h"
 #include "ranges/store/transaction_fields.h"
 

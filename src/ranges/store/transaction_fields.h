@@ -1,11 +1,11 @@
 #pragma once
-// The encoding of transactional operations and their replies. See fields.h.
+// The encoding of transactional operations and their replies. See field_codec.h.
 
 #include <cstdint>
 
 #include "ranges/mvcc/operations.h"
 #include "ranges/mvcc/reply.h"
-#include "ranges/store/fields.h"
+#include "ranges/store/field_codec.h"
 
 namespace quorate::ranges::fields {
 

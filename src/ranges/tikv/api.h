@@ -16,9 +16,9 @@
 #include <vector>
 
 #include "net/rpc/server.h"
+#include "ranges/tikv/api_context.h"
 #include "ranges/tikv/batch_stream.h"
 #include "ranges/tikv/command_dispatcher.h"
-#include "ranges/tikv/context.h"
 #include "ranges/tikv/destroy_range_handler.h"
 #include "ranges/tikv/pd.h"
 #include "ranges/tikv/timestamp_streams.h"

@@ -23,8 +23,8 @@
 #include "base/histogram.h"
 #include "env/timer.h"
 #include "net/rpc/server.h"
+#include "ranges/tikv/api_context.h"
 #include "ranges/tikv/command.h"
-#include "ranges/tikv/context.h"
 #include "ranges/tikv/regions.h"
 
 namespace quorate::ranges::tikv {

@@ -13,7 +13,7 @@
 
 #include "env/timer.h"
 #include "net/rpc/server.h"
-#include "ranges/tikv/context.h"
+#include "ranges/tikv/api_context.h"
 
 namespace quorate::ranges::tikv {
 

@@ -11,7 +11,7 @@
 
 #include "env/timer.h"
 #include "net/rpc/server.h"
-#include "ranges/tikv/context.h"
+#include "ranges/tikv/api_context.h"
 #include "ranges/tikv/pd_responses.h"
 
 namespace quorate::ranges::tikv {

@@ -122,7 +122,7 @@ std::string PdResponses::respond_to_update(PdCall kind, ByteView message, mvcc::
     return header_ + FieldWriter().number(4, std::max(response, state.txn_safe_point)).take();
   }
   const ServiceSafePoint& lowest = state.service_safe_points.front();
-  const std::uint64_t ttl_s = (lowest.expires_ms - std::min(lowest.expires_ms, state.window.time_ms)) / 1000;
+  const std::uint64_t ttl_s = (lowest.expires_ms - std::min(lowest.expires_ms, state.timestamp_window.time_ms)) / 1000;
   return header_ + FieldWriter().bytes(2, lowest.name).number(3, ttl_s).number(4, lowest.at).take();
 }
 

@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "net/rpc/server.h"
-#include "ranges/tikv/context.h"
+#include "ranges/tikv/api_context.h"
 
 namespace quorate::ranges::tikv {
 

@@ -18,7 +18,7 @@ class GcWorker {
  public:
   explicit GcWorker(TransactionContext& shared) : shared_(shared) {}
 
-  // ---- see Extension
+  // ---- see KeySpaceExtension
   void on_range_table_changed();
   void on_range_changed(const LocalRange& range);
 

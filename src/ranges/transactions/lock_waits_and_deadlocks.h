@@ -36,7 +36,7 @@ class LockWaitManager {
   void on_begin(NodeId from, BeginWait begin);
   void on_end(NodeId from, const EndWait& end) { graph_.remove({from, end.call}); }
   void on_deadlock(DeadlockDetected deadlock);
-  // ---- see Extension
+  // ---- see KeySpaceExtension
   void on_range_changed(const LocalRange& range);
   void on_range_table_changed();
 

@@ -19,7 +19,7 @@ struct TransactionOptions {
   Duration safe_point_step{};
   /// One write to the range table reserves this much time for timestamps. A new leader skips the unused part of the
   /// window.
-  Duration window = std::chrono::seconds(1);
+  Duration timestamp_window = std::chrono::seconds(1);
   /// The default and maximum wait of one request for a pessimistic lock. Clients then check the lock, and retry.
   Duration lock_wait = std::chrono::seconds(1);
   /// When a lock is released, the oldest waiting transaction has this much time to take it before the others try.

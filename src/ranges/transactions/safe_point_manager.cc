@@ -163,7 +163,7 @@ void SafePointManager::on_written(std::uint64_t, const service::Response& respon
 
 SafePointStatus SafePointManager::status() const {
   const TransactionState& state = shared_.state();
-  if (state.window.end_ms == 0) {
+  if (state.timestamp_window.end_ms == 0) {
     return {};
   }
   const SafePointPlan plan = plan_safe_point(state, shared_.options, oracle_.time_ms());

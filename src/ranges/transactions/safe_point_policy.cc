@@ -21,7 +21,7 @@ SafePointPlan plan_safe_point(const TransactionState& state, const TransactionOp
                            (state.wanted != 0 && time_ms < state.wanted_ms + whole_ms(options.client_safe_point_lasts));
   if (!plan.is_left_to_client) {
     const std::uint64_t kept_from_ms = time_ms - std::min(time_ms, whole_ms(options.retention));
-    plan.target = std::max(plan.target, mvcc::timestamp_at(std::min(kept_from_ms, state.window.end_ms)));
+    plan.target = std::max(plan.target, mvcc::timestamp_at(std::min(kept_from_ms, state.timestamp_window.end_ms)));
   }
   if (const ServiceSafePoint* lowest = state.min_service_safe_point(time_ms);
       lowest != nullptr && lowest->at < plan.target) {
@@ -29,7 +29,7 @@ SafePointPlan plan_safe_point(const TransactionState& state, const TransactionOp
   }
   const mvcc::Timestamp to = plan.service_safe_point != nullptr ? plan.service_safe_point->at : plan.target;
   const bool is_worth_a_round =
-      state.wanted > state.txn_safe_point || to == mvcc::timestamp_at(state.window.end_ms) ||
+      state.wanted > state.txn_safe_point || to == mvcc::timestamp_at(state.timestamp_window.end_ms) ||
       mvcc::physical_ms_of(to) >= mvcc::physical_ms_of(state.txn_safe_point) + whole_ms(safe_point_step_of(options));
   plan.txn_safe_point = to > state.txn_safe_point && is_worth_a_round ? to : 0;
   return plan;

@@ -18,7 +18,7 @@ struct TestRetention {
     return mvcc::physical_ms_of(to);
   }
 
-  TransactionState state{.window = {.end_ms = 900'000}};
+  TransactionState state{.timestamp_window = {.end_ms = 900'000}};
   TransactionOptions options{.retention = std::chrono::seconds(10),
                              .client_safe_point_lasts = std::chrono::seconds(100)};
 };

@@ -64,7 +64,7 @@ Ticket TimestampCheck::submit(Request request, Instant deadline, ReplyCallback t
 /// the commit timestamp of another client's transaction.
 bool TimestampCheck::is_surely_reached(const mvcc::Operation& operation) const {
   const mvcc::Timestamp ts = highest_timestamp_of(operation);
-  return ts <= oracle_.highest() || (mvcc::physical_ms_of(ts) < shared_.state().window.end_ms &&
+  return ts <= oracle_.highest() || (mvcc::physical_ms_of(ts) < shared_.state().timestamp_window.end_ms &&
                                      !std::holds_alternative<mvcc::CheckTxnStatus>(operation));
 }
 

@@ -125,7 +125,7 @@ void TimestampOracle::serve(bool has_waited_for_window) {
     if (requested == nullptr) {
       continue;
     }
-    needed_until_ = context_.now() + kWindowsKeptReady * shared_.options.window;
+    needed_until_ = context_.now() + kWindowsKeptReady * shared_.options.timestamp_window;
     if (const std::optional<mvcc::Timestamp> last = take(*requested, has_waited_for_window)) {
       if (!requested->from.is_none()) {
         shared_.send(requested->from, TimestampResponse{requested->call, *last});
@@ -133,7 +133,7 @@ void TimestampOracle::serve(bool has_waited_for_window) {
       calls_.finish(*requested, *last);
     } else if (shared_.range_table.is_leader()) {
       timer_.arm_no_later_than(context_.now() + std::chrono::milliseconds(1) +
-                               (is_reserving_window_ ? shared_.options.window / 16 : Duration()));
+                               (is_reserving_window_ ? shared_.options.timestamp_window / 16 : Duration()));
       break;
     } else {
       give_back(ticket);
@@ -143,7 +143,7 @@ void TimestampOracle::serve(bool has_waited_for_window) {
 }
 
 std::optional<mvcc::Timestamp> TimestampOracle::take(const PendingRequest& requested, bool has_waited_for_window) {
-  const Window& window = shared_.state().window;
+  const TimestampWindow& window = shared_.state().timestamp_window;
   if (requested.floor != 0 && knows_other_clocks() && time_ms() <= mvcc::physical_ms_of(requested.floor)) {
     set_time(duration_of_ms(mvcc::physical_ms_of(requested.floor) + 1));
   }
@@ -160,7 +160,7 @@ std::optional<mvcc::Timestamp> TimestampOracle::take(const PendingRequest& reque
   }
   const std::uint64_t first_ms = mvcc::physical_ms_of(first);
   const bool is_beyond = first_ms >= window.end_ms && !QUORATE_INJECTED_BUG(timestamp_beyond_window);
-  const bool outruns_time = first_ms > time_ms() + whole_ms(shared_.options.window / 4);
+  const bool outruns_time = first_ms > time_ms() + whole_ms(shared_.options.timestamp_window / 4);
   if (is_beyond || outruns_time) {
     return std::nullopt;
   }
@@ -172,7 +172,7 @@ std::optional<mvcc::Timestamp> TimestampOracle::take(const PendingRequest& reque
 // ---- the window ---------------------------------------------------------------------------------------------
 
 bool TimestampOracle::holds_window() const {
-  const Window& window = shared_.state().window;
+  const TimestampWindow& window = shared_.state().timestamp_window;
   return window.holder == context_.self && window.incarnation == context_.incarnation;
 }
 
@@ -189,7 +189,8 @@ void TimestampOracle::keep_window() {
     return;
   }
   const Duration now = time();
-  const Duration left = duration_of_ms(shared_.state().window.end_ms) - now - shared_.options.window / 2;
+  const Duration left =
+      duration_of_ms(shared_.state().timestamp_window.end_ms) - now - shared_.options.timestamp_window / 2;
   if (holds_window() && left > Duration()) {
     timer_.arm_no_later_than(context_.now() + std::max<Duration>(left, std::chrono::milliseconds(1)));
     return;
@@ -197,8 +198,9 @@ void TimestampOracle::keep_window() {
   is_reserving_window_ = true;
   ++shared_.counts.windows;
   set_time(now);
-  const ReserveWindow take{context_.self, context_.incarnation, std::max(time_ms(), shared_.state().window.time_ms),
-                           std::max<std::uint64_t>(whole_ms(shared_.options.window), 2)};
+  const ReserveWindow take{context_.self, context_.incarnation,
+                           std::max(time_ms(), shared_.state().timestamp_window.time_ms),
+                           std::max<std::uint64_t>(whole_ms(shared_.options.timestamp_window), 2)};
   shared_.range_table.propose(TransactionCommand(take),
                               service::ResponseCallback::to<&TimestampOracle::on_window>(this));
 }
@@ -244,7 +246,7 @@ bool TimestampOracle::knows_other_clocks() const {
 }
 
 Duration TimestampOracle::lead() const {
-  const auto end_ms = static_cast<std::int64_t>(std::min(shared_.state().window.end_ms, kLastTimeMs));
+  const auto end_ms = static_cast<std::int64_t>(std::min(shared_.state().timestamp_window.end_ms, kLastTimeMs));
   return knows_other_clocks() ? duration_of_ms(static_cast<std::uint64_t>(skew_guard_.lead_ms(context_.now(), end_ms)))
                               : Duration();
 }
@@ -252,11 +254,11 @@ Duration TimestampOracle::lead() const {
 /// Sets the cluster's time. Until this node is registered in the range table, the time is marked as untrusted, because
 /// it may come from an arbitrarily old timestamp window that log replay has just applied.
 void TimestampOracle::set_time(Duration time) {
-  clock_.set(time, context_.now(), is_registered_ ? kWindowsUntilIdle * shared_.options.window : Duration());
+  clock_.set(time, context_.now(), is_registered_ ? kWindowsUntilIdle * shared_.options.timestamp_window : Duration());
 }
 
 void TimestampOracle::on_range_table_changed() {
-  const Window& window = shared_.state().window;
+  const TimestampWindow& window = shared_.state().timestamp_window;
   if (window != seen_) {
     if (holds_window() && seen_.begin_ms != window.begin_ms) {
       context_.trace("transactions.window_taken_over", RangeId(), window.begin_ms);

@@ -39,7 +39,7 @@ class TimestampOracle {
 
   void on_request(NodeId from, const TimestampRequest& request_timestamps);
   void on_response(const TimestampResponse& give);
-  // ---- see Extension
+  // ---- see KeySpaceExtension
   void on_registered() { is_registered_ = true; }
   void on_range_table_changed();
 
@@ -79,8 +79,8 @@ class TimestampOracle {
   std::deque<Ticket> confirmed_;  ///< calls whose ReadIndex round is done; may include calls that have since ended
   ClusterClock clock_;
   mutable ClockSkewGuard skew_guard_{context_.now(), context_.clock.wall(), 2 * context_.election_timeout};
-  Window seen_;    ///< the reserved timestamp window as last read from the range table, to detect changes
-  NodeId leader_;  ///< the range table's leader when the calls were last dispatched
+  TimestampWindow seen_;  ///< the reserved timestamp window as last read from the range table, to detect changes
+  NodeId leader_;         ///< the range table's leader when the calls were last dispatched
   mvcc::Timestamp highest_ = 0;
   Instant needed_until_;  ///< the leader keeps extending the window until this time
   bool is_reserving_window_ = false;

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <cstdint>
 
-#include "ranges/service/extension.h"
+#include "ranges/service/key_space_extension.h"
 #include "ranges/transactions/messages.h"
 #include "ranges/transactions/transactions.h"
 

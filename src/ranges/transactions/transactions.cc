@@ -12,7 +12,7 @@
 namespace quorate::ranges {
 
 /// Owns the components of Transactions and connects them; README.md describes them.
-struct Transactions::Parts final : Extension {
+struct Transactions::Parts final : KeySpaceExtension {
   Parts(KeySpace& key_space, const TransactionOptions& options) : shared{key_space.extend(*this), key_space, options} {}
   ~Parts() override { shared.context.extension = nullptr; }
   Parts(const Parts&) = delete;
@@ -27,7 +27,7 @@ struct Transactions::Parts final : Extension {
     return timestamp_check.submit(std::move(request), deadline, to, lock_wait);
   }
 
-  // Extension
+  // KeySpaceExtension
   Ticket submit(Request request, Instant deadline, ReplyCallback to) override {
     return submit(std::move(request), deadline, to, Duration());
   }

@@ -9,7 +9,7 @@
 
 #include <CLI/CLI.hpp>
 
-#include "net/client/security.h"
+#include "net/client/tls_and_auth_options.h"
 
 namespace quorate {
 

@@ -5,7 +5,7 @@
 #include "base/text.h"
 #include "consensus/protocols/protocols.h"
 #include "server/config/flag_values.h"
-#include "server/config/same_address.h"
+#include "server/config/url_comparison.h"
 #include "server/data/unused_directory.h"
 
 namespace quorate::server {

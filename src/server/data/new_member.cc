@@ -12,10 +12,10 @@
 #include "env/posix/system_error.h"
 #include "env/rocksdb/store.h"
 #include "group/host/restored_log.h"
-#include "server/config/protocol_choice.h"
-#include "server/config/quorum_choice.h"
+#include "server/config/consensus_protocol.h"
+#include "server/config/quorum_sizes.h"
 #include "server/data/wal_directory.h"
-#include "server/members/join.h"
+#include "server/members/identity_resolution.h"
 #include "wal/log.h"
 
 namespace quorate::server {

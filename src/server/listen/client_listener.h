@@ -20,7 +20,7 @@
 #include "env/loop.h"
 #include "env/timer.h"
 #include "env/transport.h"
-#include "net/rpc/client_memory.h"
+#include "net/rpc/client_memory_limit.h"
 #include "net/rpc/server.h"
 #include "node/health/report.h"
 

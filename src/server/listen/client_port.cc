@@ -5,15 +5,10 @@
 
 #include "env/posix/unix_socket.h"
 #include "server/config/node_config.h"
+#include "server/listen/connection_limits.h"
 #include "server/listen/tls_setup.h"
 
 namespace quorate::server {
-namespace {
-
-constexpr std::size_t kMaxClientConnections = 10'000;
-constexpr std::size_t kMaxMonitoringConnections = 256;
-
-}  // namespace
 
 ClientPort::ClientPort(const ServiceContext& context, rpc::Handler& handler, rpc::HttpHandler& http,
                        ConnectionMaker own_protocol)

@@ -10,8 +10,8 @@
 #include "env/posix/tcp_transport.h"
 #include "net/tls/transport.h"
 #include "server/hosted_service.h"
-#include "server/listen/browser_access.h"
 #include "server/listen/client_listener.h"
+#include "server/listen/cors_and_host_whitelist.h"
 #include "server/listen/unimplemented_handler.h"
 #include "server/logging/event_log.h"
 

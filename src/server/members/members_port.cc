@@ -10,7 +10,7 @@
 #include "codec/proto_fields.h"
 #include "codec/reader.h"
 #include "net/rpc/gzip.h"
-#include "node/health/rules.h"
+#include "node/health/evaluation.h"
 #include "node/member_group.h"
 #include "server/listen/client_port.h"
 #include "server/members/can_stop.h"

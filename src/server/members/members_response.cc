@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "env/transport.h"
-#include "server/config/same_address.h"
+#include "server/config/url_comparison.h"
 
 namespace quorate::server {
 namespace {

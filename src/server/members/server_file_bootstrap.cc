@@ -11,9 +11,9 @@
 #include "env/posix/loop.h"
 #include "env/posix/tcp_transport.h"
 #include "node/bootstrap.h"
-#include "server/config/quorum_choice.h"
+#include "server/config/quorum_sizes.h"
 #include "server/listen/tls_setup.h"
-#include "server/members/join.h"
+#include "server/members/identity_resolution.h"
 #include "server/members/members_response.h"
 
 namespace quorate::server {

@@ -10,7 +10,7 @@
 #include "consensus/protocols/protocols.h"
 #include "env/posix/data_directory.h"
 #include "server/config/server_flags.h"
-#include "server/members/join.h"
+#include "server/members/identity_resolution.h"
 
 namespace quorate::server {
 namespace {

@@ -10,7 +10,7 @@
 #include <prometheus/text_serializer.h>
 #include <sys/resource.h>
 
-#include "server/metrics/load.h"
+#include "server/metrics/load_report.h"
 #include "server/metrics/open_descriptors.h"
 
 namespace quorate::server {

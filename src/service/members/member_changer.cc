@@ -68,7 +68,7 @@ void MemberChanger::route(Request& request) {
   if (context_.refuse_if_unauthorized(request)) {
     return;
   }
-  if (leader.is_none() || leader == context_.self || !forwarder_.can_send(leader)) {
+  if (leader.is_none() || leader == context_.self || !transport_.can_send(leader)) {
     wait(request);
     return;
   }
@@ -78,7 +78,7 @@ void MemberChanger::route(Request& request) {
   const std::optional<MemberChange> change = decode_member_change(request.bytes.view());
   QUORATE_ASSERT(change.has_value(), "the request was decoded when it arrived", request.number);
   request.had_happened = has_happened(*change, committed_.value_or(context_.replica->status().membership));
-  forwarder_.send(leader, {.kind = ItemKind::query,
+  transport_.send(leader, {.kind = ItemKind::query,
                            .detail = static_cast<std::uint8_t>(QueryKind::member_change),
                            .number = request.number,
                            .attempt = request.attempt,

@@ -25,17 +25,17 @@
 #include <vector>
 
 #include "service/engine_context.h"
-#include "service/forwarder.h"
-#include "service/members/change.h"
-#include "service/members/plan.h"
-#include "service/reads.h"
+#include "service/linearizable_reads.h"
+#include "service/members/change_request.h"
+#include "service/members/change_safety_checks.h"
+#include "service/service_transport.h"
 
 namespace quorate::service {
 
 class MemberChanger {
  public:
-  MemberChanger(EngineContext& context, Forwarder& forwarder, Reads& reads)
-      : context_(context), forwarder_(forwarder), reads_(reads) {}
+  MemberChanger(EngineContext& context, ServiceTransport& transport, Reads& reads)
+      : context_(context), transport_(transport), reads_(reads) {}
 
   Ticket submit(MemberChange change, Instant deadline, ResponseCallback to);
   /// Called when the barrier read that follows a change has succeeded.
@@ -93,7 +93,7 @@ class MemberChanger {
   [[nodiscard]] Request* end_active();
 
   EngineContext& context_;
-  Forwarder& forwarder_;
+  ServiceTransport& transport_;
   Reads& reads_;
   Active active_;
   std::vector<Ticket> waiting_;

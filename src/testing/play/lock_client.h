@@ -10,7 +10,7 @@
 #include <string_view>
 
 #include "testing/runs/ensemble/ensemble.h"
-#include "zookeeper/service/client.h"
+#include "zookeeper/service/connection_interface.h"
 
 namespace quorate::play {
 

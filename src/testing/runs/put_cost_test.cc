@@ -7,7 +7,7 @@
 #include <gtest/gtest.h>
 
 #include "consensus/protocols/each_protocol_for_test.h"
-#include "etcd/service/watch_hub.h"
+#include "etcd/service/watch_interface.h"
 #include "testing/sim/cluster.h"
 #include "testing/sim/requests.h"
 

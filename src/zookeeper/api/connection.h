@@ -29,8 +29,8 @@
 #include "zookeeper/api/frame_reader.h"
 #include "zookeeper/api/front_end.h"
 #include "zookeeper/api/long_responses.h"
-#include "zookeeper/api/traffic.h"
-#include "zookeeper/service/client.h"
+#include "zookeeper/api/traffic_counters.h"
+#include "zookeeper/service/connection_interface.h"
 #include "zookeeper/tree/jute.h"
 
 namespace quorate::zookeeper {

@@ -18,7 +18,7 @@
 #include "base/bytes.h"
 #include "net/rpc/server.h"
 #include "zookeeper/api/queue_slot.h"
-#include "zookeeper/service/client.h"
+#include "zookeeper/service/connection_interface.h"
 
 namespace quorate::zookeeper {
 

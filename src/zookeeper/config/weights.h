@@ -6,7 +6,7 @@
 
 #include "base/result.h"
 #include "zookeeper/config/java_properties.h"
-#include "zookeeper/config/servers.h"
+#include "zookeeper/config/server_lines.h"
 
 namespace quorate::zookeeper {
 

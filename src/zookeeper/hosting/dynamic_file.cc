@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "zookeeper/config/java_properties.h"
-#include "zookeeper/config/servers.h"
+#include "zookeeper/config/server_lines.h"
 #include "zookeeper/config/setting_parsers.h"
 #include "zookeeper/tree/path.h"
 

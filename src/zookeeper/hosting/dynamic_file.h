@@ -13,7 +13,7 @@
 #include "env/timer.h"
 #include "server/logging/event_log.h"
 #include "zookeeper/config/settings.h"
-#include "zookeeper/service/ensemble.h"
+#include "zookeeper/service/config_node_format.h"
 #include "zookeeper/service/znode_service.h"
 
 namespace quorate::zookeeper {

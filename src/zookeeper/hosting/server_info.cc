@@ -9,8 +9,8 @@
 #include <sys/utsname.h>
 
 #include "server/metrics/open_descriptors.h"
-#include "zookeeper/config/servers.h"
-#include "zookeeper/service/ensemble.h"
+#include "zookeeper/config/server_lines.h"
+#include "zookeeper/service/config_node_format.h"
 #include "zookeeper/tree/path.h"
 
 namespace quorate::zookeeper {

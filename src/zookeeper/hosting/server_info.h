@@ -9,7 +9,7 @@
 #include "server/hosted_service.h"
 #include "zookeeper/api/server_info.h"
 #include "zookeeper/config/settings.h"
-#include "zookeeper/service/ensemble.h"
+#include "zookeeper/service/config_node_format.h"
 #include "zookeeper/service/znode_service.h"
 
 namespace quorate::zookeeper {

@@ -19,13 +19,13 @@
 #include "zookeeper/api/server_metrics.h"
 #include "zookeeper/config/consensus_protocol.h"
 #include "zookeeper/config/jaas_config.h"
-#include "zookeeper/config/servers.h"
+#include "zookeeper/config/server_lines.h"
 #include "zookeeper/hosting/audit.h"
 #include "zookeeper/hosting/dynamic_file.h"
 #include "zookeeper/hosting/kerberos_thread.h"
 #include "zookeeper/hosting/metrics.h"
-#include "zookeeper/hosting/page.h"
 #include "zookeeper/hosting/server_info.h"
+#include "zookeeper/hosting/znode_browser.h"
 
 namespace quorate::zookeeper {
 namespace {

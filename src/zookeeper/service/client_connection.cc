@@ -398,7 +398,8 @@ void ClientConnection::on_renewed(const service::Response& response) {
     }
     return;
   }
-  if (static_cast<service::ExpiryTimes::State>(response.body.view().front()) != service::ExpiryTimes::State::live) {
+  if (static_cast<service::LeaseExpiryTimes::State>(response.body.view().front()) !=
+      service::LeaseExpiryTimes::State::live) {
     end(DisconnectReason::session_expired);
     return;
   }

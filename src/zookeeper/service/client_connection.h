@@ -13,7 +13,7 @@
 // pings may overtake a `reconfig`, because it may take longer than the client's timeout.
 //
 // Invariants:
-//   1. The invariants of client.h.
+//   1. The invariants of connection_interface.h.
 //   2. Responses and events are held back, in order, if the leader has not confirmed the session for half of its
 //      timeout. ZooKeeper clients assume that their session is valid for 2/3 of the timeout after the last message.
 //      They therefore stop using it before the leader expires it, even if this node is partitioned.
@@ -28,7 +28,7 @@
 #include <vector>
 
 #include "service/response.h"
-#include "zookeeper/service/client.h"
+#include "zookeeper/service/connection_interface.h"
 #include "zookeeper/service/reconfiguration.h"
 #include "zookeeper/service/watch_table.h"
 #include "zookeeper/tree/read.h"

@@ -1,5 +1,5 @@
 #pragma once
-// Keeps the znode /zookeeper/config up to date by proposing writes. ensemble.h describes its format.
+// Keeps the znode /zookeeper/config up to date by proposing writes. config_node_format.h describes its format.
 //
 // The leader writes the member list. Only a member itself knows its client address. It adds that address to its own
 // line if ZnodeConfig::announces_client_address is set, or if other lines have such an address. Every write is
@@ -17,7 +17,7 @@
 
 #include "env/timer.h"
 #include "service/request_engine.h"
-#include "zookeeper/service/ensemble.h"
+#include "zookeeper/service/config_node_format.h"
 #include "zookeeper/service/znode_config.h"
 #include "zookeeper/tree/store.h"
 

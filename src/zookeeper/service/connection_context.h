@@ -4,10 +4,10 @@
 #include "zookeeper/service/client_writes.h"
 #include "zookeeper/service/config_node.h"
 #include "zookeeper/service/connection_table.h"
-#include "zookeeper/service/read_gate.h"
+#include "zookeeper/service/read_scheduler.h"
 #include "zookeeper/service/reconfiguration.h"
-#include "zookeeper/service/renewal_timer.h"
 #include "zookeeper/service/replicated_tree.h"
+#include "zookeeper/service/session_renewal_timer.h"
 #include "zookeeper/service/watch_removal.h"
 #include "zookeeper/service/watch_table.h"
 
@@ -17,8 +17,8 @@ struct ConnectionContext {
   ReplicatedTree& tree;
   ConnectionTable& table;
   ClientWrites& writes;
-  ReadGate& reads;
-  RenewalTimer& renewals;
+  ReadScheduler& reads;
+  SessionRenewalTimer& renewals;
   WatchTable& watches;
   WatchRemoval& watch_removal;
   ConfigNode& config_node;

@@ -4,7 +4,8 @@
 
 namespace quorate::zookeeper {
 
-void LeadershipTracker::update(const service::Leadership& leadership, LogIndex last, LogIndex committed, Instant now) {
+void LeadershipTracker::update(const service::LeaderTracker& leadership, LogIndex last, LogIndex committed,
+                               Instant now) {
   const NodeId before = std::exchange(leader_, leadership.leader());
   const Term term_before = std::exchange(term_, leadership.term());
   if (leader_ == before && (leader_.is_none() || term_ == term_before)) {

@@ -9,7 +9,7 @@
 #include "base/histogram.h"
 #include "base/ids.h"
 #include "base/time.h"
-#include "service/leadership.h"
+#include "service/leader_tracker.h"
 
 namespace quorate::zookeeper {
 
@@ -29,7 +29,7 @@ class LeadershipTracker {
   explicit LeadershipTracker(Instant began) : lost_(began) {}
 
   /// Call it whenever the leader may have changed. `last` is the last log index, `committed` the commit index.
-  void update(const service::Leadership& leadership, LogIndex last, LogIndex committed, Instant now);
+  void update(const service::LeaderTracker& leadership, LogIndex last, LogIndex committed, Instant now);
   [[nodiscard]] LeadershipStats stats(LogIndex committed, Instant now) const;
 
  private:

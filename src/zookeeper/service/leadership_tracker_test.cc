@@ -23,7 +23,7 @@ class LeadershipRecordTest : public ::testing::Test {
 
   Instant now = Instant(1h);
   LogIndex committed;
-  service::Leadership leadership{kSelf, 1s};
+  service::LeaderTracker leadership{kSelf, 1s};
   LeadershipTracker record{now};
 };
 

@@ -11,7 +11,7 @@
 
 #include "env/timer.h"
 #include "service/engine_context.h"
-#include "zookeeper/service/client.h"
+#include "zookeeper/service/connection_interface.h"
 #include "zookeeper/tree/read.h"
 #include "zookeeper/tree/store.h"
 

@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "consensus/contract/entry.h"
-#include "service/members/change.h"
-#include "zookeeper/service/ensemble.h"
+#include "service/members/change_request.h"
+#include "zookeeper/service/config_node_format.h"
 #include "zookeeper/tree/protocol.h"
 
 namespace quorate::zookeeper {

@@ -157,7 +157,7 @@ std::vector<service::Expiring> ReplicatedTree::expiring() const {
 }
 
 Buffer ReplicatedTree::describe(const service::Request& /*question*/, std::int64_t /*id*/,
-                                const service::ExpiryTimes::View& times) const {
+                                const service::LeaseExpiryTimes::View& times) const {
   const char state = static_cast<char>(times.state);
   return Buffer::copy_of({&state, 1});
 }

@@ -68,7 +68,7 @@ class ReplicatedTree final : private service::ServiceState {
     return tree::session_of(question);
   }
   [[nodiscard]] Buffer describe(const service::Request& question, std::int64_t id,
-                                const service::ExpiryTimes::View& times) const override;
+                                const service::LeaseExpiryTimes::View& times) const override;
   [[nodiscard]] InternalCommand revoke_command(std::int64_t id) const override;
 
   void count_proposal(std::uint8_t kind, ByteView request) const;

@@ -94,8 +94,8 @@ class ZnodeServiceImpl final : public ZnodeService, private tree::StoreObserver 
   tree::Store& store_ = tree_.store();
   ConnectionTable table_{tree_.context()};
   ClientWrites writes_{tree_, table_};
-  ReadGate reads_{tree_, table_};
-  RenewalTimer renewals_{tree_.context(), table_};
+  ReadScheduler reads_{tree_, table_};
+  SessionRenewalTimer renewals_{tree_.context(), table_};
   WatchTable watches_{config_.hash_key};
   ContainerManager container_manager_{tree_.context(), tree_.engine(), store_, config_};
   ConfigNode config_node_{tree_.context(), tree_.engine(), store_, config_,

@@ -1,5 +1,5 @@
 #pragma once
-// The replicated znode tree as its frontends see it, on any node of its group. See client.h.
+// The replicated znode tree as its frontends see it, on any node of its group. See connection_interface.h.
 //
 // Owned by `server` or `sim`, on the node's loop.
 
@@ -10,9 +10,9 @@
 #include <string>
 #include <vector>
 
-#include "service/members/change.h"
+#include "service/members/change_request.h"
 #include "service/replicated_service.h"
-#include "zookeeper/service/client.h"
+#include "zookeeper/service/connection_interface.h"
 #include "zookeeper/service/leadership_tracker.h"
 #include "zookeeper/service/quota_report.h"
 #include "zookeeper/service/znode_config.h"

@@ -23,7 +23,7 @@
 #include <utility>
 
 #include "testing/world/random.h"
-#include "zookeeper/service/client.h"
+#include "zookeeper/service/connection_interface.h"
 #include "zookeeper/tree/stat.h"
 
 namespace quorate::sim {

@@ -18,7 +18,7 @@
 #include "base/bytes.h"
 #include "base/callback.h"
 #include "env/timer.h"
-#include "etcd/api/context.h"
+#include "etcd/api/api_context.h"
 #include "net/rpc/server.h"
 
 namespace quorate::etcd {

@@ -11,9 +11,9 @@
 #include <string_view>
 
 #include "base/assert.h"
-#include "etcd/api/generated.h"
+#include "etcd/api/grpc_errors.h"
+#include "etcd/api/protobuf_arena.h"
 #include "etcd/api/recipes/inner_call.h"
-#include "etcd/api/status.h"
 #include "etcd/rpc.pb.h"
 
 namespace quorate::etcd {

@@ -8,7 +8,7 @@
 // Owned by the Api, on the loop.
 
 #include "etcd/api/call_list.h"
-#include "etcd/api/request.h"
+#include "etcd/api/pending_requests.h"
 
 namespace quorate::etcd {
 

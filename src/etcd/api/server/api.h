@@ -12,7 +12,7 @@
 #include <span>
 #include <string_view>
 
-#include "etcd/api/request.h"
+#include "etcd/api/pending_requests.h"
 
 namespace quorate::etcd {
 

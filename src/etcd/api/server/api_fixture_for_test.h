@@ -9,7 +9,7 @@
 #include "etcd/api/server/api.h"
 #include "etcd/rpc.pb.h"
 #include "etcd/service/fake_service_for_test.h"
-#include "net/rpc/client_memory.h"
+#include "net/rpc/client_memory_limit.h"
 #include "net/rpc/h2_client_for_test.h"
 #include "net/rpc/service_for_test.h"
 

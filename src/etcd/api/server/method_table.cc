@@ -1,8 +1,8 @@
 #include "etcd/api/server/method_table.h"
 
 #include "etcd/api/server/services.h"
-#include "etcd/api/services/handlers.h"
 #include "etcd/api/services/keep_alive_stream.h"
+#include "etcd/api/services/unary_handlers.h"
 #include "etcd/api/services/watch_stream.h"
 
 namespace quorate::etcd {

@@ -7,7 +7,7 @@
 
 #include <span>
 
-#include "etcd/api/methods.h"
+#include "etcd/api/method_info.h"
 
 namespace quorate::etcd {
 

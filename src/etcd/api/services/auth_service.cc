@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "codec/base64.h"
-#include "etcd/api/credentials.h"
-#include "etcd/api/generated.h"
+#include "etcd/api/auth_interfaces.h"
+#include "etcd/api/protobuf_arena.h"
 #include "etcd/rpc.pb.h"
 
 namespace quorate::etcd {

@@ -15,8 +15,8 @@
 #include <string>
 
 #include "etcd/api/call_list.h"
-#include "etcd/api/request.h"
-#include "etcd/auth/auth_state.h"
+#include "etcd/api/pending_requests.h"
+#include "etcd/auth/roles_and_permissions.h"
 
 namespace quorate::etcd {
 

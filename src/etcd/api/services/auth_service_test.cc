@@ -5,8 +5,8 @@
 #include <utility>
 #include <vector>
 
-#include "etcd/api/credentials.h"
-#include "etcd/api/generated.h"
+#include "etcd/api/auth_interfaces.h"
+#include "etcd/api/protobuf_arena.h"
 #include "etcd/api/server/api_fixture_for_test.h"
 
 namespace quorate::etcd {

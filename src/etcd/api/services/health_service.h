@@ -5,7 +5,7 @@
 
 #include <vector>
 
-#include "etcd/api/request.h"
+#include "etcd/api/pending_requests.h"
 
 namespace quorate::etcd {
 

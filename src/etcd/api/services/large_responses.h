@@ -16,9 +16,9 @@
 
 #include "env/timer.h"
 #include "etcd/api/call_list.h"
-#include "etcd/api/request.h"
+#include "etcd/api/pending_requests.h"
 #include "group/state_machine/streamed_reply.h"
-#include "net/rpc/client_memory.h"
+#include "net/rpc/client_memory_limit.h"
 
 namespace quorate::etcd {
 

@@ -4,9 +4,9 @@
 #include <iterator>
 
 #include "base/assert.h"
-#include "etcd/api/generated.h"
-#include "etcd/api/services/handlers.h"
-#include "etcd/api/version.h"
+#include "etcd/api/protobuf_arena.h"
+#include "etcd/api/reported_version.h"
+#include "etcd/api/services/unary_handlers.h"
 #include "etcd/rpc.pb.h"
 
 namespace quorate::etcd {

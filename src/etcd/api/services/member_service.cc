@@ -6,10 +6,10 @@
 
 #include "base/assert.h"
 #include "base/text.h"
-#include "etcd/api/generated.h"
-#include "etcd/api/services/handlers.h"
+#include "etcd/api/protobuf_arena.h"
+#include "etcd/api/services/unary_handlers.h"
 #include "etcd/rpc.pb.h"
-#include "etcd/service/watch_hub.h"
+#include "etcd/service/watch_interface.h"
 #include "node/history/node_history.h"
 #include "node/history/sent_messages.h"
 #include "quorate/membership.pb.h"

@@ -3,7 +3,7 @@
 #include <memory>
 #include <utility>
 
-#include "etcd/api/services/handlers.h"
+#include "etcd/api/services/unary_handlers.h"
 #include "service/operator_call.h"
 
 namespace quorate::etcd {

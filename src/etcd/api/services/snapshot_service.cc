@@ -6,7 +6,7 @@
 
 #include "base/assert.h"
 #include "codec/writer.h"
-#include "etcd/api/version.h"
+#include "etcd/api/reported_version.h"
 
 namespace quorate::etcd {
 namespace {

@@ -15,7 +15,7 @@
 
 #include "env/timer.h"
 #include "etcd/api/call_list.h"
-#include "etcd/api/request.h"
+#include "etcd/api/pending_requests.h"
 #include "etcd/files/backup/file_cursor.h"
 
 namespace quorate::etcd {

@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "etcd/api/bidi_stream.h"
-#include "etcd/service/watch_hub.h"
+#include "etcd/service/watch_interface.h"
 
 namespace quorate::etcd {
 

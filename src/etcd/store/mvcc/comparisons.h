@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "etcd/store/mvcc/view.h"
+#include "etcd/store/mvcc/range_view.h"
 
 namespace quorate::etcd::store {
 

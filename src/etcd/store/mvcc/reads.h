@@ -1,5 +1,5 @@
 #pragma once
-// The reads of store.h: ranges and transactions (reads.cc), and events for watchers (history.cc).
+// The reads of store.h: ranges and transactions (reads.cc), and events for watchers (watch_history.cc).
 //
 // Invariants:
 //   1. A read never sees a partially applied command.
@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "etcd/store/mvcc/view.h"
+#include "etcd/store/mvcc/range_view.h"
 #include "etcd/store/range_scan.h"
 
 namespace quorate::etcd::store {

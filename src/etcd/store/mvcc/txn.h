@@ -13,7 +13,7 @@
 
 #include "etcd/store/apply_task.h"
 #include "etcd/store/mvcc/comparisons.h"
-#include "etcd/store/mvcc/view.h"
+#include "etcd/store/mvcc/range_view.h"
 #include "etcd/store/range_scan.h"
 
 namespace quorate::etcd::store {

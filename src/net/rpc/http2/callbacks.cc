@@ -104,7 +104,8 @@ nghttp2_option* make_options() {
   nghttp2_option_set_no_auto_window_update(options, 1);  // the window of a paused call must stay closed
   nghttp2_option_set_max_deflate_dynamic_table_size(options, kHeaderTableBytes);
   nghttp2_option_set_max_outbound_ack(options, kMaxQueuedAcks);
-  // Disable nghttp2's reset limit, which reads the system clock. AbuseGuard limits resets using the injected clock.
+  // Disable nghttp2's reset limit, which reads the system clock. FrameRateLimits limits resets using the injected
+  // clock.
   nghttp2_option_set_stream_reset_rate_limit(options, UINT64_MAX, UINT64_MAX);
   return options;
 }

@@ -24,7 +24,7 @@
 
 #include "base/bytes.h"
 #include "base/time.h"
-#include "net/rpc/abuse_guard.h"
+#include "net/rpc/frame_rate_limits.h"
 #include "net/rpc/http2/exchange.h"
 #include "net/rpc/output_blocks.h"
 #include "net/rpc/server.h"
@@ -161,7 +161,7 @@ class Http2Session {
   HttpHandler& http_;
   Output& output_;
   nghttp2_session* session_ = nullptr;
-  AbuseGuard guard_;
+  FrameRateLimits guard_;
   Instant now_;
   std::vector<std::unique_ptr<ServerCall>> calls_;
   std::size_t queued_total_ = 0;  ///< response bytes queued in the calls

@@ -2,8 +2,8 @@
 // Decides when the expired keys of a range are deleted.
 //
 // Reads hide an expired key at once. To free its space, the leader scans the range (range_scanner.h) and proposes a
-// Measured command that lists the expired keys. One command lists a limited number of them (store/measurement.cc).
-// Pure functions.
+// Measured command that lists the expired keys. One command lists a limited number of them
+// (store/range_measurement.cc). Pure functions.
 
 #include <algorithm>
 #include <chrono>

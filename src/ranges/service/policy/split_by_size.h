@@ -8,7 +8,7 @@
 #include <cstdint>
 
 #include "base/time.h"
-#include "ranges/store/measurement.h"
+#include "ranges/store/range_measurement.h"
 #include "ranges/store/range_state.h"
 
 namespace quorate::ranges {

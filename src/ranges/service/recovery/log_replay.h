@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "ranges/service/local_range.h"
-#include "ranges/service/recovery/copy.h"
+#include "ranges/service/recovery/newest_copy.h"
 
 namespace quorate::ranges {
 

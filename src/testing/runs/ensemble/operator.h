@@ -11,7 +11,7 @@
 #include <optional>
 #include <string>
 
-#include "service/members/change.h"
+#include "service/members/change_request.h"
 #include "service/response.h"
 #include "testing/runs/ensemble/ensemble.h"
 

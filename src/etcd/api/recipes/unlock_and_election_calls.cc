@@ -1,0 +1,146 @@
+#include "etcd/api/recipes/unlock_and_election_calls.h"
+
+#include "etcd/lock.pb.h"
+
+namespace quorate::etcd {
+
+namespace pb = etcdserverpb;
+namespace election = v3electionpb;
+
+void OneStep::on_failure(rpc::Code code, const std::string& text) {
+  fail(code == rpc::Code::deadline_exceeded ? code : rpc::Code::unknown, text);
+}
+
+void Unlock::begin() {
+  pb::DeleteRangeRequest request;
+  request.set_key(key_);
+  send_request("/etcdserverpb.KV/DeleteRange", request);
+}
+
+void Unlock::on_response(ByteView message) {
+  v3lockpb::UnlockResponse response;
+  *response.mutable_header() = read<pb::DeleteRangeResponse>(message).header();
+  finish(response);
+}
+
+/// Updates the value of the election leader's key. The key keeps its lease.
+void Proclaim::begin() {
+  const election::LeaderKey& leader = request_.leader();
+  pb::TxnRequest txn = if_created_at(leader.key(), leader.rev());
+  pb::PutRequest& put = *txn.add_success()->mutable_request_put();
+  put.set_key(leader.key());
+  put.set_value(request_.value());
+  put.set_ignore_lease(true);
+  send_request("/etcdserverpb.KV/Txn", txn);
+}
+
+void Proclaim::on_response(ByteView message) {
+  const auto outcome = read<pb::TxnResponse>(message);
+  if (!outcome.succeeded()) {
+    fail(rpc::Code::unknown, "election: not leader");
+    return;
+  }
+  election::ProclaimResponse response;
+  *response.mutable_header() = outcome.header();
+  finish(response);
+}
+
+void Resign::begin() {
+  pb::TxnRequest txn = if_created_at(leader_.key(), leader_.rev());
+  txn.add_success()->mutable_request_delete_range()->set_key(leader_.key());
+  send_request("/etcdserverpb.KV/Txn", txn);
+}
+
+void Resign::on_response(ByteView message) {
+  election::ResignResponse response;
+  *response.mutable_header() = read<pb::TxnResponse>(message).header();
+  finish(response);
+}
+
+void Leader::begin() { send_request("/etcdserverpb.KV/Range", first_created(prefix_)); }
+
+void Leader::on_response(ByteView message) {
+  const auto found = read<pb::RangeResponse>(message);
+  if (found.kvs().empty()) {
+    fail(rpc::Code::unknown, "election: no leader");
+    return;
+  }
+  election::LeaderResponse response;
+  *response.mutable_header() = found.header();
+  *response.mutable_kv() = found.kvs(0);
+  finish(response);
+}
+
+// ---- Observe ------------------------------------------------------------------------------------------------
+
+void Observer::begin() {
+  stage_ = Stage::looking;
+  send_request("/etcdserverpb.KV/Range", first_created(prefix_));
+}
+
+void Observer::on_response(ByteView message) {
+  if (stage_ != Stage::looking) {
+    const auto seen = read<pb::WatchResponse>(message);
+    if (seen.canceled()) {
+      on_failure(rpc::Code::unknown, {});
+    } else {
+      stage_ == Stage::waiting ? on_first_keys(seen) : on_changes(seen);
+    }
+    return;
+  }
+  const auto found = read<pb::RangeResponse>(message);
+  if (!found.kvs().empty()) {
+    show(found.header(), found.kvs(0));
+    follow(found.kvs(0).key(), found.header().revision() + 1);
+    return;
+  }
+  stage_ = Stage::waiting;
+  pb::WatchCreateRequest request;
+  request.set_key(prefix_);
+  request.set_range_end(end_of_prefix(prefix_));
+  request.set_start_revision(found.header().revision());
+  request.add_filters(pb::WatchCreateRequest::NODELETE);
+  watch(request);
+}
+
+void Observer::on_first_keys(const pb::WatchResponse& seen) {
+  if (seen.events().empty()) {
+    return;
+  }
+  const mvccpb::KeyValue& first = seen.events(0).kv();
+  pb::ResponseHeader header = seen.header();
+  header.set_revision(first.mod_revision());
+  show(header, first);
+  follow(first.key(), first.mod_revision() + 1);
+}
+
+void Observer::on_changes(const pb::WatchResponse& seen) {
+  for (const mvccpb::Event& event : seen.events()) {
+    if (event.type() == mvccpb::Event::DELETE) {
+      begin();  // looks for the next leader
+      return;
+    }
+    show(seen.header(), event.kv());
+  }
+}
+
+void Observer::show(const pb::ResponseHeader& header, const mvccpb::KeyValue& leader) {
+  election::LeaderResponse response;
+  *response.mutable_header() = header;
+  *response.mutable_kv() = leader;
+  send(response);
+}
+
+void Observer::follow(const std::string& key, std::int64_t from_revision) {
+  stage_ = Stage::following;
+  pb::WatchCreateRequest request;
+  request.set_key(key);
+  request.set_start_revision(from_revision);
+  watch(request);
+}
+
+void Observer::on_drain() { fail(kStopped.code, kStopped.text); }
+
+void Observer::on_failure(rpc::Code, const std::string&) { fail(rpc::Code::unknown, "election: observe closed early"); }
+
+}  // namespace quorate::etcd

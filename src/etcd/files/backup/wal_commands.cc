@@ -1,0 +1,177 @@
+#include "etcd/files/backup/wal_commands.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "codec/proto_fields.h"
+#include "codec/sha256.h"
+#include "etcd/auth/caller.h"
+#include "etcd/store/command.h"
+#include "etcd/wire/request.h"
+#include "group/state_machine/command.h"
+
+namespace quorate::etcd::backup {
+namespace {
+
+// The fields of etcdserverpb.InternalRaftRequest.
+constexpr std::uint32_t kId = 1;
+// In an entry that is an unwrapped v2 API request, this field number holds the request's method.
+constexpr std::uint32_t kVersion2 = 2;
+constexpr std::uint32_t kRange = 3;
+constexpr std::uint32_t kPut = 4;
+constexpr std::uint32_t kDeleteRange = 5;
+constexpr std::uint32_t kTxn = 6;
+constexpr std::uint32_t kCompaction = 7;
+constexpr std::uint32_t kLeaseGrant = 8;
+constexpr std::uint32_t kLeaseRevoke = 9;
+constexpr std::uint32_t kAlarm = 10;
+constexpr std::uint32_t kLeaseCheckpoint = 11;  // records a lease's remaining TTL, which an import does not preserve
+constexpr std::uint32_t kHeader = 100;
+constexpr std::uint32_t kFirstOfAuth = 1000;
+constexpr std::uint32_t kLastOfAuth = 1299;
+constexpr std::uint32_t kFirstOfVersions = 1300;  // start of the requests that set the cluster version or member names
+constexpr std::uint32_t kLastOfVersions = 9999;
+
+constexpr std::string_view kStartOnceMore =
+    ": start this etcd member once more, wait until it serves, stop it with SIGTERM, and import again";
+
+Buffer command(store::CommandKind kind, ByteView request, std::uint64_t decided = 0) {
+  return group::encode_command({.kind = std::to_underlying(kind), .request = {}, .time = {}, .decided = decided},
+                               request);
+}
+
+Buffer command(const auth::Caller& caller, store::CommandKind kind, ByteView request, std::uint64_t decided = 0) {
+  if (caller.kind == auth::Caller::Kind::anonymous) {
+    return command(kind, request, decided);
+  }
+  const Buffer inner = auth::encode({.caller = caller, .kind = std::to_underlying(kind), .request = request});
+  return command(store::CommandKind::as_caller, inner.view(), decided);
+}
+
+/// Builds a command that bypasses permission checks. etcd checks permissions for these requests before it logs them, so
+/// its log contains only authorized ones.
+Buffer allowed(store::CommandKind kind, ByteView request, std::uint64_t decided = 0) {
+  return command(auth::Caller::node(), kind, request, decided);
+}
+
+/// etcdserverpb.RequestHeader
+struct Header {
+  std::uint64_t id = 0;
+  auth::Caller caller;
+};
+
+Header read_header(ByteView bytes) {
+  codec::FieldReader fields(bytes);
+  Header header;
+  while (fields.next()) {
+    header.id = fields.is_varint(1) ? fields.value() : header.id;
+    header.caller.user = fields.is_bytes(2) ? fields.bytes() : header.caller.user;
+    header.caller.revision = fields.is_varint(3) ? fields.value() : header.caller.revision;
+  }
+  if (!header.caller.user.empty()) {
+    header.caller.kind = auth::Caller::Kind::user;
+  }
+  return header;
+}
+
+/// Returns a bcrypt salt that is unique to the entry, equal on all importing members, and independent of the password.
+std::string salt_of(const EtcdEntry& entry, const Header& header) {
+  codec::Sha256 sum;
+  sum.add(std::to_string(entry.term) + "/" + std::to_string(entry.index) + "/" + std::to_string(header.id));
+  return sum.finish().substr(0, 16);
+}
+
+std::unexpected<Error> cannot_convert(const EtcdEntry& entry, const std::string& what) {
+  return fail(ErrorCode::invalid,
+              "entry " + std::to_string(entry.index) + " of etcd's log " + what + std::string(kStartOnceMore));
+}
+
+}  // namespace
+
+bool EtcdCommands::is_corrupt() const { return has_alarm(wire::AlarmRequest::corrupt); }
+
+bool EtcdCommands::has_alarm(std::int32_t type) const {
+  return std::ranges::count(alarms_, type, &Alarms::value_type::first) != 0;
+}
+
+Result<std::optional<Buffer>> EtcdCommands::convert(const EtcdEntry& entry) {
+  if (entry.changes_members || entry.data.empty()) {
+    return std::nullopt;
+  }
+  codec::FieldReader fields(entry.data);
+  std::uint32_t number = 0;
+  ByteView request;
+  Header header;
+  while (fields.next()) {
+    if (fields.is_bytes(kVersion2)) {
+      // Skip v2 requests. They are normal: etcd 3.4 and 3.5 log one at each start, to publish the member's name.
+      return std::nullopt;
+    }
+    if (fields.is_bytes(kHeader)) {
+      header = read_header(fields.bytes());
+    } else if (fields.number() != kId) {
+      number = fields.number();
+      request = fields.bytes();
+    }
+  }
+  if (!fields.ok()) {
+    return fail(ErrorCode::corrupt, "entry " + std::to_string(entry.index) + " of etcd's log is not readable");
+  }
+  if (number >= kPut && number <= kLeaseRevoke && is_corrupt()) {
+    return std::nullopt;
+  }
+  const bool no_space = has_alarm(wire::AlarmRequest::no_space);
+  switch (number) {
+    case kPut: return no_space ? std::nullopt : std::optional(command(header.caller, store::CommandKind::put, request));
+    case kDeleteRange: return command(header.caller, store::CommandKind::delete_range, request);
+    case kTxn:
+      if (no_space) {
+        return cannot_convert(entry, "is a transaction during the NOSPACE alarm");
+      }
+      return command(header.caller, store::CommandKind::txn, request);
+    case kCompaction: return allowed(store::CommandKind::compact, request);
+    case kLeaseGrant: {
+      wire::LeaseGrantRequest lease;
+      if (!wire::read_request(request, lease)) {
+        return cannot_convert(entry, "is not readable");
+      }
+      return no_space ? std::nullopt
+                      : std::optional(
+                            allowed(store::CommandKind::lease_grant, request, static_cast<std::uint64_t>(lease.ttl)));
+    }
+    case kLeaseRevoke: return command(header.caller, store::CommandKind::lease_revoke, request);
+    case kAlarm: {
+      wire::AlarmRequest alarm;
+      if (!wire::read_request(request, alarm)) {
+        return cannot_convert(entry, "is not readable");
+      }
+      if (alarm.action == wire::AlarmRequest::activate) {
+        alarms_.emplace(alarm.alarm, alarm.member);
+      } else if (alarm.action == wire::AlarmRequest::deactivate) {
+        alarms_.erase({alarm.alarm, alarm.member});
+      }
+      return std::nullopt;
+    }
+    case 0:
+    case kRange:
+    case kLeaseCheckpoint: return std::nullopt;
+    default: break;
+  }
+  if (number >= kFirstOfAuth && number <= kLastOfAuth) {
+    AuthConversion conversion = convert_auth_request(number, request, salt_of(entry, header), hash_);
+    switch (conversion.outcome) {
+      case AuthConversion::Outcome::command:
+        return command(header.caller, store::CommandKind::auth, conversion.request.view());
+      case AuthConversion::Outcome::no_effect: return std::nullopt;
+      case AuthConversion::Outcome::malformed: return cannot_convert(entry, "is not readable");
+      case AuthConversion::Outcome::unknown: break;
+    }
+  }
+  if (number >= kFirstOfVersions && number <= kLastOfVersions) {
+    return std::nullopt;
+  }
+  return cannot_convert(entry, "has the unknown request " + std::to_string(number));
+}
+
+}  // namespace quorate::etcd::backup

@@ -1,0 +1,238 @@
+#include "etcd/files/etcd_data_directory.h"
+
+#include <algorithm>
+#include <charconv>
+#include <filesystem>
+#include <fstream>
+#include <limits>
+#include <optional>
+#include <set>
+#include <sstream>
+#include <tuple>
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <unistd.h>
+#include <yaml-cpp/yaml.h>
+
+#include "base/text.h"
+#include "codec/crc32c.h"
+#include "codec/proto_fields.h"
+#include "env/posix/system_error.h"
+#include "etcd/files/backup/etcd_wal.h"
+#include "etcd/files/backup/wal_commands.h"
+#include "etcd/files/bcrypt.h"
+#include "etcd/files/snapshot_file.h"
+
+namespace quorate::etcd {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::uint32_t kEtcdBcryptCost = 10;  // etcd's default
+
+/// Fails if etcd is still running, which shows in the lock that it holds on its database.
+Status check_stopped(const std::string& database) {
+  const posix::Descriptor file(::open(database.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!file.is_open()) {
+    return std::unexpected(posix::system_error("open '" + database + "'", errno));
+  }
+  if (::flock(file.get(), LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
+    return fail(ErrorCode::invalid, "etcd still runs on '" + database + "'; stop it first");
+  }
+  return {};
+}
+
+/// Parses the first log index that a WAL file may contain from its name: SEQUENCE-INDEX.wal, in hexadecimal.
+std::optional<std::uint64_t> first_index(const fs::path& file) {
+  const std::string name = file.filename().string();
+  constexpr std::size_t kDigits = 16;
+  std::uint64_t index = 0;
+  const char* begin = name.data() + kDigits + 1;
+  if (name.size() != 2 * kDigits + 5 || !name.ends_with(".wal") ||
+      std::from_chars(begin, begin + kDigits, index, 16).ptr != begin + kDigits) {
+    return std::nullopt;
+  }
+  return index;
+}
+
+/// Returns the WAL files that may contain entries after index `applied`, in order. If `with_older` is set, the earlier
+/// files are included too.
+Result<std::vector<fs::path>> log_files(const fs::path& directory, std::uint64_t applied, bool with_older = false) {
+  std::vector<fs::path> files;
+  std::error_code error;
+  for (fs::directory_iterator at(directory, error); !error && at != fs::directory_iterator(); at.increment(error)) {
+    if (first_index(at->path())) {
+      files.push_back(at->path());
+    }
+  }
+  std::ranges::sort(files);
+  if (error && error != std::errc::no_such_file_or_directory) {
+    return std::unexpected(posix::system_error("list '" + directory.string() + "'", error.value()));
+  }
+  if (files.empty()) {
+    return fail(ErrorCode::not_found, "there are no log files of etcd in '" + directory.string() +
+                                          "'; if etcd had a --wal-dir, name it with --etcd-wal-dir");
+  }
+  const auto later =
+      std::ranges::find_if(files, [&](const fs::path& file) { return *first_index(file) > applied + 1; });
+  if (later == files.begin()) {
+    return fail(ErrorCode::corrupt, "etcd's log in '" + directory.string() + "' begins after entry " +
+                                        std::to_string(applied) + ", where its database ends");
+  }
+  files.erase(files.begin(), with_older ? files.begin() : later - 1);
+  return files;
+}
+
+Result<backup::EtcdWal> read_log(const fs::path& directory, std::uint64_t applied, bool with_older = false) {
+  const Result<std::vector<fs::path>> files = log_files(directory, applied, with_older);
+  QUORATE_TRY(files);
+  backup::EtcdWal log(applied);
+  for (const fs::path& path : *files) {
+    std::ostringstream bytes;
+    std::ifstream file(path, std::ios::binary);
+    bytes << file.rdbuf();
+    if (!file) {
+      return fail(ErrorCode::io, "'" + path.string() + "' cannot be read");
+    }
+    if (const Status added = log.add_file(bytes.view(), path == files->back()); !added) {
+      return fail(added.error().code, "'" + path.string() + "': " + added.error().text);
+    }
+  }
+  return log;
+}
+
+struct ContentHash final : group::RecordSink {
+  Status put(Buffer key, Buffer value) override {
+    hash = codec::crc32c(value.view(), codec::crc32c(key.view(), hash));
+    return {};
+  }
+  std::uint32_t hash = 0;
+};
+
+/// Returns the member that a raftpb.ConfChange adds. The change's `context` field describes the member in JSON.
+std::optional<server::MemberIdentity> added_member(ByteView change) {
+  server::MemberIdentity member;
+  std::string context;
+  for (codec::FieldReader fields(change); fields.next();) {
+    member.id = fields.is_varint(3) ? NodeId(fields.value()) : member.id;
+    context = fields.is_bytes(4) ? std::string(fields.bytes()) : context;
+  }
+  try {
+    member.peer_urls = YAML::Load(context)["peerURLs"].as<std::vector<std::string>>();
+  } catch (const YAML::Exception&) {
+    return std::nullopt;
+  }
+  return member.id.is_none() || member.peer_urls.empty() ? std::nullopt : std::optional(member);
+}
+
+Result<server::ClusterIdentity> restored_identity(const backup::EtcdWal& log, const std::string& wal_dir) {
+  server::ClusterIdentity identity{
+      .cluster = ClusterId(log.cluster_id()), .self = NodeId(log.member_id()), .members = {}};
+  for (const backup::EtcdEntry& entry : log.entries()) {
+    const std::optional<server::MemberIdentity> member = added_member(entry.data);
+    if (!member) {
+      return fail(ErrorCode::corrupt, "etcd's log in '" + wal_dir + "': a member is not readable");
+    }
+    const Result<std::vector<server::Url>> urls = server::parse_urls("initial-cluster", join(member->peer_urls, ","));
+    if (!urls || std::ranges::any_of(*urls, &server::Url::is_unix)) {
+      return fail(ErrorCode::invalid, "the restore has the peer URL " + join(member->peer_urls, ",") +
+                                          "; restore again with http://HOST:PORT or https://HOST:PORT");
+    }
+    identity.members.push_back(*member);
+  }
+  std::ranges::sort(identity.members, {}, &server::MemberIdentity::id);
+  if (identity.cluster.is_none() ||
+      std::ranges::count(identity.members, identity.self, &server::MemberIdentity::id) != 1) {
+    return fail(ErrorCode::corrupt, "etcd's log in '" + wal_dir + "' does not identify its member");
+  }
+  return identity;
+}
+
+}  // namespace
+
+Result<EtcdRestore> read_etcd_restore(const std::string& member, const std::string& wal_dir) {
+  const std::string database = member + "/snap/db";
+  QUORATE_TRY(check_stopped(database));
+  const auto has_run = [&member] { return fail(ErrorCode::foreign, "etcd has run on '" + member + "'"); };
+  const Result<std::vector<fs::path>> files = log_files(wal_dir, 0);
+  // A restore creates only the first WAL file, so any later file shows that etcd has run.
+  if (files ? files->size() > 1 : files.error().code == ErrorCode::corrupt) {
+    return has_run();
+  }
+  const Result<backup::EtcdWal> log = read_log(wal_dir, 0);
+  QUORATE_TRY(log);
+  if (!log->is_only_restored()) {
+    return has_run();
+  }
+  Result<server::ClusterIdentity> identity = restored_identity(*log, wal_dir);
+  QUORATE_TRY(identity);
+  Result<SnapshotFile> file = SnapshotFile::open(database);
+  QUORATE_TRY(file);
+  ContentHash content;
+  const Result<backup::ImportStats> stats =
+      file->import(backup::Importer({GroupId(1), group::kFirstGeneration}, LogIndex(1), &content));
+  QUORATE_TRY(stats);
+  if (stats->applied > log->last_index()) {
+    return fail(ErrorCode::not_found, "the log in '" + wal_dir + "' does not belong to '" + database + "'");
+  }
+  return EtcdRestore{database, std::move(*identity), content.hash};
+}
+
+Result<EtcdDirectory> read_etcd_directory(const std::string& path, const std::string& wal_dir) {
+  const fs::path member = fs::path(path) / "member";
+  EtcdDirectory directory{.path = path, .database = (member / "snap" / "db").string()};
+  std::error_code error;
+  if (!fs::exists(directory.database, error)) {
+    return fail(ErrorCode::invalid,
+                "'" + path + "' is not the data directory of an etcd member: it has no member/snap/db");
+  }
+  QUORATE_TRY(check_stopped(directory.database));
+  const Result<SnapshotStatus> status = read_snapshot_status(directory.database, false);
+  QUORATE_TRY(status);
+  const Result<backup::EtcdWal> log =
+      read_log(wal_dir.empty() ? member / "wal" : fs::path(wal_dir), status->stats.applied);
+  QUORATE_TRY(log);
+  backup::EtcdCommands commands(status->stats.alarms, [](const std::string& password, ByteView salt) {
+    return bcrypt_hash(password, kEtcdBcryptCost, salt);
+  });
+  for (const backup::EtcdEntry& entry : log->entries()) {
+    Result<std::optional<Buffer>> command = commands.convert(entry);
+    if (!command) {
+      return fail(command.error().code, "'" + path + "': " + command.error().text);
+    }
+    if (*command) {
+      directory.commands_to_replay.push_back(std::move(**command));
+    }
+  }
+  directory.last_index = log->last_index();
+  directory.last_term = log->last_term();
+  directory.is_corrupt = commands.is_corrupt();
+  return directory;
+}
+
+/// Reads the members from the WAL. The database's `members` bucket cannot be used, because etcd 3.4 leaves the old
+/// cluster's members in it after a restore.
+Result<EtcdMembership> read_etcd_membership(const std::string& member, const std::string& wal_dir) {
+  // Treating all entries as applied makes the reader skip them instead of keeping them in memory.
+  constexpr std::uint64_t kAllApplied = std::numeric_limits<std::int64_t>::max();
+  const Result<backup::EtcdWal> log = read_log(wal_dir, kAllApplied, /*with_older=*/true);
+  QUORATE_TRY(log);
+  const auto padded = [](std::uint64_t number) { return std::string(16 - hex(number).size(), '0') + hex(number); };
+  std::ostringstream snapshot;
+  snapshot << std::ifstream(
+                  member + "/snap/" + padded(log->snapshot_term()) + "-" + padded(log->snapshot_index()) + ".snap",
+                  std::ios::binary)
+                  .rdbuf();
+  return EtcdMembership{.cluster = ClusterId(log->cluster_id()),
+                        .self = NodeId(log->member_id()),
+                        .is_alone = log->members(snapshot.view()) == std::set{log->member_id()},
+                        .began_with_restore = log->began_with_restore()};
+}
+
+const EtcdDirectory& most_up_to_date(const std::vector<EtcdDirectory>& directories) {
+  return *std::ranges::max_element(
+      directories, {}, [](const EtcdDirectory& each) { return std::tuple(each.last_term, each.last_index); });
+}
+
+}  // namespace quorate::etcd

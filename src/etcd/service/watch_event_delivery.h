@@ -1,0 +1,203 @@
+#pragma once
+// The watchers of one group. A synced watcher gets a loop iteration's events at the end of that iteration. An unsynced
+// watcher reads the store's history, one slice at a time, between loop iterations.
+//
+//                     caught up                 sink full, or prev_kv not in memory
+//   unsynced ----------------------> synced -----------------------------------------> unsynced
+//     | history compacted: removed
+//
+// Invariants: those of watch_interface.h, and:
+//   1. A synced watcher has received every revision below its `next`, or will at the end of this loop iteration.
+//   2. An unsynced watcher has received every revision below `next`, and none from `next` on. It becomes synced only in
+//      a step in which no command is applied.
+//   3. Sinks may create and cancel watchers while they receive events.
+//   4. When a full sink has capacity again, the watcher that is furthest behind is served first, so the watchers of a
+//      stream lag evenly. Every other time, however, priority goes to the watchers that were created with a past start
+//      revision and are still catching up, round robin.
+// Owned by the group's service, on the loop.
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <memory>
+#include <set>
+#include <vector>
+
+#include "env/timer.h"
+#include "etcd/service/kv_context.h"
+#include "etcd/service/shared_event.h"
+#include "etcd/service/watch_interface.h"
+#include "etcd/service/watcher_index.h"
+
+namespace quorate::etcd {
+
+class Watchers final : public WatchHub {
+ public:
+  explicit Watchers(KvContext& context);
+
+  void attach() { applied_ = context_.store->revision(); }
+  void shut_down();
+  void on_applied(std::int64_t revision, std::span<const store::Event> events);
+  /// Called with the first changes of a large revision; on_applied() gets the last changes. Watchers read such a
+  /// revision from the history, so that its events are not all created and encoded in one step.
+  void on_first_events(std::int64_t revision, std::span<const store::Event> events);
+  /// A snapshot brought the store to `revision`. Watchers read the missing revisions from the history (W-05).
+  void on_replaced(std::int64_t revision);
+  /// Called when users or roles change. Removes the watchers whose clients lost permission to read their keys.
+  void on_auth_changed();
+
+  // WatchHub
+  [[nodiscard]] auth::AuthError check(const WatchSpec& spec) const override;
+  WatcherId create(const WatchSpec& spec, WatchSink& sink) override;
+  void cancel(WatcherId watcher) override;
+  [[nodiscard]] bool all_synced(std::span<const WatcherId> watchers, std::int64_t& revision) const override;
+  void on_sink_ready(WatchSink& sink) override;
+  [[nodiscard]] std::size_t watcher_count() const override { return count_; }
+  [[nodiscard]] std::size_t slow_watcher_count() const override { return unsynced_count_; }
+
+ private:
+  static constexpr std::uint32_t kSlotBits = 28;
+  static constexpr std::uint32_t kNone = 0xFFFF'FFFF;
+  static constexpr std::size_t kSlicesPerIteration = 16;
+  static constexpr std::size_t kFirstSlice = 64;  ///< initial events per slice; doubled while the events are small
+  static constexpr std::size_t kLargestSlice = 1024;
+  static constexpr std::size_t kManyEvents = 8192;  ///< a slice with more events is prepared and freed incrementally
+  static constexpr std::size_t kSmallSliceBytes = 256U << 10;
+  static constexpr std::size_t kLargeSliceBytes = 1U << 20;
+  static constexpr std::size_t kMaxUnsyncedSiblings = 16;
+
+  /// Events from the history, shared by all watchers that read from the same revision.
+  struct Slice {
+    Buffer key;
+    Buffer end;
+    std::int64_t from = 0;
+    std::int64_t next = 0;
+    std::int64_t next_sub = 0;  ///< next sub-revision to read; if > 0, revision `next` is too incomplete to deliver
+    std::size_t bytes = 0;
+    std::deque<SharedEvent> events;
+    std::size_t with_previous = 0;  ///< for a large slice: how many of `events` already have their prev_kv encoded
+  };
+
+  struct Watcher {
+    WatcherId id = 0;  ///< 0 if the slot is free
+    bool is_synced = false;
+    bool is_queued = false;    ///< true if the watcher is in queue_
+    bool is_fetching = false;  ///< waiting for records to be read from the storage engine
+    bool had_events = false;   ///< events were sent since the last progress notification was due
+    bool prev_kv = false;
+    bool no_put = false;
+    bool no_delete = false;
+    bool progress_notify = false;
+    auth::Caller::Kind caller = auth::Caller::Kind::anonymous;
+    std::uint16_t slice_events = kFirstSlice;
+    /// The number of unsynced watchers on the same stream, capped at kMaxUnsyncedSiblings. The byte limit for one
+    /// slice of history is divided among them.
+    std::uint8_t unsynced_siblings = 1;
+    std::uint32_t first_hit = kNone;  ///< index in hits_ of the watcher's first event in this loop iteration
+    std::uint32_t last_hit = kNone;
+    std::int64_t next = 0;
+    std::int64_t created_at = 0;  ///< the store's revision when the watcher was created
+    std::int64_t served_at = 0;   ///< the value of serving_order_ when the watcher was last served, or created
+    WatchSink* sink = nullptr;
+    Buffer key;
+    Buffer end;
+    Buffer user;
+    std::shared_ptr<Slice> slice;  ///< events kept while their previous values (prev_kv) are being fetched
+  };
+
+  struct Hit {
+    std::uint32_t event = 0;  ///< index in new_events_
+    std::uint32_t next = kNone;
+  };
+
+  struct Stream {
+    Stream(Watchers& owner, std::uint64_t the_number)
+        : number(the_number),
+          timer(owner.context_.loop, Callback<>::to<&Watchers::on_progress_timer>(&owner, the_number)) {}
+
+    std::uint64_t number;
+    std::set<WatcherId> watchers;
+    env::Timer timer;
+    Duration interval{};
+    bool are_replays_first = false;
+  };
+
+  [[nodiscard]] Watcher* find(WatcherId id);
+  [[nodiscard]] const Watcher* find(WatcherId id) const;
+  [[nodiscard]] bool wants(const Watcher& watcher, const store::Event& event) const;
+
+  // ---- synced watchers
+  void hit(WatcherId id, const store::Event& event, bool& is_kept);
+  void flush(std::uint64_t);
+  void flush_watcher(WatcherId id, std::vector<SharedEvent>& events, const std::vector<Hit>& hits);
+  /// Sends the events in out_. If `header_revision` is 0, each response gets the revision of its last event.
+  void send(Watcher& watcher, std::int64_t header_revision);
+  void become_unsynced(Watcher& watcher, std::int64_t next);
+  void resync_all();
+
+  // ---- unsynced watchers
+  void become_synced(Watcher& watcher);
+  void queue(Watcher& watcher);
+  void schedule_sync();
+  void sync_watchers(std::uint64_t);
+  /// Removes the watchers of full sinks from the queue, from position `from` on.
+  void unqueue_blocked(std::size_t from);
+  void serve_slice(Watcher& watcher);
+  static void size_next_slice(Watcher& watcher, const Slice& last);
+  [[nodiscard]] std::shared_ptr<Slice> read_slice(Watcher& watcher);
+  /// Reads more events of a large revision. Returns false if it must wait for records from the storage engine.
+  [[nodiscard]] bool extend_slice(Watcher& watcher);
+  /// For a watcher that requested prev_kv: fetches and encodes the previous values of the next events of its large
+  /// slice. Returns true if that was already done for all events.
+  [[nodiscard]] bool prepare_previous(Watcher& watcher);
+  /// Releases the watcher's batch of history events. A large batch is freed incrementally.
+  void release_slice(Watcher& watcher);
+  void free_events();
+  void add_page(Slice& slice, store::HistoryPage page);
+  /// Serves the watchers that had to wait until a revision with many changes was fully applied.
+  void serve_late();
+  /// Delivers the events of the slice that are in memory. Returns the first revision that was not delivered.
+  [[nodiscard]] std::int64_t deliver(Watcher& watcher, Slice& slice);
+  void on_fetched(std::uint64_t id);
+  void end_compacted(Watcher& watcher);
+  void remove(Watcher& watcher);
+
+  // ---- progress notifications
+  void arm_progress(Stream& stream);
+  void on_progress_timer(std::uint64_t number);
+
+  KvContext& context_;
+  WatcherIndex index_;
+  std::deque<Watcher> slots_{1};
+  std::vector<std::uint32_t> free_;
+  std::uint64_t sequence_ = 0;
+  std::size_t count_ = 0;
+  std::size_t unsynced_count_ = 0;
+  std::int64_t applied_ = 0;  ///< the last revision that the store has reported as applied
+
+  std::vector<SharedEvent> new_events_;  ///< events of this loop iteration that some watcher wants
+  std::vector<Hit> hits_;
+  std::vector<WatcherId> touched_;  ///< watchers with hits, in order of their first hit
+  std::vector<WatcherId> found_;    ///< scratch space for index lookups; kept to reuse its memory
+  std::vector<WatchEvent> out_;
+  bool is_flush_scheduled_ = false;
+  bool is_flushing_ = false;
+
+  std::deque<WatcherId> queue_;  ///< unsynced watchers that can make progress
+  std::int64_t growing_ = 0;     ///< the revision whose many events are still arriving in parts; 0 if none
+  std::vector<WatcherId> late_;  ///< watchers that wait until revision `growing_` is fully applied
+  env::Timer sync_timer_{context_.loop, Callback<>::to<&Watchers::sync_watchers>(this)};
+  std::int64_t serving_order_ = 0;
+  /// Large slices that are no longer needed, and are being freed incrementally.
+  std::vector<std::shared_ptr<Slice>> released_;
+  /// The history events that the current sync_watchers() call read last. The next watcher reuses them if it resumes
+  /// from the same revision.
+  std::shared_ptr<Slice> last_slice_;
+
+  /// Used only for lookups. It is ordered by pointer, which is not deterministic, so it must never be iterated.
+  std::map<WatchSink*, Stream> streams_;
+  std::map<std::uint64_t, WatchSink*> sinks_;  ///< by stream number
+  std::uint64_t streams_made_ = 0;
+};
+
+}  // namespace quorate::etcd

@@ -1,0 +1,178 @@
+#include "group/host/message_router.h"
+
+#include <utility>
+
+#include "base/injected_bug.h"
+#include "group/range_groups.h"
+#include "group/snapshot/message.h"
+
+namespace quorate::group {
+namespace {
+
+/// The message that announce_change() sends: a consensus message with no core bytes and no entries.
+constexpr ByteView kReplicaChanged("\0\0", 2);
+
+}  // namespace
+
+MessageRouter::MessageRouter(std::unique_ptr<peer::KnownIncarnations> known_incarnations, HostContext& node,
+                             const HostedGroups& groups, MemberLinks& members, HostEvents& events)
+    : known_incarnations_(std::move(known_incarnations)),
+      node_(node),
+      groups_(groups),
+      members_(members),
+      events_(events),
+      link_events_(node, groups) {
+  known_incarnations_->set_events(Callback<NodeId>::to<&MessageRouter::on_incarnation_recorded>(this),
+                                  Callback<const Error&>::to<&MessageRouter::on_incarnations_failed>(this));
+}
+
+Status MessageRouter::start(const peer::MeshConfig& config, env::Transport& transport, PayloadRepair& repair) {
+  repair_ = &repair;
+  Result<std::unique_ptr<peer::Mesh>> mesh = peer::Mesh::start(config, node_.loop, node_.clock, node_.entropy,
+                                                               transport, *known_incarnations_, *this, node_.traces);
+  if (!mesh) {
+    return std::unexpected<Error>(std::move(mesh).error());
+  }
+  mesh_ = std::move(*mesh);
+  node_.mesh = mesh_.get();
+  started_at_ = node_.clock.now();
+  return {};
+}
+
+void MessageRouter::start_late(CoreDriver& replica) {
+  const GroupId group = replica.group();
+  link_events_.skip(group);
+  replica.start();
+  for (const auto& [node, incarnation] : latest_) {
+    if (mesh_->is_up(node)) {
+      replica.on_peer_up(node, incarnation);
+    }
+  }
+  if (replica.core().status().membership.voters.empty()) {
+    announce_change(group);
+  }
+  for (EarlyMessages::Message& early : early_.take(node_.clock.now(), group)) {
+    node_.traces.trace({"group.early_message_delivered", group.value(), early.from.value()});
+    on_message(early.from, peer::Channel::consensus, group, std::move(early.bytes));
+  }
+}
+
+/// Tells the other nodes that this node's replica of `group` has changed. It tells all of them, because an
+/// uninitialized replica does not know the group's members.
+void MessageRouter::announce_change(GroupId group) {
+  if (!is_range(group) || QUORATE_INJECTED_BUG(replica_change_not_announced)) {
+    return;
+  }
+  const Buffer message = Buffer::copy_of(kReplicaChanged);
+  for (const auto& [node, incarnation] : latest_) {
+    (void)mesh_->send(node, peer::Channel::consensus, group, {&message, 1});
+  }
+}
+
+bool MessageRouter::is_down_for(NodeId node, Duration time) const {
+  if (mesh_ == nullptr || mesh_->is_up(node)) {
+    return false;
+  }
+  const auto lost = lost_at_.find(node);
+  return node_.clock.now() - (lost == lost_at_.end() ? started_at_ : lost->second) >= time;
+}
+
+void MessageRouter::on_message(NodeId from, peer::Channel channel, GroupId group, Buffer message) {
+  const HostedGroups::Hosted* hosted = groups_.find(group);
+  const bool has_started = hosted != nullptr && hosted->runtime->is_started();
+  if (!has_started && channel == peer::Channel::consensus && is_range(group)) {
+    if (message.view() != kReplicaChanged) {
+      early_.keep(node_.clock.now(), from, group, message.view());
+    }
+    return;
+  }
+  if (hosted == nullptr || groups_.is_stopped()) {
+    node_.traces.trace({"group.message_for_unknown_group", group.value(), from.value()});
+    return;
+  }
+  link_events_.catch_up(group);
+  codec::UnknownField unknown;
+  switch (channel) {
+    case peer::Channel::consensus:
+      if (is_range(group) && message.view() == kReplicaChanged) {
+        hosted->runtime->on_peer_up(from, latest_[from]);
+        return;
+      }
+      if (decode_message(message, received_, &unknown)) {
+        hosted->runtime->on_message(from, received_.core_bytes, received_.entries);
+        received_.entries.clear();
+        return;
+      }
+      received_.entries.clear();
+      break;
+    case peer::Channel::service:
+      if (hosted->replica != nullptr) {
+        hosted->replica->events().on_service_message(from, std::move(message));
+        return;
+      }
+      break;
+    case peer::Channel::snapshot:
+      if (const auto decoded = decode_snapshot_message(message, &unknown); decoded && hosted->replica != nullptr) {
+        hosted->replica->on_snapshot_message(from, *decoded);
+        return;
+      }
+      break;
+    case peer::Channel::repairing:
+      if (const auto decoded = decode_payload_repair_message(message, &unknown)) {
+        repair_->on_message(from, group, *decoded);
+        return;
+      }
+      break;
+  }
+  if (unknown.is_present()) {
+    node_.traces.trace({"group.critical_field_unknown", from.value(), unknown.number});
+  } else {
+    node_.traces.trace({"group.message_malformed", group.value(), from.value()});
+  }
+}
+
+void MessageRouter::on_peer_up(NodeId node, Incarnation incarnation) {
+  Incarnation& latest = latest_[node];
+  if (incarnation < latest) {
+    node_.traces.trace({"group.peer_up_outdated", node.value(), incarnation.value()});
+    return;
+  }
+  latest = incarnation;
+  early_.drop_from(node);
+  link_events_.add(node, incarnation, /*is_up=*/true);
+  repair_->on_peer_up(node);
+}
+
+void MessageRouter::on_peer_down(NodeId node, Incarnation incarnation, std::string_view /*reason*/) {
+  if (incarnation < latest_[node]) {
+    node_.traces.trace({"group.peer_down_outdated", node.value(), incarnation.value()});
+    return;
+  }
+  lost_at_[node] = node_.clock.now();
+  link_events_.add(node, incarnation, /*is_up=*/false);
+}
+
+/// Tells the groups that `node` may have failed. Ranges are skipped and react only when the link is down, because a
+/// false alarm must not start thousands of elections.
+void MessageRouter::on_peer_suspected(NodeId node) {
+  for (const auto& [group, hosted] : groups_.all()) {
+    if (is_range(group)) {
+      break;
+    }
+    hosted.runtime->on_peer_suspected(node);
+  }
+}
+
+void MessageRouter::on_incarnation_recorded(std::uint64_t, NodeId node) {
+  if (mesh_ != nullptr && !groups_.is_stopped()) {
+    mesh_->on_incarnation_recorded(node);
+  }
+}
+
+void MessageRouter::on_incarnations_failed(std::uint64_t, const Error& reason) {
+  node_.owner.on_fatal(
+      {reason.code, reason.text + ". So this node stops; nothing it acknowledged is lost. Check the disk, then start "
+                                  "the node again."});
+}
+
+}  // namespace quorate::group

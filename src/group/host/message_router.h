@@ -1,0 +1,74 @@
+#pragma once
+// Owns the links of a node, and routes their messages and events to the replicas.
+//
+// Invariants:
+// 1. A message that names an unknown group or breaks the format is dropped and traced. But a consensus message for a
+//    range is buffered briefly, until its replica starts.
+// 2. A link event of an earlier incarnation of a node never reaches a core.
+// 3. A replica gets the pending link events before any message.
+// Owned by the host, on the node's loop.
+
+#include <map>
+#include <memory>
+#include <string_view>
+
+#include "group/host/early_messages.h"
+#include "group/host/host.h"
+#include "group/host/hosted_groups.h"
+#include "group/host/link_events.h"
+#include "group/host/member_links.h"
+#include "group/host_context.h"
+#include "group/message.h"
+#include "group/repair/payload_repair.h"
+
+namespace quorate::group {
+
+class MessageRouter final : private peer::MeshEvents {
+ public:
+  MessageRouter(std::unique_ptr<peer::KnownIncarnations> known_incarnations, HostContext& node,
+                const HostedGroups& groups, MemberLinks& members, HostEvents& events);
+
+  /// Listens and connects. Sets HostContext::mesh.
+  [[nodiscard]] Status start(const peer::MeshConfig& config, env::Transport& transport, PayloadRepair& repair);
+  /// Starts a replica on a node that is already running, and tells it which nodes are connected.
+  void start_late(CoreDriver& replica);
+  /// Notifies the other nodes that this node's replica of a range has stopped, or has started uninitialized. Their
+  /// replicas receive a PeerUp input, because a quiesced group would otherwise not notice the change.
+  void announce_change(GroupId group);
+
+  /// See Host::has_known_incarnation().
+  [[nodiscard]] bool has_known_incarnation(NodeId node) const { return known_incarnations_->find(node) != nullptr; }
+  /// True if the node has had no link for at least `time`.
+  [[nodiscard]] bool is_down_for(NodeId node, Duration time) const;
+
+ private:
+  // peer::MeshEvents
+  void on_message(NodeId from, peer::Channel channel, GroupId group, Buffer message) override;
+  void on_peer_up(NodeId node, Incarnation incarnation) override;
+  void on_peer_down(NodeId node, Incarnation incarnation, std::string_view reason) override;
+  void on_peer_suspected(NodeId node) override;
+  void on_peer_rejected(NodeId node, std::string_view reason) override { events_.on_peer_rejected(node, reason); }
+  void on_link_event(NodeId node, peer::LinkEvent event) override { events_.on_link_event(node, event); }
+  void on_removed(std::string_view reason) override { members_.on_removed(reason); }
+  [[nodiscard]] Buffer describe_members(std::string_view joining) override { return members_.describe(joining); }
+  [[nodiscard]] std::vector<peer::MemberNames> member_names() override { return events_.member_names(); }
+
+  void on_incarnation_recorded(std::uint64_t, NodeId node);
+  void on_incarnations_failed(std::uint64_t, const Error& reason);
+
+  std::unique_ptr<peer::KnownIncarnations> known_incarnations_;
+  HostContext& node_;
+  const HostedGroups& groups_;
+  MemberLinks& members_;
+  HostEvents& events_;
+  LinkEvents link_events_;
+  EarlyMessages early_;
+  PayloadRepair* repair_ = nullptr;       ///< set by start()
+  std::map<NodeId, Incarnation> latest_;  ///< the latest incarnation seen of each node
+  std::map<NodeId, Instant> lost_at_;     ///< when the link to each node last went down
+  Instant started_at_;
+  GroupMessage received_;  ///< scratch space, reused to avoid allocations
+  std::unique_ptr<peer::Mesh> mesh_;
+};
+
+}  // namespace quorate::group

@@ -1,0 +1,150 @@
+#include "library/service/leader_transfer_and_polling.h"
+
+#include <algorithm>
+#include <chrono>
+#include <string>
+#include <utility>
+
+#include "base/injected_bug.h"
+#include "library/service/log_entry.h"
+#include "library/state/group_number.h"
+
+namespace quorate::library {
+namespace {
+
+constexpr int kSweepsPerElectionTimeout = 10;
+
+}  // namespace
+
+LeaderTasks::LeaderTasks(const GroupConfig& config, service::EngineContext& context, service::RequestEngine& engine,
+                         const ApplyQueue& apply_queue)
+    : config_(config),
+      context_(context),
+      engine_(engine),
+      apply_queue_(apply_queue),
+      transfers_({.clock = context.clock,
+                  .loop = context.loop,
+                  .timeout = config.timeout,
+                  .sweep_interval = context.config.election_timeout / kSweepsPerElectionTimeout},
+                 Transfers::OnSweep::to<&LeaderTasks::advance>(this)) {}
+
+void LeaderTasks::transfer(NodeId to, Done<void> done) {
+  transfers_.add({.target = to}, Instant::max(), std::move(done));
+  on_changed();
+}
+
+bool LeaderTasks::must_poll() const {
+  return context_.leadership.is_leader() && (!apply_queue_.is_running() || version_ > apply_queue_.status().version);
+}
+
+/// Only arms timers and leaves the work to them, because it may be called from inside the consensus core.
+void LeaderTasks::on_changed() {
+  if (!is_stopped_ && must_poll()) {
+    poll_timer_.arm(context_.clock.now());
+  }
+  transfers_.sweep_at(context_.clock.now());
+}
+
+void LeaderTasks::poll_members(std::uint64_t) {
+  const Instant now = context_.clock.now();
+  if (must_poll() && now >= next_poll_) {
+    next_poll_ = now + context_.config.election_timeout / 2;
+    versions_.clear();
+    has_acted_ = false;
+    for (const NodeId member : context_.replica->status().membership.all_nodes()) {
+      send_query(member, NodeId());
+    }
+    raise_version();
+  }
+  if (must_poll()) {
+    poll_timer_.arm_no_later_than(next_poll_);
+  }
+}
+
+void LeaderTasks::advance(std::uint64_t, Transfers::Call& transfer, service::CallStatus status) {
+  const Instant now = context_.clock.now();
+  const NodeId leader = context_.leadership.leader();
+  const auto fail_with = [&](v1::ErrorCode code_without_effect, std::string reason) {
+    transfers_.pass(transfer.ticket, v1::Error{transfer.was_requested ? v1::ErrorCode::unknown : code_without_effect,
+                                               std::move(reason)});
+  };
+  if (status == service::CallStatus::stopped) {
+    fail_with(v1::ErrorCode::stopped, "the node has stopped");
+  } else if (leader == transfer.target) {
+    transfers_.pass(transfer.ticket, {});
+  } else if (!transfer.was_requested && !leader.is_none() &&
+             !context_.replica->status().membership.is_voter(transfer.target)) {
+    fail_with(v1::ErrorCode::refused, "that member is not a voter of " + group_text(context_.group));
+  } else if (status == service::CallStatus::timed_out) {
+    fail_with(v1::ErrorCode::not_done, "that member did not become the leader of " + group_text(context_.group) +
+                                           " within " + std::to_string(config_.timeout / std::chrono::milliseconds(1)) +
+                                           " ms");
+  } else if (now >= transfer.next_attempt && !leader.is_none() &&
+             (leader == context_.self || engine_.can_query(leader))) {
+    // The leader accepts no commands during a transfer attempt, which lasts one election timeout. So leave another
+    // election timeout between attempts, in which commands can proceed.
+    transfer.was_requested = true;
+    transfer.next_attempt = now + 2 * context_.config.election_timeout;
+    leader == context_.self ? context_.replica->transfer_leadership(transfer.target)
+                            : send_query(leader, transfer.target);
+  }
+}
+
+void LeaderTasks::shut_down() {
+  is_stopped_ = true;
+  poll_timer_.cancel();
+  transfers_.shut_down();
+}
+
+// ---- queries between members ----------------------------------------------------------------------------------
+
+void LeaderTasks::send_query(NodeId member, NodeId successor) {
+  if (member != context_.self) {
+    codec::Writer query;
+    query.u64(successor.value());
+    engine_.query_member(member, query.take_buffer(), context_.clock.now() + context_.config.election_timeout,
+                         service::ResponseCallback::to<&LeaderTasks::on_response>(this, member.value()));
+  }
+}
+
+void LeaderTasks::respond(service::Request& query) {
+  const NodeId successor(codec::Reader(query.bytes.view()).u64());
+  if (!successor.is_none() && context_.leadership.is_leader()) {
+    context_.replica->transfer_leadership(successor);
+  }
+  codec::Writer version;
+  version.u32(apply_queue_.is_running() ? version_ : 0);
+  context_.finish(query, service::Response{.body = version.take_buffer()});
+}
+
+void LeaderTasks::on_response(std::uint64_t number, const service::Response& response) {
+  if (response.outcome != service::Outcome::ok || is_stopped_ || has_acted_ || !must_poll()) {
+    return;
+  }
+  const NodeId member(number);
+  const std::uint32_t version = versions_[member] = codec::Reader(response.body.view()).u32();
+  if (apply_queue_.is_running()) {
+    raise_version();
+  } else if (version != 0 && context_.replica->status().membership.is_voter(member)) {
+    has_acted_ = true;
+    next_poll_ = context_.clock.now() + 2 * context_.config.election_timeout;
+    context_.replica->transfer_leadership(member);
+  }
+}
+
+void LeaderTasks::raise_version() {
+  std::uint32_t lowest = apply_queue_.is_running() ? version_ : 0;
+  for (const NodeId member : context_.replica->status().membership.all_nodes()) {
+    if (member != context_.self && !QUORATE_INJECTED_BUG(library_version_without_all)) {
+      lowest = std::min(lowest, versions_.contains(member) ? versions_.at(member) : 0);
+    }
+  }
+  if (lowest > apply_queue_.status().version) {
+    has_acted_ = true;
+    codec::Writer operation;
+    write_operation(operation, {.kind = Operation::Kind::raise_version, .number = lowest});
+    engine_.write_internal(kOperationsKind, operation.take_buffer(), {});
+  }
+}
+
+}  // namespace quorate::library

@@ -1,0 +1,115 @@
+#include "net/client/tls_and_auth_options.h"
+
+#include <csignal>
+#include <memory>
+
+#include <arpa/inet.h>
+#include <openssl/err.h>
+#include <openssl/ssl.h>
+
+#include "net/tls/allowed_names_and_revocation.h"
+#include "net/tls/certificate_chain.h"
+
+namespace quorate::client {
+namespace {
+
+std::string last_openssl_error() {
+  return ERR_peek_last_error() == 0 ? "the connection ended" : tls::take_openssl_error();
+}
+
+Status use_files(SSL_CTX& context, const Security& security) {
+  const auto cannot = [](const std::string& file) {
+    return fail(ErrorCode::invalid, "cannot use '" + file + "': " + last_openssl_error());
+  };
+  if (!security.skip_verify) {
+    const bool loaded = security.ca_file.empty() ? SSL_CTX_set_default_verify_paths(&context) == 1
+                                                 : SSL_CTX_load_verify_file(&context, security.ca_file.c_str()) == 1;
+    if (!loaded) {
+      return cannot(security.ca_file);
+    }
+    X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(&context), X509_V_FLAG_PARTIAL_CHAIN);
+    SSL_CTX_set_verify(&context, SSL_VERIFY_PEER, nullptr);
+  }
+  if (security.cert_file.empty() != security.key_file.empty()) {
+    return fail(ErrorCode::invalid, "--cert and --key must be given together");
+  }
+  if (!security.cert_file.empty()) {
+    if (SSL_CTX_use_certificate_chain_file(&context, security.cert_file.c_str()) != 1) {
+      return cannot(security.cert_file);
+    }
+    if (SSL_CTX_use_PrivateKey_file(&context, security.key_file.c_str(), SSL_FILETYPE_PEM) != 1) {
+      return cannot(security.key_file);
+    }
+  }
+  return {};
+}
+
+/// OpenSSL's certificate verification callback. `host` points to a std::string with the host that the server's
+/// certificate must be valid for.
+int verify_server(X509_STORE_CTX* chain, void* host) {
+  if (!tls::verify_chain(*chain, /*common_name_is_host=*/false)) {
+    return 0;
+  }
+  if (!tls::is_valid_for(*X509_STORE_CTX_get0_cert(chain), *static_cast<const std::string*>(host), false)) {
+    X509_STORE_CTX_set_error(chain, X509_V_ERR_HOSTNAME_MISMATCH);
+    return 0;
+  }
+  return 1;
+}
+
+/// Sets the server name indication (SNI), unless `host` is an IP address.
+void announce_host(SSL& ssl, std::string host) {
+  in6_addr address{};
+  if (::inet_pton(AF_INET, host.c_str(), &address) != 1 && ::inet_pton(AF_INET6, host.c_str(), &address) != 1) {
+    SSL_ctrl(&ssl, SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name, host.data());
+  }
+}
+
+}  // namespace
+
+bool Security::applies_to(std::string_view endpoint) const {
+  if (endpoint.find("://") != std::string_view::npos) {
+    return endpoint.starts_with("https://");
+  }
+  return !ca_file.empty() || !cert_file.empty() || !insecure_transport;
+}
+
+Result<std::shared_ptr<SSL>> secure_socket(int descriptor, const Security& security, const std::string& host,
+                                           std::string_view protocol) {
+  // OpenSSL writes without MSG_NOSIGNAL, so a write to a closed connection would kill the process.
+  if (struct sigaction now{}; ::sigaction(SIGPIPE, nullptr, &now) == 0 && now.sa_handler == SIG_DFL) {
+    std::signal(SIGPIPE, SIG_IGN);
+  }
+  const std::unique_ptr<SSL_CTX, decltype(&SSL_CTX_free)> context(SSL_CTX_new(TLS_client_method()), &SSL_CTX_free);
+  SSL_CTX_set_min_proto_version(context.get(), TLS1_2_VERSION);
+  QUORATE_TRY(use_files(*context, security));
+  // The verify callback keeps a pointer to `host`. Disable renegotiation, so that the callback cannot run after this
+  // function has returned.
+  SSL_CTX_set_options(context.get(), SSL_OP_NO_RENEGOTIATION);
+  if (!security.skip_verify) {
+    SSL_CTX_set_cert_verify_callback(context.get(), verify_server, const_cast<std::string*>(&host));
+  }
+  std::shared_ptr<SSL> ssl(SSL_new(context.get()), &SSL_free);
+  if (!security.skip_verify) {
+    announce_host(*ssl, host);
+  }
+  const std::string offered = static_cast<char>(protocol.size()) + std::string(protocol);
+  SSL_set_alpn_protos(ssl.get(), reinterpret_cast<const unsigned char*>(offered.data()),
+                      static_cast<unsigned>(offered.size()));
+  SSL_set_fd(ssl.get(), descriptor);
+  if (SSL_connect(ssl.get()) != 1) {
+    const long verdict = SSL_get_verify_result(ssl.get());
+    const bool is_plaintext = ERR_GET_REASON(ERR_peek_error()) == SSL_R_WRONG_VERSION_NUMBER;
+    const std::string reason = last_openssl_error();
+    if (is_plaintext) {
+      return fail(ErrorCode::io, "the port does not use TLS: omit https://, --cacert and --cert");
+    }
+    if (verdict == X509_V_ERR_HOSTNAME_MISMATCH) {
+      return fail(ErrorCode::io, "the server's certificate is not valid for " + host);
+    }
+    return fail(ErrorCode::io, verdict == X509_V_OK ? reason : tls::explain_verify_result(verdict));
+  }
+  return ssl;
+}
+
+}  // namespace quorate::client

@@ -1,0 +1,84 @@
+#include "node/health/lag_skew_and_restarts.h"
+
+#include <algorithm>
+
+namespace quorate::health {
+namespace {
+
+/// The free space below which a disk counts as nearly full.
+std::uint64_t disk_limit(std::uint64_t total_bytes) { return std::min<std::uint64_t>(2ULL << 30, total_bytes / 10); }
+
+}  // namespace
+
+bool is_nearly_full(std::uint64_t free_bytes, std::uint64_t total_bytes) {
+  return free_bytes < disk_limit(total_bytes);
+}
+
+void Trends::note_sync(Instant now, Duration took) {
+  if (took >= election_timeout_ / 2) {
+    slow_sync_ = now;
+  }
+}
+
+void Trends::complete(Instant now, NodeReport& report) {
+  complete_progress(now, report);
+  complete_clocks(now, report);
+  complete_restarts(now, report);
+  // The state "nearly full" ends only 25% above the limit. Otherwise it could change with each new log segment.
+  const std::uint64_t limit = disk_limit(report.disk.total_bytes);
+  is_nearly_full_ = report.disk.free_bytes < (is_nearly_full_ ? limit + limit / 4 : limit);
+  report.disk.is_nearly_full = is_nearly_full_;
+  report.disk.is_slow = slow_sync_ && now - *slow_sync_ < kSlowDiskMemory;
+}
+
+/// Marks the members that are behind. Lag is measured in time rather than in entries, which detects both a slow member
+/// and one that has stopped.
+void Trends::complete_progress(Instant now, NodeReport& report) {
+  const auto before = std::exchange(targets_, {});
+  for (ServiceReport& service : report.services) {
+    for (Progress& progress : service.progress) {
+      const PeerReport* peer = report.find_peer(progress.node);
+      if (peer == nullptr || !peer->is_linked) {
+        continue;
+      }
+      const std::pair key(service.first_group, progress.node);
+      const auto known = before.find(key);
+      const bool is_open = known != before.end() && progress.match < known->second.match;
+      const Target target = targets_[key] = is_open ? known->second : Target{service.commit, now};
+      progress.is_behind = now - target.since >= kBehind;
+    }
+  }
+}
+
+void Trends::complete_clocks(Instant now, NodeReport& report) {
+  const auto before = std::exchange(clocks_apart_, {});
+  for (PeerReport& peer : report.peers) {
+    Instant since = now;
+    if (peer.is_linked && peer.clock_offset && std::chrono::abs(*peer.clock_offset) >= kClockOffset) {
+      const auto known = before.find(peer.node);
+      since = clocks_apart_[peer.node] = known == before.end() ? now : known->second;
+    }
+    if (now - since < kClockGracePeriod) {
+      peer.clock_offset.reset();
+    }
+  }
+}
+
+/// Fills in how often each peer has restarted recently, from the growth of its incarnation number. Each start raises
+/// that number by one, so even processes that exited before they connected are counted.
+void Trends::complete_restarts(Instant now, NodeReport& report) {
+  std::erase_if(incarnations_, [&report](const auto& one) { return report.find_peer(one.first) == nullptr; });
+  for (PeerReport& peer : report.peers) {
+    if (peer.incarnation.is_none()) {
+      continue;
+    }
+    std::map<Incarnation, Instant>& seen = incarnations_[peer.node];
+    seen.try_emplace(peer.incarnation, now);
+    while (seen.size() > 1 && now - std::next(seen.begin())->second >= kRestartMemory) {
+      seen.erase(seen.begin());
+    }
+    peer.restarts = peer.incarnation.value() - seen.begin()->first.value();
+  }
+}
+
+}  // namespace quorate::health

@@ -1,0 +1,229 @@
+#include "node/health/member_findings.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "node/health/evaluation.h"
+#include "node/health/lag_skew_and_restarts.h"
+#include "node/health/service_findings.h"
+
+namespace quorate::health {
+namespace {
+
+/// Formats `value` with one decimal place.
+std::string decimal_text(double value) {
+  const auto tenths = static_cast<std::uint64_t>(value * 10 + 0.5);
+  return std::to_string(tenths / 10) + "." + std::to_string(tenths % 10);
+}
+
+std::string gib_text(std::uint64_t bytes) { return decimal_text(static_cast<double>(bytes) / (1ULL << 30)) + " GiB"; }
+
+/// The link's error as a suffix, such as ": refused". Empty if the error adds no information.
+std::string cause_of(const PeerReport* peer) {
+  return peer == nullptr || peer->link_error.empty() || peer->link_error.ends_with("connected yet")
+             ? ""
+             : ": " + peer->link_error;
+}
+
+/// The service that is most affected by the loss of the member. Null if the member is a voter in no service.
+const ServiceSummary* weakest_service(const ClusterSummary& summary, NodeId member) {
+  const auto strength = [](const ServiceSummary& service) {
+    return std::pair(service.has_quorum, service.survives_failure);
+  };
+  const ServiceSummary* weakest = nullptr;
+  for (const ServiceSummary& service : summary.services()) {
+    if (service.report->membership.is_voter(member) && (weakest == nullptr || strength(service) < strength(*weakest))) {
+      weakest = &service;
+    }
+  }
+  return weakest;
+}
+
+Finding explain_absence(const ClusterSummary& summary, NodeId member) {
+  const std::string name = summary.name_of(member);
+  const ServiceSummary* service = weakest_service(summary, member);
+  const ServiceSummary& first = summary.services().front();
+  const PeerReport* peer = summary.peer_of(member);
+  Finding finding{.kind = "member_silent",
+                  .headline = "member " + name + " does not answer" + cause_of(peer),
+                  .impact = service == nullptr  ? "it does not count for a majority"
+                            : service == &first ? describe_fault_tolerance(first)
+                                                : service->report->name + ": " + describe_fault_tolerance(*service),
+                  .advice =
+                      "start it, or repair the network to it; if its disk is lost, replace it: "
+                      "docs/operating/membership.md#lost-disk",
+                  .resolved_message = "member " + name + " answers again",
+                  .member = member};
+  if (const RefusalCause* cause = summary.refusal_of(member)) {
+    finding.kind = cause->kind;
+    finding.headline = "member " + name + " " + std::string(cause->headline);
+    finding.advice = cause->advice;
+    if (const NodeReport* own = summary.report_of(member); own != nullptr && !own->services.front().leader.is_none()) {
+      finding.impact += ". It follows a different leader, and serves clients the wrong data";
+      finding.advice = "stop it now. Then " + finding.advice;
+    }
+    finding.urgency = Urgency::now;  // only an operator can fix this, and meanwhile the member is of no use to clients
+  } else if (peer != nullptr && !peer->has_started && first.is_available()) {
+    // `has_started` is trusted only while the service is available; otherwise it may be stale.
+    finding.kind = "never_started";
+    finding.headline = "member " + name + " has never started, or never reached the others" + cause_of(peer);
+    finding.advice =
+        "start it, with --initial-cluster-state=existing if it was added later. If it is running, check its "
+        "log, and that it listens at " +
+        peer->urls + ". Or remove it: `quorate member remove`";
+    finding.urgency = service == nullptr ? Urgency::later : Urgency::soon;
+  }
+  return finding;
+}
+
+/// Finds pairs of members that are both up but not connected. It is enough that one of the two reports the missing
+/// link.
+std::set<std::pair<NodeId, NodeId>> find_cut_links(const ClusterSummary& summary) {
+  std::set<std::pair<NodeId, NodeId>> pairs;
+  for (const NodeReport& node : summary.reports()) {
+    for (const PeerReport& peer : node.peers) {
+      if (!peer.is_linked && summary.is_up(node.self) && summary.is_up(peer.node)) {
+        pairs.insert(std::minmax(node.self, peer.node));
+      }
+    }
+  }
+  return pairs;
+}
+
+/// The first informative error of a link from or to the member.
+std::string cause_of_cut(const ClusterSummary& summary, NodeId member) {
+  for (const NodeReport& node : summary.reports()) {
+    for (const PeerReport& peer : node.peers) {
+      if ((node.self == member || peer.node == member) && summary.is_up(peer.node) && !cause_of(&peer).empty()) {
+        return cause_of(&peer);
+      }
+    }
+  }
+  return "";
+}
+
+/// Adds findings for broken peer links, starting with the member that has the most: it is probably the cause.
+void evaluate_links(const ClusterSummary& summary, std::vector<Finding>& findings) {
+  std::set<std::pair<NodeId, NodeId>> pairs = find_cut_links(summary);
+  while (!pairs.empty()) {
+    std::map<NodeId, std::vector<NodeId>> missing;
+    for (const auto& [one, other] : pairs) {
+      missing[one].push_back(other);
+      missing[other].push_back(one);
+    }
+    const auto worst = std::ranges::max_element(missing, {}, [](const auto& entry) { return entry.second.size(); });
+    const NodeId member = worst->first;
+    const PeerReport* peer = summary.peer_of(member);
+    findings.push_back({.kind = "link_missing",
+                        .headline = "member " + summary.name_of(member) + " has no connection to " +
+                                    summary.names_of(worst->second) + cause_of_cut(summary, member),
+                        .impact = "it is running, but cannot exchange log entries and votes with these members",
+                        .advice = "its log names the reason. Check that the members reach each other's peer URLs (" +
+                                  (peer == nullptr ? "" : peer->urls) +
+                                  "): --initial-advertise-peer-urls, firewalls, certificates",
+                        .member = member});
+    std::erase_if(pairs, [member](const auto& pair) { return pair.first == member || pair.second == member; });
+  }
+}
+
+/// Reports members whose clocks are off. A member with a wrong clock sees all others as off, so the view of the member
+/// that reports the fewest clock offsets (but at least one) is used.
+void evaluate_clocks(const ClusterSummary& summary, std::vector<Finding>& findings) {
+  const auto offsets = [](const NodeReport& node) {
+    const auto count =
+        std::ranges::count_if(node.peers, [](const auto& peer) { return peer.clock_offset.has_value(); });
+    return std::pair(count == 0, count);
+  };
+  const NodeReport& node = *std::ranges::min_element(summary.reports(), {}, offsets);
+  for (const PeerReport& peer : node.peers) {
+    if (peer.clock_offset) {
+      const double seconds = std::chrono::duration<double>(std::chrono::abs(*peer.clock_offset)).count();
+      const std::string clock = "the clock of member " + peer.name;
+      findings.push_back({.urgency = Urgency::later,
+                          .kind = "clock_differs",
+                          .headline = clock + " is " + decimal_text(seconds) + " s " +
+                                      (*peer.clock_offset < Duration() ? "behind" : "ahead of") + " that of " +
+                                      node.name,
+                          .impact = "times in the members' logs cannot be compared; the data is not affected",
+                          .advice = "synchronize the clocks (NTP) of both machines",
+                          .resolved_message = clock + " is in sync again",
+                          .member = peer.node});
+    }
+  }
+}
+
+/// Reports a member that restarts often. The finding has no `resolved_message`, which restricts it to `quorate doctor`:
+/// it must not hold up a rolling restart.
+void evaluate_restarts(const ClusterSummary& summary, NodeId member, std::vector<Finding>& findings) {
+  constexpr std::uint64_t kManyRestarts = 5;  // above the three restarts that a certificate rotation needs
+  std::uint64_t restarts = 0;
+  for (const NodeReport& node : summary.reports()) {
+    const PeerReport* peer = node.find_peer(member);
+    restarts = std::max(restarts, peer == nullptr ? 0 : peer->restarts);
+  }
+  if (restarts >= kManyRestarts) {
+    findings.push_back(
+        {.kind = "member_restarts",
+         .headline = "member " + summary.name_of(member) + " has restarted " + std::to_string(restarts) +
+                     " times in the last " + std::to_string(Trends::kRestartMemory / std::chrono::minutes(1)) + " min",
+         .impact = "each restart disconnects its clients and reduces fault tolerance",
+         .advice = "nothing if that was intended. Otherwise read its log before each line \"starting\", and "
+                   "check its memory limit and its liveness probe",
+         .member = member});
+  }
+}
+
+void evaluate_node(const ClusterSummary& summary, const NodeReport& node, std::vector<Finding>& findings) {
+  const std::string member = "member " + node.name;
+  const bool is_explained = std::ranges::any_of(findings, [&node](const Finding& finding) {
+    return finding.member == node.self && (finding.kind == "link_missing" || finding.kind == "log_in_repair");
+  });
+  if (!node.not_ready.empty() && summary.is_up(node.self) && !is_explained) {
+    findings.push_back({.kind = "not_ready",
+                        .headline = member + " is not ready: " + node.not_ready,
+                        .impact = "it does not serve clients",
+                        .advice = "nothing if it has just started; otherwise check its log",
+                        .member = node.self});
+  }
+  if (node.disk.is_slow) {
+    findings.push_back({.kind = "disk_slow",
+                        .headline = member + ": the disk is slow",
+                        .impact = "each write waits for the disks of a majority; a leader with a slow disk is replaced",
+                        .advice = "find what else uses the disk, or give the data directory a faster one",
+                        .resolved_message = member + ": the disk is fast again",
+                        .member = node.self});
+  }
+  if (node.disk.is_nearly_full) {
+    findings.push_back(full_disk_finding(member, node.disk));
+    findings.back().member = node.self;
+  }
+}
+
+}  // namespace
+
+Finding full_disk_finding(const std::string& where, const DiskReport& disk) {
+  return {.kind = "disk_nearly_full",
+          .headline = where + ": the disk is nearly full: " + gib_text(disk.free_bytes) + " of " +
+                      gib_text(disk.total_bytes) + " free",
+          .impact = "a member whose disk is full stops; nothing that it acknowledged is lost",
+          .advice = "free disk space, or move the data directory to a larger disk",
+          .resolved_message = where + ": the disk has enough free space again"};
+}
+
+void evaluate_members(const ClusterSummary& summary, std::vector<Finding>& findings) {
+  for (const NodeId member : summary.members()) {
+    if (!summary.is_up(member)) {
+      findings.push_back(explain_absence(summary, member));
+    }
+    evaluate_restarts(summary, member, findings);
+  }
+  evaluate_links(summary, findings);
+  for (const NodeReport& node : summary.reports()) {
+    evaluate_node(summary, node, findings);
+  }
+  evaluate_clocks(summary, findings);
+}
+
+}  // namespace quorate::health

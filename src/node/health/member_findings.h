@@ -1,0 +1,13 @@
+#pragma once
+// Health rules that detect members that are down, refused or not ready, and problems with links, clocks and disks.
+// A part of evaluation.h.
+
+#include <vector>
+
+#include "node/health/cluster_summary.h"
+
+namespace quorate::health {
+
+void evaluate_members(const ClusterSummary& summary, std::vector<Finding>& findings);
+
+}  // namespace quorate::health

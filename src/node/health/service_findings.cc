@@ -1,0 +1,294 @@
+#include "node/health/service_findings.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "base/text.h"
+
+namespace quorate::health {
+namespace {
+
+/// Returns a text and an endpoint. The text says which members still have the data, and what is lost if the others
+/// never return. The endpoint is that of the member with the newest data.
+std::pair<std::string, std::string> describe_survivors(const ClusterSummary& summary, const ServiceSummary& service) {
+  std::vector<NodeId> survivors;
+  const NodeReport* newest = nullptr;
+  std::uint64_t revision = 0;
+  for (const NodeReport& node : summary.reports()) {
+    const ServiceReport* its = node.find_service(*service.report);
+    if (its != nullptr && its->revision > 0 && !node.endpoint.empty() && summary.is_up(node.self)) {
+      survivors.push_back(node.self);
+      newest = its->revision > revision ? &node : newest;
+      revision = std::max(revision, its->revision);
+    }
+  }
+  if (newest == nullptr) {
+    return {};
+  }
+  const std::string names = summary.names_of(survivors);
+  return {". " + (survivors.size() == 1 ? "Only " + names + " answers; it" : names + " answer; " + newest->name) +
+              " has the data up to revision " + std::to_string(revision) +
+              ". If the other members are permanently lost, later writes are lost with them",
+          newest->endpoint};
+}
+
+Finding explain_lost_majority(const ClusterSummary& summary, const ServiceSummary& service) {
+  const ServiceReport& report = *service.report;
+  const auto [survivors, endpoint] = describe_survivors(summary, service);
+  Finding finding{.kind = "no_majority",
+                  .headline = report.name + " has no majority" + (report.needs_leader ? " and no leader: " : ": ") +
+                              service.count_text(),
+                  .impact = "its clients cannot write or make linearizable reads"};
+  if (service.working.size() == 1 && service.idle.empty()) {
+    finding.impact = summary.names_of(service.working) + " is cut off, or all others are down; " + finding.impact;
+  }
+  finding.impact += survivors;
+  std::vector<std::string> steps;
+  if (!service.idle.empty()) {
+    finding.headline += "; not running it: " + summary.names_of(service.idle);
+    steps.push_back("start " + summary.names_of(service.idle) + " with " + report.start_hint);
+  }
+  std::vector<NodeId> silent;
+  std::vector<NodeId> refused;
+  for (const NodeId member : service.down) {
+    (summary.refusal_of(member) == nullptr ? silent : refused).push_back(member);
+  }
+  if (!silent.empty()) {
+    steps.push_back("start " + summary.names_of(silent) + ", or repair the network");
+  }
+  if (!refused.empty()) {
+    steps.push_back("see the findings for " + summary.names_of(refused));
+  }
+  for (const std::string& step : steps) {
+    finding.advice += (finding.advice.empty() ? "" : "; ") + step;
+  }
+  finding.advice += ". Only if they are permanently lost: " + report.recovery_advice;
+  constexpr std::string_view kPlace = "ENDPOINT";
+  if (const std::size_t at = finding.advice.find(kPlace); at != std::string::npos && !endpoint.empty()) {
+    finding.advice.replace(at, kPlace.size(), endpoint);
+  }
+  return finding;
+}
+
+Finding explain_missing_leader(const ClusterSummary& summary, const ServiceSummary& service) {
+  const ServiceReport& report = *service.report;
+  const bool sees_all = std::ranges::all_of(service.working, [&summary](NodeId member) {
+    return summary.report_of(member) != nullptr && summary.report_of(member)->names_all_services;
+  });
+  const bool may_be_idle = !sees_all && &service != &summary.services().front();
+  return {.kind = "no_leader",
+          .headline = report.name + " has no leader: " + service.count_text(),
+          .impact = "its clients cannot write or make linearizable reads",
+          .advice = "nothing if an election has just begun. Otherwise check the logs of the other members: " +
+                    (may_be_idle ? "were they started with " + report.start_hint + "? `quorate doctor` asks them"
+                                 : "can they reach each other, and do their disks work?")};
+}
+
+/// Returns the finding for a service that none of the queried members runs, although they have its data.
+Finding explain_unused_data(const ClusterSummary& summary, const ServiceReport& service) {
+  std::vector<NodeId> holders;
+  for (const NodeReport& node : summary.reports()) {
+    if (node.find_service(service) != nullptr) {
+      holders.push_back(node.self);
+    }
+  }
+  const bool sees_all = std::ranges::all_of(summary.members(), [&summary](NodeId member) {
+    return summary.report_of(member) != nullptr && summary.report_of(member)->names_all_services;
+  });
+  const std::string names = summary.names_of(holders);
+  return {.urgency = sees_all ? Urgency::now : Urgency::soon,
+          .kind = "service_not_running",
+          .headline = service.name + " does not run on " + names + ", although its data is present",
+          .impact = sees_all ? "no member serves its clients" : "there it has no vote, and serves no clients",
+          .advice = "start " + names + " with " + service.start_hint +
+                    ", as before. If it is no longer needed, its data is removed when a member is replaced",
+          .resolved_message = service.name + " runs again"};
+}
+
+void evaluate_idle_members(const ClusterSummary& summary, const ServiceSummary& service,
+                           std::vector<Finding>& findings) {
+  if (service.idle.empty() || !(service.has_quorum || service.is_available())) {
+    return;  // the finding about the lost majority already names these members
+  }
+  const std::string names = summary.names_of(service.idle);
+  findings.push_back({.kind = "service_not_running",
+                      .headline = service.report->name + " does not run on " + names,
+                      .impact = describe_fault_tolerance(service),
+                      .advice = "start " + names + " with " + service.report->start_hint});
+}
+
+/// Lists each distinct value of `settings` and the members that have it, omitting the items that are common to all.
+/// Empty if the members agree.
+std::string describe_differences(const ClusterSummary& summary, const ServiceSummary& service,
+                                 std::string ServiceReport::* settings) {
+  std::map<std::string, std::vector<NodeId>> members;
+  for (const NodeReport& node : summary.reports()) {
+    const ServiceReport* its = node.find_service(*service.report);
+    if (its != nullptr && !(its->*settings).empty()) {
+      members[its->*settings].push_back(node.self);
+    }
+  }
+  std::string all;
+  for (const auto& [setup, nodes] : members) {
+    std::vector<std::string> items = copies_of(split_items(setup));
+    std::erase_if(items, [&members](const std::string& item) {
+      return std::ranges::all_of(members, [&](const auto& one) { return (one.first + ",").contains(item + ","); });
+    });
+    all +=
+        (all.empty() ? "" : "; ") + (items.empty() ? setup : join(items, ", ")) + " (" + summary.names_of(nodes) + ")";
+  }
+  return members.size() < 2 ? "" : all;
+}
+
+void evaluate_policies(const ClusterSummary& summary, const ServiceSummary& service, std::vector<Finding>& findings) {
+  if (const std::string all = describe_differences(summary, service, &ServiceReport::policy); !all.empty()) {
+    findings.push_back({.urgency = Urgency::later,
+                        .kind = "settings_differ",
+                        .headline = "the members have different settings for " + service.report->name + ": " + all,
+                        .impact = "the data is safe, but behavior depends on which member leads or gets the request",
+                        .advice = "nothing during a rolling change; otherwise start all members with the same values"});
+  }
+}
+
+/// Adds a finding and returns true if the members differ in settings of the service that must be the same everywhere
+/// (ServiceReport::setup).
+bool evaluate_setups(const ClusterSummary& summary, const ServiceSummary& service, std::vector<Finding>& findings) {
+  const std::string all = describe_differences(summary, service, &ServiceReport::setup);
+  if (all.empty()) {
+    return false;
+  }
+  findings.push_back({.urgency = Urgency::now,
+                      .kind = "setups_differ",
+                      .headline = "the members run " + service.report->name + " differently: " + all,
+                      .impact = "they do not keep the same data, and fewer failures are tolerated than it seems",
+                      .advice = "start all members with the same value. If a member refuses that, replace it: "
+                                "docs/operating/membership.md"});
+  return true;
+}
+
+void evaluate_progress(const ClusterSummary& summary, const ServiceSummary& service, std::vector<Finding>& findings) {
+  const ServiceReport& report = *service.report;
+  for (const Progress& progress : report.progress) {
+    if (!progress.is_behind || std::ranges::find(service.idle, progress.node) != service.idle.end()) {
+      continue;
+    }
+    const std::string member = "member " + summary.name_of(progress.node);
+    const bool may_be_idle = summary.report_of(progress.node) == nullptr && &service != &summary.services().front();
+    findings.push_back(
+        {.kind = "member_behind",
+         .headline = member + " is behind by " + std::to_string(report.commit.value() - progress.match.value()) +
+                     " entries of " + report.name,
+         .impact =
+             "it lacks everything that was committed since then; if the leader fails, it cannot become the leader",
+         .advice = "check its log, its disk and the network to it" +
+                   (may_be_idle ? ". Was it started with " + report.start_hint + "?" : ""),
+         .resolved_message = member + " has caught up with " + report.name,
+         .member = progress.node});
+  }
+}
+
+/// Reports members that know no leader although the service has one. Skips members that are starting, cut off from the
+/// leader or waiting for repair, because other rules report those.
+void evaluate_followers(const ClusterSummary& summary, const ServiceSummary& service, std::vector<Finding>& findings) {
+  for (const NodeReport& node : summary.reports()) {
+    const ServiceReport* its = node.find_service(*service.report);
+    const PeerReport* leader = node.find_peer(service.report->leader);
+    if (its != nullptr && its->is_hosted && its->leader.is_none() && !its->is_in_repair && node.not_ready.empty() &&
+        leader != nullptr && leader->is_linked) {
+      findings.push_back({.kind = "member_without_leader",
+                          .headline = "member " + node.name + " knows no leader of " + its->name + ", although " +
+                                      leader->name + " leads",
+                          .impact = "it does not serve the clients of " + its->name,
+                          .advice = "nothing if it has just started or joined; otherwise check its log",
+                          .member = node.self});
+    }
+  }
+}
+
+void evaluate_replica(const NodeReport& node, const ServiceReport& service, std::vector<Finding>& findings) {
+  const std::string where = service.name + " on " + node.name;
+  if (service.is_in_repair) {
+    findings.push_back({.urgency = Urgency::now,
+                        .kind = "log_in_repair",
+                        .headline = "the log of " + where + " is damaged",
+                        .impact = "the member waits until the others have repaired it, and does not lead",
+                        .advice = "start all other members; see docs/operating/disaster-recovery.md#damaged-log",
+                        .member = node.self});
+  }
+  for (const ReachedLimit& limit : service.limits) {
+    findings.push_back(
+        {.urgency = Urgency::now,
+         .kind = "limit_reached",
+         .headline = where + " refuses " + (limit.who.empty() ? "new clients" : "clients at " + limit.who) +
+                     ": the limit of " + std::to_string(limit.limit) + " " + limit.what + " is reached",
+         .impact = "new connections are closed immediately; existing connections are not affected",
+         .advice =
+             "look for a client that does not close its connections" +
+             (limit.setting.empty() ? ", or spread the clients over more members" : ", or raise " + limit.setting),
+         .resolved_message = where + " is below its limit of " + limit.what + " again",
+         .member = node.self});
+  }
+  for (const Finding& alarm : service.alarms) {
+    // A headline may contain counts that briefly differ between members, so the same problem may have different
+    // headlines.
+    const auto is_same = [&alarm](const Finding& one) {
+      return one.headline == alarm.headline ||
+             (!alarm.resolved_message.empty() && one.resolved_message == alarm.resolved_message);
+    };
+    if (std::ranges::none_of(findings, is_same)) {
+      findings.push_back(alarm);
+    }
+  }
+}
+
+}  // namespace
+
+std::string describe_fault_tolerance(const ServiceSummary& service) {
+  return service.count_text() + (!service.has_quorum        ? ": nothing can be written"
+                                 : service.survives_failure ? ": the cluster continues to work"
+                                                            : ": if one more fails, nothing can be written");
+}
+
+Finding explain_outage(const ClusterSummary& summary, const ServiceSummary& service) {
+  const ServiceReport& report = *service.report;
+  Finding finding;
+  if (report.membership.voters.empty()) {
+    finding = {.kind = "no_leader",
+               .headline = report.name + " has no leader here: this member has not been added to it yet",
+               .impact = "this member does not serve its clients",
+               .advice = "nothing if it has just joined; otherwise check all members: `quorate doctor`"};
+  } else {
+    finding = service.has_quorum ? explain_missing_leader(summary, service) : explain_lost_majority(summary, service);
+  }
+  finding.urgency = Urgency::now;
+  finding.resolved_message = report.name + (report.needs_leader ? " has a leader again" : " has a majority again");
+  return finding;
+}
+
+void evaluate_service(const ClusterSummary& summary, const ServiceSummary& service, std::vector<Finding>& findings) {
+  const std::size_t first = findings.size();
+  if (!service.report->is_hosted) {
+    findings.push_back(explain_unused_data(summary, *service.report));
+  } else if (!service.is_available() && summary.is_up(summary.reports().front().self)) {
+    // Report an outage only if the reporting member itself counts as up. If the others reject its connections, it
+    // cannot know whether the service works.
+    findings.push_back(explain_outage(summary, service));
+  }
+  if (!evaluate_setups(summary, service, findings)) {
+    evaluate_idle_members(summary, service, findings);
+    evaluate_followers(summary, service, findings);
+  }
+  evaluate_policies(summary, service, findings);
+  evaluate_progress(summary, service, findings);
+  for (const NodeReport& node : summary.reports()) {
+    if (const ServiceReport* its = node.find_service(*service.report)) {
+      evaluate_replica(node, *its, findings);
+    }
+  }
+  for (std::size_t i = first; i < findings.size(); ++i) {
+    findings[i].service = service.report->name;
+  }
+}
+
+}  // namespace quorate::health

@@ -1,0 +1,19 @@
+#pragma once
+// Health checks of one service: its quorum and leader, members that do not run it or are behind, limits and alarms.
+// A part of evaluation.h.
+
+#include <string>
+#include <vector>
+
+#include "node/health/cluster_summary.h"
+
+namespace quorate::health {
+
+void evaluate_service(const ClusterSummary& summary, const ServiceSummary& service, std::vector<Finding>& findings);
+
+/// Returns the finding for a service that is unavailable although at least one member runs it.
+[[nodiscard]] Finding explain_outage(const ClusterSummary& summary, const ServiceSummary& service);
+/// Describes the effect of one more member failing.
+[[nodiscard]] std::string describe_fault_tolerance(const ServiceSummary& service);
+
+}  // namespace quorate::health

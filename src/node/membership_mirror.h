@@ -1,0 +1,61 @@
+#pragma once
+// One consensus group, the membership group, defines the cluster's members. This class makes another group (a
+// "following group") mirror it: when a member joins, gets a vote or leaves, the following group makes the same change.
+//
+// The leader of the following group plans each change (MemberChange::Kind::follow). This class requests changes until
+// the memberships are equal. So it needs no stored state, and the work continues after a restart or under a new leader.
+//
+// The leaders of both groups send requests, because either leader alone may be unable to do so. The following group's
+// leader may have been removed, and then cannot know the current members. The membership group's leader may not be in
+// the following group yet.
+//
+// Invariant: a member only requests a membership that a read round has confirmed. So a node that is behind never brings
+// back a former member.
+// Owned by MemberSync, on the node's loop.
+
+#include <cstdint>
+#include <string>
+
+#include "env/timer.h"
+#include "group/replica/replica.h"
+#include "node/node_context.h"
+#include "service/cluster_members.h"
+#include "service/replicated_service.h"
+
+namespace quorate::node {
+
+/// A service whose consensus group follows the cluster's membership. The referenced objects outlive the
+/// MembershipMirror.
+struct FollowingService {
+  GroupId group;
+  std::string name;
+  service::ReplicatedService& service;
+  const group::Replica& replica;
+  quorum::PhaseSizes quorum_sizes{};
+};
+
+class MembershipMirror {
+ public:
+  MembershipMirror(NodeContext context, service::ClusterMembers& members, FollowingService follower);
+  ~MembershipMirror();
+  MembershipMirror(const MembershipMirror&) = delete;
+  MembershipMirror& operator=(const MembershipMirror&) = delete;
+
+  [[nodiscard]] const FollowingService& follower() const { return follower_; }
+
+ private:
+  void compare(std::uint64_t);
+  void on_confirmed(std::uint64_t, const service::Response& response);
+  void on_changed(std::uint64_t, const service::Response& response);
+  void compare_later();
+
+  const NodeContext context_;
+  service::ClusterMembers& members_;
+  const FollowingService follower_;
+  env::Timer timer_{context_.loop, Callback<>::to<&MembershipMirror::compare>(this)};
+  Ticket confirming_ = 0;
+  Ticket changing_ = 0;
+  consensus::Membership before_;  ///< the members of `follower_`'s group when the change was requested
+};
+
+}  // namespace quorate::node

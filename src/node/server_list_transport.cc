@@ -1,0 +1,133 @@
+#include "node/server_list_transport.h"
+
+#include <algorithm>
+#include <optional>
+
+#include "base/injected_bug.h"
+#include "env/timer.h"
+#include "node/node.h"
+
+namespace quorate::node {
+namespace {
+
+/// A stub stream for an address that is not in the server list. It fails without using the network.
+class UnlistedStream final : public env::Stream {
+ public:
+  UnlistedStream(const NodeContext& context, env::StreamEvents& events)
+      : events_(events), timer_(context.loop, Callback<>::to<&UnlistedStream::report>(this)) {
+    timer_.arm(context.clock.now());
+  }
+
+  void send(std::span<const Buffer> /*chunks*/) override {}
+  [[nodiscard]] std::size_t unsent_bytes() const override { return 0; }
+
+ private:
+  void report(std::uint64_t) {
+    events_.on_closed(env::CloseReason::unreachable, "has no line in zoo.cfg, and has not connected");
+  }
+
+  env::StreamEvents& events_;
+  env::Timer timer_;
+};
+
+std::string listed_address(const ListedServer& server) { return group::address_of({NodeId(), server.urls}); }
+
+}  // namespace
+
+std::unique_ptr<env::Stream> ServerListTransport::connect(std::string_view address, env::StreamEvents& events) {
+  const std::vector<std::string> candidates = candidates_for(address);
+  if (candidates.empty()) {
+    return std::make_unique<UnlistedStream>(node_.context(), events);
+  }
+  const std::size_t attempt = candidates.size() == 1 ? 0 : attempts_[std::string(address)]++;
+  return inner_.connect(candidates[attempt % candidates.size()], events);
+}
+
+std::vector<std::string> ServerListTransport::candidates_for(std::string_view address) {
+  const ServerList& list = others();
+  const std::vector<consensus::MemberUrls> members = node_.host().member_urls();
+  const service::PublishedMembers published = node_.member_sync().published();
+  const auto line_of = [&](const consensus::MemberUrls& member) {
+    const auto known = published.find(member.node);
+    const ListedServer* const named = known == published.end() ? nullptr : find_by_name(list, known->second.name);
+    return named != nullptr || member.node == node_.identity().self ? named : find_by_url(list, member.urls);
+  };
+  std::vector<std::string> candidates;
+  const auto add = [&candidates](std::string_view one) {
+    if (std::ranges::find(candidates, one) == candidates.end()) {
+      candidates.emplace_back(one);
+    }
+  };
+  bool is_stored = false;
+  for (const consensus::MemberUrls& member : members) {
+    if (member.node == node_.identity().self || group::address_of(member) != address) {
+      continue;
+    }
+    is_stored = true;
+    if (const ListedServer* const line = line_of(member)) {
+      // Prefer the stored URL if it matches the list entry, because it also says whether the member uses TLS.
+      const bool is_same = has_common_url(line->urls, std::string_view(member.urls).substr(0, member.urls.find(',')));
+      add(is_same ? std::string(address) : listed_address(*line));
+    } else if (!published.contains(member.node)) {
+      // After a crash, the member's name may exist only in log entries that cannot be applied until a leader is
+      // elected. So try every unmatched list entry; the handshake shows which one is right.
+      for (const ListedServer& server : list) {
+        if (std::ranges::find(members, &server, line_of) == members.end()) {
+          add(listed_address(server));
+        }
+      }
+    }
+  }
+  // If membership changes come from clients rather than from the server list, the list may be stale, so also try the
+  // stored address. Do that only if the list still has one of the cluster's original addresses. Otherwise this disk may
+  // have been cloned into another environment, and must not connect to the original cluster.
+  if ((!is_stored && std::ranges::find(list, address, listed_address) != list.end()) ||
+      (!node_.options().auto_join->list_decides_addresses && has_first_address()) ||
+      QUORATE_INJECTED_BUG(copy_dials_stored_addresses)) {
+    add(address);
+  }
+  return candidates;
+}
+
+/// Returns the server list without this server. It is cached, because links that are down retry many times a second.
+const ServerList& ServerListTransport::others() {
+  const NodeContext& context = node_.context();
+  if (context.clock.now() >= read_again_at_) {
+    read_again_at_ = context.clock.now() + context.election_timeout;
+    others_ = node_.options().auto_join->read_list();
+    std::erase_if(others_, [this](const ListedServer& one) { return one.name == node_.options().published.name; });
+  }
+  return others_;
+}
+
+bool ServerListTransport::has_first_address() {
+  return std::ranges::any_of(node_.identity().member_urls(), [this](const consensus::MemberUrls& member) {
+    return find_by_url(others(), member.urls) != nullptr;
+  });
+}
+
+bool ServerListTransport::has_only_new_addresses() {
+  const std::vector<consensus::MemberUrls> members = node_.member_sync().members().urls();
+  return members.size() > 1 && members.size() <= others().size() + 1 && !has_first_address() &&
+         std::ranges::none_of(members, [this](const auto& one) { return find_by_url(others(), one.urls) != nullptr; });
+}
+
+bool ServerListTransport::is_listed_alone() {
+  const ClusterIdentity& identity = node_.identity();
+  const AutoJoinConfig& config = *node_.options().auto_join;
+  const std::vector<NodeId> members = node_.member_sync().members().status().membership.all_nodes();
+  if (!others().empty() || std::ranges::all_of(members, [&](NodeId member) { return member == identity.self; })) {
+    return false;
+  }
+  // The list names only this server, but it may just be outdated: the cluster may have grown without anyone editing the
+  // list. In that case this server's listed address matches one that the cluster has stored for it.
+  const auto is_own_line = [&](const consensus::MemberUrls& one) {
+    return one.node == identity.self && has_common_url(one.urls, config.own_urls);
+  };
+  const bool has_old_line =
+      !config.own_urls.ends_with(":0") && (std::ranges::any_of(identity.member_urls(), is_own_line) ||
+                                           std::ranges::any_of(node_.member_sync().members().urls(), is_own_line));
+  return !has_old_line || (config.list_decides_addresses && identity.members.size() > 1);
+}
+
+}  // namespace quorate::node

@@ -1,0 +1,289 @@
+#include "ranges/admin/rpc_handlers.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "ranges/admin/key_text.h"
+#include "ranges/admin/range_map.h"
+#include "ranges/admin/transaction_messages.h"
+
+namespace quorate::ranges {
+namespace {
+
+constexpr std::size_t kMaxListedRanges = 2000;
+constexpr std::size_t kMaxListedKeyBytes = 1U << 20;
+constexpr std::size_t kMaxUploadBytes = kMaxWriteBytes + kMaxCallBytes;
+
+/// Converts user keys into range bounds.
+Status encode_split_keys(KeySpaceKind kind, SplitCommand& command) {
+  for (std::string& key : command.keys) {
+    if (key.size() > max_user_key_bytes(kind)) {
+      return fail(ErrorCode::invalid, "a key to split at has " + std::to_string(key.size()) + " bytes; the limit is " +
+                                          std::to_string(max_user_key_bytes(kind)));
+    }
+    key = bound_of(kind, key);
+  }
+  return {};
+}
+
+}  // namespace
+
+AdminRpcHandlers::~AdminRpcHandlers() {
+  waiting_.for_each([this](const Waiting& call) {
+    for (const Ticket ticket : call.tickets) {
+      space_.abandon(ticket);
+    }
+  });
+}
+
+void AdminRpcHandlers::add_to(service::OperatorCalls& calls) {
+  const auto add = [&](std::string_view name, bool needs_root, void (AdminRpcHandlers::*serve)(const Buffer&, Done)) {
+    calls[call_name(kind(), name)] = {
+        needs_root, [this, serve](const Buffer& request, Done done) { (this->*serve)(request, std::move(done)); }};
+  };
+  add(kNodesCall, false, &AdminRpcHandlers::serve_nodes);
+  add(kListCall, false, &AdminRpcHandlers::serve_list);
+  add(kMapCall, false, &AdminRpcHandlers::serve_map);
+  add(kAdminCommandCall, true, &AdminRpcHandlers::serve_admin_command);
+  add(kPlanCall, true, &AdminRpcHandlers::serve_plan);
+  add(kLoadCall, true, &AdminRpcHandlers::serve_load);
+  if (transactions_ == nullptr) {
+    add(kDumpCall, true, &AdminRpcHandlers::serve_dump);
+    return;
+  }
+  add(kReportCall, false, &AdminRpcHandlers::serve_report);
+  add(kTimestampCall, true, &AdminRpcHandlers::serve_timestamp);
+  add(kServiceSafePointCall, true, &AdminRpcHandlers::serve_service_safe_point);
+  add(kPageCall, true, &AdminRpcHandlers::serve_backup_page);
+}
+
+std::unexpected<Error> AdminRpcHandlers::malformed() { return fail(ErrorCode::invalid, "the request is malformed"); }
+
+std::unexpected<Error> AdminRpcHandlers::refusal_of(const Reply& reply) {
+  return fail(reply.code == ReplyCode::invalid ? ErrorCode::invalid : ErrorCode::busy,
+              !reply.reason.empty()           ? reply.reason
+              : reply.code == ReplyCode::busy ? "the range is busy"
+                                              : "the range or its leader has changed");
+}
+
+// ---- this node's view -----------------------------------------------------------------------------------
+
+Result<const Descriptor*> AdminRpcHandlers::locate(ByteView key) const {
+  if (const std::optional<RangeView> range = space_.locate(bound_of(kind(), key))) {
+    return range->descriptor;
+  }
+  return fail(ErrorCode::busy, "this node does not know the range of the key `" + key_text(key) + "` yet");
+}
+
+NodeList AdminRpcHandlers::list_nodes() {
+  const RangeStatistics& statistics = statistics_.current();
+  return {.nodes = statistics.nodes, .replicas = replicas(), .ranges = statistics.ranges};
+}
+
+Result<RangeList> AdminRpcHandlers::list_ranges(const ListQuery& query) const {
+  const RangeTable& range_table = space_.range_table();
+  const RangeEntry* first =
+      query.range.is_none() ? range_table.find(bound_of(kind(), query.from)) : range_table.find(query.range);
+  if (first == nullptr && query.range.is_none()) {
+    return fail(ErrorCode::busy,
+                "there is no range yet: ranges begin when all members run with " + std::string(listen_flag(kind())));
+  }
+  if (first == nullptr) {
+    return fail(ErrorCode::not_found, "there is no range " + std::to_string(query.range.value()) +
+                                          (range_table.gone.contains(query.range) ? " any more" : "") +
+                                          "; `quorate range list` shows all");
+  }
+  const std::vector<NodeView> nodes = space_.nodes();
+  std::map<RangeId, const Step*> steps;
+  for (const Step& step : space_.steps()) {
+    steps.emplace(step.range, &step);
+    steps.emplace(step.source, &step);
+  }
+  RangeList list;
+  std::size_t key_bytes = 0;
+  for (auto at = range_table.ranges.find(first->descriptor.start); at != range_table.ranges.end(); ++at) {
+    if (list.ranges.size() >= std::clamp<std::uint64_t>(query.limit, 1, kMaxListedRanges) ||
+        key_bytes > kMaxListedKeyBytes) {
+      list.next = user_key_of(kind(), at->first);
+      break;
+    }
+    const RangeView view = space_.view_of(at->second);
+    const auto step = steps.find(view.descriptor->id);
+    list.ranges.push_back({.descriptor = with_user_keys(*view.descriptor),
+                           .left = at == range_table.ranges.begin() ? RangeId() : std::prev(at)->second.descriptor.id,
+                           .leader = view.leader,
+                           .size_bytes = view.size_bytes,
+                           .load = view.load,
+                           .condition = condition_of(view, nodes, replicas()),
+                           .step = step == steps.end() ? std::nullopt : std::optional(*step->second),
+                           .pending = {view.pending.begin(), view.pending.end()}});
+    key_bytes += at->first.size();
+  }
+  return list;
+}
+
+void AdminRpcHandlers::serve_nodes(const Buffer& /*request*/, Done done) { done(encode_call(list_nodes())); }
+
+void AdminRpcHandlers::serve_list(const Buffer& request, Done done) {
+  const std::optional<ListQuery> query = decode_list_query(request.view());
+  const Result<RangeList> list = query ? list_ranges(*query) : malformed();
+  done(list ? Result<std::string>(encode_call(*list)) : std::unexpected(list.error()));
+}
+
+void AdminRpcHandlers::serve_map(const Buffer& request, Done done) {
+  const std::optional<MapQuery> query = decode_map_query(request.view());
+  done(query ? Result<std::string>(draw_map(*query, list_nodes(), space_.ranges(), space_.steps())) : malformed());
+}
+
+// ---- calls that wait for the key space ------------------------------------------------------------------
+
+void AdminRpcHandlers::serve_admin_command(const Buffer& request, Done done) {
+  std::optional<AdminCommand> command = decode_admin_command(request.view());
+  if (!command) {
+    done(malformed());
+    return;
+  }
+  if (auto* split = std::get_if<SplitCommand>(&*command)) {
+    if (const Status encoded = encode_split_keys(kind(), *split); !encoded) {
+      done(std::unexpected(encoded.error()));
+      return;
+    }
+  }
+  Waiting& call = wait(std::move(done));
+  call.tickets.push_back(
+      space_.run_admin_command(std::move(*command), call.deadline,
+                               Callback<const Status&>::to<&AdminRpcHandlers::on_command_done>(this, call.ticket)));
+}
+
+void AdminRpcHandlers::on_command_done(std::uint64_t number, const Status& status) {
+  waiting_.pass(number, status ? Result<std::string>() : std::unexpected(status.error()));
+}
+
+void AdminRpcHandlers::serve_plan(const Buffer& request, Done done) {
+  std::optional<AdminCommand> command = decode_admin_command(request.view());
+  auto* recover = command ? std::get_if<RecoverCommand>(&*command) : nullptr;
+  if (recover == nullptr) {
+    done(malformed());
+    return;
+  }
+  Waiting& call = wait(std::move(done));
+  const auto to = Callback<const Result<RecoveryPlan>&>::to<&AdminRpcHandlers::on_planned>(this, call.ticket);
+  call.tickets.push_back(space_.plan_recovery(std::move(*recover), call.deadline, to));
+}
+
+void AdminRpcHandlers::on_planned(std::uint64_t number, const Result<RecoveryPlan>& plan) {
+  if (!plan) {
+    waiting_.pass(number, std::unexpected(plan.error()));
+    return;
+  }
+  RecoveryPlan shown = *plan;
+  for (Copy& copy : shown.copies) {
+    copy.start = user_key_of(kind(), copy.start);
+    copy.end = user_key_of(kind(), copy.end);
+  }
+  waiting_.pass(number, encode_call(shown));
+}
+
+/// Serves one page of a dump. The request for the first page names no range, so the range is looked up by key.
+void AdminRpcHandlers::serve_dump(const Buffer& request, Done done) {
+  std::optional<Request> wanted = decode_request(request);
+  const Dump* dump = wanted ? std::get_if<Dump>(&wanted->operation) : nullptr;
+  if (dump == nullptr) {
+    done(malformed());
+    return;
+  }
+  if (dump->view == 0) {
+    const Result<const Descriptor*> range = locate(dump->from.view());
+    if (!range) {
+      done(std::unexpected(range.error()));
+      return;
+    }
+    wanted->range = (*range)->id;
+    wanted->version = (*range)->version;
+  }
+  Waiting& call = wait(std::move(done));
+  call.tickets.push_back(space_.route(std::move(*wanted), call.deadline,
+                                      ReplyCallback::to<&AdminRpcHandlers::on_dumped>(this, call.ticket)));
+}
+
+void AdminRpcHandlers::on_dumped(std::uint64_t number, const Reply& reply) {
+  waiting_.pass(number,
+                reply.code == ReplyCode::done ? Result<std::string>(encode_reply(reply).view()) : refusal_of(reply));
+}
+
+void AdminRpcHandlers::serve_load(const Buffer& request, Done done) {
+  const std::optional<LoadPiece> piece = decode_load_piece(request.view());
+  if (!piece || piece->offset > kMaxUploadBytes) {
+    done(malformed());
+    return;
+  }
+  if (piece->offset == 0) {
+    upload_ = piece->upload;
+    uploaded_.clear();
+  } else if (piece->upload != upload_ || piece->offset != uploaded_.size()) {
+    done(fail(ErrorCode::busy, "this node lacks the first part of the keys; is another restore running?"));
+    return;
+  }
+  uploaded_ += piece->bytes;
+  if (!piece->is_last) {
+    done("");
+  } else if (std::optional<std::vector<Pair>> pairs = decode_pairs(Buffer::adopt(std::exchange(uploaded_, {})))) {
+    load(std::move(*pairs), piece->start_ts, std::move(done));
+  } else {
+    done(malformed());
+  }
+}
+
+/// Groups the pairs by range, and writes to all these ranges in parallel.
+void AdminRpcHandlers::load(std::vector<Pair> pairs, mvcc::Timestamp start_ts, Done done) {
+  std::vector<Request> puts;
+  Descriptor range;
+  for (Pair& pair : pairs) {
+    if (transactions_ != nullptr && pair.ttl_s != 0) {
+      done(fail(ErrorCode::invalid, "a key of a transaction cannot expire"));
+      return;
+    }
+    if (puts.empty() || !range.contains(pair.key.view())) {
+      const Result<const Descriptor*> found = locate(pair.key.view());
+      if (!found) {
+        done(std::unexpected(found.error()));
+        return;
+      }
+      range = with_user_keys(**found);
+      puts.push_back({.range = range.id, .version = range.version, .operation = Put{}});
+    }
+    std::get<Put>(puts.back().operation).pairs.push_back(std::move(pair));
+  }
+  if (puts.empty()) {
+    done("");
+    return;
+  }
+  Waiting& call = wait(std::move(done));
+  call.outstanding = puts.size();
+  for (Request& put : puts) {
+    if (transactions_ != nullptr) {
+      put.operation = mvcc::Operation(as_transaction(std::get<Put>(put.operation), start_ts));
+    }
+    call.tickets.push_back(space_.route(std::move(put), call.deadline,
+                                        ReplyCallback::to<&AdminRpcHandlers::on_loaded>(this, call.ticket)));
+  }
+}
+
+/// Handles the reply to one write of a load call. The call ends only after its last write, so no write of a failed call
+/// is still pending here when the client retries.
+void AdminRpcHandlers::on_loaded(std::uint64_t number, const Reply& reply) {
+  Waiting& call = waiting_.at(number);
+  if (reply.code != ReplyCode::done) {
+    call.response = refusal_of(reply);
+    take_errors(call, reply.transactional());
+  } else if (transactions_ != nullptr && reply.transactional().commit_ts == 0) {
+    // The write left locks instead of committing. They are rolled back when the client retries.
+    call.response = fail(ErrorCode::busy, "a range has only locked the keys");
+  }
+  if (--call.outstanding == 0) {
+    resolve_and_finish(number);
+  }
+}
+
+}  // namespace quorate::ranges

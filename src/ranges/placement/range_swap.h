@@ -1,0 +1,31 @@
+#pragma once
+// Balances an amount (replica size or leader load) between two nodes without unbalancing their range counts. The node
+// with the larger amount gives away a heavy range, and takes a light one back unless it also has more ranges.
+//
+// An exchange lowers the sum of the squares of the nodes' amounts, and never raises that of their counts. So it cannot
+// undo the balance by count, and exchanges terminate.
+
+#include <cstdint>
+#include <span>
+
+#include "ranges/placement/projected_cluster.h"
+
+namespace quorate::ranges::placement {
+
+/// A range that could move between the two nodes being balanced, with its size or load.
+struct Offer {
+  Range* range = nullptr;
+  std::int64_t amount = 0;
+};
+
+struct Exchange {
+  Range* given = nullptr;  ///< the range that one node gives to the other; null if no exchange is worth its cost
+  Range* taken = nullptr;  ///< the range that is taken in return; null if there is none
+};
+
+/// Chooses the exchange of ranges between two nodes that best narrows `gap`, their difference in the quantity being
+/// balanced. The net amount moved must be at least `min_shift`, which must be positive.
+[[nodiscard]] Exchange choose_exchange(std::span<const Offer> to_give, std::span<const Offer> to_take, bool must_take,
+                                       std::int64_t gap, std::int64_t min_shift);
+
+}  // namespace quorate::ranges::placement

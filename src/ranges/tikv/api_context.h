@@ -1,0 +1,58 @@
+#pragma once
+// The interface that the TiKV API needs from its node, and the state that its handlers share.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "env/clock.h"
+#include "env/loop.h"
+#include "ranges/service/key_space.h"
+#include "ranges/tikv/memory_accounting.h"
+#include "ranges/transactions/transactions.h"
+
+namespace quorate::ranges::tikv {
+
+/// Mirrors the functions of KeySpace and Transactions, so that tests can substitute a fake.
+class Ranges {
+ public:
+  virtual ~Ranges() = default;
+
+  virtual Ticket submit(Request request, Instant deadline, ReplyCallback to, Duration lock_wait) = 0;
+  virtual Ticket route(Request request, Instant deadline, ReplyCallback to) = 0;
+  virtual Ticket split(SplitCommand command, Instant deadline, Callback<const Status&> to) = 0;
+  virtual void abandon(Ticket ticket) = 0;
+
+  [[nodiscard]] virtual const RangeTable& range_table() const = 0;
+  [[nodiscard]] virtual RangeView view_of(const RangeEntry& entry) const = 0;
+  [[nodiscard]] virtual std::optional<RangeView> locate(ByteView key) const = 0;
+  [[nodiscard]] virtual std::vector<NodeView> nodes() const = 0;
+
+  // ---- only in a transactional key space
+  virtual Ticket timestamps(std::uint32_t count, Instant deadline, TimestampTo to) = 0;
+  virtual Ticket raise_safe_point(mvcc::Timestamp at, Instant deadline, TimestampTo to) = 0;
+  virtual Ticket set_service_safe_point(std::string name, mvcc::Timestamp at, Duration ttl, Instant deadline,
+                                        TimestampTo to) = 0;
+  [[nodiscard]] virtual const TransactionState& transaction_state() const = 0;
+  [[nodiscard]] virtual NodeId timestamp_leader() const = 0;
+};
+
+/// Owned by the Api. It outlives the Api's other components.
+struct Context {
+  Ranges& ranges;
+  env::Loop& loop;
+  const env::Clock& clock;
+  ClusterId cluster;
+  NodeId self;
+  KeySpaceKind kind;
+  ByteCount requests{};  ///< counts the bytes of the request messages that are still in memory
+  UnreadResponses responses{};
+  bool is_stopping = false;
+};
+
+inline constexpr std::string_view kStopping = "quorate: this node is stopping";
+inline constexpr std::string_view kNotRead = "quorate: the client has not read its earlier responses";
+
+}  // namespace quorate::ranges::tikv

@@ -1,0 +1,239 @@
+#include "server/members/join_as_learner.h"
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <cstdlib>
+#include <memory>
+#include <string>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "base/text.h"
+#include "codec/field_writer.h"
+#include "codec/proto_fields.h"
+#include "net/client/rpc_client.h"
+#include "server/members/identity_resolution.h"
+#include "server/members/members_response.h"
+
+namespace quorate::server {
+namespace {
+
+constexpr auto kTimeToJoin = std::chrono::minutes(1);
+constexpr auto kPauseBetweenJoins = std::chrono::milliseconds(500);
+constexpr int kDescribeTimeoutMs = 2000;
+constexpr int kAdditionTimeoutMs = 10'000;
+
+/// A quorate.v1.MemberDescription.
+struct DescribedMember {
+  NodeId id;
+  std::string name;  ///< empty if the member has never started
+  std::vector<std::string> peer_urls;
+  std::vector<std::string> client_urls;
+};
+
+std::vector<DescribedMember> read_described_members(ByteView describe_response) {
+  std::vector<DescribedMember> members;
+  for (codec::FieldReader fields(describe_response); fields.next();) {
+    if (!fields.is_bytes(6)) {
+      continue;
+    }
+    DescribedMember& member = members.emplace_back();
+    for (codec::FieldReader field(fields.bytes()); field.next();) {
+      if (field.is_varint(1)) {
+        member.id = NodeId(field.value());
+      } else if (field.is_bytes(2)) {
+        member.name = field.bytes();
+      } else if (field.is_bytes(3) || field.is_bytes(4)) {
+        (field.number() == 3 ? member.peer_urls : member.client_urls).emplace_back(field.bytes());
+      }
+    }
+  }
+  return members;
+}
+
+std::string variable_or(const char* name, const std::string& otherwise) {
+  const char* const value = std::getenv(name);
+  return value == nullptr ? otherwise : value;
+}
+
+/// The TLS settings and login for --join, from the ETCDCTL_* variables. For https:// endpoints, the certificate files
+/// default to those of this node's client port.
+client::Security security_to_join(const ServerOptions& server) {
+  const bool is_secure =
+      std::ranges::any_of(server.member.join, [](const std::string& one) { return one.starts_with("https://"); });
+  const tls::Settings own = is_secure ? server.clients.tls.settings : tls::Settings();
+  const bool shows_certificate = !own.trusted_ca_file.empty();
+  client::Security security{.ca_file = variable_or("ETCDCTL_CACERT", own.trusted_ca_file),
+                            .cert_file = variable_or("ETCDCTL_CERT", shows_certificate ? own.cert_file : ""),
+                            .key_file = variable_or("ETCDCTL_KEY", shows_certificate ? own.key_file : ""),
+                            .insecure_transport = !is_secure,
+                            .skip_verify = variable_or("ETCDCTL_INSECURE_SKIP_TLS_VERIFY", "") == "true"};
+  if (const std::string user = variable_or("ETCDCTL_USER", ""); !user.empty()) {
+    const std::size_t colon = user.find(':');
+    security.login = std::make_shared<client::Login>(
+        user.substr(0, colon),
+        variable_or("ETCDCTL_PASSWORD", colon == std::string::npos ? "" : user.substr(colon + 1)));
+  }
+  return security;
+}
+
+/// True for authentication and permission errors, which a retry cannot fix.
+bool lacks_rights(const Error& error) {
+  constexpr std::array kRefusals{"etcdserver: user name is empty", "etcdserver: permission denied",
+                                 "etcdserver: authentication failed"};
+  return std::ranges::any_of(kRefusals, [&error](const char* text) { return error.text.contains(text); });
+}
+
+class SelfJoin {
+ public:
+  SelfJoin(const ServerOptions& server, NodeId earlier)
+      : server_(server),
+        own_(server.member),
+        earlier_(earlier),
+        security_(security_to_join(server)),
+        endpoints_(own_.join) {}
+
+  /// Makes one attempt to join. The caller should retry after ErrorCode::io and ErrorCode::busy.
+  [[nodiscard]] Result<ClusterIdentity> attempt() {
+    Result<ClusterIdentity> identity = fetch_identity();
+    if (identity && identity->self.is_none()) {
+      QUORATE_TRY(change("/quorate.v1.Membership/AddLearner", with_own_urls({}, 1)));
+      identity = fetch_identity();
+    }
+    QUORATE_TRY(identity);
+    if (identity->self.is_none()) {
+      return fail(ErrorCode::busy, "the members have not learned of the new member yet");
+    }
+    // The members may have reported this node's addition before it was committed, and a new leader could still drop it.
+    // So send an update with the same URLs: once that commits, so has the addition.
+    QUORATE_TRY(change("/etcdserverpb.Cluster/MemberUpdate",
+                       with_own_urls(codec::FieldWriter().number(1, identity->self.value()), 2)));
+    return identity;
+  }
+
+ private:
+  [[nodiscard]] std::string with_own_urls(codec::FieldWriter request, std::uint32_t field) const {
+    for (const Url& url : own_.advertise_peer_urls) {
+      request.bytes(field, url.text());
+    }
+    return request.take();
+  }
+
+  /// Tries the endpoints in order until `accepts` returns true for a response. Later calls try that endpoint first.
+  template <class Accepts>
+  [[nodiscard]] Status call(std::string_view path, const std::string& request, int timeout_ms, Accepts accepts) {
+    std::string failures;
+    for (auto endpoint = endpoints_.begin(); endpoint != endpoints_.end(); ++endpoint) {
+      const Result<std::string> response = client::call_node(*endpoint, path, request, timeout_ms, security_);
+      if (response && accepts(*response)) {
+        std::rotate(endpoints_.begin(), endpoint, endpoint + 1);
+        return {};
+      }
+      if (!response && lacks_rights(response.error())) {
+        return fail(ErrorCode::invalid, "--join requires the root role, as in ETCDCTL_USER=root:PASSWORD; " +
+                                            response.error().text.substr(0, response.error().text.find(';')));
+      }
+      failures += (failures.empty() ? "" : "; ") + (response ? *endpoint + " is not ready" : response.error().text);
+    }
+    return fail(ErrorCode::io, failures);
+  }
+
+  /// Sends an AddLearner or MemberUpdate request. Both are safe to retry: the cluster rejects a second member with the
+  /// same peer URLs.
+  [[nodiscard]] Status change(std::string_view path, const std::string& request) {
+    return call(path, request, kAdditionTimeoutMs, [](const std::string&) { return true; });
+  }
+
+  /// Fetches the cluster's identity from the members' peer ports. This runs before the node asks to be added, so that a
+  /// node that cannot reach those ports does not leave an unusable member in the cluster.
+  [[nodiscard]] Result<ClusterIdentity> fetch_identity() {
+    std::vector<DescribedMember> members;
+    QUORATE_TRY(
+        call("/quorate.v1.Membership/Describe", "", kDescribeTimeoutMs, [&members](const std::string& response) {
+          members = read_described_members(response);
+          return !members.empty();
+        }));
+    // Never fall back from https to http, because the calls may carry a password.
+    const std::string_view scheme = security_.insecure_transport ? "http" : "https";
+    std::vector<std::string> addresses;
+    for (const DescribedMember& member : members) {
+      if (member.name.empty() || member.id == earlier_ || member.peer_urls.empty()) {
+        continue;
+      }
+      QUORATE_TRY(check_is_other(member));
+      addresses.push_back(group::address_of({member.id, member.peer_urls.front()}));
+      // Add this member's URLs as fallbacks: the given endpoint may be a learner, which refuses some calls.
+      for (const std::string& url : member.client_urls) {
+        if (url.starts_with(scheme) && std::ranges::find(endpoints_, url) == endpoints_.end()) {
+          endpoints_.push_back(url);
+        }
+      }
+    }
+    return query_peers(addresses, members);
+  }
+
+  /// Fails if `member` has the same name as this node, or shares a peer URL with it. `member` must have started once.
+  [[nodiscard]] Status check_is_other(const DescribedMember& member) const {
+    const std::vector<std::string> own_urls = url_texts(own_.advertise_peer_urls);
+    const bool has_own_url = std::ranges::find_first_of(member.peer_urls, own_urls) != member.peer_urls.end();
+    if (!has_own_url && member.name != own_.name) {
+      return {};
+    }
+    return fail(ErrorCode::busy,
+                "the cluster already has a member " + member.name + " at " + join(member.peer_urls, ",") +
+                    "; choose another " + (has_own_url ? "--initial-advertise-peer-urls" : "--name") +
+                    ", or remove that member if it has lost its data: quorate member remove " + member.name);
+  }
+
+  /// Asks the members' peer ports for the cluster's identity, preferring a response that lists this node as a member.
+  /// `described` tells whether that member has ever started, which the responses do not say.
+  [[nodiscard]] Result<ClusterIdentity> query_peers(const std::vector<std::string>& addresses,
+                                                    const std::vector<DescribedMember>& described) const {
+    Result<ClusterIdentity> best = fail(ErrorCode::io, "no member has started");
+    for (const peer::MembersQuery::Outcome& outcome : query_members(addresses, server_.peers)) {
+      const Result<MembersResponse> reply = read_members_response(outcome, own_);
+      if (!reply && !best) {
+        best = fail(ErrorCode::io,
+                    "no peer port is reachable: " + host_and_port(outcome.address) + " " + reply.error().text);
+      } else if (reply && (!best || best->self.is_none())) {
+        best = reply->identity;
+      }
+    }
+    if (best && !best->self.is_none()) {
+      const auto own = std::ranges::find(described, best->self, &DescribedMember::id);
+      if (own == described.end() || (!own->name.empty() && own->id != earlier_)) {
+        return fail(ErrorCode::busy, "the members do not agree yet that this node's peer URLs belong to a new member");
+      }
+    }
+    return best;
+  }
+
+  const ServerOptions& server_;
+  const MemberOptions& own_;
+  const NodeId earlier_;
+  const client::Security security_;
+  std::vector<std::string> endpoints_;
+};
+
+}  // namespace
+
+Result<ClusterIdentity> self_join(const ServerOptions& server, NodeId earlier, EventLog& log) {
+  SelfJoin joining(server, earlier);
+  const auto deadline = std::chrono::steady_clock::now() + kTimeToJoin;
+  for (std::string reported;; std::this_thread::sleep_for(kPauseBetweenJoins)) {
+    Result<ClusterIdentity> identity = joining.attempt();
+    if (identity || identity.error().code == ErrorCode::invalid) {
+      return identity;
+    }
+    if (std::chrono::steady_clock::now() >= deadline) {
+      return fail(ErrorCode::busy, "--join did not succeed within a minute: " + identity.error().text);
+    }
+    if (std::exchange(reported, identity.error().text) != identity.error().text) {
+      log.warn("cannot join yet", {{"why", reported}});
+    }
+  }
+}
+
+}  // namespace quorate::server
