@@ -32,7 +32,7 @@ Usage usage_of_serve(const server::Program& program) {
           "The `etcd` binary is an alias for this command. With `--zookeeper-config`, it replaces a ZooKeeper "
           "server.\n"
           "Each flag can also be set as an environment variable, such as `ETCD_DATA_DIR`, or in the configuration "
-          "file. `--help-all` also lists the etcd flags that are ignored or refused.\n"
+          "file. `--help-all` also lists the etcd flags that are ignored or rejected.\n"
           "The Debian package starts a member with the settings in /etc/default/quorate, and stores its data in "
           "/var/lib/quorate.\n"
           "The exit code is 0 after a graceful stop, 1 if the member cannot continue, and 2 for invalid flags.",

@@ -146,7 +146,7 @@ std::optional<BootstrapResult> Bootstrap::decide(const std::vector<PeerResponse>
     return std::nullopt;
   }
   context_.notify({.message = "no other server of zoo.cfg has data",
-                   .fields = {{"no answer from", silent_.empty() ? "none" : silent_}}});
+                   .fields = {{"no response from", silent_.empty() ? "none" : silent_}}});
   return BootstrapResult{own_urls_, std::nullopt};
 }
 
@@ -198,20 +198,20 @@ bool Bootstrap::has_queried_for(int election_timeouts) const {
 
 void Bootstrap::report(const PeerResponse& reported) {
   const std::string own = urls_of(servers_, name_);
-  std::string next = "none if a majority of that cluster is running: it adds this server within seconds";
+  std::string next =
+      "no action is needed if a majority of that cluster is running: it will add this server within seconds";
   if (reported.join_status == JoinStatus::not_listed) {
     next = "add the line of " + name_ + " (" + own + ") to the zoo.cfg of that server; it need not restart";
   } else if (own_urls_ != own && !is_wildcard(own)) {
     next = "the others have " + name_ + " at " + own_urls_ + ", and this server listens at " + own +
-           "; unless both lead here, correct the line of " + name_ + " in their zoo.cfg";
+           "; unless both addresses reach this server, correct the line of " + name_ + " in their zoo.cfg";
   } else if (has_queried_for(kTimeToJoin) && reported.join_status == JoinStatus::member && !silent_.empty()) {
-    next =
-        "start the servers that do not answer (" + silent_ +
-        "): they may know an earlier disk of this server; if one is permanently lost, run `quorate member remove NAME` "
-        "on a server with data, delete its line, and start this server again";
+    next = "start the unreachable servers (" + silent_ +
+           "): they may know this server from before it lost its data; if one is permanently lost, run `quorate member "
+           "remove NAME` on a server with data, delete its line, and start this server again";
   } else if (has_queried_for(kTimeToJoin)) {
     next = "the others must reach this server at " + own_urls_ +
-           ", and need a majority without it; `quorate doctor` there says what is missing "
+           ", and need a majority without it; run `quorate doctor` on them to see what is missing "
            "(docs/operating/disaster-recovery.md#quorum-loss-in-one-service)";
   }
   if (next != reported_) {

@@ -166,7 +166,7 @@ bool CanStopCheck::evaluate(Evaluation& evaluation) const {
         return false;
       }
       const auto explain = [&](NodeId voter) {
-        return node_.name_of(voter) + (is_alive(voter) ? " lacks data" : " does not answer");
+        return node_.name_of(voter) + (is_alive(voter) ? " lacks data" : " is unreachable");
       };
       response.blocker = is_changing ? node_.name_of(group) + " is changing its members; try again"
                                      : node_.name_of(group) + " would have no quorum without " +

@@ -5,6 +5,7 @@
 #include "base/injected_bug.h"
 #include "base/text.h"
 #include "net/peer/handshake.h"
+#include "node/health/link_refusals.h"
 
 namespace quorate::node {
 namespace {
@@ -15,11 +16,12 @@ constexpr int kElectionTimeoutsAsNewcomer = 5;
 /// The advice for a process that was refused as a duplicate. That process may run on the copied data directory or on
 /// the original (if the copy connected first), so the advice covers both cases.
 std::string what_to_do(const std::string& advice_for_copy) {
-  return "This directory or that of the other process is a copy. If this is the original, stop both and replace the "
+  return "Either this data directory or the other process's is a copy. If this is the original, stop both and replace "
+         "the "
          "member. If this is the copy: " +
          advice_for_copy + ". The file `" + std::string(kRefusedCopyFile) +
          "` in this directory blocks further starts as that member; delete it only when the configuration no longer "
-         "leads to the original members";
+         "points to the original members";
 }
 
 }  // namespace
@@ -57,7 +59,7 @@ Status ClonedDiskGuard::on_peer_rejected(NodeId peer, std::string_view reason) c
   }
   const Status written = write_record();
   return fail(ErrorCode::foreign,
-              std::string(reason) + ". " + what_to_do(advice_) +
+              health::display_text_of(reason) + ". " + what_to_do(advice_) +
                   (written ? "" : ". Do not start it again; the refusal was not stored: " + written.error().text));
 }
 

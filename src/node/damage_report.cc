@@ -25,7 +25,7 @@ void report_damage(const wal::Recovery& recovery, const Notify& notify) {
   if (!recovery.damage.empty() && recovery.damage_is_repaired) {
     notify(
         {Severity::info,
-         "damage in the log was repaired before",
+         "damage in the log has already been repaired",
          {{"where", recovery.damage.front()},
           {"means", "nothing is missing; the damaged file is deleted when the log no longer needs the rest of it"}}});
     return;
@@ -47,15 +47,14 @@ void report_loss(GroupId group, const consensus::CoreStatus& status, const Notif
   }
   const bool votes = status.loss.kind == consensus::Loss::Kind::tail;
   notify({Severity::error,
-          "this member waits for repair by the others",
+          "this member is waiting for log repair from its peers",
           {{"group", std::to_string(group.value())},
            {"lost", lost_words(status.loss)},
-           {"until_then", votes ? "it does not lead" : "it does not vote, lead or count for a majority"},
+           {"until_then", votes ? "it does not lead" : "it does not vote, lead or count toward the quorum"},
            {"do", status.leader.is_none()
-                      ? "start the other members: each sends what it has, and a majority (or --phase-1-quorum) of "
-                        "undamaged members repairs this one without help; if fewer are undamaged, copy all data "
-                        "directories and restore a backup"
-                      : "nothing: the leader is sending what is missing"}}});
+                      ? "start the other members: a majority (or --phase-1-quorum) of undamaged members repairs this "
+                        "one automatically; if fewer are undamaged, copy all data directories and restore a backup"
+                      : "no action is needed: the leader is sending the missing entries"}}});
 }
 
 }  // namespace quorate::node

@@ -79,7 +79,7 @@ void GroupObserver::on_peer_down(NodeId node) {
 }
 
 void GroupObserver::on_loss_repaired() {
-  emit_notice("repaired: this member has all its data again", {});
+  emit_notice("log repair complete: this member has recovered all its data", {});
   service_.on_loss_repaired();
 }
 

@@ -100,13 +100,13 @@ health::NodeReport HealthMonitor::report() {
   }
   add_peers(report);
   if (report.services.front().is_in_repair) {
-    report.not_ready = "its log was damaged; it waits for repair by the other members";
+    report.not_ready = "its log is damaged; waiting for log repair from its peers";
   } else if (node_.is_stopping()) {
     report.not_ready = "it is stopping";
   } else if (!node_.is_ready()) {
     const bool waits_for_votes = node_.member_sync().is_joining() && !report.services.front().leader.is_none();
-    report.not_ready =
-        waits_for_votes ? "it is new, and waits for its votes" : "it has started and waits for a majority";
+    report.not_ready = waits_for_votes ? "it is new and is waiting to be promoted to voter"
+                                       : "it has started and is waiting for a majority";
   }
   trends_.complete(context_.clock.now(), report);
   return report;

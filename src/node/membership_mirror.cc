@@ -82,7 +82,7 @@ void MembershipMirror::on_changed(std::uint64_t, const service::Response& respon
   const Membership now = follower_.replica.status().membership;
   if (response.outcome == service::Outcome::ok && !is_same(before_, now)) {
     context_.notify(
-        {.message = "a service has followed a membership change",
+        {.message = "membership change applied to a service",
          .fields = {
              {"service", follower_.name}, {"voters", text_of(now.voters)}, {"learners", text_of(now.learners)}}});
   }

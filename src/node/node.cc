@@ -8,6 +8,7 @@
 #include "env/remapping_store.h"
 #include "group/range_groups.h"
 #include "node/damage_report.h"
+#include "node/health/link_refusals.h"
 #include "node/member_group.h"
 #include "node/server_list_transport.h"
 
@@ -319,7 +320,8 @@ void Node::on_removed(std::string_view reason) {
 }
 
 void Node::on_peer_rejected(NodeId peer, std::string_view reason) {
-  context_.notify({Severity::warning, "peer rejected", {{"member", name_of(peer)}, {"why", std::string(reason)}}});
+  context_.notify(
+      {Severity::warning, "peer rejected", {{"member", name_of(peer)}, {"why", health::display_text_of(reason)}}});
   if (auto_join_ != nullptr) {
     auto_join_->on_peer_rejected();
   }

@@ -18,7 +18,7 @@ void serve_operator_request(const OperatorCalls& calls, const Buffer& message, b
   if (!codec::read_fields<1, 2>(message.view(), name, request)) {
     done(fail(ErrorCode::invalid, "the request is malformed"));
   } else if (const auto call = calls.find(name); call == calls.end()) {
-    done(fail(ErrorCode::foreign, "this member runs no service with that call"));
+    done(fail(ErrorCode::foreign, "no service on this member implements that call"));
   } else if (call->second.needs_root && !is_root) {
     done(fail(ErrorCode::invalid, "the call " + call->first + " needs the method " + std::string(kCommandMethod)));
   } else {

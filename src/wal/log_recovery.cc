@@ -387,9 +387,9 @@ Status LogRecovery::handle_scan_end(std::uint64_t sequence, const ScanEnd& end) 
     case ScanEnd::Kind::cut: return {};
     case ScanEnd::Kind::foreign:
       if (end.unknown.is_present()) {
-        return fail(ErrorCode::newer_format, "A newer program wrote the write-ahead log: " + path + ", offset " +
+        return fail(ErrorCode::newer_format, "A newer version wrote the write-ahead log: " + path + ", offset " +
                                                  std::to_string(end.offset) + ": there is " + end.unknown.text() +
-                                                 ". Start this node with the newer program.");
+                                                 ". Start this node with the newer binary.");
       }
       return damaged(path, end.offset, "a frame has a correct checksum and an unknown type");
     case ScanEnd::Kind::clean:

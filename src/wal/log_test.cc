@@ -586,9 +586,9 @@ TEST(Log, DoesNotOpenWithAnUnknownCriticalOperationAndNamesIt) {
   ASSERT_FALSE(status.has_value());
   EXPECT_EQ(status.error().code, ErrorCode::newer_format);
   EXPECT_EQ(status.error().text,
-            "A newer program wrote the write-ahead log: log/segment-000001, offset 4096: there is field 3, which "
+            "A newer version wrote the write-ahead log: log/segment-000001, offset 4096: there is field 3, which "
             "version 9 has added; this program knows version " +
-                std::to_string(kNewestVersion) + ". Start this node with the newer program.");
+                std::to_string(kNewestVersion) + ". Start this node with the newer binary.");
 }
 
 }  // namespace

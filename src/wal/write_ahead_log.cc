@@ -441,8 +441,8 @@ Status WriteAheadLog::check(const FetchPlan& plan, const Result<Buffer>& bytes) 
     if (!whole && !QUORATE_INJECTED_BUG(skip_crc_check)) {
       return fail(ErrorCode::corrupt, "The write-ahead log is damaged: segment " + std::to_string(plan.sequence) +
                                           ", offset " + std::to_string(plan.offset + item.offset) +
-                                          ": the payload of an entry has a wrong checksum. After a restart "
-                                          "the other members send it again");
+                                          ": the payload of an entry has a wrong checksum. After a restart, it will be "
+                                          "fetched from the other members");
     }
   }
   return {};

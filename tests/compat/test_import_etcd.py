@@ -89,7 +89,7 @@ def test_all_that_a_killed_etcd_acknowledged(tmp_path, start_etcd):
     endpoint = start_etcd(tmp_path / "etcd", free_ports(1)[0], "--backend-batch-interval=10m", "--backend-batch-limit=20")
     compacted = fill(endpoint)
     before = everything(endpoint, compacted)
-    assert "still runs" in run_import(tmp_path / "etcd", f"--data-dir={tmp_path / 'new'}", code=1)
+    assert "is still running" in run_import(tmp_path / "etcd", f"--data-dir={tmp_path / 'new'}", code=1)
     start_etcd.kill()  # the newest requests are only in its log, because it writes its database rarely
 
     with Cluster(tmp_path / "cluster") as cluster:
@@ -159,7 +159,7 @@ def test_a_watch_goes_on_through_the_move(tmp_path, start_etcd):
 
 @pytest.mark.parametrize("name, directory, complaint", [
     ("nothing there", "missing", "no member/snap/db"),
-    ("no log", "without_log", "no log files of etcd"),
+    ("no log", "without_log", "no etcd WAL files"),
 ])
 def test_refuses_what_is_not_a_whole_directory(tmp_path, start_etcd, name, directory, complaint):
     if directory == "without_log":

@@ -179,7 +179,7 @@ def test_a_restore_on_which_a_single_etcd_has_run_is_taken_over(node, snapshots,
     shutil.rmtree(node.data_dir / "member")
     (tmp_path / "r/member").rename(node.data_dir / "member")
     etcdctl(start_etcd(node.data_dir, peer, *FAST_ETCD), "put", "a", "delta")
-    assert node.start().process.wait(timeout=60) == 1 and "etcd still runs" in node.log()
+    assert node.start().process.wait(timeout=60) == 1 and "etcd is still running" in node.log()
     start_etcd.kill()
     node.cluster.start()
     assert value(node) == b"delta"

@@ -183,7 +183,7 @@ def test_hostile_clients_are_in_the_log_and_the_metrics_but_cannot_fill_them(tmp
 
     def lines():
         return [json.loads(line) for line in server.log().splitlines() if "the connection of a ZooKeeper client ended" in line]
-    wait_for(lambda: lines()[-1]["reason"] == "only a part of a request came", 20, "the last client is in the log")
+    wait_for(lambda: lines()[-1]["reason"] == "only part of a request arrived", 20, "the last client is in the log")
     first, *more = lines()
     assert first["client"].startswith("127.0.0.1:") and (first["bytes"], first["limit"]) == ("2001", "2000")
     assert len(more) <= seconds + 1
@@ -192,7 +192,7 @@ def test_hostile_clients_are_in_the_log_and_the_metrics_but_cannot_fill_them(tmp
         series = re.findall(r"^quorate_zookeeper_broken_(.*)$", page.read().decode(), re.M)
     assert len(series) == 6 and set(series) >= {
         'connections_total{reason="a request is too long"} 40',
-        'connections_total{reason="only a part of a request came"} 1',
+        'connections_total{reason="only part of a request arrived"} 1',
         'connection_bytes{reason="a request is too long",client="127.0.0.1"} 2001',
         'connection_limit_bytes{reason="a request is too long"} 2000'}
 
@@ -723,7 +723,7 @@ def test_a_new_server_takes_over_a_weight(tmp_path, start):
     start(fourth)
     wait_for(lambda: roles() == weights | {"server.4": "observer"}, 60, "everybody sees the observer")
     member("promote", "server.4")
-    wait_for(lambda: any(re.search('service has followed .*"learners":"none"', server.log()) for server in servers), 60,
+    wait_for(lambda: any(re.search('change applied to a service.*"learners":"none"', server.log()) for server in servers), 60,
              "the fourth server votes for the tree")
     wait_for(lambda: finds_removed_voter() is False, 60, "the doctor sees that nobody is missing")
 

@@ -70,7 +70,7 @@ def flags():
                 "## Ignored flags",
                 "These flags only tune etcd internals. Quorate accepts them and logs a single warning at startup that lists any with non-default values.",
                 table(["flag", "default", "behavior in Quorate"], rows(no_effect)),
-                "## Refused",
+                "## Rejected flags",
                 "Ignoring these flags would put security or data at risk, so the node refuses to start if any of them is set to a non-default value.",
                 table(["flag", "default", "reason and alternative"], rows(refused)))
 

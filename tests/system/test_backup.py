@@ -215,9 +215,9 @@ def test_refuses_to_overwrite_data_and_damaged_files(saved, tmp_path):
     other = cluster.nodes[1]
     for name, content, words in (
             ("flipped", whole[:50_000] + bytes([whole[50_000] ^ 1]) + whole[50_001:], "does not match the SHA-256"),
-            ("cut", whole[:-40], "no SHA-256"),
-            ("short", whole[:3000], "no SHA-256"),
-            ("empty", b"", "no SHA-256")):
+            ("cut", whole[:-40], "no trailing SHA-256"),
+            ("short", whole[:3000], "no trailing SHA-256"),
+            ("empty", b"", "no trailing SHA-256")):
         path = tmp_path / name
         path.write_bytes(content)
         for told in (snapshot("status", path, code=1), restore(path, other, code=1)):

@@ -36,7 +36,7 @@ def test_one_member_alone_after_all_were_killed(tmp_path):
             with pytest.raises(grpc.RpcError) as error:
                 ask(client)
             assert error.value.code() == grpc.StatusCode.UNAVAILABLE
-            assert "waits for a leader" in error.value.details(), ask
+            assert "waiting for a leader" in error.value.details(), ask
         assert survivor.get("/health?serializable=true")[0] == 200, "or a liveness probe restarts it"
         assert survivor.get("/health")[0] == 503
         assert survivor.get("/readyz", timeout=20)[0] == 503

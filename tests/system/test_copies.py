@@ -60,7 +60,7 @@ def test_a_voter_without_the_data_is_no_copy(tmp_path):
         n1, n2, n3 = cluster.start().nodes
         wait_for(lambda: n1.get("/can-stop", 10) == (200, "ok\n"), 60, "n1 may stop")
         n3.kill()
-        refused = wait_for(lambda: "does not answer" in (ended := cluster.member("can-stop", "n1")).stdout and ended, 60, "a refusal")
+        refused = wait_for(lambda: "is unreachable" in (ended := cluster.member("can-stop", "n1")).stdout and ended, 60, "a refusal")
         assert refused.returncode == 1 and "n1 is not safe to stop" in refused.stdout
         assert cluster.member("can-stop", "n3", "--wait", 60).stdout == "n3 is safe to stop\n"
 
@@ -69,7 +69,7 @@ def test_a_voter_without_the_data_is_no_copy(tmp_path):
         n3.start()
         wait_for(lambda: [(one["state"], one["pending"]) for one in cluster.ranges()] == [("too few replicas", ["n3"])] * 2, 60, "n3 is pending")
         wait_for(lambda: "too few replicas with data" in status(cluster), 60, "a finding")
-        wait_for(lambda: "waits for the data of" in n3.get("/readyz")[1], 60, "n3 is not ready")
+        wait_for(lambda: "waiting for the data of" in n3.get("/readyz")[1], 60, "n3 is not ready")
         wait_for(lambda: n1.get("/readyz")[0] == n2.get("/readyz")[0] == 200, 60, "the others are ready")
         answer = json.loads(cluster.member("can-stop", "n2", "-w", "json").stdout)
         assert not answer["can_stop"] and n2.get("/can-stop", 10)[0] == 503

@@ -113,7 +113,7 @@ def test_a_damaged_node_repairs_itself_from_the_others(cluster, part):
     victim.kill()
     victim.start()
     cluster.wait_healthy()
-    assert "waits for repair" not in victim.log()[victim.log_start:]
+    assert "waiting for log repair" not in victim.log()[victim.log_start:]
     assert "the write-ahead log is damaged" not in victim.log()[victim.log_start:], "it is told once"
     wait_equal(cluster)
 
@@ -197,7 +197,7 @@ def test_each_log_may_have_lost_another_payload(cluster):
     wait_equal(cluster)
     for node in cluster.nodes:
         wait_for(lambda node=node: node.metric("quorate_groups_in_repair") == 0, 20, "nothing is to be repaired")
-        if "waits for repair" in node.log()[node.log_start:]:  # else its records had the value: then nothing is lost
+        if "waiting for log repair" in node.log()[node.log_start:]:  # else its records had the value: then nothing is lost
             assert 'quorate_trace_total{trace_point="group.log_repaired"} 1' in node.get("/metrics")[1], node.name
     client = Client(cluster.leader().endpoint)
     values = [kv.value for kv in client.range(b"before/", range_end=b"before0").kvs]
@@ -212,7 +212,7 @@ def test_a_damaged_majority_waits_and_says_so(cluster):
     for node in cluster.nodes:
         node.start()
     for node in cluster.nodes[:2]:
-        wait_for(lambda: "this member waits for repair by the others" in node.log()[node.log_start:], 20, "its log says so")
+        wait_for(lambda: "this member is waiting for log repair from its peers" in node.log()[node.log_start:], 20, "its log says so")
         text = node.log()[node.log_start:]
         assert str(kept[node.name][0].name) in text and "offset" in text, "the place is named"
         assert "restore a backup" in text, "and what to do"

@@ -26,7 +26,7 @@ def test_equal_members_raise_no_alarm(tmp_path):
 
         def comparisons():
             lines = [json.loads(line) for node in cluster.nodes for line in node.log().splitlines()]
-            assert not [line for line in lines if line["msg"].startswith("found different data")]
+            assert not [line for line in lines if line["msg"].startswith("data inconsistency detected")]
             return [line for line in lines if line.get("members compared") == "3 of 3"]
 
         assert wait_for(comparisons, 10, "a comparison of all three members")

@@ -90,7 +90,7 @@ def test_running_members(tmp_path):
         second.kill()
         found = finds(cluster, ["no_majority", "alarm_no_space", "member_silent"])
         assert next(iter(found)) == "no_majority", "the most urgent comes first"
-        assert f"n1 answers; it has the data up to revision {revision}" in found["no_majority"]["means"]
+        assert f"n1 is reachable; it has the data up to revision {revision}" in found["no_majority"]["means"]
         assert "start n2 and n3" in found["no_majority"]["do"]
         first.kill()
         code, found, not_seen = doctor("--endpoints", cluster.endpoints)

@@ -82,7 +82,7 @@ def test_members_that_the_others_refuse(tmp_path):
         shutil.rmtree(third.data_dir)
         cluster.token = "another"
         third.start()
-        said = says("doctor", first.endpoint, "[now] member n3 belongs to another cluster: it has another --initial-cluster-token")
+        said = says("doctor", first.endpoint, "[now] member n3 belongs to another cluster: it has a different --initial-cluster-token")
         assert "if one more fails, nothing can be written" in said
 
 

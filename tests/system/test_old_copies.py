@@ -74,7 +74,7 @@ def test_members_that_met_a_later_incarnation_refuse_an_old_copy_of_a_directory(
     for node in cluster.nodes:
         node.start()
     for node in cluster.nodes:
-        wait_for(lambda node=node: "an old copy of its data" in node.log(), 20, f"{node.name} says so")
+        wait_for(lambda node=node: "stale data directory" in node.log(), 20, f"{node.name} says so")
     # It counts for nobody: the leader and it would be two of three.
     leader = cluster.leader()
     other = next(node for node in others if node is not leader)
@@ -116,7 +116,7 @@ def test_a_cloned_machine_stops_and_can_become_a_separate_cluster(tmp_path):
         test.token, test.initial_cluster = cluster.token, cluster.initial_cluster
         clone.extra_flags = [f"--initial-advertise-peer-urls={original.peer_url}"]
         assert clone.start().process.wait(timeout=30) == 1
-        assert "runs in another process, which still answers" in clone.log() and "--force-new-cluster" in clone.log()
+        assert "is already running in another process" in clone.log() and "--force-new-cluster" in clone.log()
         original.kill()
         assert clone.start().process.wait(timeout=30) == 1
         assert "an earlier start was refused" in clone.log() and "`refused_copy`" in clone.log()

@@ -37,7 +37,7 @@ def test_each_problem_is_logged_once_and_when_it_ends(tmp_path):
 
         third.kill()
         for node in (first, second):
-            warning = told(node, "member n3 does not answer")[0]
+            warning = told(node, "member n3 is unreachable")[0]
             assert warning["level"] == "warn"
             assert "2 of 3 members reachable, 2 needed" in warning["means"]
             assert warning["since"] and warning["do"]
@@ -45,13 +45,13 @@ def test_each_problem_is_logged_once_and_when_it_ends(tmp_path):
         assert {member["name"]: member["state"] == "down" for member in status["members"]} == {
             "n1": False, "n2": False, "n3": True}
         problems = [problem for problem in status["problems"] if not problem.endswith("the disk is slow")]  # on a busy machine
-        assert len(problems) == 1 and "n3 does not answer" in problems[0]
+        assert len(problems) == 1 and "n3 is unreachable" in problems[0]
         listed = json.loads(quorate("member", "--endpoints", first.endpoint, "list", "-w", "json"))
         assert [member["state"] for member in listed["members"] if member["name"] == "n3"] == ["does not answer"]
         cluster.start()
         for node in (first, second):
-            told(node, "member n3 answers again")
-            assert len(lines(node, "member n3 does not answer")) == 1
+            told(node, "member n3 is reachable again")
+            assert len(lines(node, "member n3 is unreachable")) == 1
 
         client = Client(first.endpoint)
         with pytest.raises(grpc.RpcError, match="space exceeded"):
@@ -72,7 +72,7 @@ def test_each_problem_is_logged_once_and_when_it_ends(tmp_path):
         assert "cut off" in told(first, "no leader: 1 of 3 members reachable, 2 needed")[0]["means"]
         said = quorate("status", "--endpoints", cluster.endpoints, code=1)
         assert "etcd has no majority and no leader: 1 of 3 members reachable, 2 needed" in said
-        assert said.count("does not answer") == 2
+        assert said.count("is unreachable") == 2
 
 
 def test_members_by_name(tmp_path):

@@ -92,7 +92,7 @@ def test_a_cluster_keeps_its_sizes_and_its_members_must_fit_them(tmp_path):
                  and quorate_member(cluster, "list").count(" voter ") == 3, 20, "it votes")
 
         # Members that do not fit.
-        words = "do not fit so many voters"
+        words = "do not allow this number of voters"
         assert words in etcdctl(cluster, "member", "add", "x", "--peer-urls=http://127.0.0.1:1", ok=False)
         etcdctl(cluster, "member", "add", "x", "--learner", "--peer-urls=http://127.0.0.1:1")
         assert "which do not allow 2 voters" in quorate_member(cluster, "set", "n1,n2", code=1)

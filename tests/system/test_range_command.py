@@ -69,9 +69,9 @@ def test_ranges_are_split_moved_and_merged_and_a_node_is_drained(tmp_path):
         cluster.range("drain", leaves)
         assert cluster.shares()[leaves]["replicas"] == 0
         assert findings(cluster)["node_draining"]["headline"] == f"node {leaves} is drained"
-        assert "have nowhere to go" in refusal(cluster, "drain", free)
+        assert "cannot be moved" in refusal(cluster, "drain", free)
         cluster.range("drain", leaves, "--undo")
-        assert "is removed from the cluster" in cluster.range("drain", free, "--remove", at=[cluster.node(free)])
+        assert "has been removed from the cluster" in cluster.range("drain", free, "--remove", at=[cluster.node(free)])
         wait_for(lambda: not cluster.node(free).alive, 60, "the removed node ends")
         wait_for(lambda: [one["replicas"] for one in cluster.shares().values()] == [6, 6, 6], 60, "three nodes have all replicas")
         assert client.everything() == pairs
@@ -202,7 +202,7 @@ def test_keys_without_any_copy_get_an_empty_range(tmp_path):
         client.put(b"a", b"kept")
         wait_for(lambda: cluster.node("n1").metric('quorate_ranges_replicas{key_space="raw"}') == 1, 60, "the old copy is gone")
         cluster.node("n3").kill()
-        wait_for(lambda: "these keys begin empty" in cluster.run_range("recover", "--lost", "n3").stdout, 60, "the plan")
+        wait_for(lambda: "this key range will be empty" in cluster.run_range("recover", "--lost", "n3").stdout, 60, "the plan")
         cluster.range("recover", "--lost", "n3", "--accept-data-loss")
         client.put(b"z", b"new")
         assert client.everything() == {b"a": b"kept", b"z": b"new"}
@@ -250,7 +250,7 @@ def test_with_authentication_only_root_changes_ranges_and_reads_their_keys(tmp_p
         for guest in (["--user", f"guest:{PASSWORD}"], certificate("guest")):
             cluster.range(*guest, "list")
             for words in (["split", "a"], ["backup", tmp_path / "stolen"], ["restore", tmp_path / "backup"], ["drain", "n1", "--undo"]):
-                assert "needs the role root" in refusal(cluster, *guest, *words)
+                assert "needs the root role" in refusal(cluster, *guest, *words)
         assert not list(tmp_path.glob("stolen*"))
         cluster.range("--user", f"root:{PASSWORD}", "split", "a")
         cluster.range(*certificate("root"), "split", "b")

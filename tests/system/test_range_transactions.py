@@ -97,7 +97,7 @@ def test_a_backup_is_one_moment_and_is_restored_into_another_cluster(tmp_path):
         # A lock stops the restore in the middle.
         restored = TxnClient(other)
         restored.prewrite(b"large", b"in the way", start := restored.timestamp(), ttl_ms=LONG_TTL_MS)
-        assert "may have a part of the backup's keys" in refusal(other, "restore", file, "--overwrite", "--wait", 1)
+        assert "may contain some of the backup's keys" in refusal(other, "restore", file, "--overwrite", "--wait", 1)
         restored.commit(b"large", start, restored.timestamp())
         restored.prewrite(b"none", b"of a dead client", restored.timestamp(), ttl_ms=1)
         restored.lock(b"secondary", restored.timestamp(), primary=b"lost", ttl_ms=1)
@@ -109,7 +109,7 @@ def test_a_backup_is_one_moment_and_is_restored_into_another_cluster(tmp_path):
         add_user(enable(other), "guest", "guests")
         other.range("transactions", "--user", f"guest:{PASSWORD}")
         for words in (["backup", tmp_path / "stolen", *TXN], ["restore", file], ["restore", file, "--overwrite"]):
-            assert "needs the role root" in refusal(other, *words, "--user", f"guest:{PASSWORD}")
+            assert "needs the root role" in refusal(other, *words, "--user", f"guest:{PASSWORD}")
 
 
 def test_holds_and_old_locks_are_reported_and_a_backup_leaves_no_hold(tmp_path):

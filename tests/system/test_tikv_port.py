@@ -37,7 +37,7 @@ def call(node, name, request):
     (["--consensus=paxos"], "needs a protocol with a log"),
     (["--tikv-raw-listen=0.0.0.0:20160"], "add --tikv-raw-advertise=HOST:20160"),
     (["--tikv-txn-listen=0.0.0.0:21160"], "add --tikv-txn-advertise=HOST:21160"),
-    (["--tikv-raw-listen=127.0.0.1:20160", "--tikv-txn-listen=127.0.0.1:20160"], "need a port each"),
+    (["--tikv-raw-listen=127.0.0.1:20160", "--tikv-txn-listen=127.0.0.1:20160"], "need separate ports"),
     (["--tikv-txn-retention=1ms"], "must be 0 or at least 1s"),
     (["--tikv-cert-allowed-cn=friend"], "needs --tikv-trusted-ca-file"),
     (["--range-max-bytes=10"], "must be at least 1024"),

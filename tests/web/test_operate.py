@@ -82,13 +82,13 @@ def test_an_operator_sees_how_a_killed_leader_is_replaced(running, page):
     page.waits_for("reason", "Election reason: the connection to the leader ended")
     page.waits_for("event-list", rf"{verdict[1]}\s+leads in term \d+: the connection to the leader ended")
     page.waits_for("member-rows", rf"{first.name}\s+down")
-    page.waits_for("findings", f"member {first.name} does not answer")
+    page.waits_for("findings", f"member {first.name} is unreachable")
     assert "memory lost" not in page.tab.locator("#ring").text_content()
-    page.waits_for("event-list", f"member {first.name} does not answer")
+    page.waits_for("event-list", f"member {first.name} is unreachable")
     first.start()
     running.wait_healthy().wait_linked()
     page.waits_for("verdict", "and all members are reachable")
-    wait_for(lambda: "answers again" in "".join(page.tab.locator("#event-list .recovery").all_text_contents()), TIMEOUT, "a recovery")
+    wait_for(lambda: "is reachable again" in "".join(page.tab.locator("#event-list .recovery").all_text_contents()), TIMEOUT, "a recovery")
 
 
 def test_the_bar_of_a_leader_ends_when_the_members_lose_it(running, page):

@@ -95,7 +95,7 @@ void check_silent_member(const v1::MemberDescription& member, const std::vector<
     const std::string& text = failed->view.error().text;
     reason = ": " + text.substr(0, text.find(';'));  // strips the advice about --endpoints from the error text
   }
-  const std::string silent = "member " + member.name() + " does not answer";
+  const std::string silent = health::unreachable_headline(member.name());
   if (health.summary.is_up(NodeId(member.id()))) {
     health.findings.push_back({.kind = "client_url_unreachable",
                                .headline = silent + reason + " (but other members are connected to it)",
@@ -103,9 +103,11 @@ void check_silent_member(const v1::MemberDescription& member, const std::vector<
                                .advice = "check --advertise-client-urls of " + member.name() +
                                          ", and the network path from here to that address"});
   }
+  const std::string prefix = health::unreachable_headline(health.summary.name_of(NodeId(member.id())));
   for (Finding& finding : health.findings) {
-    if (finding.kind == "member_silent" && finding.member == NodeId(member.id()) && failed != responses.end()) {
-      const std::string link = finding.headline.substr(finding.headline.find(" does not answer") + 16);
+    if (finding.kind == "member_silent" && finding.member == NodeId(member.id()) && failed != responses.end() &&
+        finding.headline.starts_with(prefix)) {
+      const std::string link = finding.headline.substr(prefix.size());
       finding.headline = silent + reason + (link.empty() ? "" : " (its peer URL" + link + ")");
     }
   }

@@ -49,13 +49,19 @@ std::string state_of(const MembershipView& view, const v1::MemberDescription& me
     return "never started";
   }
   if (member.unreachable()) {
-    return "does not answer";
+    return "unreachable";
   }
   if (!view.told_by_leader) {
     return "-";
   }
   return member.match() >= view.commit ? "up to date"
                                        : std::to_string(view.commit - member.match()) + " entries behind";
+}
+
+/// Scripts compare the JSON value, so it keeps the wording of version 0.2.
+static std::string json_state_of(const MembershipView& view, const v1::MemberDescription& member) {
+  const std::string state = state_of(view, member);
+  return state == "unreachable" ? "does not answer" : state;
 }
 
 Result<const v1::MemberDescription*> MembershipView::find(std::string_view name) const {
@@ -176,7 +182,7 @@ std::string members_as_json(const MembershipView& view) {
     out.text("id", hex(member.id()))
         .text("name", member.name())
         .text("role", role_of(view, member))
-        .text("state", state_of(view, member))
+        .text("state", json_state_of(view, member))
         .add("peer_urls", json::texts(member.peer_urls()))
         .add("client_urls", json::texts(member.client_urls()));
     if (const std::string role = tree_role_of(view, member.id()); !role.empty()) {

@@ -44,7 +44,7 @@ struct MembershipView {
 /// The member's role in ZooKeeper's tree: "weight 2 in group 1", "voter" or "observer". Empty if `view.node.tree()`
 /// does not list the member.
 [[nodiscard]] std::string tree_role_of(const MembershipView& view, std::uint64_t member);
-/// The member's replication state for display: "up to date", "12 entries behind", "does not answer" or "never started".
+/// The member's replication state for display: "up to date", "12 entries behind", "unreachable" or "never started".
 /// Returns "-" if the state is unknown.
 [[nodiscard]] std::string state_of(const MembershipView& view, const v1::MemberDescription& member);
 /// Formats a table. Each column is as wide as its widest cell. The first row is the header.

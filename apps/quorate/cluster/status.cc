@@ -48,7 +48,7 @@ std::string describe_services(const health::ClusterSummary& summary) {
 
 std::string log_of(const MembershipView& view, const MemberStatus& status) {
   const std::string state = state_of(view, *status.member);
-  return state == "does not answer" || state == "never started" ? "-" : state;
+  return state == "unreachable" || state == "never started" ? "-" : state;
 }
 
 }  // namespace

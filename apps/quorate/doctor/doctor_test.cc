@@ -112,7 +112,8 @@ TEST_F(ClusterDoctorTest, without_a_majority_it_names_the_survivor_and_what_woul
   EXPECT_EQ(kinds(), "no_majority, member_silent, member_silent");
   const Finding first = examine()[0];
   EXPECT_EQ(first.headline, "etcd has no majority and no leader: 1 of 3 members reachable, 2 needed");
-  EXPECT_NE(first.impact.find("Only n1 answers; it has the data up to revision 51"), std::string::npos) << first.impact;
+  EXPECT_NE(first.impact.find("Only n1 is reachable; it has the data up to revision 51"), std::string::npos)
+      << first.impact;
   EXPECT_NE(first.advice.find("start n2 and n3"), std::string::npos) << first.advice;
   EXPECT_NE(first.advice.find("--endpoints 10.0.0.1:2379"), std::string::npos) << first.advice;
 }
@@ -122,7 +123,7 @@ TEST_F(ClusterDoctorTest, of_several_survivors_it_names_the_one_with_the_newest_
   view(1).leader = view(2).leader = 0;
   view(1).quorum_sizes = view(2).quorum_sizes = {3, 3};
   EXPECT_EQ(kinds(), "no_majority, member_silent");
-  EXPECT_NE(examine()[0].impact.find("n1 and n2 answer; n2 has the data up to revision 52"), std::string::npos);
+  EXPECT_NE(examine()[0].impact.find("n1 and n2 are reachable; n2 has the data up to revision 52"), std::string::npos);
 }
 
 TEST_F(ClusterDoctorTest, no_leader_although_a_majority_responds) {
@@ -180,7 +181,7 @@ TEST_F(ClusterDoctorTest, two_processes_that_respond_as_one_member) {
 }
 
 TEST_F(ClusterDoctorTest, a_member_that_waits_for_a_majority) {
-  view(2).node.set_not_ready("it has started and waits for a majority");
+  view(2).node.set_not_ready("it has started and is waiting for a majority");
   EXPECT_EQ(kinds(), "not_ready");
 }
 

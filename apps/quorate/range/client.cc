@@ -158,8 +158,8 @@ Status RangeClient::repeat(const std::function<Status()>& attempt) const {
     }
     deadline = deadline.value_or(std::chrono::steady_clock::now() + timeout_);
     if (std::chrono::steady_clock::now() >= *deadline) {
-      return fail(ErrorCode::busy, "no progress within " + std::to_string(timeout_.count()) +
-                                       " s (--wait): " + done.error().text + ". `quorate doctor` looks for the cause");
+      return fail(ErrorCode::busy, "no progress within " + std::to_string(timeout_.count()) + " s (--wait): " +
+                                       done.error().text + ". Run `quorate doctor` to find the cause");
     }
     progress.report("waiting: " + done.error().text);
     std::this_thread::sleep_for(pause);
@@ -238,11 +238,12 @@ Result<const ranges::NodeTotals*> RangeClient::find_node(std::string_view name) 
     }
   }
   if (found.size() > 1) {
-    return fail(ErrorCode::invalid,
-                "several nodes are called " + std::string(name) + "; give the id that `quorate range nodes` shows");
+    return fail(ErrorCode::invalid, "several nodes are named " + std::string(name) +
+                                        "; specify the node by its ID, as shown by `quorate range nodes`");
   }
   if (found.empty()) {
-    return fail(ErrorCode::not_found, "the cluster has no node " + std::string(name) + ", or not any more; it has " +
+    return fail(ErrorCode::not_found, "the cluster has no node " + std::string(name) +
+                                          " (it may have been removed); it has " +
                                           join(nodes().nodes, ", ", [](const auto& one) { return one.node.name; }));
   }
   return found.front();

@@ -114,11 +114,11 @@ Status choose_key_space(const std::string& command, const std::string& flag, Opt
     }
   }
   if (command == "drain" && options.key_space) {
-    return fail(ErrorCode::invalid, "a node is drained in all key spaces; leave out --key-space");
+    return fail(ErrorCode::invalid, "a node is drained in all key spaces; omit --key-space");
   }
   if (command == "transactions") {
     if (options.key_space == ranges::KeySpaceKind::raw) {
-      return fail(ErrorCode::invalid, "the raw key space has no transactions; leave out --key-space");
+      return fail(ErrorCode::invalid, "the raw key space has no transactions; omit --key-space");
     }
     options.key_space = ranges::KeySpaceKind::transactional;
   }

@@ -27,7 +27,7 @@ Status check_room(const RangeClient& client, const ranges::NodeTotals& drained) 
   }
   return fail(ErrorCode::invalid,
               "the " + std::to_string(drained.replicas) + " " + replicas_word(client) + " of " + drained.node.name +
-                  " have nowhere to go: each range needs " + std::to_string(client.nodes().replicas) + " nodes, and " +
+                  " cannot be moved: each range needs " + std::to_string(client.nodes().replicas) + " nodes, and " +
                   std::to_string(others) + " others can take replicas. Add a node first: `quorate serve --join`");
 }
 
@@ -114,7 +114,7 @@ Status try_to_remove(RangeClient& client, NodeId node, const std::string& name) 
     return one.is_usable() && one.node.health == ranges::NodeView::Health::up && !view->votes(one.node.id.value());
   });
   if (view->votes(node.value()) && has_successor) {
-    return fail(ErrorCode::busy, name + " is empty; its vote in the cluster goes to another node");
+    return fail(ErrorCode::busy, name + " is empty; transferring its vote to another node");
   }
   etcdserverpb::MemberRemoveRequest request;
   request.set_id(node.value());
@@ -137,7 +137,7 @@ Status drain_node(RangeClient& client, const Options& options) {
   };
   QUORATE_TRY(set_draining(client, *shares, !options.undoes));
   if (options.undoes) {
-    return finish("serving", " gets replicas again");
+    return finish("serving", " can host replicas again");
   }
   if (options.returns_at_once) {
     return finish("draining", " is being drained; `quorate range nodes` shows the progress");
@@ -148,17 +148,17 @@ Status drain_node(RangeClient& client, const Options& options) {
     const Status empty = wait_until_empty(client, id, std::max<std::uint64_t>(share.totals.replicas, 1));
     if (!empty) {
       return fail(empty.error().code,
-                  empty.error().text + ". The drain continues: repeat this command, or end it with --undo");
+                  empty.error().text + ". The drain continues: repeat this command, or cancel it with --undo");
     }
   }
   if (!options.removes) {
     return finish("drained",
-                  " has no replicas, and gets none. Repeat this command with --remove to remove it from the "
+                  " has no replicas and will not receive any. Repeat this command with --remove to remove it from the "
                   "cluster, or with --undo to use it again");
   }
   QUORATE_TRY(client.repeat([&] { return try_to_remove(client, node.id, name); }));
   return finish("removed",
-                " is removed from the cluster, and will stop automatically. Its data directory can be deleted");
+                " has been removed from the cluster and will stop automatically. Its data directory can be deleted");
 }
 
 }  // namespace quorate::range_cli

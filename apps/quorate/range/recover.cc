@@ -18,7 +18,7 @@ struct Recovery {
   ranges::RecoveryPlan plan;
 
   [[nodiscard]] std::string_view loss_of(const ranges::Copy& copy) const {
-    return copy.range.is_none()           ? "ALL KEYS: no copy is left, so these keys begin empty"
+    return copy.range.is_none()           ? "ALL KEYS: no copy is left, so this key range will be empty"
            : copy.version < named.version ? "ALL WRITES since a split or merge that this copy has missed"
            : copy.is_damaged              ? "the last writes, and the damaged end of this log"
            : !plan.range.is_none() && copy.range == plan.range && named.has_voter(copy.node)
@@ -133,8 +133,10 @@ void print_recoveries(const RangeClient& client, const std::vector<Recovery>& re
   }
   std::fputs(table_of(std::move(rows)).c_str(), out);
   if (ranges::kind_of(recoveries.back().named.id) == ranges::KeySpaceKind::transactional) {
-    std::fputs("A transaction that loses a write here keeps its other writes. A restored backup has no such parts.\n",
-               out);
+    std::fputs(
+        "A transaction that loses a write here keeps its other writes. Restoring a backup avoids such partial "
+        "transactions.\n",
+        out);
   }
   std::fflush(out);
 }
@@ -167,7 +169,7 @@ Status recover_ranges(RangeClient& client, const Options& options) {
   QUORATE_TRY(lost);
   for (const ranges::NodeTotals& one : client.nodes().nodes) {
     if (one.node.health == ranges::NodeView::Health::up && std::ranges::binary_search(*lost, one.node.id)) {
-      return fail(ErrorCode::invalid, one.node.name + " is up, so it is not lost; leave it out of --lost");
+      return fail(ErrorCode::invalid, one.node.name + " is up, so it is not lost; remove it from --lost");
     }
   }
   const Result<std::vector<Recovery>> recoveries = plan_recoveries(client, options, *lost);
@@ -187,7 +189,7 @@ Status recover_ranges(RangeClient& client, const Options& options) {
   if (!options.accepts_loss) {
     return fail(
         ErrorCode::invalid,
-        "nothing was changed. Acknowledged writes may be lost, as the table says. If a lost node can be started, "
+        "nothing was changed. Acknowledged writes may be lost, as shown in the table. If a lost node can be started, "
         "do that instead. Otherwise make sure that none ever starts again, and add --accept-data-loss");
   }
   Progress progress;

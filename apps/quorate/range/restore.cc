@@ -169,10 +169,10 @@ Status restore(RangeClient& client, const Options& options) {
   Loader loader(client, *totals);
   if (const Status loaded = load_file(options.file, loader); !loaded) {
     return fail(loaded.error().code, loaded.error().text +
-                                         ". The key space may have a part of the backup's keys. Keep its clients away, "
-                                         "and repeat the command with --overwrite");
+                                         ". The key space may contain some of the backup's keys. Stop its clients, and "
+                                         "repeat the command with --overwrite");
   }
-  const std::string expired = "; " + std::to_string(loader.expired()) + " of them had expired, and were left out";
+  const std::string expired = "; " + std::to_string(loader.expired()) + " of them had expired and were skipped";
   print_line(options.is_json() ? totals->as_json().number("expired", loader.expired()).done()
                                : "restored " + totals->text() + (loader.expired() == 0 ? "" : expired));
   return {};

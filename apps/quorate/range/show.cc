@@ -85,12 +85,11 @@ std::string placement_text(const RangeClient& client, const RangeReport& range) 
            ranges::step_text(*range.step, client.nodes().nodes) + "; why: " + range.step->reason;
   }
   switch (range.condition) {
-    case ranges::Condition::no_majority:
-      return "it can do nothing without a majority; `quorate doctor` says what to do";
-    case ranges::Condition::no_leader: return "it waits for a leader";
+    case ranges::Condition::no_majority: return "blocked until quorum is restored; run `quorate doctor` for advice";
+    case ranges::Condition::no_leader: return "waiting for a leader";
     case ranges::Condition::under_replicated:
-      return range.pending.empty() ? "it waits for a node that can take a replica"
-                                   : "it waits for the data to reach " + client.names_of(range.pending);
+      return range.pending.empty() ? "waiting for a node that can host a replica"
+                                   : "waiting for data to be replicated to " + client.names_of(range.pending);
     default: return "nothing in progress";
   }
 }

@@ -18,7 +18,7 @@ using ranges::Step;
 
 /// The maximum number of keys per split command. Each key creates a consensus group on three nodes at once.
 constexpr std::size_t kKeysPerCommand = 250;
-constexpr const char* kByOperator = "an operator asked for it";
+constexpr const char* kByOperator = "requested by an operator";
 
 Result<std::vector<std::string>> collect_split_keys(const Options& options) {
   const Result<std::string> prefix = parse_key(options.key, options);
@@ -71,7 +71,7 @@ Result<std::vector<NodeId>> choose_voters(const RangeClient& client, const Optio
     const bool is_new = std::ranges::binary_search(*voters, one.node.id) && !range.has_voter(one.node.id);
     if (is_new && (one.node.health != ranges::NodeView::Health::up || one.node.is_draining)) {
       return fail(ErrorCode::invalid,
-                  one.node.name + " gets no replica, because it is " +
+                  one.node.name + " cannot host a replica because it is " +
                       std::string(one.node.is_draining ? "being drained" : ranges::name_of(one.node.health)));
     }
   }
@@ -126,7 +126,7 @@ Status merge_range(RangeClient& client, const Options& options) {
   if (source->left.is_none()) {
     return fail(ErrorCode::invalid,
                 "range " + std::to_string(options.range) +
-                    " is the first one, and a range merges into its left neighbour; name the second one");
+                    " is the first one, and a range merges into its left neighbour; specify the second one");
   }
   QUORATE_TRY(client.run_admin_command(ranges::StepCommand{
       {.kind = Step::Kind::merge, .range = source->left, .source = source->descriptor.id, .reason = kByOperator}}));

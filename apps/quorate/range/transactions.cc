@@ -39,7 +39,7 @@ Result<ClusterReport> collect_reports(RangeClient& client) {
     }
   }
   if (reports.empty()) {
-    return fail(ErrorCode::io, "no member has responded; `quorate doctor` looks for the cause");
+    return fail(ErrorCode::io, "no member has responded; run `quorate doctor` to find the cause");
   }
   std::ranges::sort(reports, {}, [](const TransactionsReport& one) { return std::pair(one.safe_point, one.now); });
   TransactionsReport& all = cluster.all = std::move(reports.back());
@@ -58,7 +58,7 @@ Status release_service_safe_point(RangeClient& client, const std::string& text) 
   const std::string name = ranges::parse_key_text(text).value_or(text);
   if (std::ranges::count(cluster->all.service_safe_points, name, &ranges::ServiceSafePoint::name) == 0) {
     return fail(ErrorCode::not_found,
-                "there is no service safe point `" + text + "`; `quorate range transactions` lists all");
+                "there is no service safe point `" + text + "`; run `quorate range transactions` to list them");
   }
   return client.repeat([&]() -> Status {
     QUORATE_TRY(set_service_safe_point(client, {.name = name}));

@@ -276,12 +276,12 @@ Result<Identity> read_identity(std::string_view text, const std::string& path) {
   if (found->version > kDataDirectoryVersion) {
     return fail(ErrorCode::newer_format, "data directory '" + path + "' has format version " +
                                              std::to_string(found->version) + "; this program reads versions up to " +
-                                             std::to_string(kDataDirectoryVersion) + "; use the newer program");
+                                             std::to_string(kDataDirectoryVersion) + "; use a newer binary");
   }
   if (!found->critical_line.empty()) {
     return fail(ErrorCode::newer_format, "'" + path + "/identity' has a line that this program (version " +
                                              std::to_string(kNewestVersion) + ") must know and does not: '" +
-                                             found->critical_line + "'; use the newer program");
+                                             found->critical_line + "'; use a newer binary");
   }
   return std::move(*found);
 }

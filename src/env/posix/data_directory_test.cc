@@ -228,7 +228,7 @@ TEST_F(DataDirectoryTest, LinesOfALaterVersionAreKeptOrNamed) {
   std::getline(std::ifstream(file), text, '\0');
   EXPECT_NE(text.find("incarnation 3\n+zone north\n+shelf 7\nchecksum "), std::string::npos) << text;
   add_lines("!encrypted since version 9\n");
-  expect_refusal(ErrorCode::newer_format, "does not: 'encrypted since version 9'; use the newer program", me_);
+  expect_refusal(ErrorCode::newer_format, "does not: 'encrypted since version 9'; use a newer binary", me_);
 }
 
 // C-11: there is one copy of the identity, which is replaced atomically. A damaged one is rejected, and the error says

@@ -108,7 +108,8 @@ RpcStatus status_of(service::Outcome outcome, store::Failure failure) {
     case Outcome::quorums_do_not_fit:
       return {Code::failed_precondition,
               "quorate: the quorum sizes that the cluster was bootstrapped with (--phase-1-quorum, --phase-2-quorum) "
-              "do not fit so many voters: each must be at most the number of voters, and their sum must be greater"};
+              "do not allow this number of voters: each must be at most the number of voters, and their sum must be "
+              "greater"};
     case Outcome::waits_for_leader: return kWaitsForLeader;
     case Outcome::catching_up: return kCatchingUp;
     case Outcome::member_is_needed: return {Code::failed_precondition, "quorate: this member cannot leave now"};

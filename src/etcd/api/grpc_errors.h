@@ -14,10 +14,10 @@ struct RpcStatus {
 };
 
 inline constexpr RpcStatus kNoLeader = {rpc::Code::unavailable, "etcdserver: no leader"};
-inline constexpr RpcStatus kWaitsForLeader = {
-    rpc::Code::unavailable,
-    "quorate: this member has restarted and its state may be stale; it waits for a leader, which requires a majority "
-    "of the members to be running"};
+inline constexpr RpcStatus kWaitsForLeader = {rpc::Code::unavailable,
+                                              "quorate: this member has restarted and its state may be stale; it is "
+                                              "waiting for a leader, which requires a majority "
+                                              "of the members to be running"};
 inline constexpr RpcStatus kCatchingUp = {rpc::Code::unavailable,
                                           "quorate: this member is still catching up with what the cluster has "
                                           "committed; use another member, or try again"};

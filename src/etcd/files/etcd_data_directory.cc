@@ -38,7 +38,7 @@ Status check_stopped(const std::string& database) {
     return std::unexpected(posix::system_error("open '" + database + "'", errno));
   }
   if (::flock(file.get(), LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
-    return fail(ErrorCode::invalid, "etcd still runs on '" + database + "'; stop it first");
+    return fail(ErrorCode::invalid, "etcd is still running on '" + database + "'; stop it first");
   }
   return {};
 }
@@ -71,8 +71,8 @@ Result<std::vector<fs::path>> log_files(const fs::path& directory, std::uint64_t
     return std::unexpected(posix::system_error("list '" + directory.string() + "'", error.value()));
   }
   if (files.empty()) {
-    return fail(ErrorCode::not_found, "there are no log files of etcd in '" + directory.string() +
-                                          "'; if etcd had a --wal-dir, name it with --etcd-wal-dir");
+    return fail(ErrorCode::not_found, "there are no etcd WAL files in '" + directory.string() +
+                                          "'; if etcd had a --wal-dir, specify it with --etcd-wal-dir");
   }
   const auto later =
       std::ranges::find_if(files, [&](const fs::path& file) { return *first_index(file) > applied + 1; });

@@ -86,8 +86,8 @@ class RestoredFolder {
 
   [[nodiscard]] std::unexpected<Error> unclear(const std::string& finding) const {
     return fail(ErrorCode::invalid, "'" + (data_ / "member").string() + "' " + finding +
-                                        ", so it is unclear which data to serve; put there what `etcdutl snapshot "
-                                        "restore` has made. To keep the present data, run: " +
+                                        ", so it is unclear which data to serve; replace it with the output of "
+                                        "`etcdutl snapshot restore`. To keep the current data, run: " +
                                         keep_command());
   }
 
@@ -118,7 +118,7 @@ class RestoredFolder {
     }
     if (!source && source.error().code == ErrorCode::not_found) {
       return fail(ErrorCode::invalid, "'" + member.string() +
-                                          "' has a database of etcd, but not its log: the restore has failed, or the "
+                                          "' has an etcd database, but not its log: the restore has failed, or the "
                                           "database was only copied. If the restore had a --wal-dir, start with the "
                                           "same one; else run: " +
                                           restore_command());
@@ -153,7 +153,7 @@ class RestoredFolder {
     if (!membership->is_alone && !options_.force_new_cluster) {
       return refuse(
           " with other members, whose logs may have newer writes. Stop them all. All must import the same data: copy "
-          "their directories here, and name them after this one (docs/etcd/moving-from-etcd.md). Run ");
+          "their directories here, and list them after this one (docs/etcd/moving-from-etcd.md). Run ");
     }
     // etcd ignores Quorate's data, so if etcd is started on this directory by mistake, it bootstraps an empty cluster.
     // Do not let that cluster's data replace Quorate's without asking.
@@ -212,7 +212,7 @@ class RestoredFolder {
     if (const std::string other = other_data_in(data_, others_); !other.empty()) {
       return fail(ErrorCode::foreign,
                   "data directory '" + data_.string() + "' has a restored folder `member`, and also " + other +
-                      ", which a snapshot of etcd lacks. To keep the present data, run: " + keep_command() +
+                      ", which an etcd snapshot does not contain. To keep the current data, run: " + keep_command() +
                       ". To bootstrap a cluster with only the restored keys, run: " + restore_command());
     }
     // Check the identity against the flags now, because every later start will make the same check.

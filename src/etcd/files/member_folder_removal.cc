@@ -39,7 +39,7 @@ Status check_only_etcd(const fs::path& data, const std::vector<std::string>& nam
                   ". To continue with all data, run `mkdir -m 700 '" + marker + "'`. To start without any, run `cd '" +
                   data.string() + "' && mv " + join(names, " ") + " \"$(mktemp -d " +
                   std::string(server::kRemovedPrefix) + "XXXXXX)\"`" +
-                  (fs::is_symlink(data / "log", error) ? ", and name an empty --wal-dir" : ""));
+                  (fs::is_symlink(data / "log", error) ? ", and specify an empty --wal-dir" : ""));
 }
 
 /// Moves the log in --wal-dir into a subfolder, so that it stays on the same disk. The `owner` file moves last, because

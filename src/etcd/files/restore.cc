@@ -14,7 +14,7 @@ Result<RestoredMember> restore_snapshot(const RestoreOptions& options) {
   QUORATE_TRY(plan);
   if (!plan->protocol->keeps_log()) {
     return fail(ErrorCode::invalid, "--consensus=" + std::string(plan->protocol->name()) +
-                                        " does not serve etcd's API, so it cannot begin with a snapshot");
+                                        " does not serve etcd's API, so it cannot be bootstrapped from a snapshot");
   }
   // Verify the whole file before creating anything from it.
   const Result<SnapshotStatus> checked = read_snapshot_status(options.file, options.needs_checksum);

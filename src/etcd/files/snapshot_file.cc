@@ -60,7 +60,7 @@ Result<std::string> SnapshotFile::read(std::uint64_t offset, std::size_t size) {
 Status SnapshotFile::verify_checksum() {
   if (database_bytes_ == file_bytes_) {
     return fail(ErrorCode::corrupt,
-                "'" + path_ + "' has no SHA-256 at its end: it is truncated, or not a snapshot; a copy of etcd's " +
+                "'" + path_ + "' has no trailing SHA-256: it is truncated, or not a snapshot; a copy of etcd's " +
                     "member/snap/db has none either, and needs --skip-hash-check");
   }
   codec::Sha256 sum;

@@ -131,19 +131,19 @@ void EtcdService::on_data_compared(std::uint64_t, const CorruptionCheck::Report&
   const server::Field compared{"members compared",
                                std::to_string(report.compared) + " of " + std::to_string(report.members)};
   const auto name_of = [this](NodeId member) {
-    return member == CorruptionCheck::kWholeCluster ? "no majority has equal data" : node_.name_of(member);
+    return member == CorruptionCheck::kWholeCluster ? "no majority has matching data" : node_.name_of(member);
   };
   if (report.differs.empty()) {
     context_.log.debug("finished peer corruption check", {revision, compared});
   } else {
     context_.log.error(
-        "found different data on members",
+        "data inconsistency detected between members",
         {revision,
          compared,
          {"differs", join(report.differs, ", ", name_of)},
          {"next", report.is_alarmed ? "the CORRUPT alarm is raised, and the cluster is read-only: replace the "
                                       "members that differ, then disarm it (etcdctl alarm disarm)"
-                                    : "they are compared once more before an alarm is raised"}});
+                                    : "the comparison will be repeated before an alarm is raised"}});
   }
   if (ready_ && report.is_own_data_bad) {
     node_.stop_with({ErrorCode::corrupt,

@@ -124,7 +124,7 @@ void HttpEndpoints::begin_health(const quorate::http::Target& target, std::share
   } else if (has_alarm(kCorruptAlarm) && !target.has_value("exclude", "CORRUPT")) {
     failure = "ALARM CORRUPT";
   } else if (service_.status().loss.kind != consensus::Loss::Kind::none) {
-    failure = "LOG DAMAGED: WAITS FOR REPAIR BY THE OTHER MEMBERS";
+    failure = "LOG DAMAGED: WAITING FOR REPAIR FROM PEERS";
   } else if (!is_serializable && service_.status().leader.is_none()) {
     failure = "RAFT NO LEADER";
   }

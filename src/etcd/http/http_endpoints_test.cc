@@ -61,7 +61,7 @@ TEST_F(HttpEndpointsTest, HealthNamesAlarmsAndTheMissingLeader) {
   EXPECT_EQ(service.submitted.size(), before + 1);
   service.core.loss.kind = consensus::Loss::Kind::promises;
   EXPECT_EQ(send_request("/health?serializable=true")->response.body,
-            "{\"health\":\"false\",\"reason\":\"LOG DAMAGED: WAITS FOR REPAIR BY THE OTHER MEMBERS\"}\n");
+            "{\"health\":\"false\",\"reason\":\"LOG DAMAGED: WAITING FOR REPAIR FROM PEERS\"}\n");
 }
 
 TEST_F(HttpEndpointsTest, ReadinessListsItsChecks) {

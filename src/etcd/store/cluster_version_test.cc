@@ -90,8 +90,8 @@ TEST(ClusterVersion, an_older_program_refuses_the_records) {
   ASSERT_FALSE(refused.has_value());
   EXPECT_EQ(refused.error().code, ErrorCode::newer_format) << "not damaged";
   EXPECT_EQ(refused.error().text,
-            "the cluster has version 1 since all its members had it, and this program runs as version 0; start the "
-            "newer program again");
+            "the cluster has version 1 because all its members were upgraded, but this binary runs as version 0; "
+            "restart with the newer binary");
 }
 
 TEST(ClusterVersionDeathTest, an_older_program_stops_at_a_newer_command) {

@@ -110,9 +110,10 @@ Status LoadedState::add_version(ByteView key, ByteView value) {
   }
   version_record = *read;
   if (read->version > runs_as_) {
-    return fail(ErrorCode::newer_format, "the cluster has version " + std::to_string(read->version) +
-                                             " since all its members had it, and this program runs as version " +
-                                             std::to_string(runs_as_) + "; start the newer program again");
+    return fail(ErrorCode::newer_format,
+                "the cluster has version " + std::to_string(read->version) +
+                    " because all its members were upgraded, but this binary runs as version " +
+                    std::to_string(runs_as_) + "; restart with the newer binary");
   }
   return {};
 }

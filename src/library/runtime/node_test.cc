@@ -185,7 +185,7 @@ TEST_F(NodeThreads, ACopyOfARunningMemberStopsAndStaysStopped) {
     const Node clone = Node::open(copy).value();
     EXPECT_TRUE(eventually([this] {
       const std::lock_guard lock(mutex_);
-      return log_.contains("c: this node stops why=\"same node id twice, or a copy of its data");
+      return log_.contains("c: this node is stopping why=\"duplicate member ID or cloned data directory");
     }));
   }
   const Result<Node> again = Node::open(copy);

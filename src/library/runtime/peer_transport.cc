@@ -29,7 +29,7 @@ Result<std::unique_ptr<PeerTransport>> PeerTransport::make(const v1::Options& op
     return fail(ErrorCode::invalid, "Options::tls: " + credentials.error().text);
   }
   const auto rejected = [warn](std::string_view remote, std::string_view reason) {
-    warn("TLS has refused a connection from " + std::string(remote) + ": " + std::string(reason));
+    warn("rejected a TLS connection from " + std::string(remote) + ": " + std::string(reason));
   };
   const auto bad_files = [warn](std::string_view reason) {
     warn("the changed files of Options::tls cannot be used, so the previous ones remain in use: " +

@@ -33,8 +33,8 @@ Status check_first_members(const v1::Options& options, const node::Node& node) {
   return fail(ErrorCode::foreign, "Options::directory '" + options.directory.string() +
                                       "' was made for a new cluster of " +
                                       join(node.identity().members, ", ", &node::MemberIdentity::name) +
-                                      ", which Options::members and Options::join do not describe. This member has "
-                                      "not taken part in it: empty the directory, or use the original options");
+                                      ", which Options::members and Options::join do not describe. This member has not "
+                                      "participated in it: empty the directory, or use the original options");
 }
 
 }  // namespace

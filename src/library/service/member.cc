@@ -168,7 +168,7 @@ void Member::close() {
 }
 
 void Member::on_failed(const Error& reason) {
-  on_notice({node::Severity::error, "this node stops", {{"why", reason.text}}});
+  on_notice({node::Severity::error, "this node is stopping", {{"why", reason.text}}});
   begin_graceful_stop(reason.text, Duration());
 }
 

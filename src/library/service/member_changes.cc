@@ -19,7 +19,7 @@ std::string failure_reason(const service::Response& response) {
     case Outcome::catching_up: return "this member has not caught up with the cluster";
     case Outcome::too_many_requests: return "too many pending calls";
     case Outcome::peer_url_exists:
-    case Outcome::member_not_found: return "the members have changed meanwhile";
+    case Outcome::member_not_found: return "the membership changed concurrently";
     default: return "no leader has responded";
   }
 }
@@ -93,7 +93,7 @@ void MemberChanges::on_confirmed(std::uint64_t ticket, const service::Response& 
   if (response.outcome != service::Outcome::ok) {
     try_again(*change, failure_reason(response));
   } else if (!members.published_name(node_.identity().self)) {  // so the member table may still be incomplete
-    try_again(*change, "the cluster does not know yet that this member runs");
+    try_again(*change, "the cluster does not know yet that this member is running");
   } else if (change->member.address.empty()) {
     try_to_remove(*change);
   } else {

@@ -159,9 +159,9 @@ void MemberGroups::report_backlogs(std::uint64_t) {
     const bool runs = group.has_state_machine && !state_machine_status(number).stopped;
     if (const std::uint64_t entries = backlog(number); entries >= (runs ? kManyEntries : 1)) {
       context.notify({node::Severity::warning,
-                      runs              ? "the log grows, because a state machine is slower than its group"
-                      : group.is_opened ? "the log grows, because a state machine is not running"
-                                        : "the log grows, because a group was not opened on this member",
+                      runs              ? "the log is growing because a state machine is slower than its group"
+                      : group.is_opened ? "the log is growing because a state machine is not running"
+                                        : "the log is growing because a group was not opened on this member",
                       {{"group", std::to_string(group_of(number).value())}, {"entries", std::to_string(entries)}}});
     }
   }

@@ -37,7 +37,7 @@ Result<std::optional<RecordFileContent>> decode_record_file(ByteView bytes, std:
   }
   if (format != kRecordFileFormat || !in.ok()) {
     return fail(ErrorCode::newer_format, "the file '" + std::string(name) + "' has format " + std::to_string(format) +
-                                             ", which this program cannot read; use the newer program");
+                                             ", which this program cannot read; use a newer binary");
   }
   return content;
 }

@@ -132,7 +132,7 @@ std::string RpcClient::explain_refusal(std::string_view path) const {
   }
   if (text_ == "etcdserver: permission denied" && !path.starts_with("/etcdserverpb.KV/")) {
     return text_ + "; " + (login_ == nullptr ? "the certificate's user" : "user " + login_->user()) +
-           " needs the role root for this";
+           " needs the root role for this operation";
   }
   return status_.empty() ? "no status" : text_;
 }

@@ -14,8 +14,9 @@ constexpr const char* kLibrary = "libgssapi_krb5.so.2";
 Result<Gssapi> load_gssapi() {
   void* const library = ::dlopen(kLibrary, RTLD_NOW | RTLD_LOCAL);
   if (library == nullptr) {
-    return fail(ErrorCode::invalid, "Kerberos needs MIT's library; on Debian: apt-get install libgssapi-krb5-2 (" +
-                                        std::string(::dlerror()) + ")");
+    return fail(ErrorCode::invalid,
+                "Kerberos requires the MIT Kerberos library; on Debian: apt-get install libgssapi-krb5-2 (" +
+                    std::string(::dlerror()) + ")");
   }
   Gssapi api;
   std::string missing;
@@ -37,7 +38,7 @@ Result<Gssapi> load_gssapi() {
   find(api.unwrap, "gss_unwrap");
   find(api.wrap, "gss_wrap");
   if (!missing.empty()) {
-    return fail(ErrorCode::invalid, std::string(kLibrary) + " has no " + missing + "; is it MIT's?");
+    return fail(ErrorCode::invalid, std::string(kLibrary) + " has no " + missing + "; is it the MIT Kerberos library?");
   }
   return api;
 }

@@ -126,7 +126,7 @@ Result<KeyStore> read_jks(std::string_view bytes, std::string_view password) {
     for (std::uint32_t certificates = is_key ? in.number() : 1; certificates > 0 && in.ok(); --certificates) {
       Certificate next = take_certificate(in, version);
       if (next == nullptr) {
-        return fail(ErrorCode::invalid, "it has a certificate that cannot be read");
+        return fail(ErrorCode::invalid, "it contains an unreadable certificate");
       }
       if (is_wanted && store.certificate == nullptr) {
         store.certificate = std::move(next);

@@ -121,7 +121,7 @@ void TlsStream::on_timer(std::uint64_t /*token*/) {
   const bool was_quiet = handshake_ == nullptr && accepting_ != nullptr;
   end(env::CloseReason::unreachable, state_ == State::open ? session_->failure()
                                      : was_quiet           ? ""
-                                                           : "no TLS handshake in time");
+                                                           : "TLS handshake timed out");
 }
 
 // ---- application data

@@ -109,7 +109,7 @@ TEST_F(TlsStreamTest, AClientDoesNotPayForABusyServer) {
   EXPECT_NE(stream, nullptr) << failure;
   timers.advance(TlsStream::kResponseTimeout / 2);
   EXPECT_EQ(stream, nullptr);
-  EXPECT_EQ(failure, "no TLS handshake in time");
+  EXPECT_EQ(failure, "TLS handshake timed out");
 }
 
 TEST_F(TlsStreamTest, ASilentClientIsClosed) {

@@ -204,7 +204,7 @@ TEST_F(RulesTest, a_learner_that_is_down_does_not_count) {
   for (ServiceReport& service : node(1).services) {
     service.membership = {.voters = {NodeId(1), NodeId(2)}, .outgoing_voters = {}, .learners = {NodeId(3)}};
   }
-  EXPECT_EQ(first().impact, "it does not count for a majority");
+  EXPECT_EQ(first().impact, "it does not count toward the quorum");
 }
 
 TEST_F(RulesTest, weights_decide_about_the_majority) {

@@ -36,4 +36,9 @@ inline void sort_by_urgency(std::vector<Finding>& findings) {
   std::ranges::stable_sort(findings, {}, &Finding::urgency);
 }
 
+/// The headline of a "member_silent" finding, without the link's error that may follow it.
+[[nodiscard]] inline std::string unreachable_headline(const std::string& member_name) {
+  return "member " + member_name + " is unreachable";
+}
+
 }  // namespace quorate::health

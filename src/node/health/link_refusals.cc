@@ -2,30 +2,47 @@
 
 #include <algorithm>
 #include <charconv>
+#include <utility>
 
 namespace quorate::health {
 namespace {
 
 constexpr RefusalCause kRefusalCauses[] = {
-    {"lost data", true, "member_lost_data", "has lost its data, so the other members refuse it",
-     "put its data directory back (is its disk mounted?). If the data is lost, remove the member and add a new one: "
+    {"lost data", true, "member_lost_data", "has lost its data, so the other members reject it",
+     "restore its data directory (is its disk mounted?). If the data is lost, remove the member and add a new one: "
      "`quorate member remove`, `quorate member add`; see docs/operating/membership.md#lost-disk"},
     {"same node id twice, or", true, "member_old_copy",
-     "runs twice or with an old copy of its data, so the other members refuse it",
+     "is running twice or has a stale data directory, so the other members reject it",
      "stop the process with the older data. If only the old copy is left, remove the member and add a new one: "
      "docs/operating/membership.md#lost-disk"},
-    {"old program", true, "member_old_program", "runs an older program than the cluster allows",
-     "start it with the newer program again: docs/operating/upgrades.md"},
+    {"old program", true, "member_old_program", "runs an older version than the cluster allows",
+     "restart it with the newer binary: docs/operating/upgrades.md"},
     {"wrong cluster", false, "member_of_other_cluster",
-     "belongs to another cluster: it has another --initial-cluster-token, --initial-cluster or backup",
+     "belongs to another cluster: it has a different --initial-cluster-token, --initial-cluster or backup",
      "compare these on all members, and find out which have the right data. Stop the others, move their data "
      "directories away, and start them with the right values"},
-    {"wrong consensus protocol", false, "member_other_protocol", "has another --consensus or program",
-     "stop the member that differs, move its data directory away, and start it with the value of the others"},
-    {"wrong quorum sizes", false, "member_other_quorums", "has another --phase-1-quorum or --phase-2-quorum",
-     "stop the member that differs, move its data directory away, and start it with the values of the others"},
+    {"wrong consensus protocol", false, "member_other_protocol", "has a different --consensus or binary",
+     "stop the member that differs, move its data directory away, and start it with the same value as the others"},
+    {"wrong quorum sizes", false, "member_other_quorums", "has a different --phase-1-quorum or --phase-2-quorum",
+     "stop the member that differs, move its data directory away, and start it with the same values as the others"},
     {"wrong node", false, "member_wrong_address", "is not at its peer URL: another member listens there",
      "check --listen-peer-urls and the names of both machines, or correct the URL: `quorate member update`"},
+};
+
+/// Phrases of the texts on the wire, and their replacements for display. The library matches "lost data: node ID " in
+/// the displayed text (library/service/member.cc).
+constexpr std::pair<std::string_view, std::string_view> kDisplayPhrases[] = {
+    {"same node id twice, or an old copy of its data", "duplicate member ID or stale data directory"},
+    {"same node id twice, or a copy of its data", "duplicate member ID or cloned data directory"},
+    {"same node id twice: two processes are", "duplicate member ID: two processes claim to be"},
+    {"runs in another process, which still answers", "is already running in another process, which is connected to"},
+    {"was here before with another data directory than it has now,",
+     "previously had a different data directory, according to"},
+    {" says; put the right one back", "; restore that directory"},
+    {"old program: ", "outdated binary: "},
+    {"since all its members had it", "because all its members were upgraded"},
+    {"with the newer program again", "with the newer binary"},
+    {"the one that is new", "the new node"},
 };
 
 }  // namespace
@@ -43,6 +60,16 @@ NodeId first_node_in(std::string_view link_error) {
     std::from_chars(link_error.data() + at + kBefore.size(), link_error.data() + link_error.size(), id, 16);
   }
   return NodeId(id);
+}
+
+std::string display_text_of(std::string_view link_error) {
+  std::string text(link_error);
+  for (const auto& [on_wire, shown] : kDisplayPhrases) {
+    if (const std::size_t at = text.find(on_wire); at != std::string::npos) {
+      text.replace(at, on_wire.size(), shown);
+    }
+  }
+  return text;
 }
 
 }  // namespace quorate::health

@@ -2,6 +2,7 @@
 // Explains why members refuse each other's links. The error texts come from net/peer/handshake.cc, possibly of another
 // version. Pure functions.
 
+#include <string>
 #include <string_view>
 
 #include "base/ids.h"
@@ -21,5 +22,7 @@ struct RefusalCause {
 [[nodiscard]] const RefusalCause* find_refusal_cause(std::string_view link_error);
 /// The id of the first node that `link_error` names; none if it names no node.
 [[nodiscard]] NodeId first_node_in(std::string_view link_error);
+/// `link_error` as it is shown to users. Nodes of other versions parse the texts on the wire, so those never change.
+[[nodiscard]] std::string display_text_of(std::string_view link_error);
 
 }  // namespace quorate::health

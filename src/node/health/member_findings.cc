@@ -7,6 +7,7 @@
 
 #include "node/health/evaluation.h"
 #include "node/health/lag_skew_and_restarts.h"
+#include "node/health/link_refusals.h"
 #include "node/health/service_findings.h"
 
 namespace quorate::health {
@@ -24,7 +25,7 @@ std::string gib_text(std::uint64_t bytes) { return decimal_text(static_cast<doub
 std::string cause_of(const PeerReport* peer) {
   return peer == nullptr || peer->link_error.empty() || peer->link_error.ends_with("connected yet")
              ? ""
-             : ": " + peer->link_error;
+             : ": " + display_text_of(peer->link_error);
 }
 
 /// The service that is most affected by the loss of the member. Null if the member is a voter in no service.
@@ -47,14 +48,14 @@ Finding explain_absence(const ClusterSummary& summary, NodeId member) {
   const ServiceSummary& first = summary.services().front();
   const PeerReport* peer = summary.peer_of(member);
   Finding finding{.kind = "member_silent",
-                  .headline = "member " + name + " does not answer" + cause_of(peer),
-                  .impact = service == nullptr  ? "it does not count for a majority"
+                  .headline = unreachable_headline(name) + cause_of(peer),
+                  .impact = service == nullptr  ? "it does not count toward the quorum"
                             : service == &first ? describe_fault_tolerance(first)
                                                 : service->report->name + ": " + describe_fault_tolerance(*service),
                   .advice =
-                      "start it, or repair the network to it; if its disk is lost, replace it: "
+                      "start it, or restore its network connectivity; if its disk is lost, replace it: "
                       "docs/operating/membership.md#lost-disk",
-                  .resolved_message = "member " + name + " answers again",
+                  .resolved_message = "member " + name + " is reachable again",
                   .member = member};
   if (const RefusalCause* cause = summary.refusal_of(member)) {
     finding.kind = cause->kind;
@@ -120,7 +121,7 @@ void evaluate_links(const ClusterSummary& summary, std::vector<Finding>& finding
                         .headline = "member " + summary.name_of(member) + " has no connection to " +
                                     summary.names_of(worst->second) + cause_of_cut(summary, member),
                         .impact = "it is running, but cannot exchange log entries and votes with these members",
-                        .advice = "its log names the reason. Check that the members reach each other's peer URLs (" +
+                        .advice = "its log gives the reason. Check that the members reach each other's peer URLs (" +
                                   (peer == nullptr ? "" : peer->urls) +
                                   "): --initial-advertise-peer-urls, firewalls, certificates",
                         .member = member});
@@ -146,7 +147,7 @@ void evaluate_clocks(const ClusterSummary& summary, std::vector<Finding>& findin
                           .headline = clock + " is " + decimal_text(seconds) + " s " +
                                       (*peer.clock_offset < Duration() ? "behind" : "ahead of") + " that of " +
                                       node.name,
-                          .impact = "times in the members' logs cannot be compared; the data is not affected",
+                          .impact = "timestamps in the members' logs cannot be compared; the data is not affected",
                           .advice = "synchronize the clocks (NTP) of both machines",
                           .resolved_message = clock + " is in sync again",
                           .member = peer.node});
@@ -169,8 +170,9 @@ void evaluate_restarts(const ClusterSummary& summary, NodeId member, std::vector
          .headline = "member " + summary.name_of(member) + " has restarted " + std::to_string(restarts) +
                      " times in the last " + std::to_string(Trends::kRestartMemory / std::chrono::minutes(1)) + " min",
          .impact = "each restart disconnects its clients and reduces fault tolerance",
-         .advice = "nothing if that was intended. Otherwise read its log before each line \"starting\", and "
-                   "check its memory limit and its liveness probe",
+         .advice =
+             "no action is needed if that was intended. Otherwise read its log before each line \"starting\", and "
+             "check its memory limit and its liveness probe",
          .member = member});
   }
 }
@@ -184,14 +186,14 @@ void evaluate_node(const ClusterSummary& summary, const NodeReport& node, std::v
     findings.push_back({.kind = "not_ready",
                         .headline = member + " is not ready: " + node.not_ready,
                         .impact = "it does not serve clients",
-                        .advice = "nothing if it has just started; otherwise check its log",
+                        .advice = "no action is needed if it has just started; otherwise check its log",
                         .member = node.self});
   }
   if (node.disk.is_slow) {
     findings.push_back({.kind = "disk_slow",
                         .headline = member + ": the disk is slow",
                         .impact = "each write waits for the disks of a majority; a leader with a slow disk is replaced",
-                        .advice = "find what else uses the disk, or give the data directory a faster one",
+                        .advice = "find out what else is using the disk, or move the data directory to a faster one",
                         .resolved_message = member + ": the disk is fast again",
                         .member = node.self});
   }

@@ -27,10 +27,12 @@ std::pair<std::string, std::string> describe_survivors(const ClusterSummary& sum
     return {};
   }
   const std::string names = summary.names_of(survivors);
-  return {". " + (survivors.size() == 1 ? "Only " + names + " answers; it" : names + " answer; " + newest->name) +
-              " has the data up to revision " + std::to_string(revision) +
-              ". If the other members are permanently lost, later writes are lost with them",
-          newest->endpoint};
+  return {
+      ". " +
+          (survivors.size() == 1 ? "Only " + names + " is reachable; it" : names + " are reachable; " + newest->name) +
+          " has the data up to revision " + std::to_string(revision) +
+          ". If the other members are permanently lost, later writes are lost with them",
+      newest->endpoint};
 }
 
 Finding explain_lost_majority(const ClusterSummary& summary, const ServiceSummary& service) {
@@ -77,12 +79,13 @@ Finding explain_missing_leader(const ClusterSummary& summary, const ServiceSumma
     return summary.report_of(member) != nullptr && summary.report_of(member)->names_all_services;
   });
   const bool may_be_idle = !sees_all && &service != &summary.services().front();
-  return {.kind = "no_leader",
-          .headline = report.name + " has no leader: " + service.count_text(),
-          .impact = "its clients cannot write or make linearizable reads",
-          .advice = "nothing if an election has just begun. Otherwise check the logs of the other members: " +
-                    (may_be_idle ? "were they started with " + report.start_hint + "? `quorate doctor` asks them"
-                                 : "can they reach each other, and do their disks work?")};
+  return {
+      .kind = "no_leader",
+      .headline = report.name + " has no leader: " + service.count_text(),
+      .impact = "its clients cannot write or make linearizable reads",
+      .advice = "no action is needed if an election has just begun. Otherwise check the logs of the other members: " +
+                (may_be_idle ? "were they started with " + report.start_hint + "? Run `quorate doctor` to check"
+                             : "can they reach each other, and do their disks work?")};
 }
 
 /// Returns the finding for a service that none of the queried members runs, although they have its data.
@@ -100,7 +103,8 @@ Finding explain_unused_data(const ClusterSummary& summary, const ServiceReport& 
   return {.urgency = sees_all ? Urgency::now : Urgency::soon,
           .kind = "service_not_running",
           .headline = service.name + " does not run on " + names + ", although its data is present",
-          .impact = sees_all ? "no member serves its clients" : "there it has no vote, and serves no clients",
+          .impact = sees_all ? "no member serves its clients"
+                             : "the service has no vote and serves no clients on that member",
           .advice = "start " + names + " with " + service.start_hint +
                     ", as before. If it is no longer needed, its data is removed when a member is replaced",
           .resolved_message = service.name + " runs again"};
@@ -143,11 +147,12 @@ std::string describe_differences(const ClusterSummary& summary, const ServiceSum
 
 void evaluate_policies(const ClusterSummary& summary, const ServiceSummary& service, std::vector<Finding>& findings) {
   if (const std::string all = describe_differences(summary, service, &ServiceReport::policy); !all.empty()) {
-    findings.push_back({.urgency = Urgency::later,
-                        .kind = "settings_differ",
-                        .headline = "the members have different settings for " + service.report->name + ": " + all,
-                        .impact = "the data is safe, but behavior depends on which member leads or gets the request",
-                        .advice = "nothing during a rolling change; otherwise start all members with the same values"});
+    findings.push_back(
+        {.urgency = Urgency::later,
+         .kind = "settings_differ",
+         .headline = "the members have different settings for " + service.report->name + ": " + all,
+         .impact = "the data is safe, but behavior depends on which member leads or gets the request",
+         .advice = "no action is needed during a rolling restart; otherwise start all members with the same values"});
   }
 }
 
@@ -161,7 +166,7 @@ bool evaluate_setups(const ClusterSummary& summary, const ServiceSummary& servic
   findings.push_back({.urgency = Urgency::now,
                       .kind = "setups_differ",
                       .headline = "the members run " + service.report->name + " differently: " + all,
-                      .impact = "they do not keep the same data, and fewer failures are tolerated than it seems",
+                      .impact = "they do not replicate the same data, and fault tolerance is lower than it appears",
                       .advice = "start all members with the same value. If a member refuses that, replace it: "
                                 "docs/operating/membership.md"});
   return true;
@@ -181,7 +186,7 @@ void evaluate_progress(const ClusterSummary& summary, const ServiceSummary& serv
                      " entries of " + report.name,
          .impact =
              "it lacks everything that was committed since then; if the leader fails, it cannot become the leader",
-         .advice = "check its log, its disk and the network to it" +
+         .advice = "check its log, its disk and its network connectivity" +
                    (may_be_idle ? ". Was it started with " + report.start_hint + "?" : ""),
          .resolved_message = member + " has caught up with " + report.name,
          .member = progress.node});
@@ -197,10 +202,10 @@ void evaluate_followers(const ClusterSummary& summary, const ServiceSummary& ser
     if (its != nullptr && its->is_hosted && its->leader.is_none() && !its->is_in_repair && node.not_ready.empty() &&
         leader != nullptr && leader->is_linked) {
       findings.push_back({.kind = "member_without_leader",
-                          .headline = "member " + node.name + " knows no leader of " + its->name + ", although " +
+                          .headline = "member " + node.name + " has no known leader for " + its->name + ", although " +
                                       leader->name + " leads",
                           .impact = "it does not serve the clients of " + its->name,
-                          .advice = "nothing if it has just started or joined; otherwise check its log",
+                          .advice = "no action is needed if it has just started or joined; otherwise check its log",
                           .member = node.self});
     }
   }
@@ -212,7 +217,7 @@ void evaluate_replica(const NodeReport& node, const ServiceReport& service, std:
     findings.push_back({.urgency = Urgency::now,
                         .kind = "log_in_repair",
                         .headline = "the log of " + where + " is damaged",
-                        .impact = "the member waits until the others have repaired it, and does not lead",
+                        .impact = "the member cannot become leader until its peers have repaired its log",
                         .advice = "start all other members; see docs/operating/disaster-recovery.md#damaged-log",
                         .member = node.self});
   }
@@ -257,7 +262,7 @@ Finding explain_outage(const ClusterSummary& summary, const ServiceSummary& serv
     finding = {.kind = "no_leader",
                .headline = report.name + " has no leader here: this member has not been added to it yet",
                .impact = "this member does not serve its clients",
-               .advice = "nothing if it has just joined; otherwise check all members: `quorate doctor`"};
+               .advice = "no action is needed if it has just joined; otherwise check all members: `quorate doctor`"};
   } else {
     finding = service.has_quorum ? explain_missing_leader(summary, service) : explain_lost_majority(summary, service);
   }

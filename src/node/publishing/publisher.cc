@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "node/damage_report.h"
 #include "node/health/cluster_summary.h"
+#include "node/health/link_refusals.h"
 #include "node/node.h"
 
 namespace quorate::node {
@@ -77,7 +78,7 @@ std::string Publisher::missing_majority() const {
     } else if (counts(link.node)) {
       const bool has_reason = !link.last_error.empty() && !link.last_error.ends_with("not connected yet");
       absent.push_back(node_.name_of(link.node) + " " +
-                       (has_reason ? link.last_error : std::string(probes_.found(link.node))));
+                       (has_reason ? health::display_text_of(link.last_error) : std::string(probes_.found(link.node))));
     }
   }
   std::ranges::sort(absent);

@@ -45,9 +45,9 @@ void diagnose_availability(const RangeStatistics& statistics, std::vector<Findin
          .headline = ranges_have(statistics.no_majority) + " no majority",
          .impact = "these keys can be neither read nor written; all other ranges work. A range that has a leader waits "
                    "for a snapshot, and recovers automatically",
-         .advice = silent.empty() ? "the missing nodes were removed: `quorate range recover` says what may be lost"
+         .advice = silent.empty() ? "the missing nodes were removed: `quorate range recover` shows what may be lost"
                                   : "start " + silent + ", or repair the network. Only if they are permanently lost: " +
-                                        "`quorate range recover --lost " + silent + "` says what may be lost",
+                                        "`quorate range recover --lost " + silent + "` shows what may be lost",
          .resolved_message = "all ranges have a majority again"});
   }
   if (!statistics.no_leader.empty()) {
@@ -57,8 +57,8 @@ void diagnose_availability(const RangeStatistics& statistics, std::vector<Findin
                         .impact = "requests for these keys wait, and fail at their deadline",
                         .advice = "no action is needed if a node has just failed. Otherwise " +
                                   show_first(statistics.no_leader) +
-                                  " names the voters: can they reach each other, and do their disks work?",
-                        .resolved_message = "no range waits for a leader any more"});
+                                  " lists the voters: can they reach each other, and do their disks work?",
+                        .resolved_message = "all ranges have a leader again"});
   }
   if (!statistics.lost_child.empty()) {
     findings.push_back(
@@ -81,7 +81,7 @@ void diagnose_layout(const RangeStatistics& statistics, const PlacementOptions& 
                                            : "fewer than " + std::to_string(options.replicas) +
                                                  " nodes can take replicas: start the missing node, or add one with "
                                                  "`quorate serve --join`",
-                        .resolved_message = "all ranges have their replicas again"});
+                        .resolved_message = "all ranges are fully replicated again"});
   }
   if (!statistics.not_isolated.empty()) {
     findings.push_back(
@@ -101,7 +101,7 @@ void diagnose_layout(const RangeStatistics& statistics, const PlacementOptions& 
                         .impact = "moves and repairs take longer",
                         .advice = "a range does not split while it moves or merges, or if it has only one key: " +
                                   show_first(statistics.too_large),
-                        .resolved_message = "no range is far too large any more"});
+                        .resolved_message = "no range is oversized any longer"});
   }
 }
 
@@ -109,9 +109,9 @@ void diagnose_node(const NodeTotals& totals, bool has_room, std::vector<Finding>
   const std::string& name = totals.node.name;
   const std::string remove = "`quorate range drain " + name + " --remove`";
   const bool is_stuck = totals.replicas > 0 && !has_room;
-  const std::string replicas = totals.replicas == 0 ? "it has no replicas any more"
+  const std::string replicas = totals.replicas == 0 ? "it no longer has any replicas"
                                                     : "its replicas (" + std::to_string(totals.replicas) + ") " +
-                                                          (is_stuck ? "have nowhere to go" : "move to other nodes");
+                                                          (is_stuck ? "cannot be moved" : "move to other nodes");
   if (totals.node.health == NodeView::Health::dead) {
     findings.push_back({.kind = "node_dead",
                         .headline = "node " + name + " has been unreachable for so long that it is considered dead",
@@ -190,15 +190,15 @@ std::vector<Finding> diagnose_transactions(const TransactionsReport& report) {
   }
   if (!report.old_locks.empty()) {
     const OldLock& oldest = report.old_locks.front();
-    findings.push_back({.urgency = Urgency::later,
-                        .kind = "old_locks",
-                        .headline = "range " + std::to_string(oldest.range.value()) + " has a lock that is " +
-                                    age_text(report.age_ms_of(oldest.lock.start_ts)) + " old",
-                        .impact =
-                            "if its transaction still runs, others wait for these keys. If its client is dead, the "
-                            "next reader or the safe point removes the lock",
-                        .advice = "`quorate range transactions` shows the keys; end the client if it hangs",
-                        .resolved_message = "no old lock is left in the ranges that this member leads"});
+    findings.push_back(
+        {.urgency = Urgency::later,
+         .kind = "old_locks",
+         .headline = "range " + std::to_string(oldest.range.value()) + " has a lock that is " +
+                     age_text(report.age_ms_of(oldest.lock.start_ts)) + " old",
+         .impact = "if its transaction is still running, others wait for these keys. If its client is dead, the "
+                   "next reader or the safe point removes the lock",
+         .advice = "`quorate range transactions` shows the keys; stop the client if it is hung",
+         .resolved_message = "no old lock is left in the ranges that this member leads"});
   }
   return findings;
 }

@@ -84,7 +84,7 @@ TEST_F(RangeFindings, ADrainWithoutRoomSaysSo) {
   add_range({1, 2, 3}, 1).size_bytes = 1U << 30;
   nodes[0].is_draining = nodes[3].is_draining = true;
   EXPECT_EQ(kinds(), "ranges_too_large node_draining node_draining");
-  EXPECT_EQ(findings()[1].impact, "its replicas (2) have nowhere to go");
+  EXPECT_EQ(findings()[1].impact, "its replicas (2) cannot be moved");
   EXPECT_EQ(findings()[2].headline, "node n4 is drained");
 }
 

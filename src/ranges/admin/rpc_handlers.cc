@@ -19,7 +19,7 @@ constexpr std::size_t kMaxUploadBytes = kMaxWriteBytes + kMaxCallBytes;
 Status encode_split_keys(KeySpaceKind kind, SplitCommand& command) {
   for (std::string& key : command.keys) {
     if (key.size() > max_user_key_bytes(kind)) {
-      return fail(ErrorCode::invalid, "a key to split at has " + std::to_string(key.size()) + " bytes; the limit is " +
+      return fail(ErrorCode::invalid, "a split key has " + std::to_string(key.size()) + " bytes; the limit is " +
                                           std::to_string(max_user_key_bytes(kind)));
     }
     key = bound_of(kind, key);
@@ -86,8 +86,8 @@ Result<RangeList> AdminRpcHandlers::list_ranges(const ListQuery& query) const {
   const RangeEntry* first =
       query.range.is_none() ? range_table.find(bound_of(kind(), query.from)) : range_table.find(query.range);
   if (first == nullptr && query.range.is_none()) {
-    return fail(ErrorCode::busy,
-                "there is no range yet: ranges begin when all members run with " + std::string(listen_flag(kind())));
+    return fail(ErrorCode::busy, "there is no range yet: ranges are created once all members run with " +
+                                     std::string(listen_flag(kind())));
   }
   if (first == nullptr) {
     return fail(ErrorCode::not_found, "there is no range " + std::to_string(query.range.value()) +

@@ -135,7 +135,7 @@ Status complete_key_space(RangesSettings& settings, server::ServerOptions& serve
   if (constexpr std::uint16_t kEtcdPort = 2379; client_urls.empty() && settings.listen->port == kEtcdPort) {
     return fail(ErrorCode::invalid,
                 std::string(listen_flag(options.kind)) +
-                    " has port 2379, where etcd's API and the operators' commands are by default: choose "
+                    " has port 2379, which the etcd API and the admin commands use by default: choose "
                     "another port, such as 20160, or move them with --listen-client-urls");
   }
   return {};
@@ -217,7 +217,7 @@ Status complete_ranges_settings(KeySpacesSettings& settings, server::ServerOptio
   auto& [raw, transactional] = settings;
   if (raw.listen && transactional.listen && raw.listen->address() == transactional.listen->address()) {
     return fail(ErrorCode::invalid,
-                "--tikv-raw-listen and --tikv-txn-listen need a port each: they serve different key spaces");
+                "--tikv-raw-listen and --tikv-txn-listen need separate ports: they serve different key spaces");
   }
   transactional.tls = raw.tls;
   transactional.trusts_client_urls = raw.trusts_client_urls;

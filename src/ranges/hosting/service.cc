@@ -44,7 +44,7 @@ Status RangesService::open() { return key_space_.open(); }
 
 Status RangesService::listen() {
   if (!settings_.operators_refusal.empty()) {
-    context_.log.warn("operators' commands for ranges are off", {{"why", settings_.operators_refusal}});
+    context_.log.warn("`quorate range` commands are disabled", {{"why", settings_.operators_refusal}});
   }
   port_ = std::make_unique<TikvPort>(context_, settings_, key_space_, transactions_.get());
   return port_->listen();

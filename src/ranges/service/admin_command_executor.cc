@@ -70,7 +70,7 @@ AdminCommandExecutor::End AdminCommandExecutor::advance(Table::Call& running, Sp
   for (auto key = keys.rbegin();
        key != keys.rend() && inside.size() < Splitter::kMaxKeys && range->descriptor->contains(*key); ++key) {
     if (key->size() > kMaxKeyBytes) {
-      return fail(ErrorCode::invalid, "a key to split at has " + std::to_string(key->size()) + " bytes; the limit is " +
+      return fail(ErrorCode::invalid, "a split key has " + std::to_string(key->size()) + " bytes; the limit is " +
                                           std::to_string(kMaxKeyBytes));
     }
     if (context_.options.kind == KeySpaceKind::transactional && !mvcc::can_begin_range(*key)) {

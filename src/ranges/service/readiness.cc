@@ -10,10 +10,10 @@ namespace quorate::ranges {
 std::string Readiness::missing() const {
   const auto ranges = [](std::size_t count) { return std::to_string(count) + (count == 1 ? " range" : " ranges"); };
   if (const std::size_t lacking = cluster_.count_lacking_here(); lacking > 0) {
-    return "it waits for the data of " + ranges(lacking);
+    return "it is waiting for the data of " + ranges(lacking);
   }
   const std::size_t unrepaired = is_new() && !QUORATE_INJECTED_BUG(ready_before_repair) ? count_unrepaired() : 0;
-  return unrepaired == 0 ? "" : "it is new, and waits for the repair of " + ranges(unrepaired);
+  return unrepaired == 0 ? "" : "it is new and is waiting for the repair of " + ranges(unrepaired);
 }
 
 bool Readiness::has_just_joined() const { return is_new() && count_unrepaired() == 0; }

@@ -341,7 +341,7 @@ void RangeReader::keep_view(Read& read) {
 bool RangeReader::resume_dump(std::uint64_t view, Read& read) {
   const auto found = views_.find(view);
   if (found == views_.end() || found->second.range.id != read.request.range) {
-    read.reply = {.code = ReplyCode::mismatch, .reason = "this node does not have the view of that dump any more"};
+    read.reply = {.code = ReplyCode::mismatch, .reason = "this node no longer has the view of that dump"};
     return false;
   }
   read.cursor = found->second.cursor;

@@ -126,7 +126,7 @@ class TxnReader : RequestReader {
     read<3, 4, 5, 8, 9, 10, 11, 13, 14, 15>(primary, wanted.start_ts, wanted.ttl_ms, wanted.txn_size,
                                             wanted.for_update_ts, wanted.min_commit_ts, is_async, decoded_.can_commit,
                                             wanted.max_commit_ts, assertion_level);
-    refuse_if(is_async && caller_.is_unary, "quorate: async commit is not implemented; switch it off in the client");
+    refuse_if(is_async && caller_.is_unary, "quorate: async commit is not implemented; disable it in the client");
     wanted.primary = shared(primary);
     wanted.commit_ts = decoded_.can_commit ? 1 : 0;
     for_each(2, [&](ByteView one) { wanted.mutations.push_back(mutation(one, assertion_level != 0)); });

@@ -201,7 +201,8 @@ std::string long_help(std::span<const Flag> flags) {
   return part(FlagEffect::supported, "") +
          "--config-file\n    path to a YAML configuration file; if set, all other flags and variables are ignored\n" +
          part(FlagEffect::no_effect, "\nAccepted but ignored, because they only tune etcd internals:\n\n") +
-         part(FlagEffect::refused, "\nRefused, because ignoring them would put security or data at risk:\n\n");
+         part(FlagEffect::refused,
+              "\nRejected at startup, because ignoring them would put security or data at risk:\n\n");
 }
 
 }  // namespace quorate::server

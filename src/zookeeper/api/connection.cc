@@ -84,7 +84,7 @@ Connection::Connection(FrontEnd& front_end, rpc::Output& output)
 Connection::~Connection() {
   const std::optional<std::int32_t> length = input_.incomplete_length();
   if (length && state_ != State::closing && state_ != State::listing && !is_draining_) {
-    report_broken("only a part of a request came", *length, front_end_.config_.max_frame_bytes);
+    report_broken("only part of a request arrived", *length, front_end_.config_.max_frame_bytes);
   }
   if (service_ != nullptr) {
     service_->close();
@@ -138,7 +138,7 @@ void Connection::read_frames() {
   count_held_requests();
   if (front_end_.held_bytes_ > front_end_.config_.max_held_bytes && counted_bytes_ > kSmallHeldBytes) {
     ++front_end_.traffic_.rejected_requests;
-    report_broken("too many bytes of requests wait on this server", static_cast<std::int64_t>(counted_bytes_),
+    report_broken("too much request data is queued on this server", static_cast<std::int64_t>(counted_bytes_),
                   front_end_.config_.max_held_bytes);
     close_after_output("too_many_waiting_bytes", false);
   }
@@ -488,7 +488,7 @@ void Connection::append(const Buffer& bytes) {
   }
   // The new bytes do not count against the limit, because the client has had no chance to read them.
   if (unsent_bytes() - bytes.size() > front_end_.config_.max_unsent_bytes && state_ != State::closing) {
-    report_broken("the client does not read its answers", static_cast<std::int64_t>(unsent_bytes()),
+    report_broken("the client is not reading its responses", static_cast<std::int64_t>(unsent_bytes()),
                   front_end_.config_.max_unsent_bytes);
     close_after_output("client_does_not_read", false);
     drops_output_ = true;
@@ -512,7 +512,7 @@ void Connection::begin_long_response(const ZnodeResponse& response) {
 void Connection::continue_long_response() {
   if (long_responses_.is_lost()) {
     if (state_ != State::closing) {
-      report_broken("the nodes of a long answer changed too much before the client had read it",
+      report_broken("the znodes in a large response changed too much before the client read it",
                     static_cast<std::int64_t>(unsent_bytes()), tree::FrozenReaders::kMaxBytes);
       close_after_output("long_answer_lost", false);
     }

@@ -336,7 +336,7 @@ TEST_F(FrontEndTest, AClientThatDoesNotReadIsFirstNotReadAndThenDisconnected) {
   EXPECT_FALSE(client->is_open);
   EXPECT_EQ(client->ended, "client_does_not_read");
   ASSERT_EQ(broken.size(), 1U);
-  EXPECT_TRUE(broken.front().contains("the client does not read its answers: 2")) << broken.front();
+  EXPECT_TRUE(broken.front().contains("the client is not reading its responses: 2")) << broken.front();
 }
 
 TEST_F(FrontEndTest, AfterItsOutputHasLeftOnlyAClientThatWaitsNeedsAFlush) {
@@ -387,7 +387,7 @@ TEST_F(FrontEndTest, AHalfSentRequestIsReportedWhenItsConnectionEnds) {
   connect();
   client->send("\0\0\x10\0half"s);
   client.reset();
-  EXPECT_EQ(broken, std::vector<std::string>{"10.0.0.7:4711: only a part of a request came: 4096 of 1048575"});
+  EXPECT_EQ(broken, std::vector<std::string>{"10.0.0.7:4711: only part of a request arrived: 4096 of 1048575"});
 }
 
 TEST_F(FrontEndTest, HeldBytesOfAllClientsHaveALimit) {
@@ -402,7 +402,7 @@ TEST_F(FrontEndTest, HeldBytesOfAllClientsHaveALimit) {
   other.send(std::string_view(max).substr(0, 200'000));
   EXPECT_EQ(other.ended, "too_many_waiting_bytes");
   EXPECT_EQ(broken, std::vector<std::string>{
-                        "10.0.0.7:4711: too many bytes of requests wait on this server: 200000 of 300000"});
+                        "10.0.0.7:4711: too much request data is queued on this server: 200000 of 300000"});
   client->send(std::string_view(max).substr(200'000));
   EXPECT_TRUE(client->is_open);
 }

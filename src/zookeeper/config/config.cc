@@ -516,10 +516,11 @@ Result<std::string> read_java_flags(const std::string& config_file) {
     // scripts, use the environment unchanged. Applying just the simple scripts on top could overwrite flags that the
     // complex ones set.
     if (!has_flags || !std::ranges::includes(parse_java_flags(all(before)), parse_java_flags(all(variables)))) {
-      return fail(ErrorCode::invalid,
-                  "scripts next to zoo.cfg have ZooKeeper settings but are more than assignments, and JVMFLAGS does "
-                  "not contain those settings; first run: set -a;" +
-                      scripts + " set +a");
+      return fail(
+          ErrorCode::invalid,
+          "scripts next to zoo.cfg have ZooKeeper settings but contain more than assignments, and JVMFLAGS does "
+          "not contain those settings; first run: set -a;" +
+              scripts + " set +a");
     }
     variables = before;
   }

@@ -444,14 +444,14 @@ TEST_F(ZookeeperConfigTest, MistakesAreNamed) {
   write("myid", "4");
   expect(kEnsemble, "there is no line server.4=HOST:2888:3888");
   write("myid", "1");
-  expect("clientPort=2181\nserver.1=zoo1:2888\n", "server.1=zoo1:2888: must be like");
+  expect("clientPort=2181\nserver.1=zoo1:2888\n", "server.1=zoo1:2888: must have the form");
   expect("clientPort=2181\nserver.1=a:2888:3888:observer\n", "at least one must be a participant");
   expect(std::string(kEnsemble) + "peerType=watcher\n", "peerType=watcher: must be participant or observer");
   expect(std::string(kEnsemble) + "group.1=1:2\n", "server.3 is in no group");
   expect(std::string(kEnsemble) + "weight.2=-1\n", "weight.2=-1: must be a number");
   expect("clientPort=2181\nsslQuorum=true\n", "need ssl.quorum.keyStore.location");
   expect("clientPort=2181\nquorum.auth.enableSasl=true\n", "sslQuorum=true");
-  expect("clientPort=2181\nserver.1=a:1:2;3;4;5\n", "must be like");
+  expect("clientPort=2181\nserver.1=a:1:2;3;4;5\n", "must have the form");
 }
 
 TEST_F(ZookeeperConfigTest, MakesItsDirectories) {

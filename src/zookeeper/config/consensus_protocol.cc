@@ -46,7 +46,7 @@ Result<const consensus::Protocol*> choose_zookeeper_protocol(std::string_view wa
   }
   return fail(ErrorCode::foreign,
               "ZooKeeper's tree on this member runs a protocol that this binary does not support; use the binary that "
-              "made it");
+              "created it");
 }
 
 health::ServiceReport zookeeper_health(GroupId group) {

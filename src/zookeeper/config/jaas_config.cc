@@ -70,7 +70,7 @@ class Tokens {
 };
 
 std::unexpected<Error> bad_section(std::string_view section) {
-  return fail(ErrorCode::invalid, "section '" + std::string(section) + "' must be like: " + std::string(section) +
+  return fail(ErrorCode::invalid, "section '" + std::string(section) + "' must have the form: " + std::string(section) +
                                       " { org.apache.zookeeper.server.auth.DigestLoginModule required "
                                       "user_NAME=\"PASSWORD\"; };");
 }

@@ -40,7 +40,8 @@ std::optional<std::uint16_t> parse_port(std::string_view digits) {
 Result<ZookeeperServer> parse_zookeeper_server(std::string_view key, std::string_view value) {
   const std::string line = std::string(key) + "=" + std::string(value);
   const auto malformed = [&line] {
-    return fail(ErrorCode::invalid, line + ": must be like server.1=HOST:2888:3888 or server.1=HOST:2888:3888;2181");
+    return fail(ErrorCode::invalid,
+                line + ": must have the form server.1=HOST:2888:3888 or server.1=HOST:2888:3888;2181");
   };
   ZookeeperServer server;
   const std::string_view number = key.substr(key.find('.') + 1);

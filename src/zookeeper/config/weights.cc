@@ -67,10 +67,11 @@ Status refuse_sole_quorum(std::vector<quorum::VoterWeight> weights, const std::v
   const NodeId sole = quorum::find_sole_quorum(voters, weights);
   return voters.size() < 2 || sole.is_none()
              ? Status()
-             : fail(ErrorCode::invalid, "server." + names[sole.value() - 1] +
-                                            " has more than half of the weight in most groups, so it would be a quorum "
-                                            "alone, and losing its disk could lose all writes; give the others more "
-                                            "weight");
+             : fail(ErrorCode::invalid,
+                    "server." + names[sole.value() - 1] +
+                        " has more than half of the weight in most groups, so it would form a quorum on its own, and "
+                        "losing its disk could lose all writes; give the others more "
+                        "weight");
 }
 
 }  // namespace

@@ -41,7 +41,7 @@ Result<ImportedMember> import_zookeeper(const ImportTarget& target, files::Serve
     return fail(ErrorCode::invalid, "the line " + member.name +
                                         " does not say how the other servers reach this one, and "
                                         "an import cannot ask them. Import with a copy of zoo.cfg in which that line "
-                                        "is as in their files; then start the server with the unchanged file");
+                                        "matches their files; then start the server with the unchanged file");
   }
   QUORATE_TRY(state.check_sessions());
   forget_config(state.tree);

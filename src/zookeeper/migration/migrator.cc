@@ -110,7 +110,7 @@ void Migrator::connect(std::uint64_t) {
 /// on the other servers fail at once.
 void Migrator::on_ended(const std::string& reason) {
   if (is_stopped_ && command_.starts_with("stop ")) {
-    options_.say("lost the old ensemble: " + reason);
+    options_.say("lost the connection to the old ensemble: " + reason);
   }
   static_cast<void>(loop_.arm(loop_.now() + kBetweenLeaders, Callback<>::to<&Migrator::connect>(this)));
 }
@@ -202,7 +202,7 @@ void Migrator::give_up(std::uint64_t) {
 void Migrator::watch_leader(std::uint64_t) {
   if (learner_.is_connected() && std::exchange(heard_, learner_.received()) == learner_.received()) {
     learner_.leave();
-    on_ended("the leader is silent");
+    on_ended("the leader is not responding");
   }
   static_cast<void>(loop_.arm(loop_.now() + kLeaderTimeout, Callback<>::to<&Migrator::watch_leader>(this)));
 }

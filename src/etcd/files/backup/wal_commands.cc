@@ -34,7 +34,7 @@ constexpr std::uint32_t kFirstOfVersions = 1300;  // start of the requests that 
 constexpr std::uint32_t kLastOfVersions = 9999;
 
 constexpr std::string_view kStartOnceMore =
-    ": start this etcd member once more, wait until it serves, stop it with SIGTERM, and import again";
+    ": restart this etcd member, wait until it is serving, stop it with SIGTERM, and import again";
 
 Buffer command(store::CommandKind kind, ByteView request, std::uint64_t decided = 0) {
   return group::encode_command({.kind = std::to_underlying(kind), .request = {}, .time = {}, .decided = decided},
