@@ -30,12 +30,6 @@ inline consensus::Put put(std::uint64_t index, std::uint64_t term, std::string_v
   return {{{LogIndex(index), Term(term)}, consensus::EntryKind::command, Buffer::copy_of(payload)}};
 }
 
-class FakeTraces final : public TraceSink {
- public:
-  void trace(const TraceEvent& event) override { ++counts[std::string(event.name)]; }
-  std::map<std::string, int> counts;
-};
-
 /// A core whose effects a test chooses; it records its inputs.
 class FakeCore final : public consensus::Core {
  public:

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "group/fakes_for_test.h"
+#include "testing/fakes/traces.h"
 
 namespace quorate::group {
 namespace {
@@ -54,7 +55,7 @@ class EngineWriterTest : public testing::Test {
 
   Events events_;
   fakes::TestLoop loop_;
-  FakeTraces traces_;
+  fakes::TestTraces traces_;
   FakeLog log_{events_};
   FakeRecords records_{events_};
   std::string failed_;

@@ -4,6 +4,7 @@
 
 #include "consensus/contract/membership_codec.h"
 #include "group/fakes_for_test.h"
+#include "testing/fakes/traces.h"
 
 namespace quorate::group {
 namespace {
@@ -75,7 +76,7 @@ class ReplicaImplTest : public Test, public ReplicaOwner {
   Events events_;
   fakes::TestLoop loop_;
   fakes::TestEntropy entropy_{1};
-  FakeTraces traces_;
+  fakes::TestTraces traces_;
   FakeLog log_{events_};
   FakeMesh mesh_{events_};
   FakeStateMachine state_machine_{events_};

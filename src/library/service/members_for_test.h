@@ -16,16 +16,19 @@
 
 #include <gtest/gtest.h>
 
-#include "group/cluster_for_test.h"
 #include "library/service/member.h"
 #include "library/state/record_file.h"
+#include "testing/fakes/files.h"
+#include "testing/fakes/loop.h"
+#include "testing/fakes/network.h"
+#include "testing/fakes/traces.h"
 
 namespace quorate::library {
 
 class TestMembers : public testing::Test {
  protected:
   struct Process final : MemberOwner, Workers {
-    Process(group::MemoryNetwork& all, std::uint64_t number, fakes::TestDisk& disk, std::uint64_t seed)
+    Process(fakes::MemoryNetwork& all, std::uint64_t number, fakes::TestDisk& disk, std::uint64_t seed)
         : network(all, number), entropy(seed), files(disk) {}
     Workers& workers_of(v1::GroupNumber) override { return *this; }
     void on_log(v1::Severity, std::string) override {}
@@ -47,7 +50,7 @@ class TestMembers : public testing::Test {
     }
 
     fakes::TestLoop loop;
-    group::MemoryNetwork::Node network;
+    fakes::MemoryNetwork::Node network;
     fakes::TestEntropy entropy;
     fakes::TestFiles files;
     std::unique_ptr<RecordFile> records;
@@ -181,8 +184,8 @@ class TestMembers : public testing::Test {
   const std::filesystem::path root = testing::TempDir() + "quorate_" +
                                      testing::UnitTest::GetInstance()->current_test_info()->name() +
                                      std::to_string(std::random_device()());
-  group::MemoryNetwork network;
-  group::FakeTraces traces;
+  fakes::MemoryNetwork network;
+  fakes::TestTraces traces;
   std::array<fakes::TestDisk, 4> disks;
   std::array<std::unique_ptr<Process>, 4> processes;
   std::uint64_t starts = 0;
