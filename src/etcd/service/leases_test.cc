@@ -201,7 +201,7 @@ TEST(Leases, ARenewalCountsOnlyInTheTermOfItsRound) {
     cluster.elect(next_leader);
     cluster.pass(1s);
     EXPECT_EQ(ttl_of(kept), 50);
-    EXPECT_EQ(cluster.traces.count("service.question_after_term"), 1);
+    EXPECT_EQ(cluster.traces.counts["service.question_after_term"], 1);
     EXPECT_EQ(cluster[next_leader].service->stats().renewals, 1U);
   }
 }
@@ -264,7 +264,7 @@ TEST(Leases, ASuspendedLeaderExtendsItsLeases) {
   cluster.settle();
   settled(cluster, cluster.grant(1, 5, 7));
   // The process is suspended for a minute. Its timers fire late, before it reads the keep-alive in its socket.
-  cluster.loop.stand_still(60s);
+  cluster.loop.suspend(60s);
   cluster.pass(1s);
   EXPECT_EQ(cluster[1].store->leases().size(), 1U);
   EXPECT_EQ(ttl_of(settled(cluster, cluster.keep_alive(1, 7))), 5);

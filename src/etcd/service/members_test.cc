@@ -83,7 +83,7 @@ TEST_F(MembersTest, AForwardedChangeWithAnUnknownCriticalFieldIsRefused) {
                                 .bytes = change.view()});
   leader().service->events().on_service_message(NodeId(2), message.take_buffer());
   EXPECT_TRUE(leader().changes.empty());
-  EXPECT_EQ(cluster_.traces.count("service.critical_field_unknown"), 1);
+  EXPECT_EQ(cluster_.traces.counts["service.critical_field_unknown"], 1);
 }
 
 // As in etcd: a newly established link may fail again.

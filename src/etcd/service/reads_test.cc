@@ -51,7 +51,7 @@ TEST(Reads, DroppedRoundsAreStartedAgainWhenThereIsALeader) {
   Submitted& read = cluster.range(2, "a");
   cluster.pass(1s);
   EXPECT_EQ(read.responses, 0);
-  EXPECT_EQ(cluster.traces.count("service.round_dropped"), 1) << "not before there is one";
+  EXPECT_EQ(cluster.traces.counts["service.round_dropped"], 1) << "not before there is one";
   cluster.elect(3);
   cluster.pass(10ms);
   EXPECT_TRUE(read.ok());
@@ -70,7 +70,7 @@ TEST(Reads, RoundsWithoutAResponseAreStartedAgain) {
   EXPECT_EQ(read.responses, 0) << "the answer was lost";
   cluster.pass(500ms);
   EXPECT_TRUE(read.ok());
-  EXPECT_EQ(cluster.traces.count("service.round_without_response"), 1);
+  EXPECT_EQ(cluster.traces.counts["service.round_without_response"], 1);
 }
 
 TEST(Reads, ReadsWaitForValuesThatMustBeFetched) {

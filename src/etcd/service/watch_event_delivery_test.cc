@@ -465,7 +465,7 @@ class Model {
   std::uint64_t reported = 0;
   std::uint64_t compacted = 0;
   std::uint64_t progress = 0;
-  [[nodiscard]] test::Traces& traces() { return cluster_.traces; }
+  [[nodiscard]] fakes::TestTraces& traces() { return cluster_.traces; }
 
  private:
   struct Watch {

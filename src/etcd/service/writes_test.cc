@@ -149,7 +149,7 @@ TEST(WriteRouter, UnknownOnesSucceedWhenTheyAreApplied) {
   cluster.commit();
   cluster.settle();
   EXPECT_TRUE(put.ok());
-  EXPECT_EQ(cluster.traces.count("service.unknown_applied"), 1);
+  EXPECT_EQ(cluster.traces.counts["service.unknown_applied"], 1);
 }
 
 TEST(WriteRouter, ForwardedOnesWaitWhenTheLeaderChanges) {
@@ -249,7 +249,7 @@ TEST(WriteRouter, ARefusalOfANodeThatDoesNotLeadLetsThemTryAgain) {
   Submitted& put = cluster.put(2, "a", "1");
   cluster.settle();
   EXPECT_EQ(put.responses, 0);
-  EXPECT_GE(cluster.traces.count("service.forward_refused"), 1);
+  EXPECT_GE(cluster.traces.counts["service.forward_refused"], 1);
   cluster.elect(3);
   cluster.settle();
   EXPECT_TRUE(put.ok());
@@ -264,7 +264,7 @@ TEST(WriteRouter, ARefusalOfAFormerLeaderLetsThemAskTheNewOneAtOnce) {
   Submitted& put = cluster.put(2, "a", "1");
   cluster.elect(3);  // the write is on its way to node 1
   cluster.settle();
-  EXPECT_EQ(cluster.traces.count("service.forward_refused"), 1);
+  EXPECT_EQ(cluster.traces.counts["service.forward_refused"], 1);
   EXPECT_TRUE(put.ok()) << "within 5 ms";
   EXPECT_EQ(cluster.log.size(), 1U);
 }
@@ -321,7 +321,7 @@ TEST(WriteRouter, RepeatedMessagesAppendNothingTwice) {
   }
   cluster.pass(1s);
   EXPECT_EQ(cluster.log.size(), 20U);
-  EXPECT_GT(cluster.traces.count("service.message_repeated"), 10);
+  EXPECT_GT(cluster.traces.counts["service.message_repeated"], 10);
   for (const auto& submitted : cluster.submitted) {
     EXPECT_TRUE(submitted->ok());
   }
@@ -340,7 +340,7 @@ TEST(WriteRouter, AMessageForAnEarlierIncarnationOfTheLeaderIsNotTaken) {
   cluster.deliver(forwarded);
   cluster.settle();
   EXPECT_EQ(cluster.log.size(), 1U);
-  EXPECT_EQ(cluster.traces.count("service.message_to_earlier_incarnation"), 1);
+  EXPECT_EQ(cluster.traces.counts["service.message_to_earlier_incarnation"], 1);
   EXPECT_TRUE(cluster.put(2, "b", "1").responses == 0);
   cluster.settle();
   EXPECT_TRUE(cluster.submitted.back()->ok());

@@ -62,6 +62,13 @@ class TestLoop final : public env::Loop, public env::Clock {
   }
   /// Advances time without firing timers, as if the process were paused. They fire late.
   void stand_still(Duration time) { now_ += time; }
+  /// Like stand_still(), but each timer keeps the time that it had left.
+  void suspend(Duration time) {
+    now_ += time;
+    for (const auto& [key, fired] : std::exchange(timers_, {})) {
+      timers_.emplace(std::pair(std::min(key.first, Instant::max() - time) + time, key.second), fired);
+    }
+  }
   /// Drops all timers and deferred work, as when the process is killed.
   void crash() {
     timers_.clear();

@@ -1,12 +1,8 @@
 #pragma once
-// A test cluster of znode services. There is no consensus: the test controls the leader, the committed entries and the
-// links.
-//
-// Time passes only in pass(). A message between services takes kHop; an entry is applied 2 x kHop after its proposal.
+// For the tests of this folder: three znode services on a scripted cluster, and a client.
 
-#include <deque>
 #include <memory>
-#include <set>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -15,19 +11,13 @@
 
 #include "env/memory/record_store.h"
 #include "group/state_machine/record_space.h"
-#include "testing/fakes/loop.h"
+#include "testing/fakes/scripted_cluster_for_test.h"
 #include "zookeeper/service/znode_service.h"
 #include "zookeeper/tree/requests_for_test.h"
 
 namespace quorate::zookeeper::test {
 
-using consensus::Dropped;
 using consensus::Role;
-
-class NoTraces final : public TraceSink {
- public:
-  void trace(const TraceEvent&) override {}
-};
 
 /// The loop's clock, plus a wall clock that advances with it.
 class DayClock final : public env::Clock {
@@ -42,85 +32,36 @@ class DayClock final : public env::Clock {
 
 class Cluster;
 
-class Node final : public group::Replica {
+class Node final : public fakes::ScriptedReplica<Cluster> {
  public:
   Node(Cluster& cluster, NodeId id, const ZnodeConfig& config);
 
-  // Replica
-  [[nodiscard]] bool propose(RequestId request_id, Buffer command, NodeId origin) override;
-  void read(RequestId request_id) override;
-  void transfer_leadership(NodeId) override {}
-  void reconfigure(RequestId, consensus::Membership, std::vector<consensus::MemberUrls>) override {}
-  [[nodiscard]] std::vector<consensus::MemberProgress> progress() const override { return {}; }
-  [[nodiscard]] std::vector<consensus::MemberUrls> member_urls() const override {
-    return {{NodeId(1), "http://a:1"}, {NodeId(2), "http://b:1"}, {NodeId(3), "https://c:1,http://d:1"}};
-  }
-  [[nodiscard]] std::optional<Instant> linked_since(NodeId) const override { return Instant(); }
-  [[nodiscard]] std::optional<Instant> receives_snapshot_since() const override { return std::nullopt; }
-  bool send_service_message(NodeId to, Buffer message) override;
-  void pin_records(Callback<group::PinnedRecords>) override {}
-  [[nodiscard]] consensus::CoreStatus status() const override { return own; }
-  [[nodiscard]] Version version() const override { return runs_as; }
+  group::GroupEvents& events() override { return service->events(); }
+  group::WorkStatus apply(const EntryId& entry_id, const Buffer& command, Callback<> ready) override;
   [[nodiscard]] Version cluster_version() const override;
-  void set_cluster_version(Version) override {}
-  [[nodiscard]] LogIndex committed() const override;
-  [[nodiscard]] LogIndex applied() const override { return LogIndex(next_entry); }
-  [[nodiscard]] NodeId self() const override { return id; }
 
-  void apply_committed(std::uint64_t = 0);
   [[nodiscard]] ZnodeConfig with_entropy(ZnodeConfig config) {
     config.entropy = &entropy;
     return config;
   }
 
-  Cluster& cluster;
-  const NodeId id;
-  const Version runs_as;
-  bool is_cut_off = false;  ///< no messages to or from other nodes, and no new entries
-  std::size_t next_entry = 0;
-  consensus::CoreStatus own;
-  fakes::TestEntropy entropy;
-  env::MemoryRecords memory;
   env::MemoryRecordStore records;
   std::unique_ptr<ZnodeService> service;
 };
 
-class Cluster {
+class Cluster : public fakes::ScriptedCluster<Node> {
  public:
-  static constexpr Duration kHop = std::chrono::microseconds(100);
-  struct Entry {
-    Term term;
-    Buffer command;
-  };
-
   explicit Cluster(const ZnodeConfig& config = {}) {
+    appends_no_op = true;
+    applies_before_reads = true;
     for (std::uint64_t i = 1; i <= 3; ++i) {
       nodes.push_back(std::make_unique<Node>(*this, NodeId(i), config));
     }
     elect(1);
     pass(std::chrono::milliseconds(10));
   }
-  ~Cluster() { loop.crash(); }
+  ~Cluster() { destroy_nodes(); }
 
-  Node& operator[](std::uint64_t number) { return *nodes[number - 1]; }
-
-  /// Makes node `number` the leader. Nodes that are cut off do not learn of it.
-  void elect(std::uint64_t number) {
-    term = term.next();
-    leader = NodeId(number);
-    log.push_back({term, Buffer()});  // the empty entry of a new leader
-    for (auto& node : nodes) {
-      if (!node->is_cut_off) {
-        const Role before = node->own.role;
-        node->own.role = leader == node->id ? Role::leader : Role::follower;
-        node->own.term = term;
-        node->own.leader = leader;
-        node->apply_committed();
-        node->service->events().on_role_changed({before, node->own.role, term, leader, "the test said so"});
-      }
-    }
-    loop.end_iteration();
-  }
   /// No node knows a leader any more.
   void lose_leader() {
     leader = NodeId();
@@ -130,51 +71,14 @@ class Cluster {
       node->service->events().on_role_changed({before, Role::follower, term, leader, "the test said so"});
     }
   }
-  void pass(Duration time) { loop.pass(time); }
-  void settle() { pass(std::chrono::milliseconds(5)); }
 
-  [[nodiscard]] bool is_linked(NodeId from, NodeId to) {
-    return !(*this)[from.value()].is_cut_off && !(*this)[to.value()].is_cut_off;
-  }
-  void deliver(std::uint64_t number) {
-    const Flight& flight = flights[number];
-    if (is_linked(flight.from, flight.to)) {
-      (*this)[flight.to.value()].service->events().on_service_message(flight.from, flight.message);
-    }
-  }
-  void respond_to_read(std::uint64_t number) {
-    const auto [node, request_id] = reads[number];
-    Node& reader = (*this)[node.value()];
-    reader.apply_committed();
-    is_linked(node, leader) ? reader.service->events().on_read_ready(request_id)
-                            : reader.service->events().on_dropped(request_id, Dropped::Outcome::never);
-  }
-
-  struct Flight {
-    NodeId from;
-    NodeId to;
-    Buffer message;
-  };
-  fakes::TestLoop loop;
   DayClock clock{loop};
-  NoTraces traces;
-  NodeId leader;
-  Term term;
   Version version = kNextVersion - 1;     ///< the cluster version
   std::uint64_t work_units = UINT64_MAX;  ///< the budget for one call of StateMachine::apply()
-  int pauses = 0;
-  bool drops_proposals = false;  ///< like a core that is about to lose its leadership
-  std::vector<Flight> flights;
-  std::vector<std::pair<NodeId, RequestId>> reads;
-  std::vector<Entry> log;
-  std::vector<std::unique_ptr<Node>> nodes;
 };
 
 inline Node::Node(Cluster& the_cluster, NodeId the_id, const ZnodeConfig& config)
-    : cluster(the_cluster),
-      id(the_id),
-      runs_as(config.version),
-      entropy(the_id.value()),
+    : ScriptedReplica(the_cluster, the_id),
       records(memory, cluster.loop, cluster.loop, entropy),
       service(ZnodeService::make(with_entropy(config), {.config = {},
                                                         .group = GroupId(1),
@@ -184,63 +88,23 @@ inline Node::Node(Cluster& the_cluster, NodeId the_id, const ZnodeConfig& config
                                                         .loop = cluster.loop,
                                                         .records = records,
                                                         .traces = cluster.traces})) {
-  for (std::uint64_t voter = 1; voter <= 3; ++voter) {
-    own.membership.voters.emplace_back(voter);
-  }
+  runs_as = config.version;
+  known_member_urls = {{NodeId(1), "http://a:1"}, {NodeId(2), "http://b:1"}, {NodeId(3), "https://c:1,http://d:1"}};
   EXPECT_TRUE(service->state_machine().recover(group::kFirstGeneration).has_value());
   service->attach(*this);
 }
 
-inline bool Node::propose(RequestId request_id, Buffer command, NodeId /*origin*/) {
-  if (own.role != Role::leader || cluster.leader != id || cluster.drops_proposals) {
-    service->events().on_dropped(request_id, Dropped::Outcome::never);
-    return true;
+inline group::WorkStatus Node::apply(const EntryId& entry_id, const Buffer& command, Callback<> ready) {
+  if (command.empty()) {
+    service->state_machine().skip(entry_id.index);
+    events().on_term_applied(entry_id.term);
+    return group::WorkStatus::done;
   }
-  cluster.log.push_back({cluster.term, std::move(command)});
-  for (auto& node : cluster.nodes) {
-    cluster.loop.arm(cluster.loop.now() + Cluster::kHop * 2, Callback<>::to<&Node::apply_committed>(node.get()));
-  }
-  return true;
-}
-
-inline void Node::read(RequestId request_id) {
-  cluster.reads.emplace_back(id, request_id);
-  cluster.loop.arm(cluster.loop.now() + Cluster::kHop * 2,
-                   Callback<>::to<&Cluster::respond_to_read>(&cluster, cluster.reads.size() - 1));
-}
-
-inline bool Node::send_service_message(NodeId to, Buffer message) {
-  if (!cluster.is_linked(id, to)) {
-    return false;
-  }
-  cluster.flights.push_back({id, to, std::move(message)});
-  cluster.loop.arm(cluster.loop.now() + Cluster::kHop,
-                   Callback<>::to<&Cluster::deliver>(&cluster, cluster.flights.size() - 1));
-  return true;
+  group::Work work{cluster.work_units};
+  return service->state_machine().apply(entry_id, command, work, ready);
 }
 
 inline Version Node::cluster_version() const { return cluster.version; }
-
-inline LogIndex Node::committed() const { return LogIndex(cluster.log.size()); }
-
-inline void Node::apply_committed(std::uint64_t) {
-  while (!is_cut_off && next_entry < cluster.log.size()) {
-    const Cluster::Entry entry = cluster.log[next_entry];
-    const EntryId entry_id{LogIndex(next_entry + 1), entry.term};
-    if (entry.command.empty()) {
-      service->state_machine().skip(entry_id.index);
-      service->events().on_term_applied(entry.term);
-    } else {
-      group::Work work{cluster.work_units};
-      if (service->state_machine().apply(entry_id, entry.command, work, {}) == group::WorkStatus::paused) {
-        ++cluster.pauses;
-        cluster.loop.arm(cluster.loop.now() + Cluster::kHop, Callback<>::to<&Node::apply_committed>(this));
-        return;
-      }
-    }
-    ++next_entry;
-  }
-}
 
 /// A client that records what it receives as short strings: "ok 3", "-101 4", "deleted /a", "closed 2".
 class TestClient final : public ZnodeClient {
