@@ -27,7 +27,13 @@ class PowerDomain:
         self.mount()
 
     def mount(self):
-        run("mount", "-o", "loop", str(self.image), str(self.mount_point))
+        """Uses a new loop device each time. Another test's mount namespace may still hold the file system that was shut down.
+        Mounting the same device again would bring that one back, and it fails every call."""
+        device = run("losetup", "--find", "--show", str(self.image)).strip()
+        try:
+            run("mount", "-o", "nouuid", device, str(self.mount_point))
+        finally:
+            run("losetup", "--detach", device)  # takes effect when the device is no longer mounted
 
     def lose_power(self):
         """Removes everything that was not synced: XFS shuts down without writing its log or its data."""

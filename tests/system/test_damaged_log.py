@@ -85,6 +85,12 @@ def put(cluster, name, count=200):
     client.close()
 
 
+def wait_for_damage_report(node):
+    """On a slow machine the node has flushed its records and discarded the damaged entry. Then it reports that nothing is missing."""
+    reports = ("the write-ahead log is damaged", "damage in the log has already been repaired")
+    wait_for(lambda: any(report in node.log()[node.log_start:] for report in reports), 20, "the node reports the damage")
+
+
 def fill_all_logs(cluster):
     """A put is confirmed when a majority has it. This also waits for the other member."""
     put(cluster, "before")
@@ -100,7 +106,7 @@ def test_a_damaged_node_repairs_itself_from_the_others(cluster, part):
     damage(victim, part)
     put(cluster, "meanwhile")
     victim.start()
-    wait_for(lambda: "the write-ahead log is damaged" in victim.log()[victim.log_start:], 20, "the node says so")
+    wait_for_damage_report(victim)
     cluster.wait_healthy()
     wait_for(lambda: victim.metric("quorate_groups_in_repair") == 0, 20, "repaired")
     wait_equal(cluster)
@@ -192,7 +198,7 @@ def test_each_log_may_have_lost_another_payload(cluster):
     for node in cluster.nodes:
         node.start()
     for node in cluster.nodes:
-        wait_for(lambda node=node: "the write-ahead log is damaged" in node.log()[node.log_start:], 20, "the node says so")
+        wait_for_damage_report(node)
     cluster.wait_healthy()
     wait_equal(cluster)
     for node in cluster.nodes:
