@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/injected_bug.h"
 #include "ranges/transactions/safe_point_policy.h"
 
 namespace quorate::ranges {
@@ -143,9 +144,12 @@ void SafePointManager::tick(std::uint64_t) {
   } else if (state.txn_safe_point > state.safe_point) {
     round_ = std::make_unique<ResolveLocksRound>(shared_, resolver_, state.txn_safe_point,
                                                  Callback<>::to<&SafePointManager::tick_soon>(this));
-  } else if (const mvcc::Timestamp to = plan_safe_point(state, shared_.options, oracle_.time_ms()).txn_safe_point;
-             to != 0) {
-    write(RaiseTxnSafePoint{to, oracle_.time_ms()});
+  } else if (oracle_.knows_other_clocks() || QUORATE_INJECTED_BUG(safe_point_follows_one_clock)) {
+    // A clock that is far ahead would expire all service safe points.
+    const std::uint64_t time_ms = oracle_.time_ms();
+    if (const mvcc::Timestamp to = plan_safe_point(state, shared_.options, time_ms).txn_safe_point; to != 0) {
+      write(RaiseTxnSafePoint{to, time_ms});
+    }
   }
 }
 

@@ -32,6 +32,8 @@ class TimestampOracle {
 
   /// The cluster's time, estimated locally without asking another node.
   [[nodiscard]] std::uint64_t time_ms() const;
+  /// False until this node has compared its wall clock with another node's. Until then time_ms() may be far off.
+  [[nodiscard]] bool knows_other_clocks() const;
   /// How far the cluster's timestamps run ahead of most nodes' wall clocks.
   [[nodiscard]] Duration lead() const;
   /// The highest timestamp that this node has issued or received. Any timestamp requested from now on is higher.
@@ -68,7 +70,6 @@ class TimestampOracle {
   [[nodiscard]] bool holds_window() const;
   [[nodiscard]] Duration time() const { return clock_.time(context_.now(), wall()); }
   [[nodiscard]] WallTime wall() const;
-  [[nodiscard]] bool knows_other_clocks() const;
   void set_time(Duration time);
 
   TransactionContext& shared_;
