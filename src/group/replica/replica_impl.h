@@ -140,7 +140,7 @@ class ReplicaImpl final : public CoreDriver,
   void resume_apply(std::uint64_t);
   void report_unsent(std::uint64_t);
 
-  // snapshots: snapshots_and_log_compaction.cc
+  // snapshots: snapshot_transfer_and_log_retention.cc
   void send_snapshot(NodeId to, bool replaces_payloads);
   void on_snapshot_slot(std::uint64_t to);
   void open_snapshot(NodeId to, LogIndex min_index, bool replaces_payloads);

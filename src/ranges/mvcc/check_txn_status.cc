@@ -5,6 +5,7 @@
 
 #include "base/injected_bug.h"
 #include "ranges/mvcc/lock_checks.h"
+#include "ranges/mvcc/lock_expiry.h"
 #include "ranges/mvcc/percolator.h"
 
 namespace quorate::ranges::mvcc {

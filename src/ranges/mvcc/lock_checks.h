@@ -1,5 +1,5 @@
 #pragma once
-// The checks that several operations share: whether a lock has expired, and whether a transaction may still lock a key.
+// The checks that several operations share: whether a transaction may still lock a key.
 //
 // Pure functions.
 
@@ -14,11 +14,6 @@
 namespace quorate::ranges::mvcc {
 
 [[nodiscard]] inline Reply failure(KeyError error) { return {.errors = {std::move(error)}}; }
-
-[[nodiscard]] inline bool is_expired(const Lock& lock, Timestamp current_ts) {
-  return current_ts == kLatest ||
-         (current_ts > lock.start_ts && physical_ms_of(current_ts) - physical_ms_of(lock.start_ts) > lock.ttl_ms);
-}
 
 /// True if GC may have removed the record of this transaction's commit or rollback on the key.
 [[nodiscard]] inline bool is_forgotten(const Workspace::Key& key, Timestamp start_ts, const GcState& gc_state) {

@@ -1,6 +1,7 @@
 // Rolls a transaction back on some keys. Each key keeps a rollback record, which refuses a late prewrite.
 
 #include "ranges/mvcc/lock_checks.h"
+#include "ranges/mvcc/lock_expiry.h"
 #include "ranges/mvcc/percolator.h"
 
 namespace quorate::ranges::mvcc {

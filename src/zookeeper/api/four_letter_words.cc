@@ -8,8 +8,8 @@
 #include <map>
 #include <utility>
 
+#include "zookeeper/api/mntr_metrics.h"
 #include "zookeeper/api/number_format.h"
-#include "zookeeper/api/server_metrics.h"
 #include "zookeeper/tree/jute.h"
 
 namespace quorate::zookeeper {

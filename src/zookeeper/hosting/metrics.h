@@ -10,7 +10,7 @@
 
 #include "server/metrics/metrics.h"
 #include "server/metrics/windowed_quantiles.h"
-#include "zookeeper/api/server_metrics.h"
+#include "zookeeper/api/mntr_metrics.h"
 
 namespace quorate::zookeeper {
 

@@ -16,7 +16,7 @@
 #include "server/members/server_file_bootstrap.h"
 #include "zookeeper/api/admin/server.h"
 #include "zookeeper/api/front_end.h"
-#include "zookeeper/api/server_metrics.h"
+#include "zookeeper/api/mntr_metrics.h"
 #include "zookeeper/config/consensus_protocol.h"
 #include "zookeeper/config/jaas_config.h"
 #include "zookeeper/config/server_lines.h"

@@ -1,4 +1,4 @@
-#include "zookeeper/api/server_metrics.h"
+#include "zookeeper/api/mntr_metrics.h"
 
 #include <cmath>
 
