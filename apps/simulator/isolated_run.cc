@@ -47,7 +47,7 @@ void run_child(sim::RunSettings settings, int out, double cpu_limit, const sim::
   const rlimit limit{.rlim_cur = seconds, .rlim_max = seconds};
   setrlimit(RLIMIT_CPU, &limit);
   set_assert_hook(&on_assert_failed);
-  settings.on_fault = [](const sim::FaultEvent& event) { send_to_parent(kFault, sim::to_text(event)); };
+  settings.faults.on_fault = [](const sim::FaultEvent& event) { send_to_parent(kFault, sim::to_text(event)); };
   sim::TimelinePrinter scenario;
   if (printer != nullptr) {
     scenario = *printer;

@@ -7,12 +7,12 @@
 
 #include "codec/json.h"
 #include "play_link.h"
+#include "ranges/sim/range_play.h"
 #include "simulated_protocols.h"
 #include "step_writer.h"
-#include "testing/play/lock_play.h"
 #include "testing/play/playground.h"
-#include "testing/play/range_play.h"
 #include "testing/scenarios/catalogue.h"
+#include "zookeeper/sim/lock_play.h"
 
 namespace quorate {
 namespace {

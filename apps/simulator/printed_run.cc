@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "simulated_protocols.h"
-#include "testing/sim/invariants/all.h"
+#include "testing/world/invariants/core_invariants.h"
 
 namespace quorate {
 namespace {
@@ -22,7 +22,8 @@ std::string line_of(const sim::FaultEvent& event) {
   return text;
 }
 
-std::string summary_of(const sim::FaultSchedule& faults, const sim::RunResult& result, bool keeps_log) {
+std::string summary_of(const sim::FaultSchedule& faults, const sim::RunResult& result,
+                       const sim::RunSettings& settings) {
   std::string text = faults.empty() ? "\nNo fault happened.\n" : "\nFaults that happened:\n";
   for (const sim::FaultEvent& event : faults) {
     text += line_of(event);
@@ -35,9 +36,13 @@ std::string summary_of(const sim::FaultSchedule& faults, const sim::RunResult& r
     return text + "The run ended with the first violation.\n";
   }
   text += "Checked at the end, after all faults were repaired:\n  every node accepts writes again\n";
-  text += keeps_log ? "  all nodes have the same data\n"
-                      "  every answer, watch event and lease that clients saw fits one history (linearizability)\n"
-                    : "  every answer that clients saw fits one value for each key\n";
+  if (!settings.nodes.factory.keeps_log()) {
+    return text + "  every answer that clients saw fits one value for each key\n";
+  }
+  text += "  all nodes have the same data\n";
+  if (settings.has("etcd")) {
+    text += "  every answer, watch event and lease that clients saw fits one history (linearizability)\n";
+  }
   return text + (result.was_restored ? "  a new cluster, restored from a backup, goes on from it\n" : "");
 }
 
@@ -75,11 +80,10 @@ bool print_run(sim::RunSettings settings, const consensus::Protocol& protocol, b
   const sim::TimelinePrinter scenario = scenario_of(protocol, print);
   settings.scenario = is_verbose ? &scenario : nullptr;
   sim::FaultSchedule faults;
-  settings.on_fault = [&faults](const sim::FaultEvent& fault) { faults.push_back(fault); };
+  settings.faults.on_fault = [&faults](const sim::FaultEvent& fault) { faults.push_back(fault); };
   const sim::RunResult result = sim::run(settings);
-  // Only etcd and znode runs need a summary of their faults; the other kinds of run have already printed theirs.
-  if (is_verbose && (settings.services == sim::Services::etcd || settings.services == sim::Services::znode)) {
-    print(summary_of(faults, result, protocol.keeps_log()));
+  if (is_verbose && settings.carry_out == nullptr) {  // the library's runs do not record their faults
+    print(summary_of(faults, result, settings));
   }
   print(result_line(settings, result));
   print(result.violation.empty() ? "clean: no rule was broken" : "VIOLATION " + result.violation);

@@ -26,16 +26,15 @@ namespace {
 /// The current run, for the assertion hook.
 struct {
   sim::RunSettings settings;
-  std::string injected_bug;
-  double shrink_cpu_seconds = 0;
+  SimOptions options;
 } g_under_way;
 
 /// Called before a failed assertion aborts the process. Prints how to reproduce the run, and shrinks it.
 void print_how_to_repeat(std::string_view /*report*/) {
   std::printf("VIOLATION assertion failed; repeat with: %s\n",
-              repeat_command(g_under_way.settings, g_under_way.injected_bug).c_str());
-  if (g_under_way.shrink_cpu_seconds > 0) {
-    shrink_and_print(g_under_way.settings, g_under_way.shrink_cpu_seconds, g_under_way.injected_bug);
+              repeat_command(g_under_way.settings, g_under_way.options).c_str());
+  if (g_under_way.options.runs > 0 && g_under_way.options.shrink_cpu_seconds > 0) {
+    shrink_and_print(g_under_way.settings, g_under_way.options);
   }
   std::fflush(stdout);
 }
@@ -44,6 +43,35 @@ void print_how_to_repeat(std::string_view /*report*/) {
 int repeat_one(const SimOptions& options) {
   g_under_way.settings = settings_of(options.seed, options.overrides);
   return print_run(g_under_way.settings, *options.overrides.protocol, options.is_verbose, &print_line) ? 0 : 1;
+}
+
+/// Prints the counts of the services that have their own, and returns the search's coverage gaps.
+std::vector<std::string> report_coverage(const sim::SearchStats& search, const RunOverrides& overrides) {
+  const consensus::Protocol& protocol = *overrides.protocol;
+  std::vector<std::string_view> trace_points;
+  const bool has_one_store = overrides.service == "etcd" || overrides.service == "zookeeper";
+  if (has_one_store) {  // the other runs have too few operations, or no arbitrary membership changes
+    // Only etcd's runs have groups that a member can leave while its server keeps running.
+    std::ranges::copy_if(protocol.trace_points, std::back_inserter(trace_points), [&](std::string_view point) {
+      return overrides.service == "etcd" || !point.ends_with(".member_left");
+    });
+  }
+  std::vector<std::string> missing =
+      search.coverage_gaps(has_one_store ? 500 : 200, protocol.keeps_log(), trace_points);
+  if (overrides.service == "both" && (search.count_of("sim.operator_step") < 3 * search.runs() ||
+                                      search.count_of("sim.intruder_locked_out") < search.runs())) {
+    missing.emplace_back("an average run needs 3 steps of the operator, and 1 unauthorized client that was locked out");
+  }
+  if (const sim::RunSettings settings = settings_of(1, overrides);
+      settings.has("ranges") || settings.has("transactions")) {
+    print_line(ranges::simulated::summary_of(search, settings));
+    std::ranges::copy(ranges::simulated::untested(search, settings), std::back_inserter(missing));
+  }
+  if (overrides.service == "library") {
+    const auto count_of = [&search](std::string_view trace_point) { return search.count_of(trace_point); };
+    std::ranges::copy(library::simulated::untested(search.runs(), count_of), std::back_inserter(missing));
+  }
+  return missing;
 }
 
 int search(const SimOptions& options) {
@@ -58,9 +86,9 @@ int search(const SimOptions& options) {
     if (!result.violation.empty()) {
       std::printf("VIOLATION %s\nafter %llu runs and %.1f s of CPU; repeat with: %s --scenario\n",
                   result.violation.c_str(), static_cast<unsigned long long>(i + 1), cpu_seconds() - cpu_began,
-                  repeat_command(settings, options.injected_bug).c_str());
+                  repeat_command(settings, options).c_str());
       if (options.shrink_cpu_seconds > 0) {
-        shrink_and_print(settings, options.shrink_cpu_seconds, options.injected_bug);
+        shrink_and_print(settings, options);
       }
       return 1;
     }
@@ -78,16 +106,7 @@ int search(const SimOptions& options) {
   }
   std::fputs(search.report().c_str(), stdout);
   const double per_run_ms = 1000 * (cpu_seconds() - cpu_began) / static_cast<double>(options.runs);
-  std::vector<std::string> missing = search.coverage_gaps(
-      options.overrides.protocol->trace_points, options.overrides.protocol->keeps_log(), options.overrides.services);
-  if (options.overrides.has_ranges()) {
-    print_line(ranges::simulated::summary_of(search, options.overrides.services));
-    std::ranges::copy(ranges::simulated::untested(search, options.overrides.services), std::back_inserter(missing));
-  }
-  if (options.overrides.services == sim::Services::library) {
-    const auto count_of = [&search](std::string_view trace_point) { return search.count_of(trace_point); };
-    std::ranges::copy(library::simulated::untested(search.runs(), count_of), std::back_inserter(missing));
-  }
+  const std::vector<std::string> missing = report_coverage(search, options.overrides);
   for (const std::string& what : missing) {
     std::printf("NOT CLEAN: %s\n", what.c_str());
   }
@@ -117,14 +136,10 @@ int sim_command(std::span<const std::string> arguments) {
   if (!options->scenario.empty()) {
     return play_scenarios(options->scenario, options->protocol);
   }
-  g_under_way.injected_bug = options->injected_bug;
   if (options->shrinks) {
-    return shrink_and_print(settings_of(options->seed, options->overrides), options->shrink_cpu_seconds,
-                            options->injected_bug)
-               ? 1
-               : 0;
+    return shrink_and_print(settings_of(options->seed, options->overrides), *options) ? 1 : 0;
   }
-  g_under_way.shrink_cpu_seconds = options->runs > 0 ? options->shrink_cpu_seconds : 0;
+  g_under_way.options = *options;
   set_assert_hook(&print_how_to_repeat);
   return options->runs == 0 ? repeat_one(*options) : search(*options);
 }

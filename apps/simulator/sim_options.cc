@@ -1,7 +1,6 @@
 #include "sim_options.h"
 
 #include <algorithm>
-#include <array>
 #include <cstdio>
 #include <cstdlib>
 #include <type_traits>
@@ -12,11 +11,9 @@
 
 #include "base/text.h"
 #include "library/sim/search.h"
-#include "ranges/sim/range_run.h"
 #include "server/command_line/command_line.h"
 #include "simulated_protocols.h"
-#include "testing/runs/ensemble/ensemble_run.h"
-#include "testing/runs/znode_run.h"
+#include "simulated_services.h"
 
 namespace quorate {
 namespace {
@@ -25,39 +22,14 @@ using std::chrono::milliseconds;
 
 constexpr std::string_view kDefaultUiAddress = "127.0.0.1:7007";
 
-/// The settings for simulating the library. Such a run derives its remaining settings from the seed itself.
-sim::RunSettings library_settings(std::uint64_t seed, consensus::CoreFactory factory) {
-  sim::RunSettings settings = sim::default_settings(seed, std::move(factory));
-  settings.services = sim::Services::library;
-  settings.carry_out = [](const sim::RunSettings& given) {
-    return library::simulated::run_builtin_state_machine(given.seed, given.nodes.factory.protocol, given.print());
-  };
-  return settings;
-}
-
-struct SimulatedService {
-  sim::Services services;
-  std::string_view name;
-  sim::RunSettings (*settings)(std::uint64_t seed, consensus::CoreFactory factory);
-};
-constexpr std::array<SimulatedService, 6> kSimulatedServices = {{
-    {sim::Services::etcd, "etcd", &sim::default_settings},
-    {sim::Services::znode, "zookeeper", &sim::znode_settings},
-    {sim::Services::both, "both", &sim::ensemble_settings},
-    {sim::Services::ranges, "ranges", &ranges::simulated::range_settings},
-    {sim::Services::transactions, "transactions", &ranges::simulated::transaction_settings},
-    {sim::Services::library, "library", &library_settings},
-}};
-
-const SimulatedService& simulated_service(sim::Services services) {
-  return *std::ranges::find(kSimulatedServices, services, &SimulatedService::services);
+/// A run of the library derives its settings from the seed itself.
+sim::RunResult run_library(const sim::RunSettings& settings) {
+  return library::simulated::run_builtin_state_machine(
+      settings.seed, settings.nodes.factory.protocol,
+      settings.scenario == nullptr ? nullptr : settings.scenario->print);
 }
 
 void add_options(CLI::App& app, SimOptions& options) {
-  std::vector<std::string> names;
-  for (const SimulatedService& service : kSimulatedServices) {
-    names.emplace_back(service.name);
-  }
   app.add_option("--seed", options.seed, "seed for the run, or the first seed of a search")
       ->capture_default_str()
       ->check(whole_number());
@@ -67,12 +39,14 @@ void add_options(CLI::App& app, SimOptions& options) {
       ->check(above_zero());
   add_consensus_flag(app, options.protocol, "consensus protocol")
       ->type_name(join(simulated_protocols(), "|", &consensus::Protocol::name));
-  app.add_option("--service", options.service,
-                 "service to simulate: etcd, zookeeper, both (with server replacements), ranges, transactions (over "
-                 "ranges), or library (state machines of the C++ library)")
+  app.add_option(
+         "--service", options.overrides.service,
+         "services to simulate on the same nodes: a comma-separated list of etcd, zookeeper, ranges and "
+         "transactions (over ranges), or `all`; `both` for etcd and zookeeper with the server list of a zoo.cfg; "
+         "or `library` for state machines of the C++ library")
       ->capture_default_str()
-      ->transform([](const std::string& name) { return name == "znode" ? "zookeeper" : name; })
-      ->check(CLI::IsMember(names));
+      ->type_name("NAME,...")
+      ->transform([](const std::string& name) { return name == "znode" ? "zookeeper" : name; });
   app.add_option("--inject-bug", options.injected_bug, "activate an injected bug (only in the `injected-bugs` build)")
       ->envname("QUORATE_INJECTED_BUG");
   app.add_flag("--list", options.list, "list the named scenarios");
@@ -97,8 +71,8 @@ void add_options(CLI::App& app, SimOptions& options) {
   };
   reduced("--variant", options.overrides.variant, "use a different event order with the same settings and faults");
   reduced("--nodes", options.overrides.nodes, "number of nodes (default: 3, or 5 in some runs)");
-  reduced("--groups", options.overrides.groups, "number of consensus groups (default: 3)");
-  reduced("--clients", options.overrides.clients, "number of clients");
+  reduced("--groups", options.overrides.groups, "number of consensus groups of etcd or the register (default: 3)");
+  reduced("--clients", options.overrides.clients, "number of clients of etcd, ZooKeeper or the register");
   reduced("--watchers", options.overrides.watchers, "number of watchers");
   reduced("--safety-ms", options.overrides.safety_ms, "duration of the fault phase, in simulated milliseconds");
   reduced("--mix", options.overrides.mix,
@@ -116,22 +90,23 @@ std::string validate_options(const SimOptions& options) {
     return "--consensus " + options.protocol +
            ": unknown protocol; available protocols: " + protocols::names(simulated_protocols());
   }
-  if (options.service != "etcd" && !options.protocol.empty() && !find_simulated(options.protocol)->keeps_log()) {
-    return "--service " + options.service + " needs a protocol with a log; " + options.protocol + " has none";
+  const std::string& service = overrides.service;
+  if (!is_simulated_service(service)) {
+    return "--service " + service +
+           ": must be a list of etcd, zookeeper, ranges and transactions; or all, both or library";
   }
-  if (options.service == "both" && (options.shrinks || !overrides.faults.empty() || overrides.nodes > 5U)) {
-    return "--service both starts with at most 5 nodes, and does not support --shrink or --faults; use --scenario to "
-           "print a run";
+  if (service != "etcd" && !options.protocol.empty() && !find_simulated(options.protocol)->keeps_log()) {
+    return "--service " + service + " needs a protocol with a log; " + options.protocol + " has none";
   }
-  if (overrides.has_ranges() &&
-      (options.shrinks || !overrides.faults.empty() || overrides.nodes ||
-       (!options.protocol.empty() && options.protocol != protocols::default_protocol().name()))) {
-    return "--service " + options.service +
-           " supports only the default protocol, and not --shrink, --faults or --nodes; use --scenario to print a run";
+  if (service == "both" && overrides.nodes > 5U) {
+    return "--service both starts with at most 5 nodes";
   }
-  if (overrides.services == sim::Services::library &&
-      (options.shrinks || !overrides.faults.empty() || overrides.nodes ||
-       (!options.protocol.empty() && protocols::find(options.protocol) == nullptr))) {
+  if ((service == "all" || service.contains("ranges") || service.contains("transactions")) &&
+      (overrides.nodes || (!options.protocol.empty() && options.protocol != protocols::default_protocol().name()))) {
+    return "--service " + service + " supports only the default protocol, and not --nodes";
+  }
+  if (service == "library" && (options.shrinks || !overrides.faults.empty() || overrides.nodes ||
+                               (!options.protocol.empty() && protocols::find(options.protocol) == nullptr))) {
     return "--service library supports only the server's protocols, and not --shrink, --faults or --nodes; use "
            "--scenario to print a run";
   }
@@ -180,8 +155,6 @@ std::optional<SimOptions> parse_sim_options(std::span<const std::string> argumen
     options.serve = kDefaultUiAddress;
   }
   options.serve = with_loopback_host(options.serve);
-  options.overrides.services =
-      std::ranges::find(kSimulatedServices, options.service, &SimulatedService::name)->services;
   if (const std::string problem = validate_options(options); !problem.empty()) {
     std::fprintf(stderr, "quorate sim: %s\n", problem.c_str());
     exit_code = 2;
@@ -190,50 +163,56 @@ std::optional<SimOptions> parse_sim_options(std::span<const std::string> argumen
   if (!options.protocol.empty()) {
     options.overrides.protocol = find_simulated(options.protocol);
   }
-  options.shrink_cpu_seconds =
-      options.service == "etcd" || options.service == "zookeeper" ? options.shrink_cpu_seconds : 0;
+  options.shrink_cpu_seconds = options.overrides.service == "library" ? 0 : options.shrink_cpu_seconds;
   return options;
 }
 
 sim::RunSettings settings_of(std::uint64_t seed, const RunOverrides& overrides) {
-  sim::RunSettings settings = simulated_service(overrides.services).settings(seed, overrides.protocol->cores);
+  const std::optional<sim::FaultSchedule> faults =
+      overrides.faults.empty() ? std::nullopt : sim::parse_faults(overrides.faults);
+  const bool needs_fixed_servers =
+      overrides.groups > 1U || overrides.mix == "versions" ||
+      (faults && std::ranges::any_of(*faults, sim::needs_fixed_servers, &sim::FaultEvent::fault));
+  sim::RunSettings settings = service_settings(overrides.service, seed, overrides.protocol->cores, needs_fixed_servers);
+  settings.carry_out = overrides.service == "library" ? run_library : nullptr;
   settings.variant = overrides.variant;
   if (overrides.nodes && *overrides.nodes != settings.nodes.node_count) {
     settings.nodes.node_count = *overrides.nodes;
     settings.nodes.weights.clear();
   }
-  settings.nodes.group_count = overrides.groups.value_or(settings.nodes.group_count);
-  settings.workload.clients = overrides.clients.value_or(settings.workload.clients);
+  if (settings.operator_kind == sim::OperatorKind::none) {
+    settings.groups = overrides.groups.value_or(settings.groups);
+  }
+  settings.clients = overrides.clients.value_or(settings.clients);
   settings.watchers = overrides.watchers.value_or(settings.watchers);
   if (overrides.safety_ms) {
     settings.safety_phase = milliseconds(*overrides.safety_ms);
   }
   if (!overrides.mix.empty()) {
-    settings.nodes.mix = {.versions = overrides.mix == "versions", .flags = overrides.mix == "flags"};
+    settings.nodes.mix = {.versions = settings.nodes.mix.versions && overrides.mix == "versions",
+                          .flags = overrides.mix == "flags"};
   }
-  if (!overrides.faults.empty()) {
-    settings.faults = sim::parse_faults(overrides.faults);
+  if (faults) {
+    settings.faults.schedule = faults;
   }
   return settings;
 }
 
-std::string repeat_command(const sim::RunSettings& settings, const std::string& injected_bug) {
-  const sim::RunSettings whole = settings_of(settings.seed, {.services = settings.services});
+std::string repeat_command(const sim::RunSettings& settings, const SimOptions& options) {
+  const RunOverrides& given = options.overrides;
+  const sim::RunSettings whole = settings_of(settings.seed, {.protocol = given.protocol, .service = given.service});
   std::string command = "quorate sim --seed " + std::to_string(settings.seed);
-  if (const std::string_view name = settings.nodes.factory.protocol; name != whole.nodes.factory.protocol) {
-    command += " --consensus " + std::string(name);
-  }
-  if (settings.services != sim::Services::etcd) {
-    command += " --service " + std::string(simulated_service(settings.services).name);
-  }
+  command +=
+      given.protocol == &protocols::default_protocol() ? "" : " --consensus " + std::string(given.protocol->name());
+  command += given.service == "etcd" ? "" : " --service " + given.service;
   const auto add = [&](const char* flag, auto value, auto otherwise) {
     command += value == otherwise ? "" : std::string(" ") + flag + " " + std::to_string(value);
   };
-  command += injected_bug.empty() ? "" : " --inject-bug " + injected_bug;
+  command += options.injected_bug.empty() ? "" : " --inject-bug " + options.injected_bug;
   add("--variant", settings.variant, whole.variant);
   add("--nodes", settings.nodes.node_count, whole.nodes.node_count);
-  add("--groups", settings.nodes.group_count, whole.nodes.group_count);
-  add("--clients", settings.workload.clients, whole.workload.clients);
+  add("--groups", settings.groups, whole.groups);
+  add("--clients", settings.clients, whole.clients);
   add("--watchers", settings.watchers, whole.watchers);
   add("--safety-ms", settings.safety_phase / milliseconds(1), whole.safety_phase / milliseconds(1));
   if (settings.nodes.mix != whole.nodes.mix) {
@@ -241,7 +220,8 @@ std::string repeat_command(const sim::RunSettings& settings, const std::string& 
                : settings.nodes.mix.flags  ? " --mix flags"
                                            : " --mix none";
   }
-  command += settings.faults ? " --faults " + sim::to_text(*settings.faults) : "";
+  command +=
+      settings.faults.schedule != whole.faults.schedule ? " --faults " + sim::to_text(*settings.faults.schedule) : "";
   return command;
 }
 

@@ -15,7 +15,7 @@ namespace quorate {
 /// Settings that override those drawn from the seed. An unset field overrides nothing.
 struct RunOverrides {
   const consensus::Protocol* protocol = &protocols::default_protocol();
-  sim::Services services = sim::Services::etcd;
+  std::string service = "etcd";
   std::uint64_t variant = 0;
   std::optional<std::uint32_t> nodes;
   std::optional<std::uint32_t> groups;
@@ -24,10 +24,6 @@ struct RunOverrides {
   std::optional<std::uint64_t> safety_ms;
   std::string mix;  ///< "versions", "flags", "none"; empty: drawn from the seed
   std::string faults;
-
-  [[nodiscard]] bool has_ranges() const {
-    return services == sim::Services::ranges || services == sim::Services::transactions;
-  }
 };
 
 struct SimOptions {
@@ -36,7 +32,6 @@ struct SimOptions {
   double cpu_seconds = 0;
   std::string injected_bug;
   std::string protocol;  ///< empty: not given
-  std::string service = "etcd";
   bool list = false;
   bool is_verbose = false;
   std::string scenario;
@@ -52,7 +47,7 @@ struct SimOptions {
 /// The settings for `seed`. The faults in `overrides` must have been validated by parse_sim_options().
 [[nodiscard]] sim::RunSettings settings_of(std::uint64_t seed, const RunOverrides& overrides);
 
-/// The command that repeats the run exactly.
-[[nodiscard]] std::string repeat_command(const sim::RunSettings& settings, const std::string& injected_bug);
+/// The command that repeats the run exactly. `options` name its service and its injected bug.
+[[nodiscard]] std::string repeat_command(const sim::RunSettings& settings, const SimOptions& options);
 
 }  // namespace quorate

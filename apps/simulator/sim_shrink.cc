@@ -43,7 +43,8 @@ void print_end(const sim::RunSettings& settings, const std::string& command) {
 
 }  // namespace
 
-bool shrink_and_print(sim::RunSettings failing, double cpu_seconds, const std::string& injected_bug) {
+bool shrink_and_print(sim::RunSettings failing, const SimOptions& options) {
+  const double cpu_seconds = options.shrink_cpu_seconds;
   const IsolatedResult whole = run_isolated(failing, kRunCpuSeconds);
   if (whole.violation.empty()) {
     std::puts("clean: there is nothing to shrink");
@@ -60,19 +61,19 @@ bool shrink_and_print(sim::RunSettings failing, double cpu_seconds, const std::s
     ++runs;
     return result.checker == whole.checker;
   };
-  failing.faults = whole.faults;
+  failing.faults.schedule = whole.faults;
   if (!fails(failing)) {
     std::puts("cannot shrink: replaying the same faults as a list does not reproduce the violation");
     return true;
   }
   const sim::RunSettings min = sim::shrink(failing, fails);
-  const std::string command = repeat_command(min, injected_bug);
+  const std::string command = repeat_command(min, options);
   std::printf(
       "%s with %llu runs and %.1f s of CPU: %llu of %llu faults, %u of %u groups, %u of %u clients, "
       "%u of %u watchers, %lld of %lld ms\nrepeat with: %s\n",
       spent > cpu_seconds ? "partly shrunk (time limit)" : "fully shrunk", count(runs), spent,
-      count(min.faults->size()), count(failing.faults->size()), min.nodes.group_count, failing.nodes.group_count,
-      min.workload.clients, failing.workload.clients, min.watchers, failing.watchers,
+      count(min.faults.schedule->size()), count(failing.faults.schedule->size()), min.groups, failing.groups,
+      min.clients, failing.clients, min.watchers, failing.watchers,
       static_cast<long long>(min.safety_phase / std::chrono::milliseconds(1)),
       static_cast<long long>(failing.safety_phase / std::chrono::milliseconds(1)), command.c_str());
   print_end(min, command);

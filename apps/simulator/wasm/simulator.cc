@@ -10,6 +10,7 @@
 
 #include "play_api.h"
 #include "printed_run.h"
+#include "simulated_services.h"
 
 namespace quorate {
 namespace {
@@ -24,7 +25,7 @@ std::optional<std::string> print_named_run(std::string_view name, bool is_verbos
     return std::nullopt;
   }
   std::string text;
-  (void)print_run(sim::default_settings(run->seed, run->protocol->cores), *run->protocol, is_verbose,
+  (void)print_run(service_settings("etcd", run->seed, run->protocol->cores), *run->protocol, is_verbose,
                   [&text](std::string_view line) { text.append(line).append("\n"); });
   return text;
 }

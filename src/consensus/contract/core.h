@@ -29,6 +29,7 @@ namespace quorate::consensus {
 /// 1000 ms.
 struct CoreConfig {
   NodeId self;
+  GroupId group{};  ///< set by the host; it identifies the replica for observers, and no protocol uses it
   /// This incarnation of the node. A core may put it into requests, to recognise responses meant for an earlier
   /// incarnation (L-03).
   Incarnation incarnation;

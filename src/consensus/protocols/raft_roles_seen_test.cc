@@ -7,7 +7,7 @@
 
 #include "consensus/raft/raft.h"
 #include "consensus/replicated_log/role_transitions.h"
-#include "testing/runs/run.h"
+#include "etcd/sim/workload.h"
 #include "testing/scenarios/node_event.h"
 
 namespace quorate::raft {
@@ -29,7 +29,7 @@ TEST(RolesSeenTest, EqualTheTable) {
   }
   std::set<sim::RoleChange> seen;
   for (std::uint64_t seed = 1; seed <= kRuns; ++seed) {
-    const sim::RunResult result = sim::run(sim::default_settings(seed, protocol().cores));
+    const sim::RunResult result = sim::run(sim::etcd_settings(seed, protocol().cores));
     seen.insert(result.role_changes.begin(), result.role_changes.end());
   }
   for (const sim::RoleChange& change : seen) {

@@ -95,7 +95,7 @@ std::string check_changelog(const History& history) {
   std::map<std::string, std::int64_t, std::less<>> seen;
   for (const auto& [revision, changes] : history.changelog) {
     for (const Change& change : changes) {
-      if (change.is_erase) {
+      if (change.is_erase || !change.key.starts_with(history.key_prefix)) {
         continue;
       }
       const Operation* author = authors.of_put(change);

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string>
 
-#include "testing/sim/history.h"
+#include "etcd/sim/history.h"
 
 namespace quorate::sim {
 

@@ -7,7 +7,7 @@
 
 #include <string>
 
-#include "testing/sim/history.h"
+#include "etcd/sim/history.h"
 
 namespace quorate::sim {
 

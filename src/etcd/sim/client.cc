@@ -1,7 +1,7 @@
 #include "etcd/sim/client.h"
 
 #include "base/assert.h"
-#include "etcd/service/kv_service.h"
+#include "etcd/sim/store_service.h"
 
 namespace quorate::sim {
 namespace {
@@ -45,9 +45,41 @@ ResponseFields read_response(OperationKind kind, std::string_view body) {
   return {};
 }
 
+std::string format_kind(const Operation& op) {
+  const std::string range = op.key + (op.end.empty() ? "" : ".." + op.end);
+  const std::string argument = std::to_string(op.argument);
+  switch (op.kind) {
+    case OperationKind::put: return "put " + op.key + " = " + op.value.substr(0, 12);
+    case OperationKind::erase: return "delete " + range;
+    case OperationKind::compare_and_put:
+      return "if " + op.key + " is of revision " + argument + " put it = " + op.value.substr(0, 12);
+    case OperationKind::range: return "read " + range;
+    case OperationKind::serializable_range: return "read " + range + " serializably";
+    case OperationKind::past_range: return "read " + range + " at revision " + argument;
+    case OperationKind::lease_grant: return "grant lease " + argument;
+    case OperationKind::lease_revoke: return "revoke lease " + argument;
+    case OperationKind::lease_keep_alive: return "keep lease " + argument + " alive";
+    case OperationKind::compact: return "compact up to " + argument;
+  }
+  return "?";
+}
+
+std::string format_outcome(const Operation& op) {
+  switch (op.outcome) {
+    case OperationOutcome::refused: return "without effect";
+    case OperationOutcome::unknown: return "outcome unknown";
+    case OperationOutcome::ok: break;
+  }
+  std::string text = "ok at revision " + std::to_string(op.revision);
+  for (const KeyValue& kv : op.response.kvs) {
+    text += " " + kv.key + "=" + kv.value.substr(0, 12) + "@" + std::to_string(kv.mod_revision);
+  }
+  return text;
+}
+
 }  // namespace
 
-Client::Client(std::uint32_t number, const WorkloadSettings& settings, Cluster& cluster, Random random,
+Client::Client(std::uint32_t number, const ClientSettings& settings, Cluster& cluster, Random random,
                std::map<GroupId, History>& histories, std::uint32_t groups)
     : number_(number),
       settings_(settings),
@@ -61,7 +93,7 @@ void Client::start() { think(); }
 void Client::think() {
   const auto spread = static_cast<std::uint64_t>((settings_.think_max - settings_.think_min).count());
   const Duration pause = settings_.think_min + Duration(static_cast<std::int64_t>(random_.between(0, spread)));
-  cluster_.queue().schedule(cluster_.now() + pause, Owner{}, Callback<>::to<&Client::next>(this));
+  cluster_.schedule(pause, Callback<>::to<&Client::next>(this));
 }
 
 void Client::next(std::uint64_t) {
@@ -71,29 +103,18 @@ void Client::next(std::uint64_t) {
   begin();
 }
 
-std::optional<std::uint32_t> Client::random_live_node() {
-  const auto first = static_cast<std::uint32_t>(random_.between(0, cluster_.node_count() - 1));
-  for (std::uint32_t i = 0; i < cluster_.node_count(); ++i) {
-    const std::uint32_t node = (first + i) % cluster_.node_count() + 1;
-    if (cluster_.node(node).is_alive()) {
-      return node;
-    }
-  }
-  return std::nullopt;
-}
-
 std::string Client::random_key() { return "k" + std::to_string(random_.between(1, settings_.keys)); }
 
 void Client::begin() {
-  const auto node = random_live_node();
-  if (!node) {
-    cluster_.queue().schedule(cluster_.now() + kRetryPause, Owner{}, Callback<>::to<&Client::next>(this));
+  const Server* const server = cluster_.any(random_, &Server::is_member);
+  if (server == nullptr) {
+    cluster_.schedule(kRetryPause, Callback<>::to<&Client::next>(this));
     return;
   }
   group_ = GroupId(random_.between(1, groups_));
   Operation op;
   op.client = number_;
-  op.node = *node;
+  op.node = server->number();
   choose_operation(op);
   current_ = std::move(op);
   submit();
@@ -174,29 +195,29 @@ void Client::submit() {
   Operation& op = *current_;
   ++sequence_;
   op.invoked = cluster_.now();
-  Node& node = cluster_.node(op.node);
-  etcd::KvService& service = node.service(group_);
-  const Instant deadline = node.now() + settings_.request_timeout;
+  const Server& server = cluster_.server(op.node);
+  etcd::KvService& service = kv_service_of(server, group_);
+  const etcd::Client client = settings_.client(server.now() + settings_.request_timeout);
   const auto to = service::ResponseCallback::to<&Client::on_response>(this, sequence_);
   switch (op.kind) {
-    case OperationKind::put: service.put(put_request(op.key, op.value, op.argument), deadline, to); return;
+    case OperationKind::put: service.put(put_request(op.key, op.value, op.argument), client, to); return;
     case OperationKind::erase:
-      service.delete_range(delete_request(op.key, op.end, op.argument != 0), deadline, to);
+      service.delete_range(delete_request(op.key, op.end, op.argument != 0), client, to);
       return;
     case OperationKind::compare_and_put:
-      service.txn(compare_and_put_request(op.key, op.argument, op.value, op.other), deadline, to);
+      service.txn(compare_and_put_request(op.key, op.argument, op.value, op.other), client, to);
       return;
-    case OperationKind::range: service.range(range_request(op.key, op.end, 0, false), deadline, to); return;
-    case OperationKind::serializable_range: service.range(range_request(op.key, op.end, 0, true), deadline, to); return;
+    case OperationKind::range: service.range(range_request(op.key, op.end, 0, false), client, to); return;
+    case OperationKind::serializable_range: service.range(range_request(op.key, op.end, 0, true), client, to); return;
     case OperationKind::past_range:
-      service.range(range_request(op.key, op.end, op.argument, false), deadline, to);
+      service.range(range_request(op.key, op.end, op.argument, false), client, to);
       return;
-    case OperationKind::compact: service.compact(compact_request(op.argument), deadline, to); return;
+    case OperationKind::compact: service.compact(compact_request(op.argument), client, to); return;
     case OperationKind::lease_grant:
-      service.lease_grant(lease_grant_request(op.argument, settings_.lease_ttl_seconds), deadline, to);
+      service.lease_grant(lease_grant_request(op.argument, settings_.lease_ttl_seconds), client, to);
       return;
-    case OperationKind::lease_revoke: service.lease_revoke(lease_id_request(op.argument), deadline, to); return;
-    case OperationKind::lease_keep_alive: service.lease_keep_alive(lease_id_request(op.argument), deadline, to); return;
+    case OperationKind::lease_revoke: service.lease_revoke(lease_id_request(op.argument), client, to); return;
+    case OperationKind::lease_keep_alive: service.lease_keep_alive(lease_id_request(op.argument), client, to); return;
   }
 }
 
@@ -229,6 +250,13 @@ void Client::finish(OperationOutcome outcome) {
   if (is_final_) {
     final_succeeded_ = final_succeeded_ || outcome == OperationOutcome::ok;
     is_final_ = false;
+  }
+  if (cluster_.is_verbose()) {
+    const Operation& op = *current_;
+    cluster_.log_event("client " + std::to_string(number_) + " asked n" + std::to_string(op.node) + " at " +
+                       std::to_string(op.invoked.time_since_epoch() / std::chrono::milliseconds(1)) +
+                       " ms: " + (groups_ == 1 ? "" : "[g" + std::to_string(group_.value()) + "] ") + format_kind(op) +
+                       " -> " + format_outcome(op));
   }
   histories_[group_].operations.push_back(std::move(*current_));
   current_.reset();

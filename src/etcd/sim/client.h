@@ -13,15 +13,14 @@
 #include <string>
 #include <vector>
 
+#include "etcd/service/client.h"
+#include "etcd/sim/history.h"
 #include "testing/sim/cluster.h"
-#include "testing/sim/history.h"
 #include "testing/world/random.h"
 
 namespace quorate::sim {
 
-struct WorkloadSettings {
-  std::uint32_t clients = 5;
-  std::uint32_t first_client = 0;  ///< the number of the first client; lower numbers belong to other workloads
+struct ClientSettings {
   std::uint32_t keys = 8;
   Duration think_min = std::chrono::microseconds(500);
   Duration think_max = std::chrono::milliseconds(11);
@@ -29,11 +28,16 @@ struct WorkloadSettings {
   std::int64_t lease_ttl_seconds = 1;
   Instant leases_until = Instant::max();  ///< no grants or keep-alives after this time, so the run ends sooner
   std::uint64_t value_bytes_max = 0;      ///< values get a random length up to this
+  bool bypasses_auth = false;             ///< set if another workload enables authentication
+
+  [[nodiscard]] etcd::Client client(Instant deadline) const {
+    return bypasses_auth ? etcd::Client::node(deadline) : etcd::Client(deadline);
+  }
 };
 
 class Client {
  public:
-  Client(std::uint32_t number, const WorkloadSettings& settings, Cluster& cluster, Random random,
+  Client(std::uint32_t number, const ClientSettings& settings, Cluster& cluster, Random random,
          std::map<GroupId, History>& histories, std::uint32_t groups);
 
   /// Runs operations until stop_starting() is called.
@@ -61,10 +65,9 @@ class Client {
   void finish(OperationOutcome outcome);
   [[nodiscard]] std::string random_key();
   [[nodiscard]] std::string next_value();
-  [[nodiscard]] std::optional<std::uint32_t> random_live_node();
 
   std::uint32_t number_;
-  const WorkloadSettings& settings_;
+  const ClientSettings& settings_;
   Cluster& cluster_;
   Random random_;
   std::map<GroupId, History>& histories_;

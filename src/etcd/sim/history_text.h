@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "base/result.h"
-#include "testing/sim/history.h"
+#include "etcd/sim/history.h"
 
 namespace quorate::sim {
 

@@ -5,6 +5,7 @@
 #include "etcd/service/authorizer.h"
 #include "etcd/service/lease_messages.h"
 #include "etcd/service/watch_interface.h"
+#include "etcd/sim/store_service.h"
 #include "etcd/wire/request.h"
 
 namespace quorate::sim {
@@ -110,8 +111,10 @@ struct UnauthorizedClients::FrontEnd final : etcd::WatchSink {
       : owner(the_owner), node(the_node), service(the_service), authorizer(the_service) {}
 
   void watch(Attacker by, const etcd::Client& client) {
-    const etcd::WatchSpec spec{
-        .key = Buffer::copy_of("s"), .range_end = Buffer::copy_of("t"), .start_revision = 1, .client = client};
+    const etcd::WatchSpec spec{.key = Buffer::copy_of("s"),
+                               .range_end = Buffer::copy_of("t"),
+                               .start_revision = service.store().compact_revision() + 1,
+                               .client = client};
     if (watchers[by] == 0 && service.catch_up_state() == service::Outcome::ok &&
         service.watches().check(spec) == etcd::auth::AuthError::none) {
       watchers[by] = service.watches().create(spec, *this);
@@ -138,13 +141,13 @@ struct UnauthorizedClients::FrontEnd final : etcd::WatchSink {
   std::array<etcd::WatcherId, 2> watchers{};
 };
 
-UnauthorizedClients::UnauthorizedClients(Dependencies deps, Random random) : deps_(std::move(deps)), random_(random) {}
+UnauthorizedClients::UnauthorizedClients(Cluster& cluster, Random random) : cluster_(cluster), random_(random) {}
 
 UnauthorizedClients::~UnauthorizedClients() = default;
 
 void UnauthorizedClients::start(Duration period) {
   const auto half = static_cast<std::uint64_t>(period.count() / 2);
-  due_[anonymous] = deps_.queue.now() + Duration(static_cast<std::int64_t>(random_.between(0, half)));
+  due_[anonymous] = cluster_.now() + Duration(static_cast<std::int64_t>(random_.between(0, half)));
   due_[guest] = due_[anonymous] + Duration(static_cast<std::int64_t>(random_.between(0, half)));
   later(kLongestOwnerPause, Callback<>::to<&UnauthorizedClients::take_step>(this));
   later(kLongestIntrusionPause, Callback<>::to<&UnauthorizedClients::attack>(this));
@@ -161,19 +164,19 @@ void UnauthorizedClients::on_process_ended(std::uint32_t node) {
 void UnauthorizedClients::later(Duration longest, Callback<> action) {
   if (!is_stopped_) {
     const Duration pause(static_cast<std::int64_t>(random_.between(1, static_cast<std::uint64_t>(longest.count()))));
-    deps_.queue.schedule(deps_.queue.now() + pause, Owner{}, action);
+    cluster_.schedule(pause, action);
   }
 }
 
 UnauthorizedClients::FrontEnd* UnauthorizedClients::random_front_end() {
-  const auto node = static_cast<std::uint32_t>(random_.between(1, deps_.node_count));
-  etcd::KvService* service = deps_.service_of(node);
-  if (service == nullptr) {
+  const Server* const server = cluster_.any_server(random_);
+  if (server == nullptr) {
     return nullptr;
   }
-  FrontEnd*& front_end = running_[node];
+  FrontEnd*& front_end = running_[server->number()];
   if (front_end == nullptr) {
-    front_end = front_ends_.emplace_back(std::make_unique<FrontEnd>(*this, node, *service)).get();
+    front_end =
+        front_ends_.emplace_back(std::make_unique<FrontEnd>(*this, server->number(), kv_service_of(*server))).get();
   }
   return front_end;
 }
@@ -233,16 +236,16 @@ void UnauthorizedClients::on_step(std::uint64_t, const service::Response& respon
   }
   if (step_ == Step::lock_out) {
     lock_outs_.push_back(response.revision);
+    cluster_.trace({"sim.intruder_locked_out"});
     check_revisions();
     step_ = Step::write_secret;
   } else if (step_ == Step::look_for_traces) {
     if (response.body.view().contains(kForbiddenValue)) {
-      deps_.fail("AU-1: the store has a value that an intruder wrote after it was locked out");
+      cluster_.fail("AU-1: the store has a value that an intruder wrote after it was locked out");
     }
-    const bool is_due = locked_out() < due_.size() && deps_.queue.now() >= due_[locked_out()];
+    const bool is_due = locked_out() < due_.size() && cluster_.now() >= due_[locked_out()];
     step_ = is_due ? Step::lock_out : Step::write_secret;
   } else {
-    secrets_ += step_ == Step::write_secret && locked_out() > 0 ? 1 : 0;
     step_ = static_cast<Step>(std::to_underlying(step_) + 1);
   }
 }
@@ -274,7 +277,7 @@ void UnauthorizedClients::begin(FrontEnd& front_end, const Call& call, std::uint
   etcd::Authorizer& authorizer = front_end.authorizer;
   const etcd::Client client = call.by == guest ? user_at(service, "guest") : etcd::Client(Instant::max());
   const auto to = service::ResponseCallback::to<&UnauthorizedClients::on_response>(this, number);
-  const NodeId victim(random_.between(1, deps_.node_count));
+  const NodeId victim = cluster_.any(random_)->id();
   const Buffer lease = etcd::encode_lease_query({.id = kSecretLease, .keys = true});
   const std::string own_key = std::string(kAttackersKey) + std::to_string(call.by);
   switch (call.action) {
@@ -335,7 +338,9 @@ void UnauthorizedClients::on_response(std::uint64_t number, const service::Respo
   const Call& call = entry.mapped();
   check_bytes(call, response.body.view());
   if (!has_passed_check(response)) {
-    refusals_ += response.outcome == service::Outcome::failed ? 1 : 0;
+    if (response.outcome == service::Outcome::failed) {
+      cluster_.trace({"sim.intruder_refused"});
+    }
     return;
   }
   if (call.is_locked_out && (call.action == Action::put || call.action >= Action::renew_lease)) {
@@ -378,8 +383,9 @@ void UnauthorizedClients::check_revisions() const {
 }
 
 void UnauthorizedClients::fail(std::string_view id, const Call& call, const std::string& what) const {
-  deps_.fail(std::string(id) + ": " + std::string(kAttackNames[std::to_underlying(call.action)]) + " at n" +
-             std::to_string(call.node) + (call.by == guest ? " by a user without a role " : " without a user ") + what);
+  cluster_.fail(std::string(id) + ": " + std::string(kAttackNames[std::to_underlying(call.action)]) + " at n" +
+                std::to_string(call.node) + (call.by == guest ? " by a user without a role " : " without a user ") +
+                what);
 }
 
 }  // namespace quorate::sim

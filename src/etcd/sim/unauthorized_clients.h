@@ -12,7 +12,6 @@
 
 #include <array>
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -21,21 +20,13 @@
 #include <vector>
 
 #include "etcd/service/kv_service.h"
-#include "testing/world/event_queue.h"
-#include "testing/world/random.h"
+#include "testing/sim/cluster.h"
 
 namespace quorate::sim {
 
 class UnauthorizedClients {
  public:
-  struct Dependencies {
-    EventQueue& queue;
-    std::uint32_t node_count = 0;                                    ///< nodes are numbered from 1
-    std::function<etcd::KvService*(std::uint32_t node)> service_of;  ///< returns null if the node is down
-    std::function<void(std::string violation)> fail;
-  };
-
-  UnauthorizedClients(Dependencies deps, Random random);
+  UnauthorizedClients(Cluster& cluster, Random random);
   ~UnauthorizedClients();
   UnauthorizedClients(const UnauthorizedClients&) = delete;
   UnauthorizedClients& operator=(const UnauthorizedClients&) = delete;
@@ -46,12 +37,6 @@ class UnauthorizedClients {
   /// Stops starting new calls.
   void stop() { is_stopped_ = true; }
   void on_process_ended(std::uint32_t node);
-
-  /// The number of attackers that are locked out: 0 to 2.
-  [[nodiscard]] std::size_t locked_out() const { return lock_outs_.size(); }
-  [[nodiscard]] std::uint64_t secrets() const { return secrets_; }
-  /// The number of calls that failed a permission check.
-  [[nodiscard]] std::uint64_t refusals() const { return refusals_; }
 
  private:
   /// The attackers, listed in the order in which they are locked out.
@@ -66,6 +51,8 @@ class UnauthorizedClients {
     bool is_locked_out = false;  ///< the attacker was already locked out when the call began
   };
 
+  /// The number of attackers that are locked out: 0 to 2.
+  [[nodiscard]] std::size_t locked_out() const { return lock_outs_.size(); }
   [[nodiscard]] FrontEnd* random_front_end();
   void later(Duration longest, Callback<> action);
 
@@ -80,7 +67,7 @@ class UnauthorizedClients {
   void check_revisions() const;
   void fail(std::string_view id, const Call& call, const std::string& what) const;
 
-  const Dependencies deps_;
+  Cluster& cluster_;
   Random random_;
   std::vector<std::unique_ptr<FrontEnd>> front_ends_;  ///< all frontends, even of terminated processes
   std::map<std::uint32_t, FrontEnd*> running_;         ///< the frontend of each running node
@@ -90,14 +77,12 @@ class UnauthorizedClients {
   std::uint32_t owner_waits_at_ = 0;     ///< the node that has the admin client's pending request, or 0
   std::array<Instant, 2> due_{};         ///< for each attacker, when its access is to be revoked
   std::vector<std::int64_t> lock_outs_;  ///< by attacker: the store's revision when it was locked out
-  std::uint64_t secrets_ = 0;
 
   std::map<std::uint64_t, Call> calls_;  ///< pending calls
   std::uint64_t last_call_ = 0;
   /// For each attacker: its successful call with the highest revision. It is compared with lock_outs_ later, because
   /// the call may complete before the revision at which the attacker lost its access is known.
   std::array<std::optional<std::pair<std::int64_t, Call>>, 2> newest_;
-  std::uint64_t refusals_ = 0;
 };
 
 }  // namespace quorate::sim

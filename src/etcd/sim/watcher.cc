@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "etcd/sim/store_service.h"
+
 namespace quorate::sim {
 namespace {
 
@@ -10,17 +12,17 @@ constexpr Duration kReadingMax = std::chrono::milliseconds(300);
 
 }  // namespace
 
-Watcher::Watcher(std::uint32_t number, Cluster& cluster, Random random, std::map<GroupId, History>& histories,
-                 std::uint32_t groups, std::uint32_t keys)
-    : number_(number), cluster_(cluster), random_(random.split("watcher")), histories_(histories) {
+Watcher::Watcher(std::uint32_t number, const ClientSettings& settings, Cluster& cluster, Random random,
+                 std::map<GroupId, History>& histories, std::uint32_t groups)
+    : number_(number), settings_(settings), cluster_(cluster), random_(random.split("watcher")), histories_(histories) {
   group_ = GroupId(random_.between(1, groups));
   switch (random_.between(0, 2)) {
-    case 0: key_ = "k" + std::to_string(random_.between(1, keys)); break;
+    case 0: key_ = "k" + std::to_string(random_.between(1, settings.keys)); break;
     case 1:
       key_ = "k";
       end_ = "l";
       break;
-    default: key_ = "k" + std::to_string(random_.between(1, keys)); end_ = std::string(1, '\0');
+    default: key_ = "k" + std::to_string(random_.between(1, settings.keys)); end_ = std::string(1, '\0');
   }
 }
 
@@ -32,7 +34,7 @@ void Watcher::start() {
 void Watcher::toggle_full(std::uint64_t) {
   const auto spread = static_cast<std::uint64_t>((kReadingMax - kReadingMin).count());
   const Duration pause = kReadingMin + Duration(static_cast<std::int64_t>(random_.between(0, spread)));
-  cluster_.queue().schedule(cluster_.now() + pause, Owner{}, Callback<>::to<&Watcher::toggle_full>(this));
+  cluster_.schedule(pause, Callback<>::to<&Watcher::toggle_full>(this));
   set_full(!reads_on_ && random_.chance(1, 4));
 }
 
@@ -40,7 +42,7 @@ void Watcher::set_full(bool full) {
   const bool was_full = full_;
   full_ = full;
   if (was_full && !full_ && active_) {
-    cluster_.node(record_.node).service(group_).watches().on_sink_ready(*this);
+    kv_service_of(cluster_.server(record_.node), group_).watches().on_sink_ready(*this);
   }
 }
 
@@ -51,27 +53,22 @@ void Watcher::read_on() {
 
 /// W-08: a watch that ended resumes after the last revision that it received, on any node that is serving.
 void Watcher::watch_from(std::int64_t revision) {
-  const auto first = static_cast<std::uint32_t>(random_.between(0, cluster_.node_count() - 1));
-  for (std::uint32_t i = 0; i < cluster_.node_count() && !active_; ++i) {
-    Node& node = cluster_.node((first + i) % cluster_.node_count() + 1);
-    if (!node.is_alive() || node.service(group_).catch_up_state() != service::Outcome::ok) {
-      continue;
-    }
-    record_ = WatchRecord{};
-    record_.client = number_;
-    record_.node = node.index();
-    record_.key = key_;
-    record_.end = end_;
-    record_.from = revision;
-    etcd::WatchSpec spec;
-    spec.key = Buffer::copy_of(key_);
-    spec.range_end = Buffer::copy_of(end_);
-    spec.start_revision = revision;
-    spec.progress_notify = true;
-    active_ = true;
-    note_shown(node.service(group_).store().revision());  // the `created` response has this revision in its header
-    watch_ = node.service(group_).watches().create(spec, *this);
+  const Server* const server = cluster_.any(random_, [this](const Server& one) {
+    return one.is_member() && kv_service_of(one, group_).catch_up_state() == service::Outcome::ok;
+  });
+  if (server == nullptr) {
+    return;
   }
+  record_ = {.client = number_, .node = server->number(), .key = key_, .end = end_, .from = revision};
+  active_ = true;
+  etcd::KvService& service = kv_service_of(*server, group_);
+  note_shown(service.store().revision());  // the `created` response has this revision in its header
+  watch_ = service.watches().create({.key = Buffer::copy_of(key_),
+                                     .range_end = Buffer::copy_of(end_),
+                                     .start_revision = revision,
+                                     .progress_notify = true,
+                                     .client = settings_.client(Instant::max())},
+                                    *this);
 }
 
 void Watcher::revive() {

@@ -9,16 +9,16 @@
 #include <string>
 
 #include "etcd/service/watch_interface.h"
-#include "testing/sim/cluster.h"
-#include "testing/sim/history.h"
+#include "etcd/sim/client.h"
+#include "etcd/sim/history.h"
 #include "testing/world/random.h"
 
 namespace quorate::sim {
 
 class Watcher : public etcd::WatchSink {
  public:
-  Watcher(std::uint32_t number, Cluster& cluster, Random random, std::map<GroupId, History>& histories,
-          std::uint32_t groups, std::uint32_t keys);
+  Watcher(std::uint32_t number, const ClientSettings& settings, Cluster& cluster, Random random,
+          std::map<GroupId, History>& histories, std::uint32_t groups);
 
   void start();
   /// Restarts the watch on a live node if it has ended. Called periodically, and when nodes restart.
@@ -45,6 +45,7 @@ class Watcher : public etcd::WatchSink {
   void set_full(bool full);
 
   std::uint32_t number_;
+  const ClientSettings& settings_;
   Cluster& cluster_;
   Random random_;
   std::map<GroupId, History>& histories_;

@@ -279,6 +279,7 @@ Result<ReplicaStart> GroupRecovery::make_start(GroupConfig config, wal::Recovere
   members_.add_group(config.group, applied_membership(start));
   logged_.claim(config.group);
   watched_.insert(config.group);
+  config.core.group = config.group;
   config.core.incarnation = config_.mesh.instance.incarnation;
   start.core = consensus::make_core(config.factory, config.core, std::move(*state));
   return start;

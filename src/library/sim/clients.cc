@@ -25,14 +25,14 @@ std::string text_of(const v1::Error& error) { return std::string(name_of(error.c
 
 }  // namespace
 
-Clients::Clients(Cluster& cluster, const v1::Workload& workload, sim::Random random)
-    : cluster_(cluster),
-      history_(cluster.checker().history()),
+Clients::Clients(Supervisor& supervisor, const v1::Workload& workload, sim::Random random)
+    : supervisor_(supervisor),
+      history_(supervisor.checker().history()),
       workload_(workload),
       random_(random),
       workload_random_(random_.next()),
       seen_(history_.size()) {
-  cluster.on_process_ended = [this](const Server& server) {
+  supervisor.on_process_ends = [this](const Server& server) {
     std::erase_if(calls_, [&server](const auto& call) { return call.second.server == server.id(); });
   };
 }
@@ -95,7 +95,7 @@ void Clients::act(std::uint64_t) {
   }
   cluster_.schedule(cluster_.election_timeout() * static_cast<int>(random_.between(0, 100)) / 400,
                     Callback<>::to<&Clients::act>(this));
-  Server* const server = cluster_.any_server(random_);
+  Server* const server = cluster_.any_server<Server>(random_);
   for (std::uint64_t left = random_.between(1, 4); left > 0; --left) {
     if (server != nullptr && server->has_group() && calls_.size() < kMaxOpenCalls) {
       make_call(*server);
@@ -135,7 +135,7 @@ std::optional<CommandId> Clients::new_command() {
   for (int i = 0; i < kTriesForACommand; ++i) {
     std::string command = workload_(workload_random_);
     refusal.clear();
-    for (const v1::detail::Subject& kind : cluster_.checker().kinds()) {
+    for (const v1::detail::Subject& kind : supervisor_.checker().kinds()) {
       refusal += kind.type.check == nullptr ? "" : kind.type.check(command);
     }
     if (refusal.empty()) {
@@ -193,7 +193,7 @@ void Clients::on_error(CommandId command, Session* session, std::uint64_t number
   using v1::ErrorCode;
   const bool is_forgotten = session != nullptr && number + Sessions::kWindow <= session->commands.size();
   const bool may_expire =
-      session != nullptr && (is_forgotten || session->is_closing || cluster_.plan().has_short_sessions);
+      session != nullptr && (is_forgotten || session->is_closing || supervisor_.plan().has_short_sessions);
   if (error.code == ErrorCode::refused || error.code == ErrorCode::io) {
     cluster_.fail("LB-6: a correct command fails with " + text_of(error));
   } else if (error.code == ErrorCode::session_expired && !may_expire) {
@@ -276,7 +276,7 @@ void Clients::read(Server& server, bool is_linearizable, bool compares) {
 }
 
 void Clients::transfer_leadership(Server& server) {
-  const NodeId to = cluster_.any_server(random_)->id();
+  const NodeId to = cluster_.any_server<Server>(random_)->id();
   call<void>(
       server, "transfer the leadership to " + member_of(to).name,
       [to](GroupService& service, Done<void> end) { service.transfer_leadership(to, std::move(end)); },
@@ -284,7 +284,7 @@ void Clients::transfer_leadership(Server& server) {
 }
 
 void Clients::take_backup(Server& server) {
-  const v1::Path file = cluster_.directory() / ("backup-" + std::to_string(has_result_.size()));
+  const v1::Path file = supervisor_.directory() / ("backup-" + std::to_string(has_result_.size()));
   call<std::uint64_t>(
       server, "take a backup",
       [file](GroupService& service, Done<std::uint64_t> end) { service.backup(file, std::move(end)); },

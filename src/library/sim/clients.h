@@ -14,7 +14,7 @@
 #include <string>
 #include <vector>
 
-#include "library/sim/cluster.h"
+#include "library/sim/supervisor.h"
 
 namespace quorate::library::simulated {
 
@@ -26,7 +26,7 @@ class Clients {
   };
 
   /// `workload` must outlive this.
-  Clients(Cluster& cluster, const v1::Workload& workload, sim::Random random);
+  Clients(Supervisor& supervisor, const v1::Workload& workload, sim::Random random);
 
   /// Starts making random calls, and stops after `time`.
   void start(Duration time);
@@ -74,7 +74,8 @@ class Clients {
   /// Records a call's result. Returns false if the call was already dropped because its server's process ended.
   [[nodiscard]] bool end_call(std::uint64_t number, const v1::Error* error);
 
-  Cluster& cluster_;
+  Supervisor& supervisor_;
+  sim::Cluster& cluster_ = supervisor_.cluster();
   History& history_;
   const v1::Workload& workload_;
   sim::Random random_;

@@ -11,12 +11,13 @@ namespace {
 
 constexpr int kElectionTimeoutsForAChange = 300;  // time limit for a change; outlasts all faults of a run
 constexpr std::size_t kMaxMembers = 5;
+constexpr std::uint32_t kMaxHosts = 9;
 
 }  // namespace
 
 void Operator::change_members() {
-  const std::vector<Server*> servers = cluster_.servers();
-  const bool can_add = servers.size() < kMaxMembers && cluster_.next_id().value() <= Cluster::kMaxServers;
+  const std::vector<Server*> servers = cluster_.servers<Server>();
+  const bool can_add = servers.size() < kMaxMembers && cluster_.host_count() < kMaxHosts;
   if (can_add && (servers.size() == 1 || random_.chance(servers.size() <= 3 ? 3 : 1, 4))) {
     add_member();
   } else if (servers.size() > 1) {
@@ -28,12 +29,12 @@ void Operator::add_member() {
   const NodeId id = cluster_.next_id();
   std::vector<NodeId> members;
   std::size_t kind = 0;  // the new member runs the newest state machine version in use
-  for (const Server* server : cluster_.servers()) {
+  for (const Server* server : cluster_.servers<Server>()) {
     members.push_back(server->id());
     kind = std::max(kind, server->kind);
   }
   members.push_back(id);
-  Server& server = cluster_.add_server(members, false);
+  Server& server = supervisor_.add_server(members, false);
   server.kind = kind;
   if (random_.chance(1, 2)) {
     cluster_.start(server);
@@ -43,26 +44,26 @@ void Operator::add_member() {
   });
   cluster_.start(server);
   cluster_.trace({"sim.member_added"});
-  cluster_.on_delicate_step(server);
+  cluster_.on_critical_step(server);
 }
 
 void Operator::remove_member(Server& leaving) {
   leaving.is_leaving = true;
   if (random_.chance(1, 2) && can_stop(leaving)) {
-    switch_off(leaving);
+    cluster_.lose(leaving);
     cluster_.trace({"sim.member_lost"});
   }
   retry_until_success("remove " + leaving.name(), [&leaving](Member& member, Done<void> done) {
     member.changes().remove(leaving.name(), std::move(done));
   });
   cluster_.run_for(cluster_.election_timeout() * static_cast<int>(random_.chance(1, 2) ? 0 : random_.between(1, 3)));
-  switch_off(leaving);
+  cluster_.lose(leaving);
   cluster_.trace({"sim.member_removed"});
 }
 
 bool Operator::can_stop(const Server& leaving) {
   const auto is_allowed = std::make_shared<std::optional<bool>>();
-  if (Server* const requested = cluster_.any_server(random_); requested != nullptr && requested->member() != nullptr) {
+  if (Server* const requested = cluster_.any_server<Server>(random_); requested != nullptr) {
     requested->member()->changes().check_stop(
         leaving.name(), [is_allowed](v1::Result<void> done) { *is_allowed = static_cast<bool>(done); });
     cluster_.run_until(4 * cluster_.election_timeout(), [&] { return is_allowed->has_value(); });
@@ -70,18 +71,10 @@ bool Operator::can_stop(const Server& leaving) {
   return is_allowed->value_or(false);
 }
 
-void Operator::switch_off(Server& server) {
-  if (!server.is_gone) {
-    cluster_.log_event(server.name() + " is switched off for good");
-    cluster_.end(server, true);
-    server.is_gone = true;
-  }
-}
-
 void Operator::retry_until_success(const std::string& what, const std::function<void(Member&, Done<void>)>& invoke) {
   const Instant limit = cluster_.now() + kElectionTimeoutsForAChange * cluster_.election_timeout();
   while (!cluster_.has_failed()) {
-    if (Server* const server = cluster_.any_server(random_); server != nullptr && server->member() != nullptr) {
+    if (Server* const server = cluster_.any_server<Server>(random_); server != nullptr) {
       cluster_.log_event("the operator asks " + server->name() + " to " + what);
       const auto result = std::make_shared<std::optional<v1::Result<void>>>();
       invoke(*server->member(), [result](v1::Result<void> done) { *result = std::move(done); });
@@ -106,8 +99,9 @@ void Operator::retry_until_success(const std::string& what, const std::function<
 }
 
 bool Operator::upgrade_one() {
-  const std::size_t newest = cluster_.checker().kinds().size() - 1;
-  const std::vector<Server*> old = cluster_.servers([newest](const Server& server) { return server.kind < newest; });
+  const std::size_t newest = supervisor_.checker().kinds().size() - 1;
+  const std::vector<Server*> old =
+      cluster_.servers<Server>([newest](const Server& server) { return server.kind < newest; });
   if (old.empty()) {
     return false;
   }
@@ -115,7 +109,7 @@ bool Operator::upgrade_one() {
   cluster_.log_event("the operator upgrades " + server.name());
   server.kind = newest;
   if (server.is_running()) {
-    cluster_.take_down(server, false);
+    supervisor_.take_down(server, false);
   }
   return true;
 }

@@ -8,13 +8,13 @@
 #include <functional>
 #include <string>
 
-#include "library/sim/cluster.h"
+#include "library/sim/supervisor.h"
 
 namespace quorate::library::simulated {
 
 class Operator {
  public:
-  Operator(Cluster& cluster, sim::Random random) : cluster_(cluster), random_(random) {}
+  Operator(Supervisor& supervisor, sim::Random random) : supervisor_(supervisor), random_(random) {}
 
   /// Adds or removes one member.
   void change_members();
@@ -26,11 +26,11 @@ class Operator {
   void remove_member(Server& leaving);
   /// Asks one random member whether `leaving` may stop, without retrying.
   [[nodiscard]] bool can_stop(const Server& leaving);
-  void switch_off(Server& server);
   /// Calls `invoke` at random members until it succeeds.
   void retry_until_success(const std::string& what, const std::function<void(Member&, Done<void>)>& invoke);
 
-  Cluster& cluster_;
+  Supervisor& supervisor_;
+  sim::Cluster& cluster_ = supervisor_.cluster();
   sim::Random random_;
 };
 

@@ -48,13 +48,13 @@ class ClusterRun {
   ClusterRun(const Plan& plan, StateMachineChecker& checker, const v1::Workload& workload,
              const v1::Simulation& options, sim::Random random, sim::RunResult& result)
       : random_(random),
-        cluster_(plan, checker, scratch_.path, options.on_event, random_.split("cluster"), result),
-        clients_(cluster_, workload, random_.split("clients")),
-        operator_(cluster_, random_.split("operator")) {}
+        supervisor_(plan, checker, scratch_.path, options.on_event, random_.split("cluster"), result),
+        clients_(supervisor_, workload, random_.split("clients")),
+        operator_(supervisor_, random_.split("operator")) {}
 
   ~ClusterRun() {
-    for (Server* server : cluster_.servers(&Server::is_running)) {
-      server->end(false);  // end the processes before the clients are destroyed
+    for (Server* server : cluster_.servers<Server>(&Server::is_running)) {
+      cluster_.end(*server, false);  // end the processes before the clients are destroyed
     }
   }
 
@@ -71,27 +71,24 @@ class ClusterRun {
   [[nodiscard]] Duration timeout() const { return cluster_.election_timeout(); }
 
   void found(const Clients::Backup* backup) {
-    std::vector<NodeId> initial_members;
-    while (initial_members.size() < cluster_.plan().initial_members) {
-      initial_members.emplace_back(initial_members.size() + 1);
-    }
+    const std::vector<NodeId> initial_members = cluster_.initial_members();
     for (std::size_t i = 0; i < initial_members.size() && !cluster_.has_failed(); ++i) {
-      Server& server = cluster_.add_server(initial_members, true);
+      Server& server = supervisor_.add_server(initial_members, true);
       if (backup != nullptr) {
-        server.kind = cluster_.checker().kinds().size() - 1;
+        server.kind = supervisor_.checker().kinds().size() - 1;
         server.restore(backup->file);
       }
     }
   }
 
   void work(Duration time) {
-    cluster_.begin(time);
+    supervisor_.begin(time);
     clients_.start(time);
-    while (cluster_.has_faults() && !cluster_.has_failed()) {
+    while (supervisor_.has_faults() && !cluster_.has_failed()) {
       cluster_.run_until(timeout() * static_cast<int>(random_.between(1, 8)),
-                         [this] { return !cluster_.has_faults(); });
+                         [this] { return !supervisor_.has_faults(); });
       operator_.upgrade_one();
-      if (cluster_.plan().kind == Plan::Kind::changing_members && cluster_.has_faults()) {
+      if (supervisor_.plan().kind == Plan::Kind::changing_members && supervisor_.has_faults()) {
         operator_.change_members();
       }
     }
@@ -103,14 +100,14 @@ class ClusterRun {
   void recover() {
     limit_ = cluster_.now() + kTimeToRecover * timeout();
     await_results();
-    const History& history = cluster_.checker().history();
-    const std::uint32_t version = cluster_.checker().kinds().back().type.version;
-    for (Server* server : cluster_.servers()) {
+    const History& history = supervisor_.checker().history();
+    const std::uint32_t version = supervisor_.checker().kinds().back().type.version;
+    for (Server* server : cluster_.servers<Server>()) {
       retry_until_success(
           *server, "a command of version " + std::to_string(version), [&] { clients_.submit_new(*server); },
           [&] { return history.step_at(history.size()).version == version; });
     }
-    for (Server* server : cluster_.servers()) {
+    for (Server* server : cluster_.servers<Server>()) {
       retry_until_success(
           *server, "a read, and its vote", [&] { clients_.read(*server, true, /*compares=*/true); },
           [&] { return server->member()->status().is_ready; });
@@ -142,7 +139,8 @@ class ClusterRun {
 
   const Scratch scratch_;
   sim::Random random_;
-  Cluster cluster_;
+  Supervisor supervisor_;
+  sim::Cluster& cluster_ = supervisor_.cluster();
   Clients clients_;
   Operator operator_;
   Instant limit_;

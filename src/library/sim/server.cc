@@ -7,7 +7,7 @@
 
 #include "base/assert.h"
 #include "library/service/backup_restorer.h"
-#include "library/sim/cluster.h"
+#include "library/sim/supervisor.h"
 #include "library/state/group_files.h"
 
 namespace quorate::library::simulated {
@@ -17,30 +17,28 @@ v1::Member member_of(NodeId server) {
   return {"n" + std::to_string(number), sim::Network::address_of(number)};
 }
 
-Server::Server(node::ClusterIdentity identity, Cluster& cluster, sim::Random random)
-    : sim::Server(std::move(identity), cluster, random),
-      cluster_(cluster),
-      state_machine_root_(cluster.directory() / name()),
-      known_identity_(identity_.bootstrapped ? std::optional(identity_) : std::nullopt),
+Server::Server(sim::Cluster& cluster, sim::Random random, node::ClusterIdentity identity, Supervisor& supervisor)
+    : sim::Server(cluster, random, std::move(identity)),
+      supervisor_(supervisor),
+      state_machine_root_(supervisor.directory() / name()),
+      known_identity_(identity_->bootstrapped ? identity_ : std::nullopt),
       workers_(cluster.queue(), random_.split("lanes"),
-               [this](Worker worker, Job job) { run_job(worker, std::move(job)); }) {
-  directory_.disk->behaviour.writes_in_order = cluster.plan().kind != Plan::Kind::fixed_members;
-}
+               [this](Worker worker, Job job) { run_job(worker, std::move(job)); }) {}
 
 Server::~Server() { workers_.end(); }
 
 v1::Options Server::options() const {
-  const Plan& plan = cluster_.plan();
+  const Plan& plan = supervisor_.plan();
   const auto election = std::chrono::duration_cast<std::chrono::milliseconds>(plan.election_timeout);
   v1::Options options{.name = name(),
                       .directory = state_machine_root_,
                       .members = {},
-                      .join = !identity_.bootstrapped,
+                      .join = !identity_->bootstrapped,
                       .protocol = plan.protocol,
                       .timeout = election * (2 + number() % 5),
                       .election_timeout = election,
                       .max_command_bytes = 64U << 20};
-  for (const node::MemberIdentity& member : identity_.members) {
+  for (const node::MemberIdentity& member : identity_->members) {
     options.members.push_back(member_of(member.id));
   }
   return options;
@@ -53,11 +51,11 @@ void Server::restore(const v1::Path& backup) {
     void on_done(std::uint64_t, Status done) { result = std::move(done); }
     std::optional<Status> result;
   } waiter;
-  directory_.disk->set_owner({});
+  disk().set_owner({});
   sim::NodeEnv& env = restore_env_.emplace(cluster_.queue(), sim::Owner(), random_.split("restore"), clock);
-  const MemberConfig config = draw_config(cluster_.plan(), options(), identity_, random_.split("config"));
+  const MemberConfig config = draw_config(supervisor_.plan(), options(), *identity_, random_.split("config"));
   {
-    BackupRestorer restorer(config, *directory_.disk, env, env, env);
+    BackupRestorer restorer(config, disk(), env, env, env);
     if (const auto begun = restorer.begin({{kGroup, backup}}, Callback<Status>::to<&Waiter::on_done>(&waiter));
         !begun) {
       waiter.result = std::unexpected(begun.error());
@@ -67,7 +65,7 @@ void Server::restore(const v1::Path& backup) {
   if (!waiter.result || !*waiter.result) {
     cluster_.fail("a backup: it cannot be restored: " + (waiter.result ? waiter.result->error().text : "no result"));
   }
-  directory_.disk->on_power_loss();
+  disk().on_power_loss();
 }
 
 Status Server::open() {
@@ -105,18 +103,18 @@ void Server::on_joined(std::uint64_t) {
 }
 
 Status Server::start_member() {
-  Result<std::unique_ptr<RecordFile>> records = RecordFile::open(*directory_.disk, *env_, *env_, *env_);
+  Result<std::unique_ptr<RecordFile>> records = RecordFile::open(disk(), *env_, *env_, *env_);
   QUORATE_TRY(records);
   records_ = std::move(*records);
-  MemberConfig config = draw_config(cluster_.plan(), options(), *known_identity_, random_.split("config"));
-  config.node.host.mesh.instance = {directory_.incarnation, directory_.data_dir_id, random_.next()};
-  config.node.cores = cluster_.core_checks().cores_for(number());
+  MemberConfig config = draw_config(supervisor_.plan(), options(), *known_identity_, random_.split("config"));
+  config.node.host.mesh.instance = next_instance();
+  config.node.cores = cluster_.observed(config.node.cores);
   MemberOwner& owner = *this;
   member_ = std::make_unique<Member>(std::move(config), environment(*records_), owner);
   QUORATE_TRY(member_->start());
-  const bool is_late = cluster_.plan().opens_late && cluster_.has_faults() && random_.chance(1, 2);
+  const bool is_late = supervisor_.plan().opens_late && supervisor_.has_faults() && random_.chance(1, 2);
   const Duration delay = cluster_.election_timeout() * static_cast<int>(is_late ? random_.between(1, 80) : 0) / 10;
-  const Instant first_opening(cluster_.election_timeout() * (cluster_.plan().begins_late ? 15 : 0));
+  const Instant first_opening(cluster_.election_timeout() * (supervisor_.plan().begins_late ? 15 : 0));
   env_->arm(env_->now() + std::max(delay, first_opening - cluster_.now()), Callback<>::to<&Server::open_group>(this));
   return {};
 }
@@ -127,7 +125,7 @@ void Server::open_group(std::uint64_t) {
   }
   cluster_.log_event(name() + " opens the group");
   const auto throws = [this] {
-    const bool does = cluster_.plan().has_exceptions && cluster_.has_faults() && random_.chance(1, 500);
+    const bool does = supervisor_.plan().has_exceptions && supervisor_.has_faults() && random_.chance(1, 500);
     if (does) {
       trace({"sim.exception"});
     }
@@ -136,13 +134,15 @@ void Server::open_group(std::uint64_t) {
   auto host = std::make_shared<ProcessState>(
       ProcessState{name(), running_kind_, FakeProcessEnv(number(), random_.split("surroundings")), throws});
   // The callback ignores the result, because stop_reason() reports any failure.
-  member_->groups().open_group(kGroup, cluster_.checker().type_for(std::move(host)), [](const v1::Result<void>&) {});
+  member_->groups().open_group(kGroup, supervisor_.checker().type_for(std::move(host)), [](const v1::Result<void>&) {});
   has_group_ = true;
 }
 
 // ---- running --------------------------------------------------------------------------------------------
 
-node::Node& Server::node() const { return const_cast<node::Node&>(member_->node()); }
+node::Node* Server::find_node() const {
+  return member_ == nullptr ? nullptr : const_cast<node::Node*>(&member_->node());
+}
 
 void Server::set_engine(const env::MemoryStoreBehaviour& behaviour) {
   workers_.usual_delay = std::chrono::microseconds(200) + behaviour.lookup_delay / 2;
@@ -150,15 +150,16 @@ void Server::set_engine(const env::MemoryStoreBehaviour& behaviour) {
 }
 
 void Server::run_job(Worker worker, Job job) {
-  sim::Disk& disk = *directory_.disk;
-  if (worker != Worker::loop && cluster_.plan().interrupts_jobs && cluster_.has_faults() && random_.chance(1, 30)) {
+  sim::Disk& disk = *directory_->disk;
+  if (worker != Worker::loop && supervisor_.plan().interrupts_jobs && supervisor_.has_faults() &&
+      random_.chance(1, 30)) {
     disk.changes_left = random_.between(0, 5);
   }
   std::exchange(job, nullptr)();
   disk.changes_left.reset();
   if (std::exchange(disk.has_dropped_changes, false)) {
     trace({"sim.job_interrupted"});
-    cluster_.take_down(*this, /*loses_power=*/random_.chance(2, 3));
+    supervisor_.take_down(*this, /*loses_power=*/random_.chance(2, 3));
   }
 }
 
@@ -167,11 +168,14 @@ void Server::on_log(v1::Severity severity, std::string line) {
     cluster_.log_event(name() + " says: " + line);
   }
   if (line.contains("snapshot")) {
-    cluster_.on_delicate_step(*this);
+    cluster_.on_critical_step(*this);
   }
 }
 
-void Server::on_ended() { cluster_.log_event(name() + " has ended"); }
+void Server::on_ended() {
+  has_stopped = true;
+  cluster_.log_event(name() + " has ended");
+}
 
 std::optional<std::string> Server::stop_reason() const {
   if (member_ == nullptr) {
@@ -192,14 +196,14 @@ void Server::close() {
     fs::copy(state_machine_root_, at_crash, fs::copy_options::recursive | fs::copy_options::copy_symlinks);
   }
   // A real crash runs no destructors, but this simulated one must. So keep them from calling clients or changing files.
-  cluster_.on_process_ended(*this);
-  directory_.disk->changes_left = 0;
+  supervisor_.on_process_ends(*this);
+  disk().changes_left = 0;
   workers_.end();
   member_.reset();
   records_.reset();
   joiner_.reset();
-  directory_.disk->changes_left.reset();
-  directory_.disk->has_dropped_changes = has_group_ = is_closed_ = false;
+  disk().changes_left.reset();
+  disk().has_dropped_changes = has_group_ = is_closed_ = false;
   if (has_files) {
     fs::remove_all(state_machine_root_);
     fs::rename(at_crash, state_machine_root_);
@@ -207,9 +211,9 @@ void Server::close() {
 }
 
 void Server::lose_records() {
-  GroupFiles files(group_of(kGroup), {.state_machine_root = state_machine_root_}, *directory_.disk);
+  GroupFiles files(group_of(kGroup), {.state_machine_root = state_machine_root_}, disk());
   const Status removed = files.remove_generations(Generation(), Generation(UINT32_MAX));
-  QUORATE_ASSERT(removed && directory_.disk->sync_directory(""), "the simulator can remove files");
+  QUORATE_ASSERT(removed && disk().sync_directory(""), "the simulator can remove files");
 }
 
 }  // namespace quorate::library::simulated

@@ -16,11 +16,11 @@
 #include "library/sim/instrumented_state_machine.h"
 #include "library/sim/simulated_workers.h"
 #include "library/state/record_file.h"
-#include "testing/world/server.h"
+#include "testing/sim/server.h"
 
 namespace quorate::library::simulated {
 
-class Cluster;
+class Supervisor;
 
 /// The name and the address of `server`.
 [[nodiscard]] v1::Member member_of(NodeId server);
@@ -28,19 +28,16 @@ class Cluster;
 class Server final : public sim::Server, private MemberOwner {
  public:
   /// A server that is not an initial member uses only `identity.self`, and gets the other fields from the cluster.
-  Server(node::ClusterIdentity identity, Cluster& cluster, sim::Random random);
+  Server(sim::Cluster& cluster, sim::Random random, node::ClusterIdentity identity, Supervisor& supervisor);
   ~Server() override;
 
   /// Fills the data directory from a backup. Call before the first start.
   void restore(const v1::Path& backup);
 
-  [[nodiscard]] node::Node& node() const override;
-  [[nodiscard]] bool is_stopping() const override { return member_ == nullptr || member_->node().is_stopping(); }
   void begin_graceful_stop() override {
     is_closed_ = true;
     member_->close();
   }
-  void shut_down() override {}
   void set_engine(const env::MemoryStoreBehaviour& behaviour) override;
   void lose_records() override;
 
@@ -54,6 +51,7 @@ class Server final : public sim::Server, private MemberOwner {
   std::size_t kind = 0;  ///< index of the state machine class that this server uses at its next start
 
  private:
+  [[nodiscard]] node::Node* find_node() const override;
   [[nodiscard]] Status open() override;
   void close() override;
 
@@ -69,7 +67,7 @@ class Server final : public sim::Server, private MemberOwner {
   void open_group(std::uint64_t);
   void run_job(Worker worker, Job job);
 
-  Cluster& cluster_;
+  Supervisor& supervisor_;
   const v1::Path state_machine_root_;
   std::optional<node::ClusterIdentity> known_identity_;  ///< unset until this server has joined the cluster
   /// The environment in which restore() runs. Kept afterwards, because the event queue refers to its cancelled timers.

@@ -113,7 +113,7 @@ Status LocalRanges::add(const NewReplica& new_replica) {
         consensus::Membership{.voters = range->descriptor().voters, .outgoing_voters = {}, .learners = {}};
   }
   if (context_.options.on_replica) {
-    context_.options.on_replica(range->state_machine, config);
+    context_.options.on_replica(range->state_machine);
   }
   group::Host& host = context_.node.host();
   QUORATE_TRY(host.add_group(std::move(config), range->state_machine, *range));

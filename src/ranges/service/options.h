@@ -37,8 +37,8 @@ struct KeySpaceOptions {
   /// After moderate changes, a range's size is measured once its writes have paused for this long.
   Duration measure_after = std::chrono::seconds(5);
   std::size_t page_bytes = RangeReader::kPageBytes;  ///< page size of dumps and merges
-  /// Called before a replica is added, so that the simulator can watch its state machine and its core.
-  std::function<void(RangeStateMachine&, group::GroupConfig&)> on_replica{};
+  /// Called before a replica is added, so that the simulator can watch its state machine.
+  std::function<void(RangeStateMachine&)> on_replica{};
 };
 
 }  // namespace quorate::ranges

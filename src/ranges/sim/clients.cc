@@ -20,7 +20,7 @@ std::string key_of(std::uint64_t number) {
   return number == 0 ? "" : (number < 10 ? "k0" : "k") + std::to_string(number);
 }
 
-Clients::Clients(Cluster& cluster, sim::Random random) : cluster_(cluster), random_(random) {}
+Clients::Clients(RangeObserver& ranges, sim::Random random) : ranges_(ranges), random_(random) {}
 
 void Clients::start(Duration time) {
   end_ = cluster_.now() + time;
@@ -140,12 +140,12 @@ Pair Clients::draw_pair(Buffer key) {
 
 void Clients::send(Open open, bool is_routed) {
   const Server& server = cluster_.server(open.server);
-  if (cluster_.is_paused(server.number()) && open.pages.empty()) {
+  if (cluster_.is_paused(server) && open.pages.empty()) {
     return;
   }
   const auto* dump = std::get_if<Dump>(&open.request.operation);
   if (dump == nullptr || dump->view == 0) {
-    open.call = cluster_.checker().on_request(open.request);
+    open.call = ranges_.checker().on_request(open.request);
   }
   const std::uint64_t number = ++numbers_;
   if (cluster_.is_verbose()) {
@@ -153,15 +153,14 @@ void Clients::send(Open open, bool is_routed) {
                        text_of(open.request));
   }
   Open& kept = open_[number] = std::move(open);
-  const Instant deadline = server.node().environment().clock.now() +
-                           cluster_.election_timeout() * static_cast<int>(random_.between(1, 30)) / 10;
+  const Instant deadline = server.now() + cluster_.election_timeout() * static_cast<int>(random_.between(1, 30)) / 10;
   const auto to = ReplyCallback::to<&Clients::on_reply>(this, number);
   is_sending_ = true;
-  kept.ticket = is_routed ? server.key_space().route(kept.request, deadline, to)
-                          : server.key_space().submit(kept.request, deadline, to);
+  kept.ticket = is_routed ? key_space_of(server).route(kept.request, deadline, to)
+                          : key_space_of(server).submit(kept.request, deadline, to);
   is_sending_ = false;
   if (kept.client && random_.chance(1, 100)) {
-    server.key_space().abandon(kept.ticket);
+    key_space_of(server).abandon(kept.ticket);
     open_.erase(number);
   }
 }
@@ -184,7 +183,7 @@ void Clients::on_reply(std::uint64_t number, const Reply& reply) {
     on_page(std::move(open), reply);
     return;
   }
-  cluster_.check(cluster_.checker().on_reply(open.call, reply));
+  cluster_.check(ranges_.checker().on_reply(open.call, reply));
   learn(open, reply);
 }
 
@@ -219,7 +218,7 @@ void Clients::continue_backup() {
   const bool is_busy = std::ranges::any_of(open_, [](const auto& open) { return !open.second.client; });
   const Server* const server = is_busy ? nullptr : cluster_.any_server(random_);
   if (const std::optional<RangeView> view =
-          server == nullptr ? std::nullopt : server->key_space().locate(backup_from_)) {
+          server == nullptr ? std::nullopt : key_space_of(*server).locate(backup_from_)) {
     const Request request{view->descriptor->id, view->descriptor->version, Dump{Buffer::copy_of(backup_from_)}};
     send({.request = request, .server = server->id()}, true);
   }
@@ -237,7 +236,7 @@ void Clients::on_page(Open open, const Reply& reply) {
   }
   Reply whole = reply;
   whole.pairs = std::move(open.pages);
-  cluster_.check(cluster_.checker().on_reply(open.call, whole));
+  cluster_.check(ranges_.checker().on_reply(open.call, whole));
   backup_from_ = reply.ranges.at(0).end;
   if (backup_from_.empty()) {
     has_backup_ = true;

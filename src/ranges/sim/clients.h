@@ -11,9 +11,9 @@
 #include <string>
 #include <vector>
 
-#include "ranges/sim/cluster.h"
+#include "ranges/sim/key_space_clients.h"
+#include "ranges/sim/range_observer.h"
 #include "ranges/sim/routes.h"
-#include "ranges/sim/workload.h"
 
 namespace quorate::ranges::simulated {
 
@@ -21,9 +21,9 @@ inline constexpr std::uint64_t kKeys = 80;
 /// The key with this number, such as "k07". Key 0 is the empty key. The number must be below kKeys.
 [[nodiscard]] std::string key_of(std::uint64_t number);
 
-class Clients final : public Workload {
+class Clients final : public KeySpaceClients {
  public:
-  Clients(Cluster& cluster, sim::Random random);
+  Clients(RangeObserver& ranges, sim::Random random);
 
   void start(Duration time) override;
   void on_process_ended(const Server& server) override;
@@ -55,7 +55,8 @@ class Clients final : public Workload {
   void learn(const Open& open, const Reply& reply);
   void on_page(Open open, const Reply& reply);
 
-  Cluster& cluster_;
+  RangeObserver& ranges_;
+  Cluster& cluster_ = ranges_.cluster();
   sim::Random random_;
   Instant end_;
   Mode mode_ = Mode::filling;

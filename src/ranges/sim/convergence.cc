@@ -10,24 +10,16 @@ namespace {
 
 using Ranges = std::vector<const RangeState*>;
 
-const Server* leader_of(const Cluster& cluster, RangeId range) {
-  for (const Server* server : cluster.servers(&Server::is_running)) {
-    if (const auto status = server->status_of(range); status && status->role == consensus::Role::leader) {
-      return server;
-    }
-  }
-  return nullptr;
-}
-
-std::string wrong_members(const Cluster& cluster, const RangeState& state) {
+std::string wrong_members(const RangeObserver& ranges, const RangeState& state) {
+  const Cluster& cluster = ranges.cluster();
   const Descriptor& range = state.descriptor;
   if (state.merge || !range.is_steady()) {
     return "a merge or a move does not end: " + text_of(state);
   }
   const std::vector<Server*> servers = cluster.servers();
-  const auto& nodes = servers.front()->key_space(kind_of(range.id)).range_table().nodes;
+  const auto& nodes = key_space_of(*servers.front(), kind_of(range.id)).range_table().nodes;
   const auto is_drained = [&](NodeId node) { return nodes.contains(node) && nodes.at(node).is_draining; };
-  const std::size_t wanted = std::min(cluster.options().placement.replicas, servers.size());
+  const std::size_t wanted = std::min(ranges.options().placement.replicas, servers.size());
   const std::size_t usable = cluster.servers([&](const Server& server) { return !is_drained(server.id()); }).size();
   const auto is_misplaced = [&](NodeId node) { return cluster.server(node).is_gone || is_drained(node); };
   const bool is_right = usable < wanted
@@ -37,18 +29,18 @@ std::string wrong_members(const Cluster& cluster, const RangeState& state) {
 }
 
 std::string wrong_replicas(const Cluster& cluster, const Descriptor& range) {
-  const LogIndex last = leader_of(cluster, range.id)->status_of(range.id)->last;
+  const LogIndex last = status_of(*cluster.leader_of(group_of(range.id)), range.id)->last;
   for (const NodeId voter : range.voters) {
     const Server& server = cluster.server(voter);
     if (server.is_gone) {
       continue;
     }
-    const auto status = server.status_of(range.id);
-    const char* const wrong = !status                                                ? "is missing"
-                              : server.state_machine_of(range.id)->applied() != last ? "is behind"
-                              : status->loss.kind != consensus::Loss::Kind::none     ? "is not repaired"
-                              : !status->is_quiesced                                 ? "does not quiesce"
-                                                                                     : nullptr;
+    const auto status = status_of(server, range.id);
+    const char* const wrong = !status                                                 ? "is missing"
+                              : state_machine_of(server, range.id)->applied() != last ? "is behind"
+                              : status->loss.kind != consensus::Loss::Kind::none      ? "is not repaired"
+                              : !status->is_quiesced                                  ? "does not quiesce"
+                                                                                      : nullptr;
     if (wrong != nullptr) {
       return std::string("a replica ") + wrong + ": " + text_of(voter) + " " + text_of(range.id);
     }
@@ -74,27 +66,27 @@ std::string wrong_range_table(const Server& server, const KeySpace& key_space, c
 
 /// True if this obsolete replica is deliberately kept as a second copy of its keys, because the range that replaced it
 /// in a recovery has only one voter. That happens, for example, when all other nodes are draining.
-bool is_second_copy(const Cluster& cluster, const Server& server, RangeId range) {
-  const RangeStateMachine* const state_machine = server.state_machine_of(range);
+bool is_second_copy(const RangeObserver& ranges, const Server& server, RangeId range) {
+  const RangeStateMachine* const state_machine = state_machine_of(server, range);
   const auto is_alone = [&](const auto& entry) {
     const Descriptor& own = state_machine->state().descriptor;
     const Descriptor& listed = entry.second.descriptor;
     return listed.voters.size() == 1 && (own.contains(listed.start) || listed.contains(own.start));
   };
-  return state_machine != nullptr && cluster.options().placement.replicas > 1 &&
-         std::ranges::any_of(server.key_space(kind_of(range)).range_table().ranges, is_alone);
+  return state_machine != nullptr && ranges.options().placement.replicas > 1 &&
+         std::ranges::any_of(key_space_of(server, kind_of(range)).range_table().ranges, is_alone);
 }
 
-std::string leftovers(const Cluster& cluster, const Server& server) {
-  const auto entry_of = [&](RangeId range) { return server.key_space(kind_of(range)).range_table().find(range); };
+std::string leftovers(const RangeObserver& ranges, const Server& server) {
+  const auto entry_of = [&](RangeId range) { return key_space_of(server, kind_of(range)).range_table().find(range); };
   const auto is_needed = [&](RangeId range) {
     return (entry_of(range) != nullptr && entry_of(range)->descriptor.has_member(server.id())) ||
-           is_second_copy(cluster, server, range);
+           is_second_copy(ranges, server, range);
   };
   const auto stray = [&](const char* what, RangeId range) {
     return std::string("a stray ") + what + ": " + text_of(server.id()) + " " + text_of(range);
   };
-  for (const RangeStateMachine* state_machine : server.state_machines()) {
+  for (const RangeStateMachine* state_machine : state_machines_of(server)) {
     if (!is_needed(state_machine->range())) {
       return stray("replica", state_machine->range());
     }
@@ -104,43 +96,45 @@ std::string leftovers(const Cluster& cluster, const Server& server) {
       return stray("record", range_of(group));
     }
   }
-  for (const GroupId group : server.node().host().retired_groups()) {
+  for (const GroupId group : server.host().retired_groups()) {
     if (entry_of(range_of(group)) == nullptr) {
       return stray("tombstone", range_of(group));
     }
   }
-  const std::vector<GroupId> absent = server.node().host().absent_groups();
+  const std::vector<GroupId> absent = server.host().absent_groups();
   return absent.empty() ? "" : stray("log", range_of(absent.front()));
 }
 
 }  // namespace
 
-std::string missing_leader(Cluster& cluster) {
-  for (const RangeState* state : cluster.present()) {
-    if (leader_of(cluster, state->descriptor.id) == nullptr) {
+std::string missing_leader(RangeObserver& ranges) {
+  const Cluster& cluster = ranges.cluster();
+  for (const RangeState* state : ranges.present()) {
+    if (cluster.leader_of(group_of(state->descriptor.id)) == nullptr) {
       return "a range has no leader: " + text_of(*state);
     }
   }
-  return cluster.has_first_ranges() ? "" : "no range exists";
+  return ranges.has_first_ranges() ? "" : "no range exists";
 }
 
-std::string missing_convergence(Cluster& cluster) {
+std::string missing_convergence(RangeObserver& ranges) {
+  const Cluster& cluster = ranges.cluster();
   if (cluster.servers().size() != cluster.servers(&Server::is_running).size()) {
     return "a server is down";
   }
-  std::string wrong = missing_leader(cluster);
+  std::string wrong = missing_leader(ranges);
   const auto unless_wrong = [&wrong](const auto& check) { wrong = wrong.empty() ? check() : wrong; };
-  const Ranges ranges = cluster.present();
-  for (const RangeState* state : ranges) {
-    unless_wrong([&] { return wrong_members(cluster, *state); });
+  const Ranges present = ranges.present();
+  for (const RangeState* state : present) {
+    unless_wrong([&] { return wrong_members(ranges, *state); });
   }
   for (const Server* server : cluster.servers()) {
-    for (const KeySpace* one : server->key_spaces()) {
-      unless_wrong([&] { return wrong_range_table(*server, *one, cluster.checker(one->options().kind).present()); });
+    for (const KeySpace* one : key_spaces_of(*server)) {
+      unless_wrong([&] { return wrong_range_table(*server, *one, ranges.checker(one->options().kind).present()); });
     }
-    unless_wrong([&] { return leftovers(cluster, *server); });
+    unless_wrong([&] { return leftovers(ranges, *server); });
   }
-  for (const RangeState* state : ranges) {
+  for (const RangeState* state : present) {
     unless_wrong([&] { return wrong_replicas(cluster, state->descriptor); });
   }
   return wrong;

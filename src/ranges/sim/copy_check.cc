@@ -22,14 +22,14 @@ void CopyCheck::on_command_applied(const AppliedCommand& applied) {
 }
 
 bool CopyCheck::has(const Server& server, RangeId range, LogIndex index) {
-  const std::optional<consensus::CoreStatus> status = server.status_of(range);
+  const std::optional<consensus::CoreStatus> status = status_of(server, range);
   if (status && (status->loss.kind != consensus::Loss::Kind::none || status->uncertain_tail)) {
     damaged_.emplace(server.id(), range);
   }
   if (damaged_.contains({server.id(), range})) {
     return true;
   }
-  if (status && !server.state_machine_of(range)->state().is_uninitialized()) {
+  if (status && !state_machine_of(server, range)->state().is_uninitialized()) {
     return status->last >= index;
   }
   const auto origin = origins_.find(range);
@@ -40,7 +40,7 @@ bool CopyCheck::has(const Server& server, RangeId range, LogIndex index) {
     return true;  // the child was just created, and its replica starts at the end of the loop iteration
   }
   const auto [parent, split] = origin->second;
-  const RangeStateMachine* state_machine = server.state_machine_of(parent);
+  const RangeStateMachine* state_machine = state_machine_of(server, parent);
   const bool has_passed_split =
       state_machine != nullptr && state_machine->applied() >= split && state_machine->is_collected();
   return has(server, parent, split) && (!has_passed_split || damaged_.contains({server.id(), parent}));
@@ -49,9 +49,9 @@ bool CopyCheck::has(const Server& server, RangeId range, LogIndex index) {
 std::string CopyCheck::check(const Descriptor& range) {
   std::vector<NodeId> holders;
   for (const NodeId voter : range.voters) {
-    const Server& server = fleet_.server(voter);
-    if (!server.is_running() || server.has_lost_records() ||
-        server.key_space(kind_of(range.id)).range_table().replaced.contains(range.id) ||
+    const Server& server = cluster_.server(voter);
+    if (!server.is_running() || without_records_.contains(voter) ||
+        key_space_of(server, kind_of(range.id)).range_table().replaced.contains(range.id) ||
         has(server, range.id, applied_[range.id])) {
       holders.push_back(voter);
     }

@@ -10,40 +10,40 @@
 
 #include "consensus/protocols/protocols.h"
 #include "ranges/sim/clients.h"
-#include "ranges/sim/cluster.h"
-#include "ranges/sim/range_run.h"
+#include "ranges/sim/range_observer.h"
+#include "ranges/sim/workload.h"
 
 namespace quorate::ranges::simulated {
 namespace {
 
 constexpr RangeId kFirst(1);
 
-class Recovery : public ::testing::TestWithParam<std::uint64_t> {
+class Recovery : public ::testing::TestWithParam<std::uint64_t>, public sim::ClusterObserver {
  protected:
-  static sim::RunSettings settings_of(std::uint64_t seed) {
-    sim::RunSettings drawn = range_settings(seed, protocols::find("raft")->cores);
-    drawn.nodes.log_tail_entries = 10'000;
+  static sim::NodeSettings settings_of(std::uint64_t seed) {
+    sim::NodeSettings drawn = sim::draw_settings(seed, protocols::find("raft")->cores, {ranges_product()}).nodes;
+    drawn.node_count = 7;
+    drawn.writes_in_order = true;
+    drawn.log_tail_entries = 10'000;
     return drawn;
   }
-  [[nodiscard]] ServerOptions options() const {
-    KeySpaceOptions raw{.cores = settings.nodes.factory, .split_load = 0};
+  static ServerOptions options() {
+    KeySpaceOptions raw{.split_load = 0};
     raw.placement.balances = false;
     return {{raw}};
   }
 
+  ~Recovery() override { cluster.remove_servers(); }
+  void on_process_ended(Server& ended) override { clients.on_process_ended(ended); }
+
   /// Bootstraps one range on the first three servers, and fills it. The last two servers do not vote in the range
   /// table.
   void SetUp() override {
-    const std::vector<NodeId> all = ids({1, 2, 3, 4, 5, 6, 7});
-    for (std::size_t i = 0; i < all.size(); ++i) {
-      cluster.add_server(all, true).directory().disk->behaviour.writes_in_order = true;
-    }
-    for (Server* one : cluster.servers()) {
-      cluster.start(*one);
-    }
-    cluster.on_range_changed = [](Server&) {};
-    cluster.on_process_ended = [this](Server& ended) { clients.on_process_ended(ended); };
-    ASSERT_TRUE(await([&] { return cluster.has_first_ranges(); }));
+    cluster.observers.push_back(this);
+    cluster.add_initial_daemons();
+    ranges.observe(cluster.check_cores(), nullptr);
+    cluster.start_all();
+    ASSERT_TRUE(await([&] { return ranges.has_first_ranges(); }));
     clients.start(3 * cluster.election_timeout());
     wait(12);
     ASSERT_TRUE(move(kFirst, {1, 2, 3}));
@@ -58,15 +58,17 @@ class Recovery : public ::testing::TestWithParam<std::uint64_t> {
   }
   Server& server(std::uint64_t number) { return cluster.server(NodeId(number)); }
   /// The range table's entry for `key`, as the first server knows it.
-  const Descriptor& listed(const std::string& key) { return server(1).key_space().range_table().find(key)->descriptor; }
+  const Descriptor& listed(const std::string& key) {
+    return key_space_of(server(1)).range_table().find(key)->descriptor;
+  }
   void wait(int election_timeouts) { cluster.run_for(election_timeouts * cluster.election_timeout()); }
   bool await(const std::function<bool()>& done) { return cluster.run_until(60 * cluster.election_timeout(), done); }
 
   void send(AdminCommand command) {
-    const Instant deadline = server(5).node().environment().clock.now() + 50 * cluster.election_timeout();
+    const Instant deadline = server(5).now() + 50 * cluster.election_timeout();
     is_done = false;
-    server(5).key_space().run_admin_command(std::move(command), deadline,
-                                            Callback<const Status&>::to<&Recovery::on_ended>(this));
+    key_space_of(server(5)).run_admin_command(std::move(command), deadline,
+                                              Callback<const Status&>::to<&Recovery::on_ended>(this));
   }
   void on_ended(std::uint64_t, const Status& status) { is_done = status.has_value(); }
   bool carry_out(AdminCommand command) {
@@ -80,8 +82,7 @@ class Recovery : public ::testing::TestWithParam<std::uint64_t> {
   void lose(const std::vector<NodeId>& lost) {
     wait(3);
     for (const NodeId id : lost) {
-      cluster.end(cluster.server(id), true);
-      cluster.server(id).is_gone = true;
+      cluster.lose(cluster.server(id));
     }
     wait(10);
   }
@@ -90,10 +91,10 @@ class Recovery : public ::testing::TestWithParam<std::uint64_t> {
     cluster.network().block(other.number(), server(1).number());
   }
 
-  const sim::RunSettings settings = settings_of(GetParam());
   sim::RunResult result;
-  Cluster cluster{settings, options(), sim::Random(GetParam()), result};
-  Clients clients{cluster, sim::Random(GetParam())};
+  Cluster cluster{settings_of(GetParam()), sim::Random(GetParam()), result};
+  RangeObserver ranges{cluster, options()};
+  Clients clients{ranges, sim::Random(GetParam())};
   bool is_done = false;
 };
 
@@ -101,14 +102,14 @@ TEST_P(Recovery, ALateSplitDoesNotEraseTheKeysThatAReplacementNeeds) {
   const std::string key = key_of(1);
   const std::vector<NodeId> lost = ids({4, 6, 7});
   ASSERT_TRUE(carry_out(SplitCommand{{key}}));
-  const RangeId child = server(5).key_space().range_table().find(key)->descriptor.id;
+  const RangeId child = key_space_of(server(5)).range_table().find(key)->descriptor.id;
   ASSERT_TRUE(move(child, {4, 6, 7}));
   lose(lost);
   Server& leader = server(3);
   const auto leads_other_group = [&leader](GroupId group) {
-    return group != group_of(kFirst) && leader.node().host().status(group).role == consensus::Role::leader;
+    return group != group_of(kFirst) && leader.host().status(group).role == consensus::Role::leader;
   };
-  while (std::ranges::any_of(leader.node().host().groups(), leads_other_group)) {
+  while (std::ranges::any_of(leader.host().groups(), leads_other_group)) {
     cluster.end(leader, false);
     cluster.start(leader);
     wait(10);
@@ -120,9 +121,9 @@ TEST_P(Recovery, ALateSplitDoesNotEraseTheKeysThatAReplacementNeeds) {
   cut_first_server_from(leader);
   cluster.start(server(1));
   wait(15);
-  cluster.note_survivors();
+  ranges.note_survivors();
   send(RecoverCommand{child, lost});
-  const auto has_replacement = [&] { return server(1).key_space().range_table().replaced.contains(child); };
+  const auto has_replacement = [&] { return key_space_of(server(1)).range_table().replaced.contains(child); };
   ASSERT_TRUE(await(has_replacement));
 
   // It restarts, and gets the split before it may bootstrap the replacement.
@@ -137,8 +138,8 @@ TEST_P(Recovery, ALateSplitDoesNotEraseTheKeysThatAReplacementNeeds) {
   wait(3);
   cluster.network().heal_all();
 
-  ASSERT_TRUE(await([&] { return server(1).state_machine_of(listed(key).id) != nullptr; }));
-  EXPECT_TRUE(await([&] { return server(1).state_machine_of(kFirst)->state().descriptor.end == key; }));
+  ASSERT_TRUE(await([&] { return state_machine_of(server(1), listed(key).id) != nullptr; }));
+  EXPECT_TRUE(await([&] { return state_machine_of(server(1), kFirst)->state().descriptor.end == key; }));
 }
 
 TEST_P(Recovery, AnOldReplicaStaysWhileTheReplacementHasOneVoter) {
@@ -147,10 +148,10 @@ TEST_P(Recovery, AnOldReplicaStaysWhileTheReplacementHasOneVoter) {
   lose(lost);
   cluster.start(server(1));
   wait(10);
-  cluster.note_survivors();
+  ranges.note_survivors();
   send(RecoverCommand{kFirst, lost});
 
-  ASSERT_TRUE(await([&] { return server(1).state_machine_of(kFirst) == nullptr; }));
+  ASSERT_TRUE(await([&] { return state_machine_of(server(1), kFirst) == nullptr; }));
   EXPECT_NE(listed("").id, kFirst);
   EXPECT_GT(listed("").voters.size(), 1U);
 }

@@ -3,9 +3,14 @@
 #include <algorithm>
 
 namespace quorate::ranges::simulated {
+namespace {
+
+constexpr std::size_t kRouteCaches = 3;
+
+}  // namespace
 
 Routes::Routes(Cluster& cluster, KeySpaceKind kind, sim::Random& random)
-    : cluster_(cluster), kind_(kind), random_(random), caches_(cluster.settings().workload.clients) {}
+    : cluster_(cluster), kind_(kind), random_(random), caches_(kRouteCaches) {}
 
 std::optional<Route> Routes::find(std::size_t client, const std::string& key) {
   if (!old_routes_.empty() && random_.chance(1, 12)) {
@@ -21,7 +26,8 @@ std::optional<Route> Routes::find(std::size_t client, const std::string& key) {
     return std::prev(after)->second;
   }
   const Server* const requested = cluster_.any_server(random_);
-  const std::optional<RangeView> view = requested == nullptr ? std::nullopt : requested->key_space(kind_).locate(key);
+  const std::optional<RangeView> view =
+      requested == nullptr ? std::nullopt : key_space_of(*requested, kind_).locate(key);
   if (!view) {
     return std::nullopt;
   }

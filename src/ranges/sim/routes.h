@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "ranges/sim/cluster.h"
+#include "ranges/sim/range_observer.h"
 
 namespace quorate::ranges::simulated {
 

@@ -4,12 +4,9 @@
 #include <string_view>
 
 #include "base/text.h"
-#include "testing/world/fleet_faults.h"
 
 namespace quorate::ranges::simulated {
 namespace {
-
-constexpr std::uint64_t kRunsForAllFaults = 1000;
 
 struct Counted {
   std::string_view trace_point;
@@ -21,7 +18,7 @@ struct SummaryLine {
   std::vector<Counted> counts;
 };
 
-std::vector<SummaryLine> lines_of(sim::Services services) {
+std::vector<SummaryLine> lines_of(const sim::RunSettings& settings) {
   SummaryLine ranges{"ranges",
                      {{"sim.split", "splits", 10},
                       {"ranges.split_by_size", "by size", 10},
@@ -36,8 +33,9 @@ std::vector<SummaryLine> lines_of(sim::Services services) {
                       {"sim.node_added", "nodes added", 100},
                       {"sim.node_removed", "nodes removed", 100},
                       {"sim.node_lost", "nodes lost", 100}}};
-  if (services == sim::Services::ranges) {
-    ranges.counts.push_back({"sim.range_recovered", "ranges recovered", 1000});
+  if (!settings.has("transactions")) {
+    ranges.counts.push_back(
+        {"sim.range_recovered", "ranges recovered", settings.products.size() == 1 ? 1000 : UINT64_MAX});
     return {ranges};
   }
   return {ranges,
@@ -71,26 +69,21 @@ std::vector<SummaryLine> lines_of(sim::Services services) {
 
 }  // namespace
 
-std::string summary_of(const sim::SearchStats& search, sim::Services services) {
+std::string summary_of(const sim::SearchStats& search, const sim::RunSettings& settings) {
   const auto count = [&](const Counted& counted) {
     return std::to_string(search.count_of(counted.trace_point)) + " " + std::string(counted.name);
   };
-  return join(lines_of(services), "\n",
+  return join(lines_of(settings), "\n",
               [&](const SummaryLine& line) { return line.title + ": " + join(line.counts, ", ", count); });
 }
 
-std::vector<std::string> untested(const sim::SearchStats& search, sim::Services services) {
+std::vector<std::string> untested(const sim::SearchStats& search, const sim::RunSettings& settings) {
   std::vector<std::string> missing;
-  for (const SummaryLine& line : lines_of(services)) {
+  for (const SummaryLine& line : lines_of(settings)) {
     for (const Counted& counted : line.counts) {
       if (search.runs() >= counted.from_runs && search.count_of(counted.trace_point) == 0) {
         missing.push_back("the trace point " + std::string(counted.trace_point) + " was never reached");
       }
-    }
-  }
-  for (const sim::Fault fault : sim::FleetFaults::kinds()) {
-    if (search.runs() >= kRunsForAllFaults && search.count_of(fault) == 0) {
-      missing.push_back("the fault " + std::string(sim::fault_name(fault)) + " never happened");
     }
   }
   return missing;

@@ -1,29 +1,16 @@
 #pragma once
-// The clients of one key space, as seen by the phases of a run. Owned by the run.
+// The part of ranges in a run, for a raw key space, a transactional one, or both: clients, and an operator's commands.
+// After the faults the cluster must converge, and a backup must show every acknowledged write. README.md has the
+// phases.
+//
+// The protocol must support quiescing.
 
-#include <string>
-
-#include "ranges/sim/server.h"
+#include "testing/runs/run.h"
 
 namespace quorate::ranges::simulated {
 
-class Workload {
- public:
-  virtual ~Workload() = default;
-
-  /// Runs the clients for `time` from now.
-  virtual void start(Duration time) = 0;
-  virtual void on_process_ended(const Server& server) = 0;
-  /// Describes a pending request; empty if there is none.
-  [[nodiscard]] virtual std::string any_open_request() const = 0;
-  /// Called repeatedly after the last fault. Describes anything that the clients left behind, such as locks, and that
-  /// the cluster has not removed yet; empty if there is nothing.
-  [[nodiscard]] virtual std::string clean_up() { return {}; }
-  /// Begins a new backup, discarding any unfinished one. Call it while no request is in progress.
-  virtual void begin_backup() = 0;
-  /// Continues the backup, unless a request for it is in progress.
-  virtual void continue_backup() = 0;
-  [[nodiscard]] virtual bool has_backup() const = 0;
-};
+[[nodiscard]] sim::Product ranges_product();
+/// Some runs of this product also have a raw key space.
+[[nodiscard]] sim::Product transactions_product();
 
 }  // namespace quorate::ranges::simulated

@@ -2,7 +2,7 @@
 // The invariants that must hold in every explored history. Each function returns a description of the violation, or an
 // empty string.
 //
-// Names and sources are those of sim/invariants. replica_step.cc checks I-02, because one replica alone can break it.
+// Names and sources are those of world/invariants. replica_step.cc checks I-02, because one replica can break it.
 
 #include <span>
 #include <string>

@@ -7,8 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "testing/runs/run.h"
-#include "testing/world/data_center.h"
+#include "testing/sim/cluster.h"
 
 namespace quorate::play {
 
@@ -23,17 +22,20 @@ class ServicePlay {
   [[nodiscard]] std::string describe(std::uint64_t number);
 
  protected:
-  /// Uses the timeouts of a real server.
-  explicit ServicePlay(const consensus::CoreFactory& cores);
+  /// Adds stopped servers with the timeouts of a real server. The subclass adds its service, and starts them.
+  ServicePlay(const consensus::CoreFactory& cores, std::uint32_t servers);
 
-  [[nodiscard]] virtual sim::DataCenter& world() = 0;
   /// The visible state as a JSON object.
   [[nodiscard]] virtual std::string scene() = 0;
   /// Performs a user action, or returns false if it is impossible. `tokens` has at least two elements.
   [[nodiscard]] virtual bool do_action(const std::vector<std::string>& tokens) = 0;
+  /// Called before the user crashes this server.
+  virtual void on_server_ends(const sim::Server& server) = 0;
+  /// Performs the action "crash N" or "restart N". Returns false if `tokens` is neither, or if it is impossible.
+  [[nodiscard]] bool crash_or_restart(const std::vector<std::string>& tokens);
 
-  sim::RunSettings settings_;
   sim::RunResult result_;
+  sim::Cluster cluster_;
 
  private:
   std::string action_;

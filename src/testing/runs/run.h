@@ -1,6 +1,7 @@
 #pragma once
-// One run of the simulator: a cluster, clients and faults from one seed. In the safety phase everything may fail. Then
-// all faults are healed, and the liveness phase has a time limit. Then every history is checked.
+// One run of the simulator: a cluster, the workloads of some products, an operator and faults, all from one seed. In
+// the safety phase everything may fail. Then all faults are healed, and each product must make progress within a time
+// limit. Then every history is checked.
 //
 // Equal seeds and settings give identical runs. A violation ends the run immediately.
 
@@ -8,34 +9,32 @@
 #include <functional>
 #include <memory>
 #include <optional>
-#include <string>
 #include <string_view>
+#include <vector>
 
-#include "etcd/sim/client.h"
 #include "testing/runs/timeline.h"
-#include "testing/sim/backup_reader.h"
-#include "testing/sim/cluster.h"
+#include "testing/runs/workload.h"
 #include "testing/sim/faults/fault_injector.h"
-#include "testing/sim/history.h"
-#include "testing/world/run_result.h"
 
 namespace quorate::sim {
 
-/// The starting point of a restored cluster: the backup, and the history up to the loss of the original cluster.
-struct RestorePoint {
-  Backup backup;
-  History history;  ///< the history of the backed-up group
-  Instant at;       ///< when the original cluster was lost
+struct RunSettings;
+
+/// A product that the simulator can run. Any set of products that a server can run can share a run.
+struct Product {
+  std::string_view name;
+  /// Changes the settings that were drawn for any product, as far as this one needs it.
+  void (*adapt)(RunSettings& settings, Random random);
+  /// Returns null if the workload of another product in the run covers this one too.
+  std::function<std::unique_ptr<Workload>(Cluster&, const RunSettings&, Random)> make_workload;
 };
 
-/// The services that a run exercises.
-enum class Services : std::uint8_t {
-  etcd,
-  znode,         ///< ZooKeeper's tree: znode_run.h
-  both,          ///< etcd and ZooKeeper, while an operator changes the servers: ensemble/ensemble_run.h
-  ranges,        ///< a key space in ranges: ranges/sim/range_run.h
-  transactions,  ///< transactions over ranges
-  library,       ///< state machines of the library: library/sim/search.h
+/// The operator that changes the set of servers.
+enum class OperatorKind : std::uint8_t {
+  none,
+  member_api,   ///< operators/member_operator.h
+  server_list,  ///< operators/server_list_operator.h
+  product,      ///< Workload::operate()
 };
 
 struct RunSettings {
@@ -43,29 +42,29 @@ struct RunSettings {
   /// Selects a variant of the run. Variants of one seed share its settings and faults, but have different delays and
   /// operations.
   std::uint64_t variant = 0;
+  std::vector<Product> products;  ///< in the order of the server's services
   NodeSettings nodes;
-  WorkloadSettings workload;
+  FaultOptions faults;
+  OperatorKind operator_kind = OperatorKind::none;
+  std::uint32_t groups = 3;   ///< of etcd's stores, or of the register
+  std::uint32_t clients = 5;  ///< of each product
   std::uint32_t watchers = 3;
-  Services services = Services::etcd;
-  /// If set, run() delegates to this function, so that programs need not link the kinds of run that they do not use.
-  RunResult (*carry_out)(const RunSettings&) = nullptr;
-  Duration safety_phase = std::chrono::milliseconds(2000);
-  /// Time limit after healing: every node must accept a write, and all replicas must converge.
+  Duration safety_phase{};
+  /// The time limit for each step of the liveness phase, such as a write through every server.
   Duration liveness_bound = std::chrono::seconds(4);
-  std::optional<FaultSchedule> faults;                ///< if set, replaces the faults that the seed draws
-  std::shared_ptr<const RestorePoint> restore_point;  ///< null: start with an empty cluster
-  const TimelinePrinter* scenario = nullptr;          ///< prints what happens; not owned
-  /// Called for every fault that is injected. Put these events into `faults` to reproduce them in another run.
-  std::function<void(const FaultEvent&)> on_fault;
+  const TimelinePrinter* scenario = nullptr;  ///< prints what happens; not owned
+  /// The group whose roles the timeline's lanes show. None: the run prints plain lines.
+  GroupId lane_group = node::kFirstGroup;
+  /// If set, run() delegates to this function. The library has its own phases, because its users run them too.
+  RunResult (*carry_out)(const RunSettings&) = nullptr;
 
-  /// The function that prints the run's timeline; empty if the run prints nothing.
-  [[nodiscard]] scenarios::SequenceDiagram::Print print() const {
-    return scenario == nullptr ? nullptr : scenario->print;
-  }
+  [[nodiscard]] bool has(std::string_view product) const;
 };
 
-/// The default settings of a run with this protocol's cores.
-[[nodiscard]] RunSettings default_settings(std::uint64_t seed, consensus::CoreFactory factory);
+/// Draws the settings of a run of these products, with this protocol's cores. If `operator_kind` is not set, it is
+/// drawn too.
+[[nodiscard]] RunSettings draw_settings(std::uint64_t seed, consensus::CoreFactory factory,
+                                        std::vector<Product> products, std::optional<OperatorKind> operator_kind = {});
 
 [[nodiscard]] RunResult run(const RunSettings& settings);
 

@@ -1,13 +1,14 @@
 #include "testing/runs/search_stats.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace quorate::sim {
 namespace {
 
 constexpr std::uint64_t kRunsForCoverage = 2000;
-/// Trace points that every search must reach, with any protocol.
-constexpr std::string_view kTracePointsOfEveryNode[] = {"peer.refused_other_data_dir",
+/// Trace points that a search with impostors must reach.
+constexpr std::string_view kTracePointsOfImpostors[] = {"peer.refused_other_data_dir",
                                                         "peer.refused_older_incarnation"};
 
 std::string one_decimal(double value) {
@@ -26,6 +27,7 @@ void SearchStats::add(const RunResult& result) {
   crashes_ += result.crashes;
   power_losses_ += result.power_losses;
   events_ += result.events;
+  possible_faults_ |= result.possible_faults;
   restored_ += result.was_restored ? 1 : 0;
   for (std::size_t i = 0; i < kFaultCount; ++i) {
     faults_[i] += result.faults[i];
@@ -63,9 +65,8 @@ std::string SearchStats::report() const {
   return text + "\n";
 }
 
-std::vector<std::string> SearchStats::coverage_gaps(std::span<const std::string_view> trace_points, bool keeps_log,
-                                                    Services services) const {
-  const bool restores_backups = services == Services::etcd;
+std::vector<std::string> SearchStats::coverage_gaps(std::uint64_t min_acknowledged, bool keeps_log,
+                                                    std::span<const std::string_view> trace_points) const {
   std::vector<std::string> missing;
   const auto require = [&](std::uint64_t total, double min, std::string_view what) {
     if (per_run(total) < min) {
@@ -73,39 +74,33 @@ std::vector<std::string> SearchStats::coverage_gaps(std::span<const std::string_
                         one_decimal(min) + " are needed");
     }
   };
-  const bool has_fleet =
-      services == Services::ranges || services == Services::transactions || services == Services::library;
-  const bool has_both = services == Services::both;
-  require(acknowledged_, has_both || has_fleet ? 200 : 500, "acknowledged operations");
-  require(leader_changes_, keeps_log && !has_both ? 2 : 0, "leader changes");
-  require(crashes_, services == Services::transactions ? 2 : 3, "crashes");
+  require(acknowledged_, static_cast<double>(min_acknowledged), "acknowledged operations");
+  require(leader_changes_, keeps_log ? 2 : 0, "leader changes");
+  require(crashes_, 2, "crashes");
   require(power_losses_, 1, "power losses");
-  if (has_both) {
-    require(count_of("sim.operator_step"), 4, "steps of the operator");
-    require(count_of("sim.intruder_locked_out"), 1, "intruders that were locked out");
-  }
-  if (runs_ < kRunsForCoverage || has_both || has_fleet) {
+  if (runs_ < kRunsForCoverage) {
     return missing;
   }
   for (std::size_t i = 0; i < kFaultCount; ++i) {
-    const auto fault = static_cast<Fault>(i);
-    const bool can_happen = (keeps_log || !needs_log(fault)) && (restores_backups || fault != Fault::take_backup);
-    if (faults_[i] == 0 && can_happen) {
-      missing.push_back("the fault " + std::string(fault_name(fault)) + " never happened");
+    if (faults_[i] == 0 && possible_faults_[i]) {
+      missing.push_back("the fault " + std::string(fault_name(static_cast<Fault>(i))) + " never happened");
     }
   }
-  if (keeps_log && restores_backups && restored_ == 0) {
+  if (possible_faults_[std::to_underlying(Fault::take_backup)] && restored_ == 0) {
     missing.push_back("no cluster was ever restored from a backup");
   }
   const auto require_trace_point = [&](std::string_view point) {
-    // Runs without backups have only one group, and no member leaves it, so they cannot reach ".member_left".
-    const bool can_happen = restores_backups || !point.ends_with(".member_left");
-    if (can_happen && !trace_points_.contains(point)) {
+    if (!trace_points_.contains(point)) {
       missing.push_back("the trace point " + std::string(point) + " was never reached");
     }
   };
   std::ranges::for_each(trace_points, require_trace_point);
-  std::ranges::for_each(kTracePointsOfEveryNode, require_trace_point);
+  if (possible_faults_[std::to_underlying(Fault::cloned_disk)]) {
+    require_trace_point("sim.clone_started");
+  }
+  if (possible_faults_[std::to_underlying(Fault::lost_directory)]) {
+    std::ranges::for_each(kTracePointsOfImpostors, require_trace_point);
+  }
   return missing;
 }
 

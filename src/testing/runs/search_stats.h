@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "testing/runs/run.h"
+#include "testing/world/run_result.h"
 
 namespace quorate::sim {
 
@@ -21,19 +21,13 @@ class SearchStats {
   /// Returns several lines that say how often each fault and each trace point occurred.
   [[nodiscard]] std::string report() const;
   /// The coverage requirements that the search has missed; empty if there are none.
-  /// - An average run needs 500 operations, 2 leader changes, 3 crashes and 1 power loss.
-  /// - From 2,000 runs on, every fault and every one of `trace_points` must have occurred.
-  /// - A protocol without a log needs no leader changes and no membership changes.
-  /// - Only runs with etcd's clients need a restore from a backup, and a member that leaves a group.
-  /// - Runs with both services have fewer kinds of faults, and need only averages: 200 operations, 3 crashes,
-  ///   1 power loss, 4 steps of the operator and 1 unauthorized client that was locked out.
-  /// - For runs of ranges and of the library this checks only the averages; their own folders check the rest.
-  [[nodiscard]] std::vector<std::string> coverage_gaps(std::span<const std::string_view> trace_points, bool keeps_log,
-                                                       Services services = Services::etcd) const;
+  /// - An average run needs `min_acknowledged` operations, 2 crashes, 1 power loss and, with a log, 2 leader changes.
+  /// - From 2,000 runs on, every fault that these runs can have must have occurred, and every one of `trace_points`.
+  [[nodiscard]] std::vector<std::string> coverage_gaps(std::uint64_t min_acknowledged, bool keeps_log,
+                                                       std::span<const std::string_view> trace_points = {}) const;
 
   [[nodiscard]] std::uint64_t runs() const { return runs_; }
   [[nodiscard]] std::uint64_t count_of(std::string_view trace_point) const;
-  [[nodiscard]] std::uint64_t count_of(Fault fault) const { return faults_[static_cast<std::size_t>(fault)]; }
 
  private:
   [[nodiscard]] double per_run(std::uint64_t total) const;
@@ -48,6 +42,7 @@ class SearchStats {
   std::uint64_t restored_ = 0;
   std::uint64_t events_ = 0;
   FaultCounts faults_{};
+  FaultSet possible_faults_;
   std::map<std::string, std::uint64_t, std::less<>> trace_points_;
 };
 

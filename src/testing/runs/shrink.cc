@@ -72,15 +72,16 @@ class Shrinker {
     return lower<std::int64_t>(best_.safety_phase / milliseconds(1), 0, kStepMilliseconds, [this](std::int64_t length) {
       RunSettings candidate = best_;
       candidate.safety_phase = milliseconds(length);
-      std::erase_if(*candidate.faults, [&](const FaultEvent& event) { return event.at >= candidate.safety_phase; });
+      std::erase_if(*candidate.faults.schedule,
+                    [&](const FaultEvent& event) { return event.at >= candidate.safety_phase; });
       return candidate;
     });
   }
 
   bool lower_counts() {
-    const auto groups = lower<std::uint32_t>(best_.nodes.group_count, 1, 1, [this](std::uint32_t count) {
+    const auto groups = lower<std::uint32_t>(best_.groups, 1, 1, [this](std::uint32_t count) {
       RunSettings candidate = best_;
-      candidate.nodes.group_count = count;
+      candidate.groups = count;
       return candidate;
     });
     const auto watchers = lower<std::uint32_t>(best_.watchers, 0, 1, [this](std::uint32_t count) {
@@ -89,9 +90,9 @@ class Shrinker {
       return candidate;
     });
     // Keep at least one client, for the final writes of the liveness phase.
-    const auto clients = lower<std::uint32_t>(best_.workload.clients, 1, 1, [this](std::uint32_t count) {
+    const auto clients = lower<std::uint32_t>(best_.clients, 1, 1, [this](std::uint32_t count) {
       RunSettings candidate = best_;
-      candidate.workload.clients = count;
+      candidate.clients = count;
       return candidate;
     });
     return groups || watchers || clients;
@@ -107,13 +108,13 @@ class Shrinker {
   /// Tries to remove all faults, then halves, quarters, ... single ones, until no single one can be removed.
   bool drop_faults() {
     bool changed = false;
-    for (std::size_t size = best_.faults->size(); size > 0;) {
+    for (std::size_t size = best_.faults.schedule->size(); size > 0;) {
       bool dropped = false;
-      for (std::size_t first = 0; first < best_.faults->size();) {
+      for (std::size_t first = 0; first < best_.faults.schedule->size();) {
         RunSettings candidate = best_;
-        const auto begin = candidate.faults->begin() + static_cast<std::ptrdiff_t>(first);
-        const std::size_t count = std::min(size, candidate.faults->size() - first);
-        candidate.faults->erase(begin, begin + static_cast<std::ptrdiff_t>(count));
+        const auto begin = candidate.faults.schedule->begin() + static_cast<std::ptrdiff_t>(first);
+        const std::size_t count = std::min(size, candidate.faults.schedule->size() - first);
+        candidate.faults.schedule->erase(begin, begin + static_cast<std::ptrdiff_t>(count));
         if (take_if_failing(std::move(candidate))) {
           dropped = true;
         } else {
@@ -130,11 +131,11 @@ class Shrinker {
 
   /// Tries to round the time of each fault down to whole milliseconds, which are easier to read.
   void round_times() {
-    for (std::size_t i = 0; i < best_.faults->size(); ++i) {
+    for (std::size_t i = 0; i < best_.faults.schedule->size(); ++i) {
       RunSettings candidate = best_;
-      Duration& at = (*candidate.faults)[i].at;
+      Duration& at = (*candidate.faults.schedule)[i].at;
       at = std::chrono::duration_cast<milliseconds>(at);
-      if (at != (*best_.faults)[i].at) {
+      if (at != (*best_.faults.schedule)[i].at) {
         (void)take_if_failing(std::move(candidate));
       }
     }
@@ -148,7 +149,8 @@ class Shrinker {
 }  // namespace
 
 RunSettings shrink(const RunSettings& failing, const Fails& fails) {
-  QUORATE_ASSERT(failing.faults.has_value(), "only a run whose faults are a list can be made smaller", failing.seed);
+  QUORATE_ASSERT(failing.faults.schedule.has_value(), "only a run whose faults are a list can be made smaller",
+                 failing.seed);
   return Shrinker(failing, fails).shrink();
 }
 

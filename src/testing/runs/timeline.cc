@@ -27,38 +27,6 @@ std::string format_time(Instant at) {
   return text + "  ";
 }
 
-std::string format_kind(const Operation& op) {
-  const std::string range = op.key + (op.end.empty() ? "" : ".." + op.end);
-  const std::string argument = std::to_string(op.argument);
-  switch (op.kind) {
-    case OperationKind::put: return "put " + op.key + " = " + op.value.substr(0, 12);
-    case OperationKind::erase: return "delete " + range;
-    case OperationKind::compare_and_put:
-      return "if " + op.key + " is of revision " + argument + " put it = " + op.value.substr(0, 12);
-    case OperationKind::range: return "read " + range;
-    case OperationKind::serializable_range: return "read " + range + " serializably";
-    case OperationKind::past_range: return "read " + range + " at revision " + argument;
-    case OperationKind::lease_grant: return "grant lease " + argument;
-    case OperationKind::lease_revoke: return "revoke lease " + argument;
-    case OperationKind::lease_keep_alive: return "keep lease " + argument + " alive";
-    case OperationKind::compact: return "compact up to " + argument;
-  }
-  return "?";
-}
-
-std::string format_outcome(const Operation& op) {
-  switch (op.outcome) {
-    case OperationOutcome::refused: return "without effect";
-    case OperationOutcome::unknown: return "outcome unknown";
-    case OperationOutcome::ok: break;
-  }
-  std::string text = "ok at revision " + std::to_string(op.revision);
-  for (const KeyValue& kv : op.response.kvs) {
-    text += " " + kv.key + "=" + kv.value.substr(0, 12) + "@" + std::to_string(kv.mod_revision);
-  }
-  return text;
-}
-
 }  // namespace
 
 void Timeline::Kept::apply(const consensus::Persist& write) {
@@ -79,20 +47,23 @@ void Timeline::Kept::apply(const consensus::Persist& write) {
   }
 }
 
-Timeline::Timeline(const TimelinePrinter& scenario, std::uint32_t nodes, std::uint32_t groups)
-    : scenario_(scenario), groups_(groups), diagram_(node_ids(nodes), scenario.print) {
+Timeline::Timeline(const EventQueue& queue, const TimelinePrinter& scenario, std::uint32_t nodes, GroupId lane_group,
+                   std::uint32_t groups)
+    : Narrator(queue, scenario.print),
+      scenario_(scenario),
+      lane_group_(lane_group),
+      has_one_group_(groups == 1),
+      diagram_(node_ids(nodes), scenario.print) {
   diagram_.draw_legend();
-  if (groups_ > 1) {
-    diagram_.say("lanes show the roles in group 1 of " + std::to_string(groups_));
+  if (!has_one_group_) {
+    diagram_.say("lanes show the roles in group " + std::to_string(lane_group.value()) +
+                 (groups == 0 ? "" : " of " + std::to_string(groups)));
   }
   diagram_.say("");
-  set_time(Instant());
 }
 
-void Timeline::set_time(Instant now) { when_ = format_time(now); }
-
 std::string Timeline::format_group(GroupId group) const {
-  return groups_ == 1 ? "" : "[g" + std::to_string(group.value()) + "] ";
+  return has_one_group_ ? "" : "[g" + std::to_string(group.value()) + "] ";
 }
 
 void Timeline::log_event(NodeEvent::Kind kind, const ReplicaId& replica, std::string text, NodeId other) {
@@ -100,12 +71,17 @@ void Timeline::log_event(NodeEvent::Kind kind, const ReplicaId& replica, std::st
                  .node = NodeId(replica.node),
                  .other = other,
                  .text = format_group(replica.group) + std::move(text)},
-                when_);
+                format_time(queue_.now()));
 }
 
-void Timeline::say(const std::string& text) { diagram_.draw({.text = text}, when_); }
+void Timeline::say(const std::string& text) { diagram_.draw({.text = text}, format_time(queue_.now())); }
 
-void Timeline::on_core_start(const ReplicaId& replica, const consensus::PersistedState& state) {
+void Timeline::say_of(const ReplicaId& replica, const std::string& text) {
+  log_event(NodeEvent::Kind::said, replica, text);
+}
+
+void Timeline::on_core_start(const ReplicaId& replica, const consensus::CoreConfig& /*config*/,
+                             const consensus::PersistedState& state) {
   Kept& kept = kept_[replica];
   kept = {.state = state.state, .base = state.discarded, .log = {}};
   for (const consensus::PersistedState::Slot& slot : state.log) {
@@ -115,7 +91,8 @@ void Timeline::on_core_start(const ReplicaId& replica, const consensus::Persiste
   log_event(NodeEvent::Kind::began, replica, "starts; its disk holds " + format_disk(replica));
 }
 
-void Timeline::on_core_effect(const ReplicaId& replica, const consensus::Effect& effect) {
+void Timeline::on_core_effect(const ReplicaId& replica, const consensus::Effect& effect,
+                              const consensus::Core& /*core*/) {
   if (const auto* write = std::get_if<consensus::Persist>(&effect)) {
     log_event(NodeEvent::Kind::wrote, replica,
               "writes (" + std::to_string(write->write_seq.value()) +
@@ -138,15 +115,14 @@ void Timeline::on_core_effect(const ReplicaId& replica, const consensus::Effect&
   } else if (const auto* commit = std::get_if<consensus::Commit>(&effect)) {
     log_event(NodeEvent::Kind::said, replica, "commits " + std::to_string(commit->up_to.value()));
   } else if (const auto* change = std::get_if<consensus::RoleChanged>(&effect)) {
-    const bool shows = groups_ == 1 || replica.group == GroupId(1);
-    diagram_.draw({.kind = shows ? NodeEvent::Kind::role : NodeEvent::Kind::said,
+    diagram_.draw({.kind = replica.group == lane_group_ ? NodeEvent::Kind::role : NodeEvent::Kind::said,
                    .node = NodeId(replica.node),
                    .role = change->to,
                    .text = format_group(replica.group) + std::string(name_of(change->to)) + " in term " +
                            std::to_string(change->term.value()) +
                            (change->leader.is_none() ? "" : ", leader " + scenarios::name_of(change->leader)) + ": " +
                            std::string(change->reason)},
-                  when_);
+                  format_time(queue_.now()));
   } else if (const auto* point = std::get_if<consensus::Trace>(&effect)) {
     log_event(
         NodeEvent::Kind::trace_point, replica,
@@ -154,7 +130,8 @@ void Timeline::on_core_effect(const ReplicaId& replica, const consensus::Effect&
   }
 }
 
-void Timeline::on_core_chosen(const ReplicaId& replica, const consensus::Chosen& chosen) {
+void Timeline::on_core_chosen(const ReplicaId& replica, const consensus::Chosen& chosen,
+                              const consensus::Core& /*core*/) {
   log_event(NodeEvent::Kind::said, replica,
             "knows that " + std::string(chosen.cell.view()) + " is " + std::string(chosen.value.view()));
 }
@@ -180,36 +157,19 @@ void Timeline::on_core_durable(const ReplicaId& replica, WriteSeq write_seq) {
   log_event(NodeEvent::Kind::durable, replica, "write " + std::to_string(write_seq.value()) + " is durable");
 }
 
-void Timeline::on_events(const ReplicaId& replica, std::int64_t revision, std::span<const etcd::store::Event> events) {
-  std::string text = "executes revision " + std::to_string(revision) + ":";
-  for (const etcd::store::Event& event : events) {
-    const Change change = change_of(event);
-    text += change.is_erase ? " delete " + change.key : " put " + change.key + " = " + change.value.substr(0, 12);
-  }
-  log_event(NodeEvent::Kind::said, replica, std::move(text));
+void Timeline::on_fault(Fault fault, std::uint32_t host) {
+  diagram_.draw({.node = NodeId(host), .text = "FAULT " + std::string(fault_name(fault))}, format_time(queue_.now()));
 }
 
-void Timeline::on_fault(Fault fault, std::uint32_t node) {
-  diagram_.draw({.node = NodeId(node), .text = "FAULT " + std::string(fault_name(fault))}, when_);
-}
-
-void Timeline::on_process_ended(std::uint32_t node) {
-  for (const auto& [replica, kept] : kept_) {
-    if (replica.node == node) {
+void Timeline::on_process_ended(NodeId member) {
+  for (auto& [replica, kept] : kept_) {
+    if (replica.id() == member && std::exchange(kept.is_running, false)) {
       log_event(NodeEvent::Kind::ended, replica, "stops; its disk keeps at least " + format_disk(replica));
     }
   }
 }
 
-void Timeline::on_operation(GroupId group, const Operation& operation) {
-  std::string requested_at = format_time(operation.invoked);
-  requested_at = requested_at.substr(requested_at.find_first_not_of(' '));
-  requested_at.erase(requested_at.find_last_not_of(' ') + 1);
-  say("client " + std::to_string(operation.client) + " asked n" + std::to_string(operation.node) + " at " +
-      requested_at + ": " + format_group(group) + format_kind(operation) + " -> " + format_outcome(operation));
-}
-
-void Timeline::print_disks() {
+void Timeline::on_run_ended() {
   diagram_.flush();
   for (const auto& [replica, kept] : kept_) {
     diagram_.say("disk of n" + std::to_string(replica.node) + ": " + format_group(replica.group) +

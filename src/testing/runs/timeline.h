@@ -1,11 +1,7 @@
 #pragma once
 // Prints a run as a sequence diagram with one lane per node: messages, disk writes, role changes with their reasons,
 // responses to clients, and faults.
-//
-// Invariants:
-//   1. A run is the same with and without a timeline.
-//   2. Lines are printed immediately, so that a failed assertion loses no output.
-// A lane shows the node's role in the first group of the run. Owned by the run.
+// A lane shows the node's role in one group. Owned by the cluster.
 
 #include <deque>
 #include <functional>
@@ -14,9 +10,7 @@
 
 #include "testing/scenarios/describe.h"
 #include "testing/scenarios/sequence_diagram.h"
-#include "testing/sim/history.h"
-#include "testing/world/observed_core.h"
-#include "testing/world/schedule.h"
+#include "testing/sim/narrator.h"
 
 namespace quorate::sim {
 
@@ -29,24 +23,27 @@ struct TimelinePrinter {
   scenarios::SequenceDiagram::Print print;
 };
 
-class Timeline {
+class Timeline final : public Narrator {
  public:
-  Timeline(const TimelinePrinter& scenario, std::uint32_t nodes, std::uint32_t groups);
+  /// The lanes are those of the members 1 to `nodes`, and show their roles in `lane_group`. `groups` is the number of
+  /// groups if their ids are 1 to `groups`, and 0 otherwise. Each line names its group, unless there is only one.
+  Timeline(const EventQueue& queue, const TimelinePrinter& scenario, std::uint32_t nodes, GroupId lane_group,
+           std::uint32_t groups);
 
-  /// Sets the timestamp of the following lines.
-  void set_time(Instant now);
-  void on_core_start(const ReplicaId& replica, const consensus::PersistedState& state);
-  void on_core_effect(const ReplicaId& replica, const consensus::Effect& effect);
-  void on_core_chosen(const ReplicaId& replica, const consensus::Chosen& chosen);
-  void on_core_receive(const ReplicaId& replica, const consensus::Receive& receive);
-  void on_core_durable(const ReplicaId& replica, WriteSeq write_seq);
-  void on_events(const ReplicaId& replica, std::int64_t revision, std::span<const etcd::store::Event> events);
-  void on_fault(Fault fault, std::uint32_t node);
-  void on_process_ended(std::uint32_t node);
-  void on_operation(GroupId group, const Operation& operation);
-  void say(const std::string& text);
+  void say(const std::string& text) override;
+  void say_detail(const std::string& /*text*/) override {}
+  void say_of(const ReplicaId& replica, const std::string& text) override;
+  void on_fault(Fault fault, std::uint32_t host) override;
+  void on_process_ended(NodeId member) override;
   /// Prints the durable content of every disk.
-  void print_disks();
+  void on_run_ended() override;
+
+  void on_core_start(const ReplicaId& replica, const consensus::CoreConfig& config,
+                     const consensus::PersistedState& state) override;
+  void on_core_effect(const ReplicaId& replica, const consensus::Effect& effect, const consensus::Core& core) override;
+  void on_core_chosen(const ReplicaId& replica, const consensus::Chosen& chosen, const consensus::Core& core) override;
+  void on_core_receive(const ReplicaId& replica, const consensus::Receive& receive) override;
+  void on_core_durable(const ReplicaId& replica, WriteSeq write_seq) override;
 
  private:
   /// The content of a replica's disk: the terms of its log, and its hard state.
@@ -54,6 +51,7 @@ class Timeline {
     Buffer state;
     EntryId base;
     std::map<LogIndex, Term> log;
+    bool is_running = true;
     void apply(const consensus::Persist& write);
   };
   [[nodiscard]] std::string format_disk(const ReplicaId& replica);
@@ -61,9 +59,9 @@ class Timeline {
   void log_event(scenarios::NodeEvent::Kind kind, const ReplicaId& replica, std::string text, NodeId other = {});
 
   TimelinePrinter scenario_;
-  std::uint32_t groups_;
+  const GroupId lane_group_;
+  const bool has_one_group_;
   scenarios::SequenceDiagram diagram_;
-  std::string when_;
   std::map<ReplicaId, std::deque<consensus::Persist>> writes_;  ///< the writes that are not durable yet
   std::map<ReplicaId, Kept> kept_;
 };

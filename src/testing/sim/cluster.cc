@@ -2,84 +2,293 @@
 
 #include <algorithm>
 
-namespace quorate::sim {
+#include "base/text.h"
+#include "group/range_groups.h"
+#include "testing/sim/core_checks.h"
 
-Cluster::Cluster(const NodeSettings& settings, Random random, TraceSink& traces, ReplicaObserver& observer)
-    : group_count_(settings.group_count),
-      quorum_sizes_(settings.core.quorum_sizes),
-      all_voters_(sim::all_voters(settings)),
-      network_(queue_, random.split("network")),
-      mix_(settings, Random(random).split("mix")),
-      paused_until_(settings.node_count + 1),
-      wakes_at_(settings.node_count + 1) {
-  for (std::uint32_t i = 1; i <= settings.node_count; ++i) {
-    nodes_.push_back(
-        std::make_unique<Node>(i, settings, mix_, queue_, network_, random.split("node"), traces, observer));
+namespace quorate::sim {
+namespace {
+
+constexpr std::uint64_t kMaxEventsAtOnce = 100'000;
+constexpr int kElectionTimeoutsForARetry = 300;
+
+std::string describe_group(GroupId group, const consensus::CoreStatus& status) {
+  const consensus::Membership& members = status.membership;
+  const auto names = [](const char* title, const std::vector<NodeId>& nodes) {
+    return nodes.empty() ? "" : title + join(nodes, ",", short_name_of);
+  };
+  return "; group " + std::to_string(group.value()) + ": " + std::string(consensus::name_of(status.role)) +
+         " in term " + std::to_string(status.term.value()) + names(", voters ", members.voters) +
+         names(", leaving ", members.outgoing_voters) + names(", learners ", members.learners) + ", log " +
+         std::to_string(status.last.value()) + ", committed " + std::to_string(status.commit.value()) +
+         (status.loss.kind == consensus::Loss::Kind::none ? "" : ", in repair") +
+         (status.uncertain_tail ? ", uncertain tail" : "");
+}
+
+}  // namespace
+
+std::vector<GroupId> permanent_groups(const Server& member) {
+  std::vector<GroupId> groups = member.host().groups();
+  std::erase_if(groups, group::is_range);
+  return groups;
+}
+
+Cluster::Cluster(NodeSettings settings, Random random, RunResult& result)
+    : settings_(std::move(settings)),
+      random_(random),
+      result_(result),
+      network_(queue_, random_.split("network")),
+      mix_(settings_, random_.split("mix")) {}
+
+Cluster::~Cluster() = default;
+
+CoreChecks& Cluster::check_cores() { return *(core_checks_ = std::make_unique<CoreChecks>(*this)); }
+
+consensus::CoreFactory Cluster::observed(const consensus::CoreFactory& factory) const {
+  return core_checks_ == nullptr ? factory : with_observer(factory, *core_checks_);
+}
+
+// ---- servers --------------------------------------------------------------------------------------------
+
+std::vector<NodeId> Cluster::initial_members() const {
+  std::vector<NodeId> ids;
+  while (ids.size() < settings_.node_count) {
+    ids.emplace_back(ids.size() + 1);
+  }
+  return ids;
+}
+
+node::ClusterIdentity Cluster::next_identity(std::span<const NodeId> members, bool is_initial_member) const {
+  node::ClusterIdentity identity{.cluster = ClusterId(1),
+                                 .self = next_id(),
+                                 .members = {},
+                                 .quorum_sizes = settings_.core.quorum_sizes,
+                                 .weights = settings_.weights,
+                                 .bootstrapped = is_initial_member};
+  const std::size_t voters = !settings_.has_learners ? members.size() : members.size() >= 5 ? 5 : 3;
+  for (const NodeId member : members) {
+    identity.members.push_back(
+        {member, short_name_of(member), {peer_url_of(member.value())}, identity.members.size() < voters});
+  }
+  return identity;
+}
+
+void Cluster::add_initial_daemons() {
+  while (host_count() < settings_.node_count) {
+    add<Daemon>(next_identity(initial_members(), true));
   }
 }
 
-bool Cluster::step(Instant until) {
-  if (queue_.empty() || queue_.next_at() > until) {
-    queue_.advance_to(until);
-    return false;
+Status Cluster::try_to_start(Server& server) {
+  if (server.is_running() || server.is_gone) {
+    return {};
   }
-  const Event event = queue_.pop();
-  if (event.owner.node != 0) {
-    const Node& owner = node(event.owner.node);
-    if (event.owner.incarnation != kAnyIncarnation && !owner.is_current_incarnation(event.owner.incarnation)) {
-      return true;
+  server.end_impostor();
+  log_detail(server.name() + " starts");
+  const Status started = server.start();
+  if (started) {
+    return {};
+  }
+  end(server, false);  // some of its cores may have run
+  if (server.is_copy) {
+    server.last_error = started.error().text;
+  } else if (started.error().code == ErrorCode::corrupt) {
+    return started;
+  } else if (server.is_leaving && started.error().code == ErrorCode::foreign) {
+    server.is_gone = true;
+  } else {
+    fail("a node that does not start: " + server.name() + ": " + started.error().text);
+  }
+  return {};
+}
+
+void Cluster::start(Server& server) {
+  if (const Status started = try_to_start(server); !started) {
+    fail("a node that does not start: " + server.name() + ": " + started.error().text);
+  }
+}
+
+void Cluster::start_all() {
+  for (Server* server : servers()) {
+    start(*server);
+  }
+}
+
+void Cluster::end(Server& server, bool loses_power) {
+  const bool was_observed = server.is_observed();
+  server.end(loses_power);
+  if (!was_observed) {
+    return;
+  }
+  if (core_checks_ != nullptr) {
+    core_checks_->on_process_ended(server.id());
+  }
+  for (ClusterObserver* observer : observers) {
+    observer->on_process_ended(server);
+  }
+}
+
+void Cluster::lose(Server& server) {
+  if (!server.is_gone) {
+    log_event(server.name() + " is switched off for good");
+    end(server, true);
+    server.is_gone = true;
+  }
+}
+
+void Cluster::on_stopped(Server& server, const Error& reason) {
+  log_event(server.name() + " stops itself: " + reason.text);
+  if (!is_expected_stop(server, reason)) {
+    fail("a node that stops itself: " + server.name() + ": " + reason.text);
+  }
+}
+
+void Cluster::on_removed(Server& server) {
+  if (!server.is_leaving) {
+    fail("a removal: " + server.name() + " believes that it was removed");
+  }
+  queue_.schedule(now(), server.process(), Callback<>::to<&Cluster::end_removed>(this, server.number()));
+}
+
+void Cluster::end_removed(std::uint64_t host) {
+  Server& removed = server(host);
+  log_event(removed.name() + " has learned of its removal");
+  end(removed, false);
+  removed.is_gone = true;
+}
+
+Server* Cluster::find_member(NodeId member) const {
+  const auto found = std::ranges::find_if(
+      servers_, [member](const auto& one) { return one->id() == member && !one->is_gone && !one->is_copy; });
+  return found == servers_.end() ? nullptr : found->get();
+}
+
+Server* Cluster::leader_of(GroupId group) const {
+  for (Server* member : members()) {
+    if (member->host().has_group(group) && member->host().status(group).role == consensus::Role::leader) {
+      return member;
     }
-    const Instant pause = paused_until_[event.owner.node];
-    if (pause > queue_.now()) {
-      queue_.schedule(pause, event.owner, event.action);
-      return true;
+  }
+  return nullptr;
+}
+
+void Cluster::set_clock(Server& server, std::int64_t offset_ms) {
+  server.clock.wall_offset_ms = offset_ms;
+  clock_offsets_ = {std::min(clock_offsets_.first, offset_ms), std::max(clock_offsets_.second, offset_ms)};
+}
+
+std::string Cluster::describe() const {
+  std::string text;
+  for (const Server* server : servers()) {
+    text += "\n  " + server->name() + (server->id().value() > host_count() ? " is " + short_name_of(server->id()) : "");
+    if (!server->is_member()) {
+      text += server->is_running() ? " joins" : " is down";
+      continue;
+    }
+    for (const GroupId group : permanent_groups(*server)) {
+      text += describe_group(group, server->host().status(group));
+    }
+    for (const ClusterObserver* observer : observers) {
+      text += observer->describe(*server);
+    }
+  }
+  return text;
+}
+
+// ---- time -----------------------------------------------------------------------------------------------
+
+bool Cluster::run_until(Duration time, const std::function<bool()>& done) {
+  const Instant until = now() + time;
+  while (!has_failed() && !done()) {
+    if (queue_.empty() || queue_.next_at() > until) {
+      queue_.advance_to(until);
+      return false;
+    }
+    events_at_once_ = queue_.next_at() == now() ? events_at_once_ + 1 : 0;
+    if (events_at_once_ > kMaxEventsAtOnce) {
+      fail("V-11: a hundred thousand events and no time has passed: a timer fires again and again without delay");
+    }
+    handle_event(queue_.pop());
+  }
+  return !has_failed();
+}
+
+void Cluster::handle_event(const Event& event) {
+  if (event.owner.node != 0 && event.owner.node <= host_count()) {
+    const Server& owner = server(event.owner.node);
+    if (event.owner.incarnation != kAnyIncarnation && !owner.runs(event.owner.incarnation)) {
+      return;
+    }
+    if (is_paused(owner)) {
+      queue_.schedule(owner.paused_until, event.owner, event.action);
+      return;
     }
   }
   hasher_.add(static_cast<std::uint64_t>(event.at.time_since_epoch().count()));
   hasher_.add(event.owner.node);
   event.action();
-  return true;
 }
 
-Result<etcd::backup::ImportStats> Cluster::restore_all(std::string_view file) {
-  Result<etcd::backup::ImportStats> stats;
-  for (const std::unique_ptr<Node>& node : nodes_) {
-    stats = node->restore(file);
-    if (!stats) {
-      return stats;
+void Cluster::retry(const std::string& what, Duration pause, const std::function<bool()>& attempt) {
+  const Instant limit = now() + kElectionTimeoutsForARetry * election_timeout();
+  while (!has_failed() && !attempt()) {
+    if (now() > limit) {
+      fail("V-11: the operator cannot " + what + describe());
+    }
+    run_for(pause);
+  }
+}
+
+// ---- the result -----------------------------------------------------------------------------------------
+
+void Cluster::log_event(const std::string& what) const {
+  if (is_verbose()) {
+    narrator->say(what);
+  }
+}
+
+void Cluster::log_detail(const std::string& what) const {
+  if (is_verbose()) {
+    narrator->say_detail(what);
+  }
+}
+
+void Cluster::fail(const std::string& violation) {
+  if (!has_failed()) {
+    log_event("VIOLATION " + violation.substr(0, violation.find('\n')));
+    result_.checker = violation.substr(0, violation.find(':'));
+    result_.violation = violation;
+  }
+}
+
+void Cluster::check(const std::string& violation) {
+  if (!violation.empty()) {
+    fail(violation);
+  }
+}
+
+void Cluster::trace(const TraceEvent& event) {
+  ++result_.trace_points[event.name];
+  for (ClusterObserver* observer : observers) {
+    observer->on_trace(event);
+  }
+}
+
+void Cluster::record_event_totals() {
+  if (is_verbose()) {
+    narrator->on_run_ended();
+  }
+  for (const Server* member : members()) {
+    for (const GroupId group : permanent_groups(*member)) {
+      const consensus::CoreStatus status = member->host().status(group);
+      hasher_.add(status.term);
+      hasher_.add(status.leader);
+      hasher_.add(status.last);
+      hasher_.add(status.commit);
     }
   }
-  return stats;
-}
-
-Status Cluster::start_all() {
-  for (const std::unique_ptr<Node>& node : nodes_) {
-    if (!node->is_alive()) {
-      QUORATE_TRY(node->start());
-    }
-  }
-  return {};
-}
-
-void Cluster::pause(std::uint32_t node, Instant until) {
-  paused_until_[node] = until;
-  wakes_at_[node] = std::max(wakes_at_[node], until);
-}
-
-void Cluster::unpause_all() { std::fill(paused_until_.begin(), paused_until_.end(), Instant{}); }
-
-std::uint32_t Cluster::alive_count() const {
-  return static_cast<std::uint32_t>(
-      std::count_if(nodes_.begin(), nodes_.end(), [](const auto& node) { return node->is_alive(); }));
-}
-
-std::uint32_t Cluster::leader_of(GroupId group) {
-  for (std::uint32_t index = 1; index <= node_count(); ++index) {
-    if (node(index).is_alive() && node(index).host().status(group).role == consensus::Role::leader) {
-      return index;
-    }
-  }
-  return 0;
+  result_.events += queue_.happened();
+  result_.trace_hash = hasher_.value();
 }
 
 }  // namespace quorate::sim

@@ -1,73 +1,205 @@
 #pragma once
-// The simulated cluster: nodes, the network between them, and virtual time.
+// The simulated cluster: servers that run the real node::Node, the network between them, and virtual time. Every
+// product, the library and the lessons run on this class.
 //
-// step() runs one event. Nothing happens between events, and the seed determines everything. Events of a
-// paused node wait until its pause ends (F-P3). Events of an ended incarnation are skipped.
-// Owned by a run.
+// Nothing happens between events, and the seed determines everything. Events of a paused host wait. Events of a dead
+// process are skipped. It is a violation if a process fails to start, or stops without an injected fault. The first
+// violation ends the run.
+// Owned by the run.
 
 #include <cstdint>
+#include <functional>
 #include <memory>
+#include <span>
+#include <string>
+#include <type_traits>
+#include <utility>
 #include <vector>
 
 #include "base/hash.h"
-#include "testing/sim/node.h"
+#include "testing/sim/daemon.h"
+#include "testing/sim/narrator.h"
 #include "testing/sim/node_mix.h"
-#include "testing/world/event_queue.h"
 #include "testing/world/network.h"
-#include "testing/world/random.h"
+#include "testing/world/run_result.h"
 
 namespace quorate::sim {
 
-class Cluster {
+class CoreChecks;
+
+/// The interface between a product and the cluster with its faults.
+class ClusterObserver {
  public:
-  Cluster(const NodeSettings& settings, Random random, TraceSink& traces, ReplicaObserver& observer);
+  virtual ~ClusterObserver() = default;
 
-  /// Runs the next event that is due at or before `until`. If there is none, moves time to `until` and returns
-  /// false.
-  bool step(Instant until);
+  /// The outcomes of all requests to this server are now unknown.
+  virtual void on_process_ended(Server& /*server*/) {}
+  virtual void on_trace(const TraceEvent& /*event*/) {}
+  /// True if the product can currently tolerate that any one server loses its data.
+  [[nodiscard]] virtual bool has_spare_replicas() const { return true; }
+  /// The groups that no service keeps in sync with the cluster's membership, so that a fault may change their members.
+  [[nodiscard]] virtual std::vector<GroupId> independent_groups() const { return {}; }
+  /// Begins a backup from this member, for Fault::take_backup. `choice` is a random number. Returns false if it cannot.
+  virtual bool take_backup(Server& /*server*/, std::uint64_t /*choice*/) { return false; }
+  /// The product's state on this member, for a violation report.
+  [[nodiscard]] virtual std::string describe(const Server& /*server*/) const { return {}; }
+};
 
-  /// When the next event is due; the current time if there is none.
-  [[nodiscard]] Instant next_at() const { return queue_.empty() ? queue_.now() : queue_.next_at(); }
+class Cluster final : public TraceSink {
+ public:
+  using ServiceMaker = std::function<std::unique_ptr<Service>(Server&, node::Node&)>;
+  template <class Own>
+  using Predicate = std::function<bool(const std::type_identity_t<Own>&)>;
 
-  /// Restores every node from the backup `file`, and returns the import statistics. Must be called before anything
-  /// else.
-  [[nodiscard]] Result<etcd::backup::ImportStats> restore_all(std::string_view file);
-  /// Starts every node that is down. Stops at the first error.
-  [[nodiscard]] Status start_all();
-  /// Defers all events of the node until `until`.
-  void pause(std::uint32_t node, Instant until);
-  void unpause_all();
-  /// The time at which the node has finished, or will finish, handling the events that its pauses delayed.
-  [[nodiscard]] Instant wakes_at(std::uint32_t node) const { return wakes_at_[node]; }
+  /// Records faults, trace points and the first violation in `result`, which must outlive this.
+  Cluster(NodeSettings settings, Random random, RunResult& result);
+  ~Cluster() override;
 
-  [[nodiscard]] Node& node(std::uint32_t index) { return *nodes_[index - 1]; }
-  [[nodiscard]] std::uint32_t node_count() const { return static_cast<std::uint32_t>(nodes_.size()); }
-  [[nodiscard]] std::uint32_t group_count() const { return group_count_; }
-  [[nodiscard]] const quorum::PhaseSizes& quorum_sizes() const { return quorum_sizes_; }
-  /// The initial membership, in which all nodes are voters.
-  [[nodiscard]] const consensus::Membership& all_voters() const { return all_voters_; }
-  [[nodiscard]] std::uint32_t alive_count() const;
-  /// The first live node that believes that it leads `group`; 0 if there is none.
-  [[nodiscard]] std::uint32_t leader_of(GroupId group);
-  /// True if no node will start with the old version again.
-  [[nodiscard]] bool is_upgraded() const { return mix_.is_upgraded(); }
+  // ---- set-up, before any server starts
+  std::vector<ServiceMaker> services;       ///< each daemon runs these, in this order
+  std::vector<ClusterObserver*> observers;  ///< not owned
+  std::unique_ptr<Narrator> narrator;       ///< null: the run prints nothing
+  /// From now on, checks the invariants of all consensus cores at every step.
+  CoreChecks& check_cores();
+  /// Destroys all servers. Call it before destroying anything that their processes refer to.
+  void remove_servers() { servers_.clear(); }
+
+  // ---- servers
+  /// Adds a stopped server on the next host. `arguments` follow the cluster and the random stream in Own's constructor.
+  template <class Own, class... Arguments>
+  Own& add(Arguments&&... arguments) {
+    auto server = std::make_unique<Own>(*this, random_.split("server"), std::forward<Arguments>(arguments)...);
+    return static_cast<Own&>(*servers_.emplace_back(std::move(server)));
+  }
+  /// Adds NodeSettings::node_count stopped daemons, as the initial members.
+  void add_initial_daemons();
+  /// The number of hosts, including unused ones.
+  [[nodiscard]] std::uint32_t host_count() const { return static_cast<std::uint32_t>(servers_.size()); }
+  [[nodiscard]] NodeId next_id() const { return NodeId(host_count() + 1); }
+  /// The identity of the next server to be added, whose id must be in `members`.
+  [[nodiscard]] node::ClusterIdentity next_identity(std::span<const NodeId> members, bool is_initial_member) const;
+  /// The ids 1 to NodeSettings::node_count.
+  [[nodiscard]] std::vector<NodeId> initial_members() const;
+
+  /// Starts the server, unless it is running or `is_gone`. ErrorCode::corrupt is returned to the caller; any other
+  /// error fails the run.
+  [[nodiscard]] Status try_to_start(Server& server);
+  void start(Server& server);
+  void start_all();
+  /// Ends the server's process, if one runs.
+  void end(Server& server, bool loses_power);
+  /// Switches the server off permanently.
+  void lose(Server& server);
+
+  /// The server on this host. `Own` is its concrete class.
+  template <class Own = Server>
+  [[nodiscard]] Own& server(std::uint64_t host) const {
+    return static_cast<Own&>(*servers_[host - 1]);
+  }
+  /// Like server(host), for runs in which a member's id is its host's number.
+  template <class Own = Server>
+  [[nodiscard]] Own& server(NodeId member) const {
+    return server<Own>(member.value());
+  }
+  /// The servers that satisfy `is`, except copies and those that are gone.
+  template <class Own = Server>
+  [[nodiscard]] std::vector<Own*> servers(const Predicate<Own>& is = {}) const {
+    std::vector<Own*> found;
+    for (const auto& one : servers_) {
+      if (Own& own = static_cast<Own&>(*one); !own.is_gone && !own.is_copy && (!is || is(own))) {
+        found.push_back(&own);
+      }
+    }
+    return found;
+  }
+  [[nodiscard]] std::vector<Server*> members() const { return servers(&Server::is_member); }
+  /// One of servers(is), at random; null if there is none.
+  template <class Own = Server>
+  [[nodiscard]] Own* any(Random& random, const Predicate<Own>& is = {}) const {
+    const std::vector<Own*> found = servers<Own>(is);
+    return found.empty() ? nullptr : found[random.between(0, found.size() - 1)];
+  }
+  /// A random member that is not paused; null if there is none.
+  template <class Own = Server>
+  [[nodiscard]] Own* any_server(Random& random) const {
+    return any<Own>(random, [this](const Server& one) { return one.is_member() && !is_paused(one); });
+  }
+  /// The server that has this member id; null if there is none.
+  [[nodiscard]] Server* find_member(NodeId member) const;
+  /// The first member that believes that it leads `group`; null if there is none.
+  [[nodiscard]] Server* leader_of(GroupId group) const;
+  [[nodiscard]] bool is_paused(const Server& server) const { return server.paused_until > now(); }
+  /// Sets the offset of the server's wall clock.
+  void set_clock(Server& server, std::int64_t offset_ms);
+  /// The lowest and the highest offset that any wall clock has had, in milliseconds.
+  [[nodiscard]] std::pair<std::int64_t, std::int64_t> clock_offsets() const { return clock_offsets_; }
+  /// Describes each server in one line.
+  [[nodiscard]] std::string describe() const;
+
+  // ---- time
+  /// Runs events until `done` holds, a violation is found or `time` has passed. True if `done` holds.
+  bool run_until(Duration time, const std::function<bool()>& done);
+  void run_for(Duration time) {
+    run_until(time, [] { return false; });
+  }
+  /// Repeats `attempt` after each `pause` until it succeeds. If that takes longer than all faults of a run can last,
+  /// reports that the operator cannot do `what`.
+  void retry(const std::string& what, Duration pause, const std::function<bool()>& attempt);
+  void schedule(Duration delay, Callback<> action) { queue_.schedule(now() + delay, Owner{}, action); }
+  [[nodiscard]] Instant now() const { return queue_.now(); }
+  [[nodiscard]] Duration election_timeout() const { return settings_.core.election_timeout; }
+
+  // ---- the result
+  /// True if log_event() prints.
+  [[nodiscard]] bool is_verbose() const { return narrator != nullptr; }
+  void log_event(const std::string& what) const;
+  /// See Narrator::say_detail().
+  void log_detail(const std::string& what) const;
+  /// Records a violation. The text before its first colon names the checker.
+  void fail(const std::string& violation);
+  /// Like fail(), but does nothing if `violation` is empty.
+  void check(const std::string& violation);
+  [[nodiscard]] bool has_failed() const { return !result_.violation.empty(); }
+  void trace(const TraceEvent& event) override;
+  /// Adds a value to RunResult::trace_hash.
+  void add_to_hash(std::uint64_t value) { hasher_.add(value); }
+  /// Writes the number and the hash of all events into the result.
+  void record_event_totals();
+
+  // ---- called from inside a server's process, so these functions never destroy that process synchronously
+  void on_stopped(Server& server, const Error& reason);
+  void on_removed(Server& server);
+  /// Set by the fault injector. Returns true if an injected fault explains why the server has stopped itself.
+  std::function<bool(Server&, const Error&)> is_expected_stop = [](Server&, const Error&) { return false; };
+  /// Set by the fault injector. Products call it after a step at which a fault may well expose a bug.
+  std::function<void(const Server&)> on_critical_step = [](const Server&) {};
+
+  [[nodiscard]] const NodeSettings& settings() const { return settings_; }
+  [[nodiscard]] NodeMix& mix() { return mix_; }
+  /// A factory like `factory`, whose cores are checked if check_cores() was called.
+  [[nodiscard]] consensus::CoreFactory observed(const consensus::CoreFactory& factory) const;
+  [[nodiscard]] RunResult& result() { return result_; }
   [[nodiscard]] EventQueue& queue() { return queue_; }
   [[nodiscard]] Network& network() { return network_; }
-  [[nodiscard]] Instant now() const { return queue_.now(); }
-  /// Hash of all events so far. Equal seeds give equal hashes.
-  [[nodiscard]] std::uint64_t trace_hash() const { return hasher_.value(); }
 
  private:
-  const std::uint32_t group_count_;
-  const quorum::PhaseSizes quorum_sizes_;
-  const consensus::Membership all_voters_;
+  void handle_event(const Event& event);
+  void end_removed(std::uint64_t host);
+
+  const NodeSettings settings_;
+  Random random_;
+  RunResult& result_;
   EventQueue queue_;
   Network network_;
   NodeMix mix_;
-  std::vector<std::unique_ptr<Node>> nodes_;
-  std::vector<Instant> paused_until_;
-  std::vector<Instant> wakes_at_;
+  std::unique_ptr<CoreChecks> core_checks_;
+  std::pair<std::int64_t, std::int64_t> clock_offsets_;
+  std::uint64_t events_at_once_ = 0;  ///< events since virtual time last advanced
   Hasher hasher_;
+  std::vector<std::unique_ptr<Server>> servers_;  ///< indexed by host - 1
 };
+
+/// The groups of a member that are not ranges, in ascending order.
+[[nodiscard]] std::vector<GroupId> permanent_groups(const Server& member);
 
 }  // namespace quorate::sim

@@ -32,7 +32,6 @@ NodeSettings NodeMix::begin(std::uint32_t node) {
     settings.version = draw_version(node);
   }
   settings.core.version = settings.version;
-  settings.store.version = settings.version;
   settings.service.version = settings.version;
   if (settings_.mix.flags) {
     mix_flags(settings);
@@ -51,23 +50,12 @@ Version NodeMix::draw_version(std::uint32_t node) {
   return versions_[node];
 }
 
-/// Randomizes the settings that an operator can set per node. The values never force a response to be streamed.
+/// Randomizes the settings that an operator can set per node. Each product randomizes its own.
 void NodeMix::mix_flags(NodeSettings& settings) {
-  if (random_.chance(1, 3)) {
-    settings.store.recent_bytes = std::size_t{1} << random_.between(8, 20);
-    settings.store.cache_bytes = std::size_t{1} << random_.between(8, 20);
-  }
   if (random_.chance(1, 3)) {
     settings.core.window_messages = random_.between(1, 16);
     settings.core.max_entries_per_message = random_.between(1, 64);
   }
-  settings.service.max_txn_ops = random_.chance(1, 8) ? 1 : 128;
-  // Raise the minimum TTL only rarely, because the run must wait until all leases have expired.
-  if (random_.chance(1, 4)) {
-    settings.service.min_lease_ttl += 1;
-  }
-  settings.store.min_lease_ttl = settings.service.min_lease_ttl;
-  settings.service.quota_bytes = random_.chance(1, 2) ? 0 : 1U << 30;
 }
 
 }  // namespace quorate::sim

@@ -19,8 +19,6 @@ class NodeMix {
 
   /// The settings of an incarnation of `node` that begins now.
   [[nodiscard]] NodeSettings begin(std::uint32_t node);
-  /// True if no node will start with the old version again.
-  [[nodiscard]] bool is_upgraded() const { return last_node_ == 0; }
 
  private:
   [[nodiscard]] Version draw_version(std::uint32_t node);

@@ -5,9 +5,6 @@
 
 #include <gtest/gtest.h>
 
-#include "consensus/protocols/each_protocol_for_test.h"
-#include "testing/runs/run.h"
-
 namespace quorate::sim {
 namespace {
 
@@ -40,20 +37,7 @@ TEST(NodeMixTest, WithoutAMixAllNodesAreAlike) {
   const NodeSettings settings;
   NodeMix mix(settings, Random(1));
   EXPECT_EQ(mix.begin(1).version, kNewestVersion);
-  EXPECT_EQ(mix.begin(2).service.quota_bytes, settings.service.quota_bytes);
-}
-
-class MixedRuns : public ::testing::TestWithParam<const consensus::Protocol*> {};
-INSTANTIATE_TEST_SUITE_P(All, MixedRuns, protocols::each_ordered(), protocols::name_of_case);
-
-TEST_P(MixedRuns, RaiseTheVersionOfTheCluster) {
-  std::uint64_t raised = 0;
-  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
-    const RunResult result = run(default_settings(seed, GetParam()->cores));
-    EXPECT_EQ(result.violation, "") << seed;
-    raised += result.trace_points.contains("service.cluster_version_changed") ? 1 : 0;
-  }
-  EXPECT_GE(raised, 5U);
+  EXPECT_EQ(mix.begin(2).core.window_messages, settings.core.window_messages);
 }
 
 }  // namespace

@@ -9,8 +9,6 @@
 #include "base/time.h"
 #include "base/version.h"
 #include "consensus/contract/core.h"
-#include "etcd/service/kv_config.h"
-#include "etcd/store/store.h"
 #include "group/host/host.h"
 #include "service/replicated_service.h"
 #include "testing/world/random.h"
@@ -28,15 +26,16 @@ struct MixSettings {
 /// The settings of the nodes of a run. They are the same on all nodes, except where `mix` lets them differ.
 struct NodeSettings {
   std::uint32_t node_count = 3;
-  std::uint32_t group_count = 3;
+  /// If true, only the first five nodes are voters, or the first three if there are fewer than five. The others, and
+  /// nodes that are added later, are learners until a service promotes them.
+  bool has_learners = false;
+  bool writes_in_order = false;              ///< see DiskBehaviour::writes_in_order
   std::vector<quorum::VoterWeight> weights;  ///< the voter weights of all nodes; empty: majority quorums
   Version version = kNewestVersion;
   MixSettings mix;
   consensus::CoreFactory factory;
   consensus::CoreConfig core;  ///< timing and windows; self and membership are filled in
-  etcd::KvConfig service;
-  service::ServiceMaker make_service;  ///< if set, the groups have this service and no key-value store
-  etcd::store::StoreOptions store;
+  service::ServiceConfig service;
   wal::LogOptions log;
   Duration engine_write_interval = std::chrono::milliseconds(10);
   Duration engine_flush_interval = std::chrono::milliseconds(200);

@@ -67,6 +67,14 @@ class Disk : public env::FileSystem {
   void hang(Duration time) { busy_until_ = std::max(busy_until_, queue_.now()) + time; }
   /// From now on the disk is full.
   void leave_no_space() { behaviour.capacity_bytes = used_bytes(); }
+  /// Ends leave_no_space() and DiskBehaviour::fail_writes_per_million.
+  void accept_writes() {
+    behaviour.fail_writes_per_million = 0;
+    behaviour.capacity_bytes = UINT64_MAX;
+  }
+  [[nodiscard]] bool accepts_writes() const {
+    return behaviour.fail_writes_per_million == 0 && behaviour.capacity_bytes == UINT64_MAX;
+  }
 
   /// The ways in which the disk can damage synced data.
   enum class Corruption : std::uint8_t {

@@ -70,22 +70,22 @@ class ObservedCells final : public ObservedCore<CellCore> {
 };
 
 template <class Observed, class Make>
-auto watch(const Make& make, const ReplicaId& replica, CoreObserver& observer) {
-  return [make, replica, &observer](const consensus::CoreConfig& config, consensus::PersistedState state) {
-    observer.on_core_start(replica, state);
+auto watch(const Make& make, CoreObserver& observer) {
+  return [make, &observer](const consensus::CoreConfig& config, consensus::PersistedState state) {
+    const ReplicaId replica{config.self.value(), config.group};
+    observer.on_core_start(replica, config, state);
     return std::make_unique<Observed>(make(config, std::move(state)), replica, observer);
   };
 }
 
 }  // namespace
 
-consensus::CoreFactory with_observer(const consensus::CoreFactory& factory, const ReplicaId& replica,
-                                     CoreObserver& observer) {
+consensus::CoreFactory with_observer(const consensus::CoreFactory& factory, CoreObserver& observer) {
   consensus::CoreFactory result = factory;
   if (factory.keeps_log()) {
-    result.make = watch<ObservedLog>(factory.make, replica, observer);
+    result.make = watch<ObservedLog>(factory.make, observer);
   } else {
-    result.make_cells = watch<ObservedCells>(factory.make_cells, replica, observer);
+    result.make_cells = watch<ObservedCells>(factory.make_cells, observer);
   }
   return result;
 }

@@ -13,7 +13,7 @@ namespace quorate::sim {
 
 /// One replica of a group.
 struct ReplicaId {
-  std::uint32_t node = 0;
+  std::uint64_t node = 0;  ///< the member id
   GroupId group;
   [[nodiscard]] NodeId id() const { return NodeId(node); }
   friend auto operator<=>(const ReplicaId&, const ReplicaId&) = default;
@@ -22,8 +22,9 @@ struct ReplicaId {
 class CoreObserver {
  public:
   virtual ~CoreObserver() = default;
-  /// An incarnation of the replica begins with this recovered state.
-  virtual void on_core_start(const ReplicaId& replica, const consensus::PersistedState& state) = 0;
+  /// An incarnation of the replica begins with this configuration and this recovered state.
+  virtual void on_core_start(const ReplicaId& /*replica*/, const consensus::CoreConfig& /*config*/,
+                             const consensus::PersistedState& /*state*/) {}
   /// A message is about to be handled.
   virtual void on_core_receive(const ReplicaId& /*replica*/, const consensus::Receive& /*receive*/) {}
   /// Called for each effect, in order. `core` has the state after the step.
@@ -33,11 +34,10 @@ class CoreObserver {
   virtual void on_core_chosen(const ReplicaId& /*replica*/, const consensus::Chosen& /*chosen*/,
                               const consensus::Core& /*core*/) {}
   /// Every write of the replica up to `write_seq` is durable. Called before the core is notified.
-  virtual void on_core_durable(const ReplicaId& replica, WriteSeq write_seq) = 0;
+  virtual void on_core_durable(const ReplicaId& /*replica*/, WriteSeq /*write_seq*/) {}
 };
 
 /// A factory like `factory`, whose cores report to `observer`. The observer must outlive the cores.
-[[nodiscard]] consensus::CoreFactory with_observer(const consensus::CoreFactory& factory, const ReplicaId& replica,
-                                                   CoreObserver& observer);
+[[nodiscard]] consensus::CoreFactory with_observer(const consensus::CoreFactory& factory, CoreObserver& observer);
 
 }  // namespace quorate::sim

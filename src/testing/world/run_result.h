@@ -34,6 +34,7 @@ struct RunResult {
   std::uint64_t power_losses = 0;
   bool was_restored = false;  ///< the cluster was lost at the end, and restored from its backup
   FaultCounts faults{};
+  FaultSet possible_faults;                                ///< the faults that a run of this kind can have
   std::map<std::string_view, std::uint64_t> trace_points;  ///< the number of trace events, by name
   std::set<RoleChange> role_changes;                       ///< every distinct role change that any replica made
   std::set<std::string_view> invariants;                   ///< IDs of the invariants that checked every step

@@ -41,7 +41,9 @@ constexpr std::array<std::string_view, kFaultCount> kNames = {"crash",
                                                               "swizzle",
                                                               "scattered_damage",
                                                               "black_hole",
-                                                              "hanging_disk"};
+                                                              "hanging_disk",
+                                                              "restart",
+                                                              "cloned_disk"};
 constexpr std::int64_t kNanosecondsPerMillisecond = 1'000'000;
 constexpr std::size_t kDecimals = 6;
 
@@ -124,6 +126,11 @@ bool damages(Fault fault) {
   }
 }
 
+bool needs_fixed_servers(Fault fault) {
+  return damages(fault) || fault == Fault::lost_directory || fault == Fault::old_copy ||
+         fault == Fault::change_membership;
+}
+
 bool is_ambient(Fault fault) {
   switch (fault) {
     case Fault::lossy_network:
@@ -132,7 +139,8 @@ bool is_ambient(Fault fault) {
     case Fault::replaying_network:
     case Fault::corrupting_network:
     case Fault::clock_drift:
-    case Fault::slow_engine: return true;
+    case Fault::slow_engine:
+    case Fault::cloned_disk: return true;
     default: return false;
   }
 }

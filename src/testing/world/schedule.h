@@ -7,6 +7,7 @@
 // Plain value types.
 
 #include <array>
+#include <bitset>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -53,17 +54,23 @@ enum class Fault : std::uint8_t {
   scattered_damage,     // F-D6, C-15: all nodes crash, and each loses a different payload of its log
   black_hole,           // F-N7: connections stay open or are accepted, but carry nothing
   hanging_disk,         // F-D10: calls do not complete for a while
+  restart,              // an operator stops a node gracefully, and starts it again
+  cloned_disk,          // F-P6: after the other faults, a copy of a running node's disk is started on another host
 };
-inline constexpr std::size_t kFaultCount = 35;
+inline constexpr std::size_t kFaultCount = 37;
+using FaultSet = std::bitset<kFaultCount>;  ///< indexed by Fault
 using FaultCounts = std::array<std::uint64_t, kFaultCount>;
 
 [[nodiscard]] std::string_view fault_name(Fault fault);
-/// True for faults that last for the whole run.
+/// True for faults that are chosen at the start of a run. All but `cloned_disk` last until the faults end.
 [[nodiscard]] bool is_ambient(Fault fault);
 /// True for faults that need a log, or a feature of log-based protocols: leaders, membership changes, records.
 [[nodiscard]] bool needs_log(Fault fault);
 /// True for faults that destroy durable data.
 [[nodiscard]] bool damages(Fault fault);
+/// True for faults that are safe only if the set of servers never changes. A damaged disk needs the other members for
+/// its repair, and a new member cannot recognize a wrong data directory.
+[[nodiscard]] bool needs_fixed_servers(Fault fault);
 
 struct FaultEvent {
   Duration at{};  ///< since the start of the run

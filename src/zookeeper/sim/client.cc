@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "zookeeper/sim/requests.h"
+#include "zookeeper/sim/tree_service.h"
 #include "zookeeper/tree/jute.h"
 
 namespace quorate::sim {
@@ -35,7 +36,7 @@ ZnodeTestClient::ZnodeTestClient(Dependencies deps, std::uint32_t number, Random
 // ---- connections ----------------------------------------------------------------------------------------------
 
 void ZnodeTestClient::wait(Duration time) {
-  deps_.cluster.queue().schedule(now() + time, Owner{}, Callback<>::to<&ZnodeTestClient::act>(this, ++generation_));
+  deps_.cluster.schedule(time, Callback<>::to<&ZnodeTestClient::act>(this, ++generation_));
 }
 
 void ZnodeTestClient::act(std::uint64_t generation) {
@@ -59,21 +60,20 @@ void ZnodeTestClient::act(std::uint64_t generation) {
 }
 
 void ZnodeTestClient::connect() {
-  const auto node = static_cast<std::uint32_t>(random_.between(1, deps_.cluster.node_count()));
-  if (!deps_.cluster.node(node).is_alive()) {
+  const Server& server = *deps_.cluster.any(random_);
+  if (!server.is_member()) {
     return;
   }
-  node_ = node;
+  node_ = server.number();
   is_deaf_ = is_slow_ = false;
   event_zxid_ = 0;
   heard_ = now();
-  auto& service = static_cast<zookeeper::ZnodeService&>(deps_.cluster.node(node).replicated_service(GroupId(1)));
-  connection_ = &service.connect({.last_zxid_seen = zxid_,
-                                  .timeout_ms = static_cast<std::int32_t>(timeout_.count()),
-                                  .session = session_.is_read_only ? 0 : session_.id,
-                                  .password = session_.password,
-                                  .may_be_read_only = !is_calm_ && random_.chance(1, 2)},
-                                 {{"ip", "10.0.0.1"}}, *this);
+  connection_ = &tree_of(server).connect({.last_zxid_seen = zxid_,
+                                          .timeout_ms = static_cast<std::int32_t>(timeout_.count()),
+                                          .session = session_.is_read_only ? 0 : session_.id,
+                                          .password = session_.password,
+                                          .may_be_read_only = !is_calm_ && random_.chance(1, 2)},
+                                         {{"ip", "10.0.0.1"}}, *this);
 }
 
 void ZnodeTestClient::disconnect() {

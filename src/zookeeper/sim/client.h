@@ -2,7 +2,7 @@
 // A simulated ZooKeeper client. Like the real client, it sends pings, drops a silent connection, resumes its session on
 // another server, and restores its watches.
 //
-// It checks its observations against the invariants in testing/runs/znode_run.h. Owned by the run.
+// It checks its observations against the invariants in workload.h. Owned by the run.
 
 #include <cstdint>
 #include <deque>

@@ -8,7 +8,7 @@
 #include <fstream>
 
 #include "consensus/protocols/each_protocol_for_test.h"
-#include "testing/runs/run.h"
+#include "etcd/sim/workload.h"
 #include "testing/scenarios/transcript.h"
 
 namespace quorate::async_copy {
@@ -37,7 +37,7 @@ TEST(AsyncCopy, LosesAnAcknowledgedWrite) {
 
 TEST(AsyncCopy, IsFoundOutBySimulatedFaults) {
   for (const std::uint64_t seed : {kSeed, kSeedOfShortLog}) {
-    EXPECT_NE(sim::run(sim::default_settings(seed, protocol().cores)).violation, "") << "seed " << seed;
+    EXPECT_NE(sim::run(sim::etcd_settings(seed, protocol().cores)).violation, "") << "seed " << seed;
   }
 }
 
@@ -50,7 +50,7 @@ TEST_P(Consensus, LosesNothingOnTheSameSchedule) {
   const scenarios::Replay happened = scenarios::replay(*GetParam(), scenario());
   EXPECT_TRUE(happened.problems.empty()) << happened.problems.front();
   EXPECT_NE(happened.text.find("n2 appended z<-7"), std::string::npos) << "it goes on without n1:\n" << happened.text;
-  EXPECT_EQ(sim::run(sim::default_settings(kSeed, GetParam()->cores)).violation, "");
+  EXPECT_EQ(sim::run(sim::etcd_settings(kSeed, GetParam()->cores)).violation, "");
 }
 
 }  // namespace

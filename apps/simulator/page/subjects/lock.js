@@ -1,4 +1,4 @@
-// A distributed lock in ZooKeeper (src/testing/play/lock_play.h). See subject.js.
+// A distributed lock in ZooKeeper (src/zookeeper/sim/lock_play.h). See subject.js.
 
 import { make } from "../elements.js";
 import { idsOf, up } from "../runs/facts.js";

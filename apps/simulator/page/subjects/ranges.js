@@ -1,4 +1,4 @@
-// A keyspace that is sharded into ranges (src/testing/play/range_play.h). See subject.js.
+// A keyspace that is sharded into ranges (src/ranges/sim/range_play.h). See subject.js.
 
 import { make } from "../elements.js";
 import { idsOf } from "../runs/facts.js";

@@ -32,7 +32,7 @@ NodeId Channel::any_server() {
 NodeId Channel::timestamp_server() {
   const std::vector<Server*> leaders = cluster_.servers([](const Server& server) {
     return server.is_running() &&
-           server.node().host().status(range_table_group(KeySpaceKind::transactional)).role == consensus::Role::leader;
+           server.host().status(range_table_group(KeySpaceKind::transactional)).role == consensus::Role::leader;
   });
   return leaders.empty() || random_.chance(percent_forwarded_, 100)
              ? any_server()
@@ -152,7 +152,7 @@ void Channel::arrive(std::uint64_t number) {
     on_process_ended(server);
     return;
   }
-  if (cluster_.is_paused(server.number())) {
+  if (cluster_.is_paused(server)) {
     cluster_.schedule(up_to(cluster_.election_timeout()), Callback<>::to<&Channel::give_up>(this, number));
     cluster_.queue().schedule(cluster_.now(), server.process(), Callback<>::to<&Channel::arrive>(this, number));
     return;
@@ -160,11 +160,10 @@ void Channel::arrive(std::uint64_t number) {
   if (cluster_.is_verbose()) {
     cluster_.log_event("request " + std::to_string(number) + " to " + text_of(server.id()) + ": " + call.text);
   }
-  const Instant deadline = server.node().environment().clock.now() +
-                           cluster_.election_timeout() * static_cast<int>(random_.between(1, 30)) / 10;
+  const Instant deadline = server.now() + cluster_.election_timeout() * static_cast<int>(random_.between(1, 30)) / 10;
   call.before = checker_.now();
   is_sending_ = true;
-  call.ticket = call.send(server.transactions(), deadline, number);
+  call.ticket = call.send(transactions_of(server), deadline, number);
   is_sending_ = false;
 }
 
@@ -176,8 +175,8 @@ void Channel::give_up(std::uint64_t number) {
   Call& call = found->second;
   notify_client(call, {});
   const Server& server = cluster_.server(call.server);
-  if (call.ticket != 0 && !cluster_.is_paused(server.number()) && random_.chance(1, 2)) {
-    server.transactions().key_space().abandon(call.ticket);
+  if (call.ticket != 0 && !cluster_.is_paused(server) && random_.chance(1, 2)) {
+    transactions_of(server).key_space().abandon(call.ticket);
     calls_.erase(found);
   }
 }

@@ -39,11 +39,11 @@ std::string key_with_leftovers(const RangeStateMachine& state_machine, const Tra
 
 }  // namespace
 
-TransactionClients::TransactionClients(Cluster& cluster, sim::Random random) : side_(cluster, random) {
-  if (cluster.key_space_options().size() > 1) {
-    cluster.trace({"sim.beside_raw_keys"});
+TransactionClients::TransactionClients(RangeObserver& ranges, sim::Random random) : side_(ranges, random) {
+  if (ranges.key_space_options().size() > 1) {
+    side_.cluster.trace({"sim.beside_raw_keys"});
   }
-  cluster.on_transactional_write = [this](const mvcc::Operation& operation, const Reply& reply) {
+  ranges.on_transactional_write = [this](const mvcc::Operation& operation, const Reply& reply) {
     side_.recorder.on_command_applied(operation, reply);
   };
 }
@@ -91,7 +91,7 @@ void TransactionClients::act(std::uint64_t) {
     begin<ClientBackup>(
         end, random.chance(1, 3) ? Session::ClientFaults::stalls_and_crashes : Session::ClientFaults::stalls);
   }
-  if (random.chance(1, cluster.transaction_options().retention == Duration() ? 10 : 50)) {
+  if (random.chance(1, side_.ranges.transaction_options().retention == Duration() ? 10 : 50)) {
     begin<ClientGc>(end, false);
   }
 }
@@ -116,7 +116,7 @@ std::string TransactionClients::clean_up() {
   if (std::string held = release_service_safe_points(); !held.empty()) {
     return held;
   }
-  if (side_.cluster.transaction_options().retention != Duration() || has_raised_safe_point_) {
+  if (side_.ranges.transaction_options().retention != Duration() || has_raised_safe_point_) {
     return leftovers();
   }
   // Run a backup: it reads every key, and so resolves the expired locks of crashed clients, which would otherwise stay.
@@ -134,7 +134,7 @@ std::string TransactionClients::release_service_safe_points() {
   if (server == nullptr) {
     return "no server runs";
   }
-  for (const ServiceSafePoint& service_safe_point : server->transactions().state().service_safe_points) {
+  for (const ServiceSafePoint& service_safe_point : transactions_of(*server).state().service_safe_points) {
     if (ClientBackup::is_lasting(service_safe_point.name)) {
       side_.checker.on_release(service_safe_point.name);
       side_.channel.set_service_safe_point(service_safe_point.name, service_safe_point.at, Duration(),
@@ -147,8 +147,8 @@ std::string TransactionClients::release_service_safe_points() {
 
 std::string TransactionClients::leftovers() const {
   for (const Server* server : side_.cluster.servers(&Server::is_running)) {
-    for (const RangeId range : server->key_space(KeySpaceKind::transactional).local_ranges()) {
-      const RangeStateMachine& state_machine = *server->state_machine_of(range);
+    for (const RangeId range : key_space_of(*server, KeySpaceKind::transactional).local_ranges()) {
+      const RangeStateMachine& state_machine = *state_machine_of(*server, range);
       if (const std::string key =
               state_machine.state().is_uninitialized() ? "" : key_with_leftovers(state_machine, side_.checker);
           !key.empty()) {

@@ -10,15 +10,15 @@
 #include <string>
 #include <vector>
 
+#include "ranges/sim/key_space_clients.h"
 #include "ranges/sim/transactions/maintenance.h"
 #include "ranges/sim/transactions/transaction.h"
-#include "ranges/sim/workload.h"
 
 namespace quorate::ranges::simulated {
 
-class TransactionClients final : public Workload {
+class TransactionClients final : public KeySpaceClients {
  public:
-  TransactionClients(Cluster& cluster, sim::Random random);
+  TransactionClients(RangeObserver& ranges, sim::Random random);
 
   void start(Duration time) override;
   void on_process_ended(const Server& server) override { side_.channel.on_process_ended(server); }

@@ -195,7 +195,7 @@ void HistoryRecorder::take_rows(const Before& before, const mvcc::Snapshot& snap
 
 void HistoryRecorder::poll_range_tables() {
   for (const Server* server : cluster_.servers(&Server::is_running)) {
-    const TransactionState& state = server->transactions().state();
+    const TransactionState& state = transactions_of(*server).state();
     take_safe_point(state.safe_point);
     if (!state.service_safe_points.empty() && state.service_safe_points.front().at == state.txn_safe_point &&
         state.txn_safe_point > blocked_txn_safe_point_) {

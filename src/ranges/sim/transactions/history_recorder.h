@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "ranges/sim/cluster.h"
+#include "ranges/sim/range_observer.h"
 #include "ranges/sim/transactions/checker.h"
 
 namespace quorate::ranges::simulated {

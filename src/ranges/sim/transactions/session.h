@@ -19,9 +19,10 @@ namespace quorate::ranges::simulated {
 
 /// The objects that all sessions share.
 struct ClientContext {
-  ClientContext(Cluster& whose, sim::Random stream) : cluster(whose), random(stream) {}
+  ClientContext(RangeObserver& observer, sim::Random stream) : ranges(observer), random(stream) {}
 
-  Cluster& cluster;
+  RangeObserver& ranges;
+  Cluster& cluster = ranges.cluster();
   sim::Random random;
   TransactionChecker checker;
   HistoryRecorder recorder{cluster, checker};

@@ -106,7 +106,8 @@ void ClientTransaction::be_overtaken(const std::string& key) {
 ClientTransaction::Home ClientTransaction::home_of(const std::string& key) const {
   const Server* const server = side().cluster.any_server(side().random);
   const std::optional<RangeView> view =
-      server == nullptr ? std::nullopt : server->key_space(KeySpaceKind::transactional).locate(mvcc::encode_key(key));
+      server == nullptr ? std::nullopt
+                        : key_space_of(*server, KeySpaceKind::transactional).locate(mvcc::encode_key(key));
   return view ? Home(view->descriptor->id, view->leader) : Home();
 }
 

@@ -1,74 +1,70 @@
 #include "testing/sim/faults/fault_injector.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 namespace quorate::sim {
 namespace {
 
+constexpr std::uint64_t kMaxDurationMs = 600'000;
+constexpr int kElectionTimeoutsOfALongFault = 12;
+
 /// The percentage of runs in which a fault may occur.
 std::uint64_t percent_of(Fault fault) {
   switch (fault) {
-    case Fault::change_membership:
+    case Fault::crash:
+    case Fault::power_loss: return 100;
+    case Fault::slow_engine: return 40;
     // Membership changes are rare because a shrunken group acknowledges few writes. Backups are rare because checking
     // one needs a second run.
+    case Fault::change_membership:
     case Fault::take_backup:
     case Fault::lost_directory:
-    case Fault::old_copy: return 20;
-    case Fault::black_hole:  // these two are kept rare, because no write is acknowledged while they last
-    case Fault::hanging_disk: return 10;
-    default: break;
+    case Fault::old_copy:
+    case Fault::failing_disk:
+    case Fault::full_disk: return 25;
+    case Fault::black_hole:  // these two are rare because no write is acknowledged while they last
+    case Fault::hanging_disk: return 15;
+    default: return damages(fault) ? 20 : is_ambient(fault) ? 13 : 45;
   }
-  if (fault == Fault::failing_disk || fault == Fault::full_disk || damages(fault)) {
-    return 25;
+}
+
+FaultSet faults_that(bool (*is)(Fault)) {
+  FaultSet faults;
+  for (std::size_t i = 0; i < kFaultCount; ++i) {
+    faults[i] = is(static_cast<Fault>(i));
   }
-  return is_ambient(fault) ? 15 : 50;
+  return faults;
 }
 
 }  // namespace
 
-FaultInjector::FaultInjector(Cluster& cluster, Random random, std::optional<FaultSchedule> schedule, Listener& listener)
-    : cluster_(cluster),
-      random_(random.split("faults")),
-      listener_(listener),
-      schedule_(std::move(schedule)),
-      operator_(cluster),
-      disks_(cluster) {
-  if (!schedule_) {
+void FaultOptions::exclude(bool (*is_excluded)(Fault)) { excluded |= faults_that(is_excluded); }
+void FaultOptions::require(bool (*is_required)(Fault)) { required |= faults_that(is_required); }
+
+FaultInjector::FaultInjector(Cluster& cluster, FaultOptions options, Random random)
+    : cluster_(cluster), options_(std::move(options)), random_(random) {
+  cluster.is_expected_stop = [this](Server& server, const Error& reason) { return on_stopped(server, reason); };
+  cluster.on_critical_step = [this](const Server& server) { on_critical_step(server); };
+  cluster.result().possible_faults |= ~options_.excluded;
+}
+
+// ---- choosing faults ------------------------------------------------------------------------------------
+
+void FaultInjector::start(Duration time) {
+  until_ = cluster_.now() + time;
+  cluster_.schedule(time, Callback<>::to<&FaultInjector::heal>(this));
+  if (!options_.schedule) {
     draw_mix();
-  }
-}
-
-/// Crashes (with double weight) and power losses are enabled in every run. The other faults are a random mix. Faults
-/// that last for the whole run are rarer.
-void FaultInjector::draw_mix() {
-  for (std::size_t i = 0; i < kFaultCount; ++i) {
-    const auto fault = static_cast<Fault>(i);
-    const bool always = fault == Fault::crash || fault == Fault::power_loss;
-    if (fault == Fault::crash) {
-      enabled_.push_back(fault);
-    }
-    const bool is_applicable = cluster_.node(1).has_log() || !needs_log(fault);
-    if (is_applicable && (always || random_.chance(percent_of(fault), 100))) {
-      enabled_.push_back(fault);
-    }
-  }
-  interval_ = milliseconds(random_.between(90, 220));
-}
-
-void FaultInjector::start(Instant until) {
-  until_ = until;
-  if (!schedule_) {
-    for (const Fault fault : enabled_) {
-      if (is_ambient(fault)) {
-        start_ambient({.at = {}, .fault = fault, .node = 0, .details = {}});
-      }
-    }
-    next(0);
+    cluster_.schedule(up_to(options_.interval), Callback<>::to<&FaultInjector::next>(this));
     return;
   }
-  for (std::size_t i = 0; i < schedule_->size(); ++i) {
-    const FaultEvent& event = (*schedule_)[i];
+  for (std::size_t i = 0; i < options_.schedule->size(); ++i) {
+    const FaultEvent& event = (*options_.schedule)[i];
+    if (options_.excluded[std::to_underlying(event.fault)]) {
+      continue;
+    }
     if (is_ambient(event.fault)) {
       start_ambient(event);
     } else {
@@ -77,59 +73,65 @@ void FaultInjector::start(Instant until) {
   }
 }
 
-void FaultInjector::start_ambient(const FaultEvent& event) {
-  begin_event(event);
-  NetworkBehaviour& network = cluster_.network().behaviour;
-  switch (event.fault) {
-    case Fault::lossy_network: network.loss_per_mille = detail(5, 50); break;
-    case Fault::reordering_network: network.reorder_per_mille = detail(10, 200); break;
-    case Fault::duplicating_network: network.duplicate_per_mille = detail(10, 100); break;
-    case Fault::replaying_network: network.replay_per_mille = detail(5, 50); break;
-    case Fault::corrupting_network: network.corrupt_per_mille = detail(1, 4); break;
-    case Fault::clock_drift:
-      for (std::uint32_t node = 1; node <= cluster_.node_count(); ++node) {
-        cluster_.node(node).clock.drift_per_million = static_cast<std::int64_t>(detail(0, 20'000)) - 10'000;
-      }
-      break;
-    case Fault::slow_engine:
-      for (std::uint32_t node = 1; node <= cluster_.node_count(); ++node) {
-        cluster_.node(node).engine = {.pending_per_million = detail(50'000, 800'000),
-                                      .lookup_delay = milliseconds(detail(1, 10)),
-                                      .flush_delay = milliseconds(detail(1, 300))};
-      }
-      break;
-    default: break;
+void FaultInjector::draw_mix() {
+  enabled_.push_back(Fault::crash);  // it has twice the weight of the others
+  for (std::size_t i = 0; i < kFaultCount; ++i) {
+    const auto fault = static_cast<Fault>(i);
+    if (options_.excluded[i] || !(options_.required[i] || random_.chance(percent_of(fault), 100))) {
+      continue;
+    }
+    if (is_ambient(fault)) {
+      start_ambient({.at = {}, .fault = fault, .node = 0, .details = {}});
+    } else {
+      enabled_.push_back(fault);
+    }
   }
-  count();
-  end_event();
+  if (!options_.keeps_majority) {
+    enabled_.push_back(Fault::power_loss);  // these runs have few faults
+  }
 }
 
-/// Draws and injects a fault, and schedules the next one.
 void FaultInjector::next(std::uint64_t) {
-  if (healed_ || cluster_.now() >= until_) {
+  if (!is_active()) {
     return;
   }
-  std::vector<Fault> events;
-  std::copy_if(enabled_.begin(), enabled_.end(), std::back_inserter(events),
-               [](Fault fault) { return !is_ambient(fault); });
-  const Fault fault = events[random_.between(0, events.size() - 1)];
-  begin_event({.at = cluster_.now().time_since_epoch(), .fault = fault, .node = draw_victim(), .details = {}});
-  inject();
-  end_event();
-  const auto half = static_cast<std::uint64_t>(interval_.count() / 2);
-  const Duration pause = Duration(static_cast<std::int64_t>(half + random_.between(0, 2 * half)));
-  cluster_.queue().schedule(cluster_.now() + pause, Owner{}, Callback<>::to<&FaultInjector::next>(this));
+  const Fault fault = enabled_[random_.between(0, enabled_.size() - 1)];
+  const Server& victim = draw_victim(fault == Fault::isolate_leader || random_.chance(1, 2));
+  const bool hits_all = fault == Fault::crash_all || fault == Fault::power_loss_all;
+  if (!hits_all || !options_.keeps_majority || random_.chance(1, 3)) {
+    inject({.at = cluster_.now().time_since_epoch(), .fault = fault, .node = victim.number(), .details = {}});
+  }
+  cluster_.schedule(options_.interval / 2 + up_to(options_.interval), Callback<>::to<&FaultInjector::next>(this));
 }
 
-/// Injects the event at position `number` of the schedule.
-void FaultInjector::inject_scheduled(std::uint64_t number) {
-  if (healed_ || cluster_.now() >= until_) {
-    return;
+/// With `prefers_leader`, picks the leader of a random group if there is one, because that finds the most bugs.
+Server& FaultInjector::draw_victim(bool prefers_leader) {
+  if (const Server* member = prefers_leader ? cluster_.any(random_, &Server::is_member) : nullptr) {
+    const std::vector<GroupId> groups = member->host().groups();
+    if (Server* const leader = cluster_.leader_of(groups[random_.between(0, groups.size() - 1)])) {
+      return *leader;
+    }
   }
-  begin_event((*schedule_)[number]);
-  inject();
-  end_event();
+  return *cluster_.any(random_);
 }
+
+void FaultInjector::on_critical_step(const Server& server) {
+  if (!options_.schedule && is_active() && random_.chance(options_.percent_after_critical_step, 100)) {
+    later<&FaultInjector::inject_after_critical_step>(up_to(milliseconds(random_.chance(1, 2) ? 3 : 40)), server);
+  }
+}
+
+void FaultInjector::inject_after_critical_step(std::uint64_t host) {
+  static constexpr std::array kFaults = {Fault::power_loss_all, Fault::power_loss, Fault::crash, Fault::partition,
+                                         Fault::pause};
+  const Server& victim = random_.chance(1, 2) ? cluster_.server(host) : draw_victim(false);
+  const Fault fault = kFaults[random_.between(0, kFaults.size() - 1)];
+  inject({.at = cluster_.now().time_since_epoch(), .fault = fault, .node = victim.number(), .details = {}});
+}
+
+void FaultInjector::inject_scheduled(std::uint64_t number) { inject((*options_.schedule)[number]); }
+
+// ---- events ---------------------------------------------------------------------------------------------
 
 void FaultInjector::begin_event(FaultEvent event) {
   event_ = std::move(event);
@@ -138,238 +140,235 @@ void FaultInjector::begin_event(FaultEvent event) {
 }
 
 void FaultInjector::end_event() {
-  if (had_effect_) {
-    listener_.on_fault_event(event_);
+  if (had_effect_ && options_.on_fault) {
+    options_.on_fault(event_);
+  }
+}
+
+void FaultInjector::count(const Server* victim) {
+  had_effect_ = true;
+  event_.node = victim == nullptr ? 0 : victim->number();
+  ++cluster_.result().faults[std::to_underlying(event_.fault)];
+  if (cluster_.is_verbose()) {
+    cluster_.narrator->on_fault(event_.fault, event_.node);
   }
 }
 
 std::uint64_t FaultInjector::detail(std::uint64_t low, std::uint64_t high) {
-  if (!schedule_) {
+  if (!options_.schedule) {
     event_.details.push_back(random_.between(low, high));
   }
   return next_detail_ < event_.details.size() ? std::clamp(event_.details[next_detail_++], low, high) : low;
 }
 
-std::uint32_t FaultInjector::random_node() {
-  return static_cast<std::uint32_t>(random_.between(1, cluster_.node_count()));
+Duration FaultInjector::duration(int election_timeouts) {
+  if (options_.schedule) {
+    return milliseconds(detail(1, kMaxDurationMs));
+  }
+  if (!options_.keeps_majority) {
+    election_timeouts = random_.chance(1, 5) ? kElectionTimeoutsOfALongFault : 2;
+  }
+  const Duration max = election_timeouts * cluster_.election_timeout();
+  return milliseconds(detail(1, static_cast<std::uint64_t>(max / milliseconds(1))));
 }
 
-/// Picks the node for a fault: the leader half of the time, because that finds the most bugs; else a random node.
-std::uint32_t FaultInjector::draw_victim() {
-  const std::uint32_t leader = listener_.current_leader();
-  return leader != 0 && random_.chance(1, 2) ? leader : random_node();
+const Server& FaultInjector::other_than(const Server& server) {
+  const std::vector<Server*> others = cluster_.servers([&server](const Server& one) { return &one != &server; });
+  return others.empty() ? server : *others[detail(1, others.size()) - 1];
 }
 
-/// Records that the current event had an effect on `node`.
-void FaultInjector::count(std::uint32_t node) {
-  had_effect_ = true;
-  event_.node = node;
-  ++counts_[static_cast<std::size_t>(event_.fault)];
-  listener_.on_fault(event_.fault, node);
+Duration FaultInjector::up_to(Duration max) {
+  return Duration(static_cast<std::int64_t>(random_.between(0, static_cast<std::uint64_t>(max.count()))));
 }
 
-void FaultInjector::inject() {
-  disks_.update_repair_state();
-  const std::uint32_t victim = std::clamp(event_.node, 1U, cluster_.node_count());
-  const std::uint32_t majority = cluster_.node_count() / 2 + 1;
-  const bool can_lose_one = disks_.healthy_count() > majority && cluster_.node(victim).is_alive();
+// ---- injecting faults -----------------------------------------------------------------------------------
+
+void FaultInjector::start_ambient(const FaultEvent& event) {
+  begin_event(event);
+  NetworkBehaviour& network = cluster_.network().behaviour;
+  switch (event.fault) {
+    case Fault::lossy_network: network.loss_per_mille = detail(1, 40); break;
+    case Fault::reordering_network: network.reorder_per_mille = detail(5, 160); break;
+    case Fault::duplicating_network: network.duplicate_per_mille = detail(5, 80); break;
+    case Fault::replaying_network: network.replay_per_mille = detail(1, 40); break;
+    case Fault::corrupting_network: network.corrupt_per_mille = detail(1, 4); break;
+    case Fault::cloned_disk: clone_choice_ = detail(0, 999); break;
+    case Fault::clock_drift:
+      for (Server* server : cluster_.servers()) {
+        server->clock.drift_per_million = static_cast<std::int64_t>(detail(0, 20'000)) - 10'000;
+      }
+      break;
+    default:
+      for (Server* server : cluster_.servers()) {
+        server->set_engine({.pending_per_million = detail(50'000, 800'000),
+                            .lookup_delay = milliseconds(detail(0, 10)),
+                            .flush_delay = milliseconds(detail(0, 300))});
+      }
+  }
+  count();
+  end_event();
+}
+
+void FaultInjector::inject(FaultEvent event) {
+  Server& victim =
+      event.node == 0 ? *cluster_.servers().front() : cluster_.server(std::min(event.node, cluster_.host_count()));
+  if (is_active() && !victim.is_gone) {
+    disks_.update_repair_state();
+    begin_event(std::move(event));
+    inject_at(victim);
+    end_event();
+  }
+}
+
+bool FaultInjector::can_lose(Server& server) const {
+  const std::size_t majority = cluster_.servers().size() / 2 + 1;
+  return server.is_running() && (!options_.keeps_majority || disks_.healthy_count() > majority);
+}
+
+void FaultInjector::inject_at(Server& victim) {
   const bool loses_power = event_.fault == Fault::power_loss || event_.fault == Fault::power_loss_all;
-  if (loses_power && !disks_.all_repaired()) {
+  if (loses_power && !cluster_.settings().writes_in_order && !disks_.all_repaired()) {
     return;  // one log is already damaged; if a power loss left another's tail uncertain, there might be no quorum
   }
   switch (event_.fault) {
     case Fault::crash:
-    case Fault::power_loss:
-      if (can_lose_one) {
-        count(victim);
-        take_down(victim, event_.fault == Fault::power_loss);
-      }
-      return;
+    case Fault::power_loss: crash(victim, loses_power); break;
     case Fault::crash_all:
-    case Fault::power_loss_all:
-      if (schedule_ || random_.chance(1, 3)) {
-        count();
-        for (std::uint32_t node = 1; node <= cluster_.node_count(); ++node) {
-          take_down(node, event_.fault == Fault::power_loss_all);
-        }
-      }
-      return;
-    case Fault::pause:
-      count(victim);
-      cluster_.pause(victim, cluster_.now() + milliseconds(detail(10, 500)));
-      return;
-    case Fault::slow_disk: {
-      // A scheduled event without a latency parameter makes the disk fast again. A random event toggles its speed.
-      DiskBehaviour& disk = cluster_.node(victim).disk().behaviour;
-      const bool is_slow = disk.latency_max > std::chrono::milliseconds(1);
-      const bool ends = schedule_ ? event_.details.empty() : is_slow;
-      disk.latency_max = ends ? std::chrono::microseconds(300) : milliseconds(detail(5, 60));
-      count(victim);
-      return;
-    }
+    case Fault::power_loss_all: crash_all(loses_power); break;
+    case Fault::crash_loop: loop_crashes(victim); break;
+    case Fault::restart: stop_gracefully(victim); break;
+    case Fault::pause: pause(victim); break;
+    case Fault::lost_directory: lose_directory(victim); break;
+    case Fault::old_copy: copy_directory(victim); break;
+    case Fault::clock_jump: jump_clock(victim); break;
+    case Fault::reset_links: reset_links(victim); break;
+    case Fault::partition:
+    case Fault::isolate_leader:
+    case Fault::one_way_partition:
+    case Fault::partial_partition:
+    case Fault::black_hole: cut(victim); break;
+    case Fault::swizzle: swizzle(); break;
+    case Fault::transfer_leadership: transfer_leadership(victim); break;
+    case Fault::change_membership: change_membership(); break;
+    case Fault::take_backup: take_backup(victim); break;
+    default: inject_disk_fault(victim);
+  }
+}
+
+void FaultInjector::inject_disk_fault(Server& victim) {
+  switch (event_.fault) {
+    case Fault::slow_disk:
+      count(&victim);
+      victim.disk().behaviour.latency_max = milliseconds(detail(2, 50));
+      later<&FaultInjector::heal_disk>(duration(10), victim);
+      break;
     case Fault::hanging_disk:
-      count(victim);
-      cluster_.node(victim).disk().hang(milliseconds(detail(50, 300)));
-      return;
-    case Fault::reset_links: {
-      auto other = static_cast<std::uint32_t>(detail(1, cluster_.node_count()));
-      other = other == victim ? other % cluster_.node_count() + 1 : other;
-      count(victim);
-      cluster_.network().reset_streams(victim, other);
-      return;
-    }
-    case Fault::clock_jump:
-      count(victim);
-      cluster_.node(victim).clock.wall_offset_ms += static_cast<std::int64_t>(detail(0, 2'000'000'000)) - 1'000'000'000;
-      return;
-    case Fault::transfer_leadership: transfer_leadership(); return;
-    case Fault::change_membership: change_membership(); return;
-    case Fault::take_backup: take_backup(victim); return;
-    case Fault::lost_directory:
-      if (can_lose_one && is_known_to_all(victim)) {
-        lose_directory(victim);
-      }
-      return;
-    case Fault::swizzle: swizzle(); return;
-    case Fault::black_hole: blackhole(victim); return;
-    case Fault::crash_loop:
-      if (can_lose_one) {
-        loop_crashes(victim);
-      }
-      return;
-    case Fault::old_copy:
-      if (can_lose_one) {
-        copy_directory(victim);
-      }
-      return;
+      count(&victim);
+      victim.disk().hang(std::min(duration(3), 3 * cluster_.election_timeout()));
+      break;
     case Fault::failing_disk:
     case Fault::full_disk:
-      if (can_lose_one && !disks_.is_failing(victim)) {
-        fail_disk(victim);
+      if (can_lose(victim) && !disks_.has_failed_writes(victim)) {
+        count(&victim);
+        disks_.fail_writes(victim, event_.fault == Fault::full_disk ? ErrorCode::no_space : ErrorCode::io);
+        later<&FaultInjector::heal_disk>(duration(3), victim);
       }
-      return;
-    case Fault::damaged_log:
-    case Fault::lost_write:
-    case Fault::misdirected_write:
-      if (can_lose_one && disks_.may_damage(victim)) {
-        damage_log(victim);
-      }
-      return;
+      break;
     case Fault::damaged_records:
-      if (can_lose_one && disks_.may_damage(victim)) {
-        count(victim);
-        take_down(victim, false);
+      if (disks_.may_damage(victim)) {
+        count(&victim);
+        take_down(victim, false, duration(3));
         disks_.damage_records(victim);
       }
-      return;
-    case Fault::scattered_damage:
-      if (disks_.all_healthy()) {
-        scatter_damage();
-      }
-      return;
-    default: cut(); return;
+      break;
+    case Fault::scattered_damage: scatter_damage(); break;
+    default: damage_log(victim);
   }
 }
 
-/// Transfers leadership of the first group to another node, which may be down, lagging or partitioned.
-void FaultInjector::transfer_leadership() {
-  const GroupId group(1);
-  if (const std::uint32_t leader = cluster_.leader_of(group); leader != 0) {
-    count(leader);
-    cluster_.node(leader).host().replica(group).transfer_leadership(NodeId(leader % cluster_.node_count() + 1));
-  }
+void FaultInjector::heal_disk(std::uint64_t host) {
+  DiskBehaviour& disk = cluster_.server(host).disk().behaviour;
+  disk = {.writes_in_order = disk.writes_in_order};
 }
 
-/// Requests a random membership change. Does nothing while a node is being repaired, because the remaining members
-/// might be too few to finish the repair.
-void FaultInjector::change_membership() {
-  if (!disks_.all_repaired()) {
-    return;
-  }
-  const GroupId group(detail(1, cluster_.group_count()));
-  if (const std::uint32_t requested = operator_.change(group, detail(0, operator_.choices() - 1)); requested != 0) {
-    count(requested);
-  }
-}
-
-/// Takes a backup, unless the node has applied nothing yet.
-void FaultInjector::take_backup(std::uint32_t node) {
-  const GroupId group(detail(1, cluster_.group_count()));
-  Node& requested = cluster_.node(node);
-  if (requested.is_alive() && requested.has_stores() && !requested.host().replica(group).applied().is_none()) {
-    count(node);
-    requested.take_backup(group, [this](Result<Backup> backup) { listener_.on_backup(std::move(backup)); });
-  }
-}
-
-void FaultInjector::fail_disk(std::uint32_t node) {
-  count(node);
-  event_.fault == Fault::full_disk ? disks_.leave_no_space(node) : disks_.fail_writes(node);
-  cluster_.queue().schedule(cluster_.now() + milliseconds(detail(20, 400)), Owner{},
-                            Callback<>::to<&FaultInjector::heal_disk>(this, node));
-}
-
-void FaultInjector::heal_disk(std::uint64_t node) { disks_.heal(static_cast<std::uint32_t>(node)); }
-
-/// Damages the node's log. The node then crashes, or keeps running until it or an operator notices the damage.
-void FaultInjector::damage_log(std::uint32_t node) {
+/// Damages the server's log. It then crashes, or keeps running until it or an operator notices the damage.
+void FaultInjector::damage_log(Server& victim) {
   const auto how = event_.fault == Fault::lost_write          ? Disk::Corruption::lost_write
                    : event_.fault == Fault::misdirected_write ? Disk::Corruption::misdirected_write
                                                               : Disk::Corruption::flipped_bit;
-  const std::uint64_t place = detail(0, UINT32_MAX);
-  if (!disks_.damage_log(node, how, place)) {
+  if (!disks_.may_damage(victim) || !disks_.damage_log(victim, how, detail(0, UINT32_MAX))) {
     return;
   }
-  count(node);
+  count(&victim);
   if (detail(0, 1) == 0) {
-    take_down(node, false);
+    take_down(victim, false, duration(3));
   } else {
-    cluster_.queue().schedule(cluster_.now() + milliseconds(detail(20, 500)), Owner{},
-                              Callback<>::to<&FaultInjector::restart_if_damaged>(this, node));
+    later<&FaultInjector::restart_if_damaged>(duration(4), victim);
   }
 }
 
-/// Damages a different entry in each node's log, and then crashes all nodes, so that recovery reads the damaged logs.
+void FaultInjector::restart_if_damaged(std::uint64_t host) {
+  if (Server& server = cluster_.server(host); disks_.has_hidden_damage(server)) {
+    take_down(server, false, cluster_.election_timeout() / 2);
+  }
+}
+
+/// Damages a different entry in each server's log, and then crashes all of them, so that recovery reads the damage.
 void FaultInjector::scatter_damage() {
-  const GroupId group(detail(1, cluster_.group_count()));
-  if (!disks_.scatter_damage(group, static_cast<std::uint32_t>(detail(0, cluster_.node_count() - 1)))) {
+  if (!disks_.all_healthy()) {
     return;
   }
-  count();
-  for (std::uint32_t node = 1; node <= cluster_.node_count(); ++node) {
-    take_down(node, false);
+  const std::vector<GroupId> groups = permanent_groups(*cluster_.servers().front());
+  const GroupId group = groups[detail(1, groups.size()) - 1];
+  if (disks_.scatter_damage(group, detail(0, cluster_.servers().size() - 1))) {
+    crash_all(false);
   }
 }
 
-void FaultInjector::restart_if_damaged(std::uint64_t node) {
-  if (disks_.has_hidden_damage(static_cast<std::uint32_t>(node))) {
-    take_down_stopped(node);
+/// Makes the victim transfer the leadership of one of its groups to another server, which may be down or lagging.
+void FaultInjector::transfer_leadership(Server& victim) {
+  std::vector<GroupId> led = victim.is_member() ? victim.host().groups() : std::vector<GroupId>();
+  std::erase_if(led, [&](GroupId group) { return victim.host().status(group).role != consensus::Role::leader; });
+  if (!led.empty()) {
+    count(&victim);
+    const NodeId next = other_than(victim).id();
+    victim.host().replica(led[detail(0, led.size() - 1)]).transfer_leadership(next);
   }
 }
 
-bool FaultInjector::on_node_stopped(std::uint32_t node, const Error& reason) {
-  if (!disks_.explains_error(node, reason.code)) {
-    return false;
+/// Requests a random membership change. Does nothing while a server is being repaired, because the remaining members
+/// might be too few to finish the repair.
+void FaultInjector::change_membership() {
+  const std::vector<GroupId> groups = operator_.groups();
+  if (groups.empty() || !disks_.all_repaired()) {
+    return;
   }
-  // Take the node down in a later event, because it is still inside the call that reports its stop.
-  cluster_.queue().schedule(cluster_.now(), cluster_.node(node).owner(),
-                            Callback<>::to<&FaultInjector::take_down_stopped>(this, node));
-  return true;
+  const GroupId group = groups[detail(1, groups.size()) - 1];
+  if (const Server* const leader = operator_.change(group, detail(0, operator_.choices() - 1))) {
+    count(leader);
+  }
 }
 
-void FaultInjector::heal() {
+void FaultInjector::take_backup(Server& victim) {
+  const std::uint64_t choice = detail(0, 999);
+  const auto takes = [&](ClusterObserver* product) { return product->take_backup(victim, choice); };
+  if (victim.is_member() && std::ranges::any_of(cluster_.observers, takes)) {
+    count(&victim);
+  }
+}
+
+void FaultInjector::heal(std::uint64_t) {
+  cluster_.log_event("all faults are repaired; the liveness phase begins");
   healed_ = true;
   cluster_.network().heal_all();
-  cluster_.network().behaviour = NetworkBehaviour{};
-  cluster_.unpause_all();
-  for (std::uint32_t node = 1; node <= cluster_.node_count(); ++node) {
-    cluster_.node(node).disk().behaviour = DiskBehaviour{};
-    cluster_.node(node).engine = {};
-    if (disks_.has_hidden_damage(node)) {
-      cluster_.node(node).crash();
-      listener_.on_process_ended(node);
+  cluster_.network().behaviour = {};
+  for (Server* server : cluster_.servers()) {
+    server->set_engine({});
+    heal_disk(server->number());
+    if (disks_.has_hidden_damage(*server)) {
+      cluster_.end(*server, false);
     }
-    bring_up(node);
+    bring_up(server->number());
   }
   operator_.restore_all();
 }

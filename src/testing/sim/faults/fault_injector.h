@@ -1,58 +1,57 @@
 #pragma once
-// Injects the faults of a run: a mix drawn from the seed, so that some runs have one kind of fault and some have all
-// kinds.
+// Injects the faults of a run (testing/world/schedule.h lists them). Each run enables a random subset, so that some
+// runs have one kind of fault and some have nearly all: swarm testing (Groce et al. 2012). Each fault heals by itself.
 //
-// At most a minority of nodes is down at a time. The exception is a power loss of all nodes, from which the cluster
-// must recover unaided. Every fault is counted; a search reports a coverage gap if some kind never occurred.
-// If a schedule is given, only its events occur. Details that it omits take their minimum value.
+// Every fault is recorded as an event. If a schedule of events is given, only those occur; details that it omits take
+// their minimum value. A fault that is unsafe or impossible at its moment is skipped.
 // Owned by the run.
 
-#include <array>
 #include <cstdint>
+#include <functional>
 #include <map>
-#include <string_view>
+#include <optional>
 #include <vector>
 
 #include "testing/sim/cluster.h"
 #include "testing/sim/faults/disk_faults.h"
 #include "testing/sim/faults/membership_operator.h"
-#include "testing/world/random.h"
 #include "testing/world/schedule.h"
 
 namespace quorate::sim {
 
+struct FaultOptions {
+  FaultSet excluded;    ///< the faults that this kind of run cannot have
+  FaultSet required;    ///< the faults that are enabled regardless of the random mix, unless they are excluded
+  Duration interval{};  ///< the mean time between two faults
+  /// If true, at most a minority of the servers is down at a time, unless all go down together. Otherwise any number
+  /// may be down, and some faults last very long.
+  bool keeps_majority = true;
+  std::uint64_t percent_after_critical_step = 0;  ///< the chance of a fault after Cluster::on_critical_step()
+  std::uint64_t max_clock_jump_ms = 1'000'000'000;
+  std::optional<FaultSchedule> schedule{};  ///< if set, replaces the random faults
+  /// Called for every fault that is injected. Put these events into `schedule` to reproduce them in another run.
+  std::function<void(const FaultEvent&)> on_fault{};
+
+  void exclude(Fault fault) { excluded.set(std::to_underlying(fault)); }
+  void exclude(bool (*is_excluded)(Fault));
+  void require(bool (*is_required)(Fault));
+};
+
 class FaultInjector {
  public:
-  /// Receives the injector's events. For example, clients must learn that a node's incarnation has ended.
-  class Listener {
-   public:
-    virtual ~Listener() = default;
-    virtual void on_process_ended(std::uint32_t node) = 0;
-    /// The node failed to start, and no fault explains it. This is a violation.
-    virtual void on_start_failed(std::uint32_t node, const Error& reason) = 0;
-    virtual void on_fault(Fault fault, std::uint32_t node) = 0;
-    /// The fault has happened. The event has everything that a schedule needs to reproduce it.
-    virtual void on_fault_event(const FaultEvent& event) = 0;
-    virtual void on_backup(Result<Backup> backup) = 0;
-    /// The leader of some group; 0: there is none.
-    [[nodiscard]] virtual std::uint32_t current_leader() const = 0;
-  };
+  FaultInjector(Cluster& cluster, FaultOptions options, Random random);
 
-  /// Injects the faults in `schedule` if it is set; otherwise draws them from `random`.
-  FaultInjector(Cluster& cluster, Random random, std::optional<FaultSchedule> schedule, Listener& listener);
-
-  /// Injects faults until `until`.
-  void start(Instant until);
-  /// Heals every fault and starts every node, for the liveness phase.
-  void heal();
-
-  /// Called when a node stops itself. Returns true if a disk fault explains `reason`; the node is then restarted.
-  [[nodiscard]] bool on_node_stopped(std::uint32_t node, const Error& reason);
-
-  [[nodiscard]] const FaultCounts& counts() const { return counts_; }
+  /// Injects faults for `time` from now. Then heals all of them, and starts every server. Call it before the servers
+  /// start, because a clock's rate must not change while its timers are armed.
+  void start(Duration time);
+  [[nodiscard]] bool have_ended() const { return healed_; }
+  /// Ends the process, and starts a new one after `time`.
+  void take_down(Server& server, bool loses_power, Duration time);
+  /// A random number if this run has Fault::cloned_disk, which the run carries out after the other faults.
+  [[nodiscard]] std::optional<std::uint64_t> clone_choice() const { return clone_choice_; }
 
  private:
-  /// A copy of a node's directory, which an impostor will use.
+  /// A copy of a server's directory, which an impostor will use.
   struct Copy {
     NodeDirectory directory;
     Duration until_noticed{};
@@ -61,63 +60,81 @@ class FaultInjector {
   void draw_mix();
   void start_ambient(const FaultEvent& event);
   void next(std::uint64_t);
+  void on_critical_step(const Server& server);
+  void inject_after_critical_step(std::uint64_t host);
   void inject_scheduled(std::uint64_t number);
-  void inject();
-  void fail_disk(std::uint32_t node);
-  void heal_disk(std::uint64_t node);
-  void damage_log(std::uint32_t node);
-  void restart_if_damaged(std::uint64_t node);
+  void inject(FaultEvent event);
+  void inject_at(Server& victim);
+  void inject_disk_fault(Server& victim);
+  void heal_disk(std::uint64_t host);
+  void damage_log(Server& victim);
+  void restart_if_damaged(std::uint64_t host);
   void scatter_damage();
-  void transfer_leadership();
+  void transfer_leadership(Server& victim);
   void change_membership();
-  void take_backup(std::uint32_t node);
-  // Network faults, implemented in links.cc.
-  void cut();
+  void take_backup(Server& victim);
+  void heal(std::uint64_t);
+  // Network faults, implemented in network_faults.cc.
+  void cut(const Server& victim);
+  void reset_links(const Server& victim);
   void swizzle();
-  void clog(std::uint64_t node);
-  void unclog(std::uint64_t node);
-  void blackhole(std::uint32_t node);
-  void heal_network(std::uint64_t);
-  // Process faults, implemented in incarnations.cc.
-  void take_down(std::uint32_t node, bool power);
-  void take_down_stopped(std::uint64_t node);
-  void bring_up(std::uint64_t node);
-  void loop_crashes(std::uint32_t node);
-  void crash_again(std::uint64_t node);
-  void lose_directory(std::uint32_t node);
-  void copy_directory(std::uint32_t node);
-  void put_back_copy(std::uint64_t node);
-  /// True if all other nodes know this incarnation, so that they would reject an impostor.
-  [[nodiscard]] bool is_known_to_all(std::uint32_t node);
-  void begin_impostor(std::uint32_t node, NodeDirectory directory, Duration until_noticed);
-  /// Makes `event` the current fault event. end_event() reports it to the listener if it had an effect.
+  void clog(std::uint64_t host);
+  void heal_links(std::uint64_t host);
+  // Process faults, implemented in process_faults.cc.
+  void crash(Server& server, bool loses_power);
+  void crash_all(bool loses_power);
+  void pause(Server& server);
+  void jump_clock(Server& server);
+  void bring_up(std::uint64_t host);
+  void stop_gracefully(Server& server);
+  void end_stop(std::uint64_t host);
+  [[nodiscard]] bool on_stopped(Server& server, const Error& reason);
+  void loop_crashes(Server& server);
+  void crash_again(std::uint64_t host);
+  void lose_directory(Server& server);
+  void copy_directory(Server& server);
+  void put_back_copy(std::uint64_t host);
+  /// True if all other servers know this incarnation, so that they would reject an impostor.
+  [[nodiscard]] bool is_known_to_all(const Server& server) const;
+  void begin_impostor(Server& server, NodeDirectory directory, Duration until_noticed);
+
+  [[nodiscard]] bool is_active() const { return !healed_ && cluster_.now() < until_; }
+  [[nodiscard]] bool can_lose(Server& server) const;
+  /// Makes `event` the current fault event. end_event() reports it if it had an effect.
   void begin_event(FaultEvent event);
   void end_event();
-  void count(std::uint32_t node = 0);
+  /// Records that the current event has an effect, on `victim` or on all servers.
+  void count(const Server* victim = nullptr);
+  /// Returns the next parameter of the current event, in [low, high]. It comes from the schedule if there is one, and
+  /// is drawn at random otherwise.
+  std::uint64_t detail(std::uint64_t low, std::uint64_t high);
+  /// Like detail(), for the duration of a fault that usually lasts up to this many election timeouts.
+  Duration duration(int election_timeouts);
+  /// Like detail(), for a second server. Returns `server` if it is the only one.
+  [[nodiscard]] const Server& other_than(const Server& server);
   [[nodiscard]] static Duration milliseconds(std::uint64_t count) {
     return std::chrono::milliseconds(static_cast<std::int64_t>(count));
   }
-  /// Returns the next parameter of the current event, such as a duration, in [low, high]. It comes from the schedule if
-  /// there is one, and is drawn at random otherwise.
-  std::uint64_t detail(std::uint64_t low, std::uint64_t high);
-  [[nodiscard]] std::uint32_t draw_victim();
-  [[nodiscard]] std::uint32_t random_node();
+  [[nodiscard]] Duration up_to(Duration max);
+  [[nodiscard]] Server& draw_victim(bool prefers_leader);
+  template <auto Method>
+  void later(Duration delay, const Server& server) {
+    cluster_.schedule(delay, Callback<>::to<Method>(this, server.number()));
+  }
 
   Cluster& cluster_;
+  const FaultOptions options_;
   Random random_;
-  Listener& listener_;
-  std::optional<FaultSchedule> schedule_;
   std::vector<Fault> enabled_;  ///< the faults to draw from if there is no schedule
   FaultEvent event_;            ///< the current event
   bool had_effect_ = false;     ///< the current event had an effect
   std::size_t next_detail_ = 0;
   Instant until_{};
-  Duration interval_{};
   bool healed_ = false;
-  FaultCounts counts_{};
-  std::map<std::uint32_t, Copy> copies_;
-  MembershipOperator operator_;
-  DiskFaults disks_;
+  std::optional<std::uint64_t> clone_choice_;
+  std::map<std::uint32_t, Copy> copies_;  ///< by host
+  MembershipOperator operator_{cluster_};
+  DiskFaults disks_{cluster_};
 };
 
 }  // namespace quorate::sim

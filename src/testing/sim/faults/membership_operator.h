@@ -1,11 +1,13 @@
 #pragma once
-// A simulated operator that changes group memberships at inconvenient moments, and finally makes every node a voter
-// again.
+// Changes group memberships arbitrarily and at inconvenient moments, and finally makes every server a voter again. It
+// goes directly to the consensus core, past the safety checks of the services.
 //
-// A node that leaves a group keeps its replica and its connections, because it is in other groups. It may be added
-// again. Owned by the fault injector.
+// In the membership group, servers only become voters and learners, and the groups that mirror it follow. A server
+// that leaves an independent group keeps its replica and its connections, and may be added again.
+// Owned by the fault injector.
 
 #include <cstdint>
+#include <vector>
 
 #include "testing/sim/cluster.h"
 
@@ -15,17 +17,18 @@ class MembershipOperator {
  public:
   explicit MembershipOperator(Cluster& cluster) : cluster_(cluster) {}
 
-  /// The number of ways to assign roles to the nodes. The `roles` argument of change() is below this number.
+  /// The groups that it changes: the membership group, then the independent groups. Empty if no server runs.
+  [[nodiscard]] std::vector<GroupId> groups() const;
+  /// The number of ways to assign roles to the servers. The `roles` argument of change() is below this number.
   [[nodiscard]] std::uint64_t choices() const;
-  /// Asks the leader of `group` to change to the membership that `roles` encodes. Returns that leader, or 0 if there is
-  /// none.
-  std::uint32_t change(GroupId group, std::uint64_t roles);
-  /// From now on, makes every node a voter in every group.
-  void restore_all();
+  /// Asks the leader of `group` to change to the membership that `roles` encodes. Returns that leader, or null if there
+  /// is none.
+  const Server* change(GroupId group, std::uint64_t roles);
+  /// From now on, undoes all changes.
+  void restore_all(std::uint64_t = 0);
 
  private:
-  void request_change(std::uint32_t node, GroupId group, consensus::Membership target);
-  void restore(std::uint64_t);
+  void request_change(const Server& leader, GroupId group, consensus::Membership target);
 
   Cluster& cluster_;
   std::uint64_t requested_ = 0;

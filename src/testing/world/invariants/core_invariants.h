@@ -2,6 +2,7 @@
 // The invariants that inspect only the consensus cores, and therefore hold for every service.
 
 #include <memory>
+#include <string_view>
 #include <vector>
 
 #include "testing/world/invariants/invariant.h"
@@ -15,5 +16,12 @@ namespace quorate::sim {
                                                                       const consensus::CoreConfig& config,
                                                                       const LogTracker& logs,
                                                                       const MembershipTracker& memberships);
+
+/// The invariants that still hold if a running node adds and removes replicas, as it does for ranges.
+[[nodiscard]] std::vector<std::unique_ptr<Invariant>> range_invariants(const consensus::CoreFactory& protocol,
+                                                                       const LogTracker& logs);
+
+/// An invariant's rule in one line: rule_of("I-10") is "a term has at most one leader".
+[[nodiscard]] std::string_view rule_of(std::string_view id);
 
 }  // namespace quorate::sim

@@ -43,7 +43,7 @@ class DurableOnQuorum : public Invariant {
     const consensus::Membership members =
         memberships_ != nullptr ? memberships_->of(replica).back().membership : core.status().membership;
     const auto has = [&](NodeId node) {
-      const ReplicaId other{static_cast<std::uint32_t>(node.value()), replica.group};
+      const ReplicaId other{node.value(), replica.group};
       return logs_.has_durably(other, id) || logs_.has_lost(other, id);
     };
     LogIndex& verified = verified_[replica.group];
@@ -59,7 +59,7 @@ class DurableOnQuorum : public Invariant {
            ", which is not durable on a quorum";
   }
 
-  void on_process_ended(std::uint32_t node) override {
+  void on_process_ended(std::uint64_t node) override {
     std::erase_if(roles_, [node](const auto& one) { return one.first.node == node; });
   }
 

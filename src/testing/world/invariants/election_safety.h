@@ -12,7 +12,7 @@ class ElectionSafety : public Invariant {
  public:
   [[nodiscard]] std::string_view id() const override { return "I-10"; }
 
-  [[nodiscard]] std::string on_role(std::uint32_t node, GroupId group, const consensus::RoleChanged& change) override {
+  [[nodiscard]] std::string on_role(std::uint64_t node, GroupId group, const consensus::RoleChanged& change) override {
     if (change.to != consensus::Role::leader) {
       return {};
     }
@@ -25,7 +25,7 @@ class ElectionSafety : public Invariant {
   }
 
  private:
-  std::map<std::pair<GroupId, Term>, std::uint32_t> leaders_;
+  std::map<std::pair<GroupId, Term>, std::uint64_t> leaders_;
 };
 
 }  // namespace quorate::sim

@@ -39,7 +39,7 @@ class FollowerCommit : public Invariant {
                           std::to_string(accepted.value()) + " has committed";
   }
 
-  void on_process_ended(std::uint32_t node) override {
+  void on_process_ended(std::uint64_t node) override {
     std::erase_if(leads_, [node](const auto& one) { return one.first.node == node; });
   }
 

@@ -18,12 +18,12 @@ class Invariant {
   virtual ~Invariant() = default;
   [[nodiscard]] virtual std::string_view id() const = 0;
 
-  [[nodiscard]] virtual std::string on_role(std::uint32_t /*node*/, GroupId /*group*/,
+  [[nodiscard]] virtual std::string on_role(std::uint64_t /*node*/, GroupId /*group*/,
                                             const consensus::RoleChanged& /*change*/) {
     return {};
   }
   /// Called for every live replica at regular times, and after every change of role.
-  [[nodiscard]] virtual std::string on_status(std::uint32_t /*node*/, GroupId /*group*/,
+  [[nodiscard]] virtual std::string on_status(std::uint64_t /*node*/, GroupId /*group*/,
                                               const consensus::CoreStatus& /*status*/, LogIndex /*applied*/) {
     return {};
   }
@@ -46,7 +46,7 @@ class Invariant {
   }
   /// Every write of the replica up to `write_seq` is durable.
   virtual void on_durable(const ReplicaId& /*replica*/, WriteSeq /*write_seq*/) {}
-  virtual void on_process_ended(std::uint32_t /*node*/) {}
+  virtual void on_process_ended(std::uint64_t /*node*/) {}
 };
 
 }  // namespace quorate::sim

@@ -14,7 +14,7 @@ class LeaderCompleteness : public Invariant {
  public:
   [[nodiscard]] std::string_view id() const override { return "I-13"; }
 
-  [[nodiscard]] std::string on_status(std::uint32_t node, GroupId group, const consensus::CoreStatus& status,
+  [[nodiscard]] std::string on_status(std::uint64_t node, GroupId group, const consensus::CoreStatus& status,
                                       LogIndex /*applied*/) override {
     std::map<Term, LogIndex>& committed = committed_[group];
     if (status.role == consensus::Role::leader) {

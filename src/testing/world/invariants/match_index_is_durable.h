@@ -19,7 +19,7 @@ class MatchIndexIsDurable : public Invariant {
   explicit MatchIndexIsDurable(const LogTracker& logs) : logs_(logs) {}
   [[nodiscard]] std::string_view id() const override { return "I-15"; }
 
-  [[nodiscard]] std::string on_status(std::uint32_t node, GroupId group, const consensus::CoreStatus& status,
+  [[nodiscard]] std::string on_status(std::uint64_t node, GroupId group, const consensus::CoreStatus& status,
                                       LogIndex /*applied*/) override {
     terms_[{node, group}] = status.term;
     return {};
@@ -28,7 +28,7 @@ class MatchIndexIsDurable : public Invariant {
   [[nodiscard]] std::string on_progress(const ReplicaId& leader,
                                         std::span<const consensus::MemberProgress> members) override {
     for (const consensus::MemberProgress& member : members) {
-      const ReplicaId other{static_cast<std::uint32_t>(member.node.value()), leader.group};
+      const ReplicaId other{member.node.value(), leader.group};
       const auto term = terms_.find(other);
       if (term != terms_.end() && term->second <= terms_[leader] && !has(leader, other, member.settled)) {
         return "node " + std::to_string(leader.node) + " leads group " + std::to_string(leader.group.value()) +
@@ -39,7 +39,7 @@ class MatchIndexIsDurable : public Invariant {
     return {};
   }
 
-  void on_process_ended(std::uint32_t node) override {
+  void on_process_ended(std::uint64_t node) override {
     std::erase_if(terms_, [node](const auto& one) { return one.first.node == node; });
   }
 

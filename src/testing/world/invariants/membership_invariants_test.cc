@@ -34,7 +34,7 @@ Membership of(std::vector<std::uint64_t> voters, std::vector<std::uint64_t> outg
 
 class MembershipInvariants : public ::testing::Test {
  protected:
-  static ReplicaId replica(std::uint32_t node) { return {node, kGroup}; }
+  static ReplicaId replica(std::uint64_t node) { return {node, kGroup}; }
   static PersistOp change(std::uint64_t index, std::uint64_t term, const Membership& membership) {
     return Put{{.id = {LogIndex(index), Term(term)},
                 .kind = EntryKind::configuration,
@@ -105,7 +105,7 @@ TEST_F(MembershipInvariants, I22LearnersDoNotElect) {
         .kind = message == "asked" ? consensus::Vote::Kind::requested : consensus::Vote::Kind::given, .term = Term(2)});
   };
   OnlyVotersElect invariant(protocol, {});
-  const auto vote = [&](std::uint32_t node) {
+  const auto vote = [&](std::uint64_t node) {
     (void)invariant.on_effect(replica(node), consensus::Send{.to = NodeId(1), .message = Buffer::copy_of("given")},
                               core_);
   };

@@ -14,7 +14,7 @@ class MembershipMatchesLog : public Invariant {
       : memberships_(memberships), uses_uncommitted_(uses_uncommitted) {}
   [[nodiscard]] std::string_view id() const override { return "I-21"; }
 
-  [[nodiscard]] std::string on_status(std::uint32_t node, GroupId group, const consensus::CoreStatus& status,
+  [[nodiscard]] std::string on_status(std::uint64_t node, GroupId group, const consensus::CoreStatus& status,
                                       LogIndex /*applied*/) override {
     const ReplicaId replica{node, group};
     const MembershipTracker::Version& version =

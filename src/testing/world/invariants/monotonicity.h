@@ -14,7 +14,7 @@ class Monotonicity : public Invariant {
  public:
   [[nodiscard]] std::string_view id() const override { return "I-01"; }
 
-  [[nodiscard]] std::string on_status(std::uint32_t node, GroupId group, const consensus::CoreStatus& status,
+  [[nodiscard]] std::string on_status(std::uint64_t node, GroupId group, const consensus::CoreStatus& status,
                                       LogIndex applied) override {
     Seen& seen = seen_[{node, group}];
     if (status.loss.kind == consensus::Loss::Kind::promises) {
@@ -41,7 +41,7 @@ class Monotonicity : public Invariant {
                          : wrong + " at node " + std::to_string(node) + ", group " + std::to_string(group.value());
   }
 
-  void on_process_ended(std::uint32_t node) override {
+  void on_process_ended(std::uint64_t node) override {
     for (auto& [replica, seen] : seen_) {
       if (replica.first == node) {
         seen.commit = LogIndex();
@@ -56,7 +56,7 @@ class Monotonicity : public Invariant {
     LogIndex commit;
     LogIndex applied;
   };
-  std::map<std::pair<std::uint32_t, GroupId>, Seen> seen_;
+  std::map<std::pair<std::uint64_t, GroupId>, Seen> seen_;
 };
 
 }  // namespace quorate::sim

@@ -41,7 +41,7 @@ class OneValuePerIndex : public Invariant {
     return {};
   }
 
-  void on_process_ended(std::uint32_t node) override {
+  void on_process_ended(std::uint64_t node) override {
     std::erase_if(committed_, [&](const auto& item) { return item.first.node == node; });
   }
 

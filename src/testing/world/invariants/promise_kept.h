@@ -59,7 +59,7 @@ class PromiseKept : public Invariant {
     release(promises);
   }
 
-  void on_process_ended(std::uint32_t node) override {
+  void on_process_ended(std::uint64_t node) override {
     for (auto& [replica, promises] : promises_) {
       if (replica.node == node) {
         promises.held.clear();

@@ -57,7 +57,7 @@ class SafeCellProposals : public Invariant {
     release(replica, quorum_);
   }
 
-  void on_process_ended(std::uint32_t node) override {
+  void on_process_ended(std::uint64_t node) override {
     std::erase_if(held_, [&](const auto& held) { return std::get<0>(held).node == node; });
     std::erase_if(durable_, [&](const auto& one) { return one.first.node == node; });
   }
@@ -67,7 +67,7 @@ class SafeCellProposals : public Invariant {
   using Ballot = std::pair<Term, Incarnation>;
   struct Proposal {
     std::string value;
-    std::set<std::uint32_t> accepted;  ///< the nodes that have durably accepted, without the proposer
+    std::set<std::uint64_t> accepted;  ///< the nodes that have durably accepted, without the proposer
   };
 
   [[nodiscard]] std::size_t quorum_of(const consensus::Core& core) const {

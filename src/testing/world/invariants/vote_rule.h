@@ -56,7 +56,7 @@ class VoteRule : public Invariant {
            std::to_string(send->to.value()) + ", whose log is older";
   }
 
-  [[nodiscard]] std::string on_role(std::uint32_t node, GroupId group, const consensus::RoleChanged& change) override {
+  [[nodiscard]] std::string on_role(std::uint64_t node, GroupId group, const consensus::RoleChanged& change) override {
     if (change.to == consensus::Role::leader) {
       leads_.insert({group, change.term, NodeId(node)});
     }
@@ -69,7 +69,7 @@ class VoteRule : public Invariant {
     release(given);
   }
 
-  void on_process_ended(std::uint32_t node) override {
+  void on_process_ended(std::uint64_t node) override {
     for (auto& [replica, given] : given_) {
       if (replica.node == node) {
         given.held.clear();

@@ -1,0 +1,42 @@
+#include "simulated_services.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "base/text.h"
+#include "etcd/sim/workload.h"
+#include "ranges/sim/workload.h"
+#include "register/sim/workload.h"
+#include "zookeeper/sim/workload.h"
+
+namespace quorate {
+namespace {
+
+/// The products that `service` names, in the order of the server's services.
+std::vector<sim::Product> products_of(std::string_view service) {
+  std::vector products = {sim::etcd_product(), sim::zookeeper_product(), ranges::simulated::ranges_product(),
+                          ranges::simulated::transactions_product()};
+  const std::vector<std::string_view> names = split(service == "both" ? "etcd,zookeeper" : service, ',');
+  std::erase_if(products,
+                [&](const sim::Product& one) { return service != "all" && std::ranges::count(names, one.name) == 0; });
+  return products;
+}
+
+}  // namespace
+
+bool is_simulated_service(std::string_view service) {
+  return service == "library" || service == "both" || service == "all" ||
+         (!service.empty() && products_of(service).size() == split(service, ',').size());
+}
+
+sim::RunSettings service_settings(std::string_view service, std::uint64_t seed, const consensus::CoreFactory& factory,
+                                  bool has_fixed_servers) {
+  std::optional<sim::OperatorKind> operator_kind;
+  if (service == "both" || has_fixed_servers) {
+    operator_kind = service == "both" ? sim::OperatorKind::server_list : sim::OperatorKind::none;
+  }
+  return sim::draw_settings(
+      seed, factory, factory.keeps_log() ? products_of(service) : std::vector{sim::register_product()}, operator_kind);
+}
+
+}  // namespace quorate

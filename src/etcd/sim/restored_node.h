@@ -1,0 +1,19 @@
+#pragma once
+// Sets up the disks and records of a simulated cluster as `quorate snapshot restore` would: the backup's records, and
+// an empty log that begins after kRestoredEntry, a placeholder entry for the whole backup.
+
+#include <string_view>
+
+#include "etcd/files/backup/importer.h"
+#include "testing/sim/cluster.h"
+
+namespace quorate::sim {
+
+/// The only group that a backup restores.
+inline constexpr GroupId kRestoredGroup{1};
+
+/// Restores every server from the backup `file`, with all as voters. Call it before any event is scheduled. Fails if
+/// the backup is damaged or lacks a part of the state.
+[[nodiscard]] Result<etcd::backup::ImportStats> restore_cluster(Cluster& cluster, std::string_view file, Random random);
+
+}  // namespace quorate::sim

@@ -1,0 +1,115 @@
+#include "library/sim/supervisor.h"
+
+#include <memory>
+#include <utility>
+
+#include "base/text.h"
+
+namespace quorate::library::simulated {
+namespace {
+
+/// The settings that the cluster itself needs. Each server draws its own configuration (plan.h).
+sim::NodeSettings node_settings_of(const Plan& plan) {
+  return {.node_count = plan.initial_members,
+          .writes_in_order = plan.kind != Plan::Kind::fixed_members,
+          .factory = cores_of({.name = {}, .directory = {}, .members = {}, .protocol = plan.protocol}),
+          .core = {.election_timeout = plan.election_timeout}};
+}
+
+sim::FaultOptions draw_fault_options(const Plan& plan, sim::Random random) {
+  sim::FaultOptions options{.interval = plan.election_timeout * static_cast<int>(random.between(3, 8)) / 2,
+                            .keeps_majority = false,
+                            .percent_after_critical_step = random.between(0, 15),
+                            .max_clock_jump_ms = 3000};
+  options.require(sim::damages);
+  if (plan.kind != Plan::Kind::damaged_disks) {
+    options.exclude(sim::needs_fixed_servers);
+  }
+  // The clients take backups through the API. The others would have to replace the state machine's real directory too.
+  for (const sim::Fault fault : {sim::Fault::take_backup, sim::Fault::change_membership, sim::Fault::lost_directory,
+                                 sim::Fault::old_copy, sim::Fault::cloned_disk}) {
+    options.exclude(fault);
+  }
+  return options;
+}
+
+}  // namespace
+
+Supervisor::Supervisor(const Plan& plan, StateMachineChecker& checker, v1::Path directory, sim::Print print,
+                       sim::Random random, sim::RunResult& result)
+    : plan_(plan),
+      checker_(checker),
+      directory_(std::move(directory)),
+      random_(random),
+      cluster_(node_settings_of(plan), random_.split("cluster"), result),
+      faults_(cluster_, draw_fault_options(plan, sim::Random(random).split("fault options")), random_.split("faults")) {
+  cluster_.observers.push_back(this);
+  if (print != nullptr) {
+    cluster_.narrator = std::make_unique<sim::Narrator>(cluster_.queue(), std::move(print));
+  }
+}
+
+Server& Supervisor::add_server(std::span<const NodeId> members, bool is_initial_member) {
+  node::ClusterIdentity identity = cluster_.next_identity(members, is_initial_member);
+  for (node::MemberIdentity& member : identity.members) {
+    member.peer_urls = copies_of(split_items(urls_of(member_of(member.id))));
+  }
+  return cluster_.add<Server>(std::move(identity), *this);
+}
+
+void Supervisor::begin(Duration time) {
+  cluster_.check_cores();
+  faults_.start(time);
+  cluster_.start_all();
+  on_tick(0);
+}
+
+void Supervisor::take_down(Server& server, bool loses_power) {
+  cluster_.log_event(server.name() + (loses_power ? " loses power" : " is killed"));
+  faults_.take_down(server, loses_power, cluster_.election_timeout() * static_cast<int>(random_.between(0, 20)) / 10);
+}
+
+void Supervisor::on_tick(std::uint64_t) {
+  cluster_.schedule(cluster_.election_timeout() / 4, Callback<>::to<&Supervisor::on_tick>(this));
+  for (Server* server : cluster_.servers<Server>(&Server::member)) {
+    if (const std::optional<std::string> reason = server->stop_reason(); reason && random_.chance(1, 3)) {
+      handle_stop(*server, *reason);
+    }
+  }
+}
+
+void Supervisor::handle_stop(Server& server, const std::string& reason) {
+  const bool is_damaged = reason.contains("is damaged") && plan_.kind == Plan::Kind::damaged_disks;
+  if (reason.contains("was removed")) {
+    cluster_.on_removed(server);
+  } else if (reason.contains("simulated") || is_damaged) {  // errors from injected faults contain "simulated"
+    cluster_.trace({is_damaged ? "sim.damaged_state" : "sim.stopped_by_fault"});
+    take_down(server, false);
+  } else {
+    cluster_.fail("a node that stops itself: " + server.name() + ": " + reason);
+  }
+}
+
+/// True if the cluster can afford to lose a copy of the state: every state machine is open and nearly up to date. One
+/// that is not open may be damaged, and one that waits for a snapshot has no state.
+bool Supervisor::has_spare_replicas() const {
+  const std::uint64_t index = checker_.history().step_at(checker_.history().size()).index;
+  return cluster_
+      .servers<Server>([index](const Server& server) {
+        if (!server.has_group() || server.stop_reason()) {
+          return true;
+        }
+        const StateMachineStatus state_machine = server.member()->groups().state_machine_status(kGroup);
+        return !state_machine.is_open || state_machine.applied + 20 < index;
+      })
+      .empty();
+}
+
+std::string Supervisor::describe(const sim::Server& member) const {
+  const auto& server = static_cast<const Server&>(member);
+  return !server.has_group() ? ""
+                             : "; applied " + std::to_string(server.member()->status_of(kGroup).applied) + " " +
+                                   server.stop_reason().value_or("");
+}
+
+}  // namespace quorate::library::simulated

@@ -1,0 +1,58 @@
+#pragma once
+// Sets up the simulated cluster for one run of the library, and supervises its processes: a process or a group that has
+// stopped for a simulated reason is started again. Any other stop is a violation.
+//
+// Owned by the run.
+
+#include <cstdint>
+#include <functional>
+#include <span>
+#include <string>
+
+#include "library/sim/plan.h"
+#include "library/sim/server.h"
+#include "library/sim/state_machine_checker.h"
+#include "testing/sim/cluster.h"
+#include "testing/sim/faults/fault_injector.h"
+
+namespace quorate::library::simulated {
+
+class Supervisor final : private sim::ClusterObserver {
+ public:
+  /// `directory` is an empty directory in the real file system. `print` may be empty. The references must outlive this
+  /// object.
+  Supervisor(const Plan& plan, StateMachineChecker& checker, v1::Path directory, sim::Print print, sim::Random random,
+             sim::RunResult& result);
+  ~Supervisor() override { cluster_.remove_servers(); }
+
+  /// Adds a stopped server with the next id. It must be among `members`.
+  Server& add_server(std::span<const NodeId> members, bool is_initial_member);
+  /// Starts all servers. Faults happen for `time` from now.
+  void begin(Duration time);
+  [[nodiscard]] bool has_faults() const { return !faults_.have_ended(); }
+  /// Ends the process now, and starts a new one soon.
+  void take_down(Server& server, bool loses_power);
+
+  [[nodiscard]] sim::Cluster& cluster() { return cluster_; }
+  [[nodiscard]] const Plan& plan() const { return plan_; }
+  [[nodiscard]] StateMachineChecker& checker() const { return checker_; }
+  [[nodiscard]] const v1::Path& directory() const { return directory_; }
+
+  /// Called before the objects of a process are destroyed.
+  std::function<void(const Server&)> on_process_ends;
+
+ private:
+  [[nodiscard]] bool has_spare_replicas() const override;
+  [[nodiscard]] std::string describe(const sim::Server& member) const override;
+  void on_tick(std::uint64_t);
+  void handle_stop(Server& server, const std::string& reason);
+
+  const Plan& plan_;
+  StateMachineChecker& checker_;
+  const v1::Path directory_;
+  sim::Random random_;
+  sim::Cluster cluster_;
+  sim::FaultInjector faults_;
+};
+
+}  // namespace quorate::library::simulated

@@ -1,0 +1,10 @@
+#pragma once
+// The register's part in a run of a protocol without a log: proposers compete for keys that are written once.
+
+#include "testing/runs/run.h"
+
+namespace quorate::sim {
+
+[[nodiscard]] Product register_product();
+
+}  // namespace quorate::sim

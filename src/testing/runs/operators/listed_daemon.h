@@ -1,0 +1,69 @@
+#pragma once
+// A simulated server that is configured by a list of servers, as in a zoo.cfg. It runs the real node::Bootstrap.
+//
+// It has no fixed identity. With an empty disk it asks the listed servers for one. After its removal it waits until it
+// is added again. Its host can be reused for another server.
+// Owned by the cluster.
+
+#include <cstdint>
+#include <memory>
+#include <set>
+#include <string>
+
+#include "node/bootstrap.h"
+#include "node/server_list.h"
+#include "testing/sim/daemon.h"
+
+namespace quorate::sim {
+
+/// The operator's configuration file.
+struct ServerListFile {
+  node::ServerList servers{};
+  bool own_entry_is_wildcard = false;  ///< each server's file has 0.0.0.0 instead of its own address
+  ClusterId cluster{};                 ///< the first cluster that a server has founded from this file
+};
+
+class ListedDaemon final : public Daemon {
+ public:
+  /// An unused host. `file` must outlive it.
+  ListedDaemon(Cluster& cluster, Random random, ServerListFile& file);
+
+  /// Gives a stopped host an empty disk, for the server `listed_name`. An empty name marks the host as unused.
+  void install(std::string listed_name);
+  void copy_disk_of(Server& other) override;
+
+  [[nodiscard]] const std::string& listed_name() const { return listed_name_; }
+  [[nodiscard]] node::ListedServer list_entry() const { return {listed_name_, peer_url_of(number())}; }
+  [[nodiscard]] bool waits_to_be_added() const { return is_running() && !removed_.is_none(); }
+
+ private:
+  /// Why a process starts.
+  enum class Start : std::uint8_t {
+    by_operator,
+    to_ask_again,  ///< the server was removed, or must repeat its bootstrap
+    to_open_node,  ///< the bootstrap has found the identity
+    as_new_member  ///< the removed server was added again, and discards its data
+  };
+
+  [[nodiscard]] Status open() override;
+  void close() override;
+  void on_removed(std::string_view reason) override;
+
+  [[nodiscard]] node::ServerList read_list() const;
+  [[nodiscard]] bool has_written_log();
+  void query_others();
+  void on_bootstrapped(const node::BootstrapResult& result);
+  [[nodiscard]] node::ClusterIdentity identity_after(const node::BootstrapResult& result) const;
+  [[nodiscard]] Status start_node(bool forces_new_cluster);
+  void restart_after(Duration delay, Start reason);
+  void restart(std::uint64_t reason);
+
+  ServerListFile& file_;
+  std::string listed_name_;
+  Start next_start_ = Start::by_operator;
+  NodeId removed_;            ///< this server's former id, once it has learned of its removal
+  std::set<NodeId> old_ids_;  ///< the ids of the members that this server knew when it was removed
+  std::unique_ptr<node::Bootstrap> bootstrap_;
+};
+
+}  // namespace quorate::sim

@@ -1,0 +1,73 @@
+#include "testing/sim/daemon.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "testing/sim/cluster.h"
+
+namespace quorate::sim {
+
+Status Daemon::open() {
+  QUORATE_TRY(open_node(draw_node_options()));
+  return node_->start();
+}
+
+node::NodeOptions Daemon::draw_node_options() {
+  const NodeSettings settings = is_observed() ? cluster_.mix().begin(number()) : cluster_.settings();
+  node::NodeOptions options{.identity = *identity_,
+                            .published = {name()},
+                            .cores = is_observed() ? cluster_.observed(settings.factory) : settings.factory,
+                            .host = host_config_of(settings, number()),
+                            .core = core_config_of(settings, number()),
+                            .service = settings.service};
+  options.host.mesh.instance = next_instance();
+  options.host.mesh.version = settings.version;
+  options.host.mesh.listen_addresses = {Network::address_of(number())};
+  options.host.mesh.reconnect_max = cluster_.election_timeout();
+  options.host.apply_slice_work *= number();  // so that each node applies commands in slices of a different size
+  options.host.records_quarantined = active_directory().records_quarantined;
+  return options;
+}
+
+Status Daemon::open_node(node::NodeOptions options) {
+  records_.emplace(*active_directory().records, *env_, *env_, *env_).behaviour = engine_;
+  node_ = std::make_unique<node::Node>(std::move(options), environment(*records_), *this);
+  std::vector<std::unique_ptr<node::Service>> services;
+  for (const Cluster::ServiceMaker& make : cluster_.services) {
+    std::unique_ptr<Service> service = make(*this, *node_);
+    services_.push_back(service.get());
+    services.push_back(std::move(service));
+  }
+  return node_->open(std::move(services));
+}
+
+void Daemon::close() {
+  services_.clear();
+  node_.reset();
+  records_.reset();
+  // A random prefix of the record store's unflushed batches survives. In the real storage engine, usually none do.
+  env::MemoryRecords& stored = *active_directory().records;
+  stored.crash(random_.chance(1, 3) ? 0 : random_.between(0, stored.unflushed()));
+}
+
+void Daemon::begin_graceful_stop() {
+  node_->begin_graceful_stop();
+  std::ranges::for_each(services_, &Service::begin_graceful_stop);
+}
+
+void Daemon::shut_down() { node_->shut_down(); }
+
+void Daemon::set_engine(const env::MemoryStoreBehaviour& behaviour) {
+  engine_ = behaviour;
+  if (records_) {
+    records_->behaviour = behaviour;
+  }
+}
+
+/// Moves the unreadable records aside, as the real server does. The node is told so at every later start.
+void Daemon::lose_records() {
+  directory_->records = std::make_unique<env::MemoryRecords>();
+  directory_->records_quarantined = true;
+}
+
+}  // namespace quorate::sim

@@ -1,0 +1,45 @@
+#pragma once
+// ZooKeeper's tree on a simulated server, without its front end.
+//
+// Owned by the node.
+
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "testing/sim/daemon.h"
+#include "zookeeper/service/znode_service.h"
+
+namespace quorate::sim {
+
+class TreeService final : public Service {
+ public:
+  static constexpr std::string_view kName = "zookeeper";
+  static constexpr GroupId kGroup{900'000};
+
+  /// The node supplies the entropy, and the fields of service::ServiceConfig.
+  TreeService(node::Node& node, zookeeper::ZnodeConfig config) : node_(node) {
+    const service::GroupContext context = node.group_context_of(spec_);
+    static_cast<service::ServiceConfig&>(config) = context.config;
+    config.entropy = &node.environment().entropy;
+    tree_ = zookeeper::ZnodeService::make(config, context);
+  }
+
+  [[nodiscard]] std::string name() const override { return std::string(kName); }
+  [[nodiscard]] Status open() override { return node_.start_following_group(*this, spec_, *tree_); }
+  void shut_down() override { tree_->shut_down(); }
+
+  [[nodiscard]] zookeeper::ZnodeService& tree() const { return *tree_; }
+
+ private:
+  node::Node& node_;
+  const node::GroupSpec spec_{.id = kGroup, .has_weights = true};
+  std::unique_ptr<zookeeper::ZnodeService> tree_;
+};
+
+/// The tree's service on a member.
+[[nodiscard]] inline zookeeper::ZnodeService& tree_of(const Server& member) {
+  return static_cast<TreeService*>(member.find_service(TreeService::kName))->tree();
+}
+
+}  // namespace quorate::sim

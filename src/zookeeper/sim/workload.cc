@@ -1,0 +1,145 @@
+#include "zookeeper/sim/workload.h"
+
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <vector>
+
+#include "zookeeper/sim/client.h"
+#include "zookeeper/sim/tree_service.h"
+
+namespace quorate::sim {
+namespace {
+
+constexpr Duration kZnodeSafetyPhase = std::chrono::seconds(5);
+
+class ZnodeWorkload final : public Workload {
+ public:
+  ZnodeWorkload(Cluster& cluster, const RunSettings& settings, Random random)
+      : cluster_(cluster), settings_(settings), random_(random) {
+    const ZnodeTestClient::Dependencies deps{
+        .cluster = cluster,
+        .history = history_,
+        .fail = [this](std::string_view id, const std::string& what) { cluster_.fail(std::string(id) + ": " + what); },
+        .on_lock = [this](const ZnodeTestClient& holder) { check_lock(holder); }};
+    for (std::uint32_t number = 1; number <= settings.clients; ++number) {
+      clients_.push_back(std::make_unique<ZnodeTestClient>(deps, number, random_.split("client")));
+    }
+    cluster.services.emplace_back(
+        [this](Server&, node::Node& node) { return std::make_unique<TreeService>(node, draw_config()); });
+  }
+
+  void start(Duration /*time*/) override { std::ranges::for_each(clients_, &ZnodeTestClient::start); }
+
+  void finish() override {
+    require_writes();
+    std::ranges::for_each(clients_, &ZnodeTestClient::stop);
+    const auto has_no_session = [](const Server* one) {
+      return one->is_member() && tree_of(*one).stats().sessions == 0;
+    };
+    if (cluster_.run_until(settings_.liveness_bound,
+                           [&] { return std::ranges::all_of(cluster_.servers(), has_no_session); })) {
+      compare_trees();
+    } else {
+      cluster_.fail("V-11: a session without a client did not end" + cluster_.describe());
+    }
+    RunResult& result = cluster_.result();
+    for (const auto& client : clients_) {
+      result.acknowledged += client->completed();
+      result.watch_events += client->events();
+      result.trace_points["sim.znode_write"] += client->acknowledged();
+      result.trace_points["sim.znode_read_only"] += client->read_only();
+      result.trace_points["sim.znode_lock"] += client->locks();
+      result.trace_points["sim.znode_session_lost"] += client->sessions_lost();
+    }
+  }
+
+  /// Reads the server's mode, like `srvr`.
+  bool probe(Server& member) override { return tree_of(member).stats().is_serving; }
+
+  void on_process_ended(Server& server) override {
+    for (const auto& client : clients_) {
+      client->on_process_ended(server.number());
+    }
+  }
+
+ private:
+  /// The configuration of a process. If flags are mixed, they differ between processes. Only the leader's flags
+  /// determine the effect of a write. A session's timeout comes from the server that its client connected to.
+  zookeeper::ZnodeConfig draw_config() {
+    zookeeper::ZnodeConfig config;
+    config.min_session_timeout = std::chrono::milliseconds(100);
+    config.max_deferred_saves = random_.chance(2, 3) ? static_cast<std::uint32_t>(random_.between(1, 32)) : 0;
+    if (settings_.nodes.mix.flags) {
+      config.allows_ttl = random_.chance(1, 2);
+      config.enforces_quota = random_.chance(1, 2);
+      config.skips_acl = random_.chance(1, 2);
+      config.min_session_timeout *= random_.chance(1, 3) ? 6 : 1;
+      config.linearizable_reads = random_.chance(1, 3);
+      config.read_only_after = random_.chance(1, 2) ? std::chrono::milliseconds(200) : Duration::max();
+    }
+    return config;
+  }
+
+  void check_lock(const ZnodeTestClient& holder) {
+    for (const auto& other : clients_) {
+      if (other.get() != &holder && other->believes_in_lock()) {
+        cluster_.fail("ZK-4: client " + std::to_string(holder.number()) + " got the lock while client " +
+                      std::to_string(other->number()) + " believed to have it");
+      }
+    }
+  }
+
+  void require_writes() {
+    std::vector<std::uint64_t> before;
+    for (const auto& client : clients_) {
+      client->calm_down();
+      before.push_back(client->acknowledged());
+    }
+    const auto have_written = [&] {
+      return std::ranges::equal(clients_, before,
+                                [](const auto& client, std::uint64_t count) { return client->acknowledged() > count; });
+    };
+    if (!cluster_.run_until(settings_.liveness_bound, have_written)) {
+      cluster_.fail("V-11: a client could not write after the faults were repaired" + cluster_.describe());
+    }
+  }
+
+  void compare_trees() {
+    std::map<LogIndex, std::uint64_t> hashes;
+    for (const Server* server : cluster_.servers()) {
+      zookeeper::ZnodeService& tree = tree_of(*server);
+      Hasher hasher;
+      tree.state_machine().hash_into(hasher);
+      if (hashes.try_emplace(tree.state_machine().applied(), hasher.value()).first->second != hasher.value() ||
+          tree.stats().ephemerals != 0) {
+        cluster_.fail("ZK-6: " + server->name() + " has a different tree, or ephemeral nodes without a session");
+      }
+    }
+  }
+
+  Cluster& cluster_;
+  const RunSettings& settings_;
+  Random random_;
+  ZnodeHistory history_;
+  std::vector<std::unique_ptr<ZnodeTestClient>> clients_;
+};
+
+}  // namespace
+
+Product zookeeper_product() {
+  return {.name = TreeService::kName,
+          .adapt =
+              [](RunSettings& settings, Random) {
+                if (settings.products.size() == 1) {
+                  settings.safety_phase = kZnodeSafetyPhase;
+                  settings.lane_group = TreeService::kGroup;
+                  settings.groups = 1;
+                  settings.watchers = 0;
+                }
+              },
+          .make_workload = [](Cluster& cluster, const RunSettings& settings,
+                              Random random) { return std::make_unique<ZnodeWorkload>(cluster, settings, random); }};
+}
+
+}  // namespace quorate::sim
