@@ -11,6 +11,7 @@
 #   QUORATE_LINE_TABLES       line numbers in stack traces and profiles of the release build; an eighth more compile time
 #   QUORATE_SANITIZE   e.g. "address,undefined" or "thread"
 #   QUORATE_FUZZ       libFuzzer targets under tests/fuzz (clang)
+#   QUORATE_COVERAGE   counters for llvm-cov in the pure folders (clang)
 #   QUORATE_UNITY      related folders compiled as one file: a fifth of the compile time (on by default)
 #   QUORATE_PURE_ONLY  only the layers that need nothing but the standard library (what wasm builds)
 cmake_minimum_required(VERSION 3.25)
@@ -24,6 +25,7 @@ if(PROJECT_IS_TOP_LEVEL)
   option(QUORATE_NEXT_VERSION "Add a version that stands for the next one" OFF)
   option(QUORATE_LINE_TABLES "Line numbers in the release build" OFF)
   option(QUORATE_FUZZ "Build the fuzz targets" OFF)
+  option(QUORATE_COVERAGE "Count the lines and branches of the pure folders that run" OFF)
   option(QUORATE_PURE_ONLY "Build only the layers that need nothing but the standard library" OFF)
   set(QUORATE_EDITED "" CACHE STRING "Sources that are compiled alone, with commas between them")
   set(QUORATE_SANITIZE "" CACHE STRING "Sanitizers, as -fsanitize= takes them")
