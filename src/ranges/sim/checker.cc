@@ -73,6 +73,11 @@ bool is_inside(const Operation& operation, const Descriptor& range) {
     return has(erase->from) && (erase->to.empty() || !ends_after(erase->to.view(), range.end));
   }
   if (const auto* inner = std::get_if<mvcc::Operation>(&operation)) {
+    if (const auto* erase = std::get_if<mvcc::EraseRange>(inner)) {
+      return is_inside(EraseRange{Buffer::adopt(mvcc::encode_key(erase->from.view())),
+                                  Buffer::adopt(mvcc::encode_bound(erase->to.view()))},
+                       range);
+    }
     return std::ranges::all_of(mvcc::keys_of(*inner),
                                [&](ByteView key) { return range.contains(mvcc::encode_key(key)); });
   }

@@ -55,6 +55,8 @@ std::vector<SummaryLine> lines_of(const sim::RunSettings& settings) {
             {"sim.below_safe_point", "refusals below them", 10},
             {"sim.service_safe_point_in_force", "holds at the fence", 100},
             {"sim.record_removed", "old records removed", 10},
+            {"sim.interval_destroyed", "intervals destroyed", 100},
+            {"sim.assertion_failed", "failed assertions", 100},
             {"sim.beside_raw_keys", "runs with a raw key space", 1000}}},
           {"crashes of clients",
            {{"sim.crash_at_lock", "at a pessimistic lock", 100},

@@ -1,5 +1,6 @@
 #include "ranges/sim/transactions/channel.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/match.h"
@@ -72,18 +73,20 @@ Channel::OnResponse Channel::with_timestamp(OnTimestamp then) {
   };
 }
 
-void Channel::timestamp(OnTimestamp then) {
+void Channel::timestamp(OnTimestamp then, Timestamp floor) {
   // Occasionally request a large batch. It can exhaust the logical counter of a millisecond, which tests timestamps
   // that run ahead of the clock.
-  const auto count = static_cast<std::uint32_t>(random_.between(1, random_.chance(1, 10) ? kMaxTimestamps : 2));
+  const std::uint32_t max_count = floor != 0 ? 1 : random_.chance(1, 10) ? kMaxTimestamps : 2;
+  const auto count = static_cast<std::uint32_t>(random_.between(1, max_count));
   Call call{.server = timestamp_server(), .text = "timestamps", .then = with_timestamp(std::move(then))};
   call.send = [=, this](Transactions& to, Instant deadline, std::uint64_t number) {
-    return to.timestamps(count, deadline, callback_for<Result<Timestamp>>(number));
+    const TimestampTo callback = callback_for<Result<Timestamp>>(number);
+    return floor == 0 ? to.timestamps(count, deadline, callback) : to.timestamp_above(floor, deadline, callback);
   };
   call.check_response = [=, this](const HistoryRecorder::Before& before, const Response& response) {
     if (const auto& last = std::get<Result<Timestamp>>(response)) {
       ++cluster_.result().acknowledged;
-      cluster_.check(checker_.on_timestamps(before, *last - count + 1, *last));
+      cluster_.check(checker_.on_timestamps({.floor = std::max(before.floor, floor)}, *last - count + 1, *last));
       constexpr std::int64_t kDayMs = 24 * 3600 * 1000;
       if (static_cast<std::int64_t>(mvcc::physical_ms_of(*last)) > sim::wall_time_at(cluster_.now()).unix_ms + kDayMs) {
         cluster_.fail("TX-1: the timestamp " + time_text(*last) + " follows the one clock that is wrong");

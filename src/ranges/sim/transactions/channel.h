@@ -38,7 +38,8 @@ class Channel {
   /// always goes to any server, which forwards it (KeySpace::route()). A lost response gives ReplyCode::unknown.
   void submit(const Route& route, mvcc::Operation operation, bool is_routed, OnReply then);
   /// A timestamp request usually goes to the range table's leader. The other calls go to any server.
-  void timestamp(OnTimestamp then);
+  /// The timestamp is above `floor`, even if that is in the future.
+  void timestamp(OnTimestamp then, Timestamp floor = 0);
   void set_service_safe_point(std::string name, Timestamp at, Duration ttl, OnTimestamp then);
   void raise_safe_point(Timestamp safe_point, OnTimestamp then);
   void resolve(std::vector<mvcc::Lock> locks, Action then);

@@ -40,6 +40,9 @@ bool TransactionChecker::exists(const std::string& key) const {
 
 std::string TransactionChecker::on_read(const Before& before, const mvcc::Snapshot& snapshot, const Seen& seen) {
   Key& key = keys_[seen.key];
+  if (key.destroyed_at > before.commits) {
+    return {};  // the read may have seen the destroyed versions
+  }
   const auto fits = [&](const Version& version) {
     return seen.exists == version.value.has_value() && (!seen.value || seen.value == version.value);
   };
@@ -62,9 +65,9 @@ std::string TransactionChecker::on_read(const Before& before, const mvcc::Snapsh
       }
     }
   }
-  return "TX-2: a read of " + seen.key + " at " + time_text(snapshot.ts) + " finds " +
-         (seen.exists ? seen.value.value_or("a value") : "nothing") + ", but the key has " +
-         right.value.value_or("no value") + " since " + time_text(right.commit_ts);
+  return (key.destroyed_at == 0 ? "TX-2: a read of " : "TX-7: a read of ") + seen.key + " at " +
+         time_text(snapshot.ts) + " finds " + (seen.exists ? seen.value.value_or("a value") : "nothing") +
+         ", but the key has " + right.value.value_or("no value") + " since " + time_text(right.commit_ts);
 }
 
 // ---- writes ---------------------------------------------------------------------------------------------
@@ -111,6 +114,9 @@ std::string TransactionChecker::take(const Write& write, Timestamp start_ts, Tim
   if (write.kind == Kind::check_absent) {
     return {};
   }
+  if (write.assertion != mvcc::Assertion::none && exists(write.key) != (write.assertion == mvcc::Assertion::exists)) {
+    return "TX-3: the assertion about " + write.key + " is false";
+  }
   if (key.last_commit_ts > write.read_ts || commit_ts <= write.read_ts) {
     return "TX-3: " + write.key + " was read at " + time_text(write.read_ts) + " and committed by another one at " +
            time_text(key.last_commit_ts);
@@ -128,13 +134,37 @@ std::string TransactionChecker::take(const Write& write, Timestamp start_ts, Tim
 }
 
 std::string TransactionChecker::on_outcome(mvcc::Outcome outcome) {
-  std::optional<Timestamp>& known = transactions_[outcome.start_ts].outcome;
+  Transaction& transaction = transactions_[outcome.start_ts];
+  if (transaction.is_destroyed) {
+    return {};
+  }
+  std::optional<Timestamp>& known = transaction.outcome;
   if (known.value_or(0) != outcome.commit_ts) {
     return "TX-4: the transaction " + time_text(outcome.start_ts) + " is " + outcome_text(outcome.commit_ts) +
            (known ? ", but it was " + outcome_text(*known) : ", but no replica has executed that");
   }
   known = outcome.commit_ts;
   return {};
+}
+
+std::string TransactionChecker::on_assertion_failed(const std::string& key, mvcc::Assertion assertion) const {
+  return exists(key) == (assertion == mvcc::Assertion::exists) ? "TX-3: a true assertion about " + key + " fails" : "";
+}
+
+void TransactionChecker::on_destroyed(ByteView from, ByteView to) {
+  const auto is_inside = [&](const std::string& key) { return key >= from && (to.empty() || key < to); };
+  ++now_.commits;
+  for (auto& [name, key] : keys_) {
+    if (is_inside(name)) {
+      key = {.last_read_ts = key.last_read_ts, .destroyed_at = now_.commits};
+    }
+  }
+  for (auto& [start_ts, transaction] : transactions_) {
+    if (std::ranges::any_of(transaction.writes, is_inside, &Write::key)) {
+      transaction.outcome.reset();
+      transaction.is_destroyed = true;
+    }
+  }
 }
 
 // ---- locks ----------------------------------------------------------------------------------------------

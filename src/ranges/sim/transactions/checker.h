@@ -7,9 +7,11 @@
 //        earlier commit or safe point. So transactions keep their order in real time.
 //   TX-2 a read shows exactly the commits up to its timestamp. A read of the latest version is linearizable.
 //   TX-3 no other transaction commits a key between a transaction's read of it and its commit. An insert finds no key.
+//        An assertion fails if and only if it is false.
 //   TX-4 a transaction has one outcome, and each response about it is truthful. So it is atomic.
 //   TX-5 the safe point passes no service safe point and no lock. Only reads below it are refused.
 //   TX-6 a deadlock is a cycle of transactions that have requested each other's keys.
+//   TX-7 destroying an interval removes all versions of its keys, and of no other key.
 // Each function returns the violation, or an empty text. Owned by the clients.
 
 #include <cstddef>
@@ -33,6 +35,7 @@ struct Write {
   std::string key{};
   std::string value{};
   Timestamp read_ts = 0;  ///< the transaction's start timestamp, or that of its pessimistic lock on this key
+  mvcc::Assertion assertion = mvcc::Assertion::none;
 };
 
 /// A read's result for one key.
@@ -46,8 +49,8 @@ class TransactionChecker {
  public:
   /// How far the history had advanced when a request reached its server. The reply is checked against it.
   struct Before {
-    Timestamp floor = 0;  ///< every newly issued timestamp must be greater than this
-    std::size_t commits = 0;
+    Timestamp floor = 0;      ///< every newly issued timestamp must be greater than this
+    std::size_t commits = 0;  ///< includes destroyed intervals
     Timestamp safe_point = 0;
   };
   [[nodiscard]] const Before& now() const { return now_; }
@@ -66,6 +69,11 @@ class TransactionChecker {
   /// A client or server has learned or decided the transaction's outcome.
   [[nodiscard]] std::string on_outcome(mvcc::Outcome outcome);
   [[nodiscard]] bool is_committed(Timestamp start_ts) const;
+  /// Called when a replica first applies a prewrite whose assertion about `key` fails.
+  [[nodiscard]] std::string on_assertion_failed(const std::string& key, mvcc::Assertion assertion) const;
+  /// Called when a replica first applies the erasure of this interval. An empty `to` means unbounded. Each transaction
+  /// that writes a key of the interval must write no other key.
+  void on_destroyed(ByteView from, ByteView to);
 
   // ---- locks
   /// The transaction requests a lock of any kind.
@@ -94,6 +102,7 @@ class TransactionChecker {
     std::vector<Version> versions{Version()};  ///< ascending; before the first commit the key does not exist
     Timestamp last_commit_ts = 0;              ///< includes transactions that only locked the key
     Timestamp last_read_ts = 0;
+    std::size_t destroyed_at = 0;  ///< Before::commits when the key was last destroyed
 
     [[nodiscard]] const Version& at(Timestamp ts) const;
   };
@@ -101,6 +110,8 @@ class TransactionChecker {
     std::vector<Write> writes{};
     Timestamp min_commit_ts = 0;
     std::optional<Timestamp> outcome{};  ///< the commit timestamp, or 0 for a rollback
+    /// Its key was destroyed, with its lock and outcome. Replies may now disagree, and a late request may commit again.
+    bool is_destroyed = false;
   };
 
   [[nodiscard]] std::string take(const Write& write, Timestamp start_ts, Timestamp commit_ts);

@@ -133,6 +133,22 @@ TEST_F(HandMadeTransactions, TheSafePointPassesAServiceSafePointOrALock) {
   EXPECT_EQ(rule(checker.on_service_safe_point("late", 11)), "TX-5");
 }
 
+TEST_F(HandMadeTransactions, ADestroyedKeyLosesAllVersionsAndItsNeighbourNone) {
+  EXPECT_EQ(put(10, 11, {"aa"}, "new"), "");
+  checker.on_destroyed("aa", "b");
+  EXPECT_EQ(read(12, "aa", nullptr), "");
+  EXPECT_EQ(read(12, "aa", "new"), "TX-7");
+  EXPECT_EQ(read(12, "b", nullptr), "TX-2");
+  EXPECT_EQ(checker.on_commit(10, 13), "");  // a late duplicate
+  EXPECT_EQ(read(13, "aa", "new"), "");
+}
+
+TEST_F(HandMadeTransactions, OnlyAFalseAssertionFails) {
+  EXPECT_EQ(checker.on_assertion_failed("a", mvcc::Assertion::does_not_exist), "");
+  EXPECT_EQ(rule(checker.on_assertion_failed("a", mvcc::Assertion::exists)), "TX-3");
+  EXPECT_EQ(commit(10, 11, {{Kind::put, "c", "new", 10, mvcc::Assertion::exists}}), "TX-3");
+}
+
 TEST_F(HandMadeTransactions, ADeadlockNeedsACycle) {
   const std::vector<mvcc::Wait> cycle{{10, 11, Buffer::copy_of("a")}, {11, 10, Buffer::copy_of("b")}};
   checker.on_lock_wanted(10, "a");

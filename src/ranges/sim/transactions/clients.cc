@@ -9,6 +9,7 @@
 #include "ranges/mvcc/key_encoding.h"
 #include "ranges/mvcc/records.h"
 #include "ranges/sim/event_text.h"
+#include "ranges/sim/transactions/table_client.h"
 
 namespace quorate::ranges::simulated {
 namespace {
@@ -93,6 +94,9 @@ void TransactionClients::act(std::uint64_t) {
   }
   if (random.chance(1, side_.ranges.transaction_options().retention == Duration() ? 10 : 50)) {
     begin<ClientGc>(end, false);
+  }
+  if (has_tables_ && random.chance(1, 8)) {
+    begin<TableClient>(end, tables()[static_cast<std::size_t>(random.between(0, tables().size() - 1))]);
   }
 }
 

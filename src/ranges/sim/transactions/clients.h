@@ -43,6 +43,7 @@ class TransactionClients final : public KeySpaceClients {
   ClientContext side_;
   Instant end_;
   TransactionMix mix_;
+  const bool has_tables_ = side_.random.chance(1, 3);  ///< this run restores and destroys tables
   std::vector<std::unique_ptr<Session>> sessions_;
   const ClientBackup* backup_ = nullptr;  ///< the backup taken after the last fault; points into `sessions_`
   bool has_raised_safe_point_ = false;    ///< clean_up() has started the final GC

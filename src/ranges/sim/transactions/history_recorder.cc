@@ -20,6 +20,19 @@ Timestamp read_ts_of(const mvcc::Operation& operation) {
   return get != nullptr ? get->snapshot.ts : scan != nullptr ? scan->snapshot.ts : 0;
 }
 
+/// The keys of the transactions and of the tables, ascending.
+const Keys& all_keys() {
+  static const Keys kAll = [] {
+    Keys keys = transaction_keys();
+    for (const Table& table : tables()) {
+      keys.insert(keys.end(), table.keys.begin(), table.keys.end());
+    }
+    std::ranges::sort(keys);
+    return keys;
+  }();
+  return kAll;
+}
+
 }  // namespace
 
 const Keys& transaction_keys() {
@@ -37,11 +50,23 @@ const Keys& transaction_keys() {
   return kAll;
 }
 
+const std::vector<Table>& tables() {
+  static const std::vector<Table> kTables = {{{"k32", "k33", "k33-long", "k35"}, "k36"},
+                                             {{"k77", "k78", "k78-long", "k79"}, ""}};
+  return kTables;
+}
+
 // ---- writes ---------------------------------------------------------------------------------------------
 
 void HistoryRecorder::on_command_applied(const mvcc::Operation& operation, const Reply& reply) {
   const mvcc::Reply& result = reply.transactional();
   take_errors(checker_.now(), operation, result);
+  for (const mvcc::KeyError& error : result.errors) {
+    if (const auto* failed = std::get_if<mvcc::AssertionFailed>(&error)) {
+      cluster_.trace({"sim.assertion_failed"});
+      cluster_.check(checker_.on_assertion_failed(std::string(failed->key.view()), failed->assertion));
+    }
+  }
   if (reply.code != ReplyCode::done) {
     return;
   }
@@ -56,6 +81,10 @@ void HistoryRecorder::on_command_applied(const mvcc::Operation& operation, const
               for (const mvcc::Outcome& outcome : resolve.outcomes) {
                 cluster_.trace({outcome.commit_ts == 0 ? "sim.lock_rolled_back" : "sim.lock_committed"});
               }
+            },
+            [&](const mvcc::EraseRange& erase) {
+              cluster_.trace({"sim.interval_destroyed"});
+              checker_.on_destroyed(erase.from.view(), erase.to.view());
             },
             [&](const mvcc::RaiseSafePoints& limits) { take_safe_point(limits.safe_point); },
             [&](const mvcc::RemoveGarbage& removal) {
@@ -157,7 +186,7 @@ void HistoryRecorder::take_scan(const Before& before, const Descriptor& range, c
                                 const mvcc::Reply& reply) {
   const ByteView to = reply.next.empty() ? scan.to.view() : reply.next.view();
   Keys keys;
-  for (const std::string& key : transaction_keys()) {
+  for (const std::string& key : all_keys()) {
     if (key >= scan.from.view() && (to.empty() || key < to) && range.contains(mvcc::encode_key(key))) {
       keys.push_back(key);
     }

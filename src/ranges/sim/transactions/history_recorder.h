@@ -18,6 +18,13 @@ using Keys = std::vector<std::string>;
 /// The keys that transactions use, ascending.
 [[nodiscard]] const Keys& transaction_keys();
 
+/// An interval that has none of transaction_keys(), and that a TableClient restores and destroys.
+struct Table {
+  Keys keys;        ///< ascending
+  std::string end;  ///< exclusive; empty means unbounded
+};
+[[nodiscard]] const std::vector<Table>& tables();
+
 class HistoryRecorder {
  public:
   using Before = TransactionChecker::Before;

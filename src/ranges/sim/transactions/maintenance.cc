@@ -74,6 +74,9 @@ void ClientBackup::release() {
 ClientGc::ClientGc(ClientContext& side, Instant end, bool is_last)
     : Session(side, end, is_last ? ClientFaults::none : ClientFaults::stalls_and_crashes) {
   timestamp([=, this](Timestamp ts) {
+    if (!is_last && chance(1, 8)) {
+      request_future_safe_point(ts);
+    }
     safe_point_ = is_last ? ts : before(ts, 40);
     is_last || chance(1, 2) ? raise() : resolve_from({});
   });
@@ -87,6 +90,13 @@ void ClientGc::resolve_from(const std::string& from) {
     } else {
       range.end.empty() ? raise() : resolve_from(mvcc::decode_bound(range.end));
     }
+  });
+}
+
+void ClientGc::request_future_safe_point(Timestamp now) {
+  constexpr std::uint64_t kDayMs = 24 * 3600 * 1000;
+  side().channel.raise_safe_point(now + mvcc::timestamp_at(kDayMs), [this](std::optional<Timestamp> response) {
+    side().cluster.check(response ? "TX-5: a safe point in the future is accepted" : "");
   });
 }
 

@@ -40,6 +40,7 @@ class ClientGc final : public Session {
  private:
   void resolve_from(const std::string& from);
   void raise();
+  void request_future_safe_point(Timestamp now);
 
   Timestamp safe_point_ = 0;
 };

@@ -75,14 +75,15 @@ void Session::enter(Stage stage, Action proceed) {
 
 // ---- requests -------------------------------------------------------------------------------------------
 
-void Session::timestamp(const std::function<void(Timestamp)>& then) {
-  side_.channel.timestamp([this, then](std::optional<Timestamp> ts) {
+void Session::timestamp(const std::function<void(Timestamp)>& then, Timestamp floor) {
+  const auto on_response = [=, this](std::optional<Timestamp> ts) {
     if (!ts) {
-      back_off([this, then] { timestamp(then); });
+      back_off([=, this] { timestamp(then, floor); });
     } else if (!has_ended()) {
       then(*ts);
     }
-  });
+  };
+  side_.channel.timestamp(on_response, floor);
 }
 
 void Session::send(Keys keys, Batches batches) {
@@ -121,15 +122,20 @@ void Session::send_batches(Keys keys, const std::shared_ptr<Sending>& sending) {
 
 void Session::send_to(const std::string& bound, const mvcc::Operation& operation, bool is_routed,
                       const std::function<void(const Descriptor&, const mvcc::Reply&)>& then) {
-  const Action again = [=, this] { send_to(bound, operation, is_routed, then); };
+  send_to_range(bound, [operation](const Descriptor&) { return operation; }, is_routed, then);
+}
+
+void Session::send_to_range(const std::string& bound, const std::function<mvcc::Operation(const Descriptor&)>& make,
+                            bool is_routed, const std::function<void(const Descriptor&, const mvcc::Reply&)>& then) {
+  const Action again = [=, this] { send_to_range(bound, make, is_routed, then); };
   const std::optional<Route> route = side_.routes.find(client_, bound);
   if (!route || !route->range.contains(bound)) {
     back_off(again);
     return;
   }
   attempt(
-      *route, operation, is_routed, [then, range = route->range](const mvcc::Reply& reply) { then(range, reply); },
-      again);
+      *route, make(route->range), is_routed,
+      [then, range = route->range](const mvcc::Reply& reply) { then(range, reply); }, again);
 }
 
 void Session::attempt(const Route& route, mvcc::Operation operation, bool is_routed,

@@ -78,12 +78,15 @@ class Session {
   /// requests of the stage are sent.
   void enter(Stage stage, Action proceed);
 
-  void timestamp(const std::function<void(Timestamp)>& then);
+  void timestamp(const std::function<void(Timestamp)>& then, Timestamp floor = 0);
   void send(Keys keys, Batches batches);
   /// Sends one request to the range that contains the encoded key `bound`. With `is_routed`, the request goes to a
   /// random server, which forwards it to the leader.
   void send_to(const std::string& bound, const mvcc::Operation& operation, bool is_routed,
                const std::function<void(const Descriptor&, const mvcc::Reply&)>& then);
+  /// Like send_to(), for an operation that depends on the range.
+  void send_to_range(const std::string& bound, const std::function<mvcc::Operation(const Descriptor&)>& make,
+                     bool is_routed, const std::function<void(const Descriptor&, const mvcc::Reply&)>& then);
 
  private:
   struct Sending;

@@ -291,9 +291,17 @@ void ClientTransaction::add_write(Prepared& prepared, const std::string& key) co
     value = "v" + std::to_string(++side().numbers);
     value.append(static_cast<std::size_t>(chance(1, 60) ? mvcc::kMaxInlineBytes : side().random.between(0, 24)), '.');
   }
-  prepared.prewrite.mutations.push_back(
-      {.kind = kind, .key = Buffer::copy_of(key), .value = Buffer::copy_of(value), .check = check});
-  prepared.writes.push_back({kind, key, std::move(value), read_ts});
+  mvcc::Assertion assertion = mvcc::Assertion::none;
+  if (kind != Kind::check_absent && chance(1, 15)) {
+    const bool is_wrong = chance(1, 4);
+    assertion = side().checker.exists(key) != is_wrong ? mvcc::Assertion::exists : mvcc::Assertion::does_not_exist;
+  }
+  prepared.prewrite.mutations.push_back({.kind = kind,
+                                         .key = Buffer::copy_of(key),
+                                         .value = Buffer::copy_of(value),
+                                         .assertion = assertion,
+                                         .check = check});
+  prepared.writes.push_back({kind, key, std::move(value), read_ts, assertion});
 }
 
 }  // namespace quorate::ranges::simulated
