@@ -112,8 +112,14 @@ Operation Clients::draw_read(std::uint64_t key, const Descriptor& range) {
                   true};
     }
     case 2: return Checksum{buffer_of(key), draw_end(key)};
-    default: return Get{draw_keys(key, range)};
+    default: break;
   }
+  Get get{draw_keys(key, range)};
+  if (random_.chance(1, 8)) {  // the reply must keep the order of the request, and its duplicates
+    std::ranges::reverse(get.keys);
+    get.keys.push_back(get.keys.front());
+  }
+  return get;
 }
 
 /// Returns the key `first`, and often a few of the following keys. Occasionally a key is outside the range.

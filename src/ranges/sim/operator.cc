@@ -66,9 +66,17 @@ void Operator::issue_command(std::uint64_t) {
   cluster_.schedule(cluster_.election_timeout() * static_cast<int>(random_.between(0, 15)) / 10,
                     Callback<>::to<&Operator::issue_command>(this));
   if (const Server* const server = cluster_.any_server(random_)) {
-    for (const KeySpace* key_space : key_spaces_of(*server)) {
+    for (KeySpace* key_space : key_spaces_of(*server)) {
       if (std::optional<AdminCommand> command = draw_command(*key_space)) {
         send(*server, std::move(*command), key_space->options().kind);
+      }
+      if (random_.chance(1, 20)) {
+        send_invalid_command(*server, *key_space);
+      }
+      const std::vector<RangeView> views = key_space->ranges();
+      const auto without_leader = std::ranges::find(views, NodeId(), &RangeView::leader);
+      if (without_leader != views.end() && random_.chance(1, 4)) {
+        request_plan(*server, *key_space, {without_leader->descriptor->id});
       }
     }
   }
@@ -121,12 +129,16 @@ Step Operator::draw_move(const Descriptor& range, const std::vector<NodeView>& n
   return step;
 }
 
+void Operator::log_command(const Server& server, const std::string& text) {
+  cluster_.log_event("order " + std::to_string(++commands_) + " to " + text_of(server.id()) + ": " + text);
+}
+
+Instant Operator::deadline_on(const Server& server) const { return server.now() + 4 * cluster_.election_timeout(); }
+
 void Operator::send(const Server& server, AdminCommand command, KeySpaceKind kind) {
-  cluster_.log_event("order " + std::to_string(++commands_) + " to " + text_of(server.id()) + ": " +
-                     command_text(command));
-  const Instant deadline = server.now() + 4 * cluster_.election_timeout();
+  log_command(server, command_text(command));
   key_space_of(server, kind)
-      .run_admin_command(std::move(command), deadline,
+      .run_admin_command(std::move(command), deadline_on(server),
                          Callback<const Status&>::to<&Operator::on_command_ended>(this, commands_));
 }
 
@@ -142,6 +154,67 @@ void Operator::drain(const Server& member, const Server& leaving) {
         send(member, DrainCommand{node.id, !node.is_draining}, key_space->options().kind);
       }
     }
+  }
+}
+
+// ---- commands that must change nothing ------------------------------------------------------------------
+
+void Operator::send_invalid_command(const Server& server, KeySpace& key_space) {
+  const RangeTable& table = key_space.range_table();
+  if (table.ranges.empty()) {
+    return;
+  }
+  const RangeId range = table.ranges.begin()->second.descriptor.id;
+  const RangeId unknown_range(range.value() + 10'000);
+  const NodeId unknown_node(10'000);
+  const std::vector<AdminCommand> invalid = {
+      SplitCommand{{std::string(kMaxKeyBytes + 1, 'k')}},
+      StepCommand{{.kind = Step::Kind::lead, .range = unknown_range, .leader = server.id()}},
+      StepCommand{{.kind = Step::Kind::lead, .range = range, .leader = unknown_node}},
+      StepCommand{{.kind = Step::Kind::move, .range = range, .voters = {server.id(), server.id()}}},
+      StepCommand{{.kind = Step::Kind::move, .range = range, .voters = {unknown_node}}},
+      StepCommand{{.kind = Step::Kind::merge, .range = range, .source = unknown_range}},
+      StepCommand{{.kind = Step::Kind::merge, .range = range, .source = range}},
+      DrainCommand{unknown_node},
+      RecoverCommand{unknown_range}};
+  const AdminCommand& command = invalid[random_.between(0, invalid.size() - 1)];
+  log_command(server, "invalid: " + command_text(command).substr(0, 40));
+  key_space.run_admin_command(command, deadline_on(server),
+                              Callback<const Status&>::to<&Operator::on_invalid_command_ended>(this, commands_));
+}
+
+void Operator::on_invalid_command_ended(std::uint64_t number, const Status& status) {
+  cluster_.check(status ? "RG-9: the invalid order " + std::to_string(number) + " succeeds" : "");
+}
+
+void Operator::request_plan(const Server& server, KeySpace& key_space, RecoverCommand command) {
+  log_command(server, "dry run: " + command_text(command));
+  dry_runs_[commands_] = command;
+  key_space.plan_recovery(std::move(command), deadline_on(server),
+                          Callback<const Result<RecoveryPlan>&>::to<&Operator::on_plan>(this, commands_));
+}
+
+void Operator::on_plan(std::uint64_t number, const Result<RecoveryPlan>& plan) {
+  const std::vector<NodeId> lost = dry_runs_.extract(number).mapped().lost;
+  if (!plan || plan->copies.empty()) {
+    return;
+  }
+  cluster_.trace({"sim.recovery_planned"});
+  const std::vector<Copy>& copies = plan->copies;
+  const auto do_not_meet = [](const Copy& left, const Copy& right) {
+    return left.end.empty() || left.end != right.start;
+  };
+  const auto is_unusable = [&](NodeId node) { return node.is_none() || std::ranges::count(lost, node) != 0; };
+  const auto is_running = [this](NodeId node) { return cluster_.server(node).is_running(); };
+  const auto fail = [&](const char* flaw) {
+    cluster_.fail("RG-9: the plan of order " + std::to_string(number) + flaw);
+  };
+  if (std::ranges::adjacent_find(copies, do_not_meet) != copies.end()) {
+    fail(" has a gap or an overlap");
+  } else if (std::ranges::any_of(copies, is_unusable, &Copy::node)) {
+    fail(" takes keys from a lost node");
+  } else if (std::ranges::any_of(lost, is_running)) {
+    fail(" accepts that a running node is lost");
   }
 }
 
@@ -194,6 +267,11 @@ void Operator::lose_two_servers() {
     }
     cluster_.run_for(cluster_.election_timeout() * static_cast<int>(random_.between(1, 4)));
   }
+  // Two random servers often share no range, which leaves nothing to recover.
+  if (const std::vector<const RangeState*> present = ranges_.present();
+      victims.size() < 2 && !present.empty() && random_.chance(3, 4)) {
+    victims = present[random_.between(0, present.size() - 1)]->descriptor.voters;
+  }
   std::vector<NodeId> lost;
   while (lost.size() < 2) {
     const std::vector<Server*> servers = cluster_.servers();
@@ -225,6 +303,11 @@ void Operator::lose_two_servers() {
       const Descriptor& range = entry.descriptor;
       if (cluster_.leader_of(group_of(range.id)) == nullptr ||
           key_space_of(server).range_table().has_gap_after(range)) {
+        RecoverCommand dry_run{range.id, lost};
+        if (random_.chance(1, 4)) {
+          dry_run.lost.push_back(server.id());
+        }
+        request_plan(server, key_space_of(server), std::move(dry_run));
         send(server, RecoverCommand{range.id, lost});
         is_done = false;
       }

@@ -1,9 +1,10 @@
 #pragma once
 // The simulated human operator of the ranges. It issues admin commands (split, merge, move, lead, drain) at random
-// moments, and does not wait for them. It also plays two scenarios, which run the simulation until they are done.
-// Owned by the run.
+// moments, and does not wait for them. A few are invalid, and a few are dry runs of unsafe recovery. It also plays two
+// scenarios, which run the simulation until they are done. Owned by the run.
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -30,14 +31,23 @@ class Operator {
   void issue_command(std::uint64_t);
   [[nodiscard]] std::optional<AdminCommand> draw_command(const KeySpace& known);
   [[nodiscard]] Step draw_move(const Descriptor& range, const std::vector<NodeView>& nodes);
+  /// Gives the command the next number, and logs it.
+  void log_command(const Server& server, const std::string& text);
+  [[nodiscard]] Instant deadline_on(const Server& server) const;
   void send(const Server& server, AdminCommand command, KeySpaceKind kind = KeySpaceKind::raw);
   void on_command_ended(std::uint64_t number, const Status& status);
+  void send_invalid_command(const Server& server, KeySpace& key_space);
+  void on_invalid_command_ended(std::uint64_t number, const Status& status);
+  /// Asks for a dry run of `command`, and checks the plan.
+  void request_plan(const Server& server, KeySpace& key_space, RecoverCommand command);
+  void on_plan(std::uint64_t number, const Result<RecoveryPlan>& plan);
 
   RangeObserver& ranges_;
   Cluster& cluster_ = ranges_.cluster();
   sim::Random random_;
   Instant end_;
   std::uint64_t commands_ = 0;
+  std::map<std::uint64_t, RecoverCommand> dry_runs_;  ///< by command number
 };
 
 }  // namespace quorate::ranges::simulated
