@@ -6,9 +6,11 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "testing/sim/daemon.h"
 #include "zookeeper/service/znode_service.h"
+#include "zookeeper/sim/tree_backup.h"
 
 namespace quorate::sim {
 
@@ -30,16 +32,23 @@ class TreeService final : public Service {
   void shut_down() override { tree_->shut_down(); }
 
   [[nodiscard]] zookeeper::ZnodeService& tree() const { return *tree_; }
+  [[nodiscard]] const zookeeper::tree::Store& store() const {
+    return static_cast<const zookeeper::tree::Store&>(tree_->state_machine());
+  }
+  void take_backup(Cluster& cluster) { backups_.push_back(std::make_unique<TreeBackup>(cluster, *tree_, store())); }
 
  private:
   node::Node& node_;
   const node::GroupSpec spec_{.id = kGroup, .has_weights = true};
   std::unique_ptr<zookeeper::ZnodeService> tree_;
+  std::vector<std::unique_ptr<TreeBackup>> backups_;
 };
 
-/// The tree's service on a member.
-[[nodiscard]] inline zookeeper::ZnodeService& tree_of(const Server& member) {
-  return static_cast<TreeService*>(member.find_service(TreeService::kName))->tree();
+[[nodiscard]] inline TreeService& tree_service_of(const Server& member) {
+  return *static_cast<TreeService*>(member.find_service(TreeService::kName));
 }
+
+/// The tree's service on a member.
+[[nodiscard]] inline zookeeper::ZnodeService& tree_of(const Server& member) { return tree_service_of(member).tree(); }
 
 }  // namespace quorate::sim

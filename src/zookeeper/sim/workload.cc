@@ -3,15 +3,18 @@
 #include <algorithm>
 #include <map>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "zookeeper/sim/client.h"
+#include "zookeeper/sim/model_client.h"
 #include "zookeeper/sim/tree_service.h"
 
 namespace quorate::sim {
 namespace {
 
 constexpr Duration kZnodeSafetyPhase = std::chrono::seconds(5);
+constexpr int kZnodeBackups = 8;  ///< in each run that takes backups
 
 class ZnodeWorkload final : public Workload {
  public:
@@ -25,20 +28,36 @@ class ZnodeWorkload final : public Workload {
     for (std::uint32_t number = 1; number <= settings.clients; ++number) {
       clients_.push_back(std::make_unique<ZnodeTestClient>(deps, number, random_.split("client")));
     }
+    if (random_.chance(1, 3)) {
+      model_client_.emplace(cluster, settings.nodes.mix.flags, random_.split("model client"));
+    }
     cluster.services.emplace_back(
         [this](Server&, node::Node& node) { return std::make_unique<TreeService>(node, draw_config()); });
   }
 
-  void start(Duration /*time*/) override { std::ranges::for_each(clients_, &ZnodeTestClient::start); }
+  void start(Duration time) override {
+    std::ranges::for_each(clients_, &ZnodeTestClient::start);
+    if (model_client_) {
+      model_client_->start();
+    }
+    for (int left = backup_random_.chance(1, 3) ? kZnodeBackups : 0; left > 0; --left) {
+      cluster_.schedule(time * static_cast<std::int64_t>(backup_random_.between(1, 99)) / 100,
+                        Callback<>::to<&ZnodeWorkload::back_up_any_member>(this));
+    }
+  }
 
   void finish() override {
     require_writes();
     std::ranges::for_each(clients_, &ZnodeTestClient::stop);
+    if (model_client_) {
+      model_client_->stop();
+    }
     const auto has_no_session = [](const Server* one) {
       return one->is_member() && tree_of(*one).stats().sessions == 0;
     };
     if (cluster_.run_until(settings_.liveness_bound,
                            [&] { return std::ranges::all_of(cluster_.servers(), has_no_session); })) {
+      require_expiry();
       compare_trees();
     } else {
       cluster_.fail("V-11: a session without a client did not end" + cluster_.describe());
@@ -61,15 +80,28 @@ class ZnodeWorkload final : public Workload {
     for (const auto& client : clients_) {
       client->on_process_ended(server.number());
     }
+    if (model_client_) {
+      model_client_->on_process_ended(server.number());
+    }
   }
 
  private:
+  /// Not driven by Fault::take_backup, which promises that a whole cluster is restored at the end of the run.
+  void back_up_any_member(std::uint64_t) {
+    if (Server* const server = cluster_.any_server(backup_random_); server != nullptr && probe(*server)) {
+      tree_service_of(*server).take_backup(cluster_);
+    }
+  }
+
   /// The configuration of a process. If flags are mixed, they differ between processes. Only the leader's flags
   /// determine the effect of a write. A session's timeout comes from the server that its client connected to.
   zookeeper::ZnodeConfig draw_config() {
     zookeeper::ZnodeConfig config;
     config.min_session_timeout = std::chrono::milliseconds(100);
     config.max_deferred_saves = random_.chance(2, 3) ? static_cast<std::uint32_t>(random_.between(1, 32)) : 0;
+    if (model_client_) {
+      config.container_check_interval = std::chrono::milliseconds(100);
+    }
     if (settings_.nodes.mix.flags) {
       config.allows_ttl = random_.chance(1, 2);
       config.enforces_quota = random_.chance(1, 2);
@@ -105,6 +137,28 @@ class ZnodeWorkload final : public Workload {
     }
   }
 
+  /// Waits until no childless TTL node and no emptied container is left.
+  void require_expiry() {
+    // A TTL node that was written under a clock far ahead may outlive the run.
+    const auto [lowest_ms, highest_ms] = cluster_.clock_offsets();
+    const bool have_clocks_agreed = highest_ms - lowest_ms < 1000;
+    const auto has_due_node = [&](const Server* server) {
+      using zookeeper::tree::Tree;
+      const Tree& tree = tree_service_of(*server).store().tree();
+      const auto is_leaf = [&](auto node) { return tree.stat(node).child_count == 0; };
+      const auto is_emptied = [&](auto node) { return is_leaf(node) && tree.children(node).created > 0; };
+      return std::ranges::any_of(tree.owned_by(Tree::kContainer), is_emptied) ||
+             (have_clocks_agreed && std::ranges::any_of(tree.owned_by(Tree::kTimeToLive), is_leaf));
+    };
+    const auto have_expired = [&] {
+      return std::ranges::all_of(cluster_.servers(),
+                                 [&](const Server* one) { return one->is_member() && !has_due_node(one); });
+    };
+    if (model_client_ && !cluster_.run_until(settings_.liveness_bound, have_expired)) {
+      cluster_.fail("ZK-11: a container or TTL node was not deleted" + cluster_.describe());
+    }
+  }
+
   void compare_trees() {
     std::map<LogIndex, std::uint64_t> hashes;
     for (const Server* server : cluster_.servers()) {
@@ -121,8 +175,10 @@ class ZnodeWorkload final : public Workload {
   Cluster& cluster_;
   const RunSettings& settings_;
   Random random_;
+  Random backup_random_ = random_.split("backups");
   ZnodeHistory history_;
   std::vector<std::unique_ptr<ZnodeTestClient>> clients_;
+  std::optional<ZnodeModelClient> model_client_;  ///< only in some runs
 };
 
 }  // namespace

@@ -13,6 +13,9 @@
 //   ZK-7  After a sync it sees everything that any client had seen before.
 //   ZK-8  The numbers of sequential nodes are unique, and assigned in zxid order.
 //   ZK-9  No client sees a partial transaction, or only some of a session's nodes deleted.
+//   ZK-10 A backup restores the tree and the sessions of one moment, which is not before the backup was requested.
+//   ZK-11 Each response agrees with a sequential model (zookeeper/sim/tree_model.h). Containers and TTL nodes are never
+//         deleted early, and are deleted after the faults if they are due.
 
 #include "testing/runs/run.h"
 
