@@ -4,6 +4,7 @@
 #include <set>
 
 #include "etcd/sim/check_members.h"
+#include "etcd/sim/key_versions.h"
 
 namespace quorate::sim {
 namespace {
@@ -266,6 +267,23 @@ std::int64_t revision_shown(const Operation& op) {
   return shows_previous(op) ? op.revision - 1 : op.revision;
 }
 
+/// Checks that an event has the previous pair of its key if, and only if, the watch requested it.
+std::string check_previous_pairs(const History& history) {
+  const bool is_requested = std::ranges::any_of(history.watches, &WatchRecord::prev_kv);
+  const std::optional<KeyVersions> versions = is_requested ? std::optional(KeyVersions(history)) : std::nullopt;
+  for (const WatchRecord& watch : history.watches) {
+    for (const WatchRecord::ReceivedEvent& event : watch.reported) {
+      const std::optional<KeyValue> expected =
+          watch.prev_kv ? versions->find(event.change.key, event.revision - 1) : std::nullopt;
+      if (event.previous != expected && (event.previous || !event.is_previous_compacted)) {
+        return "a watch at node " + std::to_string(watch.node) + " got a wrong prev_kv of " + event.change.key +
+               " at " + at_revision(event.revision);
+      }
+    }
+  }
+  return "";
+}
+
 }  // namespace
 
 std::string check_order(const History& history) {
@@ -321,7 +339,7 @@ std::string check_watches(const History& history) {
     std::vector<WatchRecord::ReceivedEvent> expected;
     for (auto it = history.changelog.lower_bound(watch.from); it != history.changelog.end(); ++it) {
       for (const Change& change : it->second) {
-        if (in_range(change.key, watch.key, watch.end)) {
+        if (in_range(change.key, watch.key, watch.end) && !(change.is_erase ? watch.no_delete : watch.no_put)) {
           expected.push_back({it->first, change});
         }
       }
@@ -355,7 +373,7 @@ std::string check_watches(const History& history) {
 }
 
 std::string check_history(const History& history) {
-  for (auto* check : {check_order, check_reads, check_watches, check_members}) {
+  for (auto* check : {check_order, check_reads, check_watches, check_previous_pairs, check_members}) {
     if (std::string wrong = check(history); !wrong.empty()) {
       return wrong;
     }

@@ -220,6 +220,14 @@ TEST(CheckHistory, RejectsAWatchWithADuplicate) {  // W-06
   expect_rejected(history, "was the next");
 }
 
+TEST(CheckHistory, RejectsAMissingPreviousPairUnlessItWasCompacted) {
+  History history = right_history();
+  history.watches[0].prev_kv = true;
+  expect_rejected(history, "wrong prev_kv");
+  history.watches[0].reported[2].is_previous_compacted = true;
+  EXPECT_EQ(check_history(history), "");
+}
+
 TEST(CheckHistory, RejectsAWatchOutOfOrder) {
   History history = right_history();
   std::swap(history.watches[0].reported[0], history.watches[0].reported[1]);

@@ -225,6 +225,10 @@ void Client::on_response(std::uint64_t number, const service::Response& response
   if (!current_ || number != sequence_) {
     return;
   }
+  if (response.streamed_reply != nullptr) {
+    reader_.read(response, service::ResponseCallback::to<&Client::on_response>(this, number));
+    return;
+  }
   Operation& op = *current_;
   op.returned = cluster_.now();
   op.revision = response.revision;
@@ -284,6 +288,7 @@ void Client::on_process_ended(std::uint32_t node) {
   if (!current_ || current_->node != node) {
     return;
   }
+  reader_.cancel();
   current_->returned = cluster_.now();
   ++sequence_;  // so that a late response is ignored
   finish(is_write(current_->kind) ? OperationOutcome::unknown : OperationOutcome::refused);

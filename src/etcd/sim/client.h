@@ -15,6 +15,7 @@
 
 #include "etcd/service/client.h"
 #include "etcd/sim/history.h"
+#include "etcd/sim/stream_reader.h"
 #include "testing/sim/cluster.h"
 #include "testing/world/random.h"
 
@@ -29,6 +30,7 @@ struct ClientSettings {
   Instant leases_until = Instant::max();  ///< no grants or keep-alives after this time, so the run ends sooner
   std::uint64_t value_bytes_max = 0;      ///< values get a random length up to this
   bool bypasses_auth = false;             ///< set if another workload enables authentication
+  bool has_watch_options = false;         ///< watches may have prev_kv and filters
 
   [[nodiscard]] etcd::Client client(Instant deadline) const {
     return bypasses_auth ? etcd::Client::node(deadline) : etcd::Client(deadline);
@@ -72,6 +74,7 @@ class Client {
   Random random_;
   std::map<GroupId, History>& histories_;
   std::uint32_t groups_;
+  StreamReader reader_{cluster_};
   std::optional<Operation> current_;
   GroupId group_;               ///< the group of the current operation
   std::uint64_t sequence_ = 0;  ///< number of the current operation; responses with another number are stale

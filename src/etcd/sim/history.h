@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -78,9 +79,14 @@ struct WatchRecord {
   std::string key;
   std::string end;
   std::int64_t from = 0;  ///< the first revision that the watcher must get
+  bool prev_kv = false;
+  bool no_put = false;
+  bool no_delete = false;
   struct ReceivedEvent {
     std::int64_t revision = 0;
     Change change;
+    std::optional<KeyValue> previous{};
+    bool is_previous_compacted = false;  ///< the node had compacted the revision before, so `previous` may be missing
   };
   std::vector<ReceivedEvent> reported;
   /// Progress notifications, as (number of events received before it, revision that it promised).

@@ -205,4 +205,15 @@ ResponseFields read_lease_response(std::string_view body) {
   return fields;
 }
 
+std::optional<KeyValue> read_previous_of_event(std::string_view event) {
+  bool well_formed = true;
+  codec::Reader in(event);
+  while (const auto field = next_field(in, well_formed)) {
+    if (field->number == 3) {
+      return read_key_value(field->bytes, well_formed);
+    }
+  }
+  return std::nullopt;
+}
+
 }  // namespace quorate::sim

@@ -3,6 +3,7 @@
 // independent of the server's codec, so that a bug there cannot cancel itself out.
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -51,5 +52,7 @@ struct ResponseFields {
 /// Decodes the response to a compare_and_put_request. If the comparison failed, `kvs` holds the result of the range.
 [[nodiscard]] ResponseFields read_txn_response(std::string_view body);
 [[nodiscard]] ResponseFields read_lease_response(std::string_view body);
+/// Returns the prev_kv of an mvccpb.Event.
+[[nodiscard]] std::optional<KeyValue> read_previous_of_event(std::string_view event);
 
 }  // namespace quorate::sim

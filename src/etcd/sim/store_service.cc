@@ -15,12 +15,15 @@ struct StoreService::Group final : etcd::store::StoreObserver {
     service->on_reply(request, std::move(reply));
   }
   void on_events(std::int64_t revision, std::span<const etcd::store::Event> events) override {
+    revision_events.insert(revision_events.end(), events.begin(), events.end());
     if (owner.options_.events != nullptr) {
-      owner.options_.events->on_events(owner.server_, id, revision, events);
+      owner.options_.events->on_events(owner.server_, id, revision, revision_events);
     }
+    revision_events.clear();
     service->on_events(revision, events);
   }
   void on_first_events(std::int64_t revision, std::span<const etcd::store::Event> events) override {
+    revision_events.insert(revision_events.end(), events.begin(), events.end());
     service->on_first_events(revision, events);
   }
   void on_lease_granted(const etcd::store::LeaseInfo& lease) override { service->on_lease_granted(lease); }
@@ -30,16 +33,27 @@ struct StoreService::Group final : etcd::store::StoreObserver {
   void on_auth_changed(ByteView logged_out) override { service->on_auth_changed(logged_out); }
   void on_token(ByteView user, ByteView token, WallTime since) override { service->on_token(user, token, since); }
   void on_replaced(std::int64_t revision) override {
+    revision_events.clear();
     if (owner.options_.events != nullptr) {
       owner.options_.events->on_replaced(owner.server_, id, revision);
     }
     service->on_replaced(revision);
   }
 
+  void on_hashes_compared(std::uint64_t, const etcd::CorruptionCheck::Report& report) {
+    owner.options_.events->on_hashes_compared(owner.server_, id, report);
+  }
+  void on_auto_compaction(std::uint64_t, const etcd::AutoCompaction::Report& report) {
+    owner.options_.events->on_auto_compaction(owner.server_, id, report.revision);
+  }
+
   StoreService& owner;
   const GroupId id;
   std::unique_ptr<etcd::KvService> service;
   std::unique_ptr<etcd::store::Store> store;
+  std::vector<etcd::store::Event> revision_events;  ///< collects the parts of a large revision
+  std::optional<etcd::CorruptionCheck> corruption_check;
+  std::optional<etcd::AutoCompaction> auto_compaction;
 };
 
 StoreService::StoreService(Server& server, node::Node& node, Options options)
@@ -69,8 +83,26 @@ Status StoreService::open() {
     }
     QUORATE_TRY(node_.start_group(*this, spec, *group.store, group.service->events()));
     group.service->attach(node_.host().replica(group.id), *group.store);
+    if (options_.corruption_check) {
+      group.corruption_check.emplace(
+          *options_.corruption_check, *group.service, node_.identity().self, env.loop, env.clock,
+          Callback<const etcd::CorruptionCheck::Report&>::to<&Group::on_hashes_compared>(&group));
+    }
+    if (options_.auto_compaction.is_on()) {
+      group.auto_compaction.emplace(
+          options_.auto_compaction, *group.service, env.loop, env.clock,
+          Callback<const etcd::AutoCompaction::Report&>::to<&Group::on_auto_compaction>(&group));
+    }
   }
   return {};
+}
+
+void StoreService::close() {
+  backups_.clear();
+  for (const auto& group : groups_) {
+    group->corruption_check.reset();
+    group->auto_compaction.reset();
+  }
 }
 
 void StoreService::shut_down() {

@@ -60,12 +60,20 @@ void Watcher::watch_from(std::int64_t revision) {
     return;
   }
   record_ = {.client = number_, .node = server->number(), .key = key_, .end = end_, .from = revision};
+  if (settings_.has_watch_options) {
+    record_.prev_kv = random_.chance(2, 3);
+    record_.no_put = random_.chance(1, 6);
+    record_.no_delete = random_.chance(1, 6);
+  }
   active_ = true;
   etcd::KvService& service = kv_service_of(*server, group_);
   note_shown(service.store().revision());  // the `created` response has this revision in its header
   watch_ = service.watches().create({.key = Buffer::copy_of(key_),
                                      .range_end = Buffer::copy_of(end_),
                                      .start_revision = revision,
+                                     .prev_kv = record_.prev_kv,
+                                     .no_put = record_.no_put,
+                                     .no_delete = record_.no_delete,
                                      .progress_notify = true,
                                      .client = settings_.client(Instant::max())},
                                     *this);
@@ -87,8 +95,11 @@ void Watcher::on_events(etcd::WatcherId watcher, std::int64_t header_revision,
     return;
   }
   note_shown(header_revision);
+  const std::int64_t compacted = kv_service_of(cluster_.server(record_.node), group_).store().compact_revision();
   for (const etcd::WatchEvent& reported : events) {
-    record_.reported.push_back({reported.event->mod_revision, change_of(*reported.event)});
+    record_.reported.push_back({reported.event->mod_revision, change_of(*reported.event),
+                                read_previous_of_event(reported.encoded.view()),
+                                reported.event->mod_revision <= compacted});
     next_ = reported.event->mod_revision + 1;
   }
 }

@@ -9,6 +9,7 @@
 #include "etcd/sim/check_history.h"
 #include "etcd/sim/check_leases.h"
 #include "etcd/sim/client.h"
+#include "etcd/sim/key_versions.h"
 #include "etcd/sim/restored_node.h"
 #include "etcd/sim/saved_index.h"
 #include "etcd/sim/state_machine_safety.h"
@@ -25,6 +26,9 @@ constexpr Duration kWatchersCatchUp = std::chrono::milliseconds(300);
 constexpr Duration kLeaseCheckInterval = std::chrono::milliseconds(50);
 constexpr Duration kReviveInterval = std::chrono::milliseconds(40);
 constexpr Duration kRestoredPhase = std::chrono::milliseconds(60);
+constexpr Duration kAutoCompactionPeriod = std::chrono::milliseconds(100);
+constexpr etcd::CorruptionCheckConfig kCorruptionCheck{.interval = std::chrono::milliseconds(230),
+                                                       .compacted_interval = std::chrono::milliseconds(170)};
 constexpr std::uint32_t kRestoredClients = 2;
 constexpr std::uint32_t kFirstRestoredClient = 100;
 
@@ -45,6 +49,8 @@ class EtcdWorkload final : public Workload, private StoreEvents {
       unauthorized_.emplace(cluster, random_.split("unauthorized clients"));
       client_settings_.bypasses_auth = true;
       histories_[node::kFirstGroup].key_prefix = "k";
+    } else {
+      draw_features(options.split("features"));
     }
     const std::uint32_t first_client = restore_point == nullptr ? 0 : kFirstRestoredClient;
     for (std::uint32_t i = 1; i <= settings.clients; ++i) {
@@ -154,10 +160,18 @@ class EtcdWorkload final : public Workload, private StoreEvents {
   }
 
  private:
+  /// Draws the features that only some runs have (swarm testing).
+  void draw_features(Random random) {
+    client_settings_.has_watch_options = random.chance(1, 3);
+    has_small_steps_ = random.chance(1, 4);
+    checks_corruption_ = random.chance(1, 5);
+    compacts_automatically_ = random.chance(1, 8);
+  }
+
   // ---- the servers
 
   /// The options of a process. If flags are mixed, they differ between processes, which must not change the effect of
-  /// any command. They never force a response to be streamed.
+  /// any command.
   StoreService::Options draw_options(Server& server) {
     StoreService::Options options{.groups = settings_.groups};
     options.service.progress_interval = std::chrono::milliseconds(150);
@@ -169,6 +183,15 @@ class EtcdWorkload final : public Workload, private StoreEvents {
       return options;
     }
     options.events = this;
+    if (has_small_steps_) {
+      options.store.max_read_keys = random_.between(1, 8);
+      options.store.max_read_bytes = std::size_t{1} << random_.between(6, 12);
+      options.store.max_events = random_.between(1, 4);
+    }
+    if (checks_corruption_) {
+      options.corruption_check = kCorruptionCheck;
+    }
+    options.auto_compaction.period = compacts_automatically_ ? kAutoCompactionPeriod : Duration();
     if (settings_.nodes.mix.flags) {
       if (random_.chance(1, 3)) {
         options.store.recent_bytes = std::size_t{1} << random_.between(8, 20);
@@ -210,6 +233,25 @@ class EtcdWorkload final : public Workload, private StoreEvents {
     cluster_.log_event(server.name() + " group " + std::to_string(group.value()) +
                        ": a snapshot brought it to revision " + std::to_string(revision));
     check_safety(safety_.on_replaced(server.number(), group, revision));
+  }
+
+  void on_hashes_compared(const Server& server, GroupId group, const etcd::CorruptionCheck::Report& report) override {
+    // A known false mismatch, from etcd's quirk in hash_job.h: if the hashed revision deleted the last key, the hash
+    // depends on whether a member has already compacted at that revision.
+    if (!report.differs.empty() && !KeyVersions(histories_[group]).state_at(report.revision).empty()) {
+      cluster_.fail("I-04: the corruption check of " + server.name() + " found different hashes in group " +
+                    std::to_string(group.value()) + " at revision " + std::to_string(report.revision));
+    }
+  }
+
+  void on_auto_compaction(const Server& server, GroupId group, std::int64_t revision) override {
+    const std::map<std::int64_t, Instant>& applied_at = histories_[group].applied_at;
+    const auto applied = applied_at.find(revision);
+    // A node's clock may run one per cent fast.
+    if (applied != applied_at.end() && cluster_.now() - applied->second < kAutoCompactionPeriod * 98 / 100) {
+      cluster_.fail("a compaction: " + server.name() + " compacts revision " + std::to_string(revision) +
+                    " within the retention period");
+    }
   }
 
   void check_safety(const std::string& wrong) { cluster_.check(wrong.empty() ? wrong : "I-03: " + wrong); }
@@ -369,6 +411,9 @@ class EtcdWorkload final : public Workload, private StoreEvents {
   const RestorePoint* const restore_point_;
   ClientSettings client_settings_;
   bool has_small_caches_ = false;
+  bool has_small_steps_ = false;  ///< even a few keys need a scan, a streamed response, or events in several parts
+  bool checks_corruption_ = false;
+  bool compacts_automatically_ = false;
   /// By host, the disk for saved key indexes. It survives when the data directory or the records are replaced, to test
   /// index files that do not match the records.
   std::map<std::uint32_t, Disk> index_disks_;
