@@ -10,6 +10,7 @@
 #include "etcd/sim/check_leases.h"
 #include "etcd/sim/client.h"
 #include "etcd/sim/key_versions.h"
+#include "etcd/sim/model_client.h"
 #include "etcd/sim/restored_node.h"
 #include "etcd/sim/saved_index.h"
 #include "etcd/sim/state_machine_safety.h"
@@ -98,6 +99,9 @@ class EtcdWorkload final : public Workload, private StoreEvents {
     if (unauthorized_) {
       unauthorized_->start(time);
     }
+    if (model_client_) {
+      model_client_->start();
+    }
     revive_watchers(0);
     cluster_.schedule(time, Callback<>::to<&EtcdWorkload::stop_clients>(this));
   }
@@ -131,6 +135,9 @@ class EtcdWorkload final : public Workload, private StoreEvents {
     }
     if (unauthorized_) {
       unauthorized_->on_process_ended(server.number());
+    }
+    if (model_client_) {
+      model_client_->on_process_ended(server.number());
     }
   }
 
@@ -166,6 +173,11 @@ class EtcdWorkload final : public Workload, private StoreEvents {
     has_small_steps_ = random.chance(1, 4);
     checks_corruption_ = random.chance(1, 5);
     compacts_automatically_ = random.chance(1, 8);
+    if (random.chance(1, has_small_steps_ ? 2 : 4)) {
+      const GroupId group(random.between(1, settings_.groups));
+      histories_[group].key_prefix = "k";
+      model_client_.emplace(client_settings_, cluster_, random.split("model client"), group, histories_[group]);
+    }
   }
 
   // ---- the servers
@@ -278,6 +290,9 @@ class EtcdWorkload final : public Workload, private StoreEvents {
     if (unauthorized_) {
       unauthorized_->stop();
     }
+    if (model_client_) {
+      model_client_->stop_starting();
+    }
   }
 
   // ---- after the faults
@@ -290,8 +305,11 @@ class EtcdWorkload final : public Workload, private StoreEvents {
   }
 
   void require_progress() {
-    await([this] { return std::ranges::all_of(clients_, &Client::is_idle); },
-          "an operation has no result long after its deadline");
+    await(
+        [this] {
+          return std::ranges::all_of(clients_, &Client::is_idle) && (!model_client_ || model_client_->is_idle());
+        },
+        "an operation has no result long after its deadline");
     const Instant limit = cluster_.now() + settings_.liveness_bound;
     for (std::uint32_t group = 1; group <= settings_.groups; ++group) {
       for (const Server* server : cluster_.servers()) {
@@ -388,6 +406,9 @@ class EtcdWorkload final : public Workload, private StoreEvents {
         result.watch_events += watch.reported.size();
       }
     }
+    if (model_client_ && !cluster_.has_failed()) {
+      cluster_.check(model_client_->check());
+    }
     for (const auto& client : clients_) {
       result.acknowledged += client->acknowledged();
     }
@@ -423,6 +444,7 @@ class EtcdWorkload final : public Workload, private StoreEvents {
   std::vector<std::unique_ptr<Client>> clients_;
   std::vector<std::unique_ptr<Watcher>> watchers_;
   std::optional<UnauthorizedClients> unauthorized_;
+  std::optional<ModelClient> model_client_;
   BlockingCall call_{cluster_};
   std::optional<Backup> backup_;  ///< the last backup that was taken
   bool has_ended_ = false;
