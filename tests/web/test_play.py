@@ -110,7 +110,7 @@ def test_a_run_of_the_simulator_is_stepped_and_told_as_text(page):
 
 
 def test_a_failing_run_opens_at_its_end(page):
-    page.open("async_copy/simulator-14")
+    page.open("async_copy/simulator-3")
     assert "VIOLATION" in page.text("verdict")
     assert "end of the run" in page.text("where")
     assert page.tab.locator("#actions button").count() == 0
