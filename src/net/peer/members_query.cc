@@ -14,6 +14,17 @@ MembersQuery::MembersQuery(env::Loop& loop, const env::Clock& clock, env::Transp
       done_(std::move(done)),
       timer_(loop, Callback<>::to<&MembersQuery::on_timer>(this)) {}
 
+/// Closes the connections in a fixed order. Standard libraries destroy a vector's elements in different orders, and a
+/// simulated run must not depend on that.
+MembersQuery::~MembersQuery() {
+  for (std::unique_ptr<Connection>& connection : ended_) {
+    connection.reset();
+  }
+  for (Pending& one : pending_) {
+    one.connection.reset();
+  }
+}
+
 void MembersQuery::send_query(std::vector<std::string> addresses, Duration timeout) {
   timeout_ = timeout;
   for (std::string& address : addresses) {

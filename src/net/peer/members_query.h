@@ -32,6 +32,7 @@ class MembersQuery final : private ConnectionOwner {
   };
 
   MembersQuery(env::Loop& loop, const env::Clock& clock, env::Transport& transport, std::function<void()> done);
+  ~MembersQuery() override;
 
   /// Requests that this node be added with these peer URLs. Call it before send_query().
   void join_as(std::string urls) { joining_ = std::move(urls); }

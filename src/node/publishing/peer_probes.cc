@@ -28,7 +28,7 @@ class PeerProbes::Probe : public env::StreamEvents {
 
 PeerProbes::PeerProbes(env::Transport& transport) : transport_(transport) {}
 
-PeerProbes::~PeerProbes() = default;
+PeerProbes::~PeerProbes() { end(); }
 
 void PeerProbes::start_probe(const consensus::MemberUrls& member) {
   std::unique_ptr<Probe>& probe = probes_[member.node];
@@ -41,6 +41,10 @@ std::string_view PeerProbes::found(NodeId node) const {
   return probe == probes_.end() ? "has not connected yet" : probe->second->found();
 }
 
-void PeerProbes::end() { probes_.clear(); }
+void PeerProbes::end() {
+  while (!probes_.empty()) {  // the order of clear() depends on the standard library, and a simulated run must not
+    probes_.erase(probes_.rbegin()->first);
+  }
+}
 
 }  // namespace quorate::node
