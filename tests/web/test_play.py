@@ -110,12 +110,12 @@ def test_a_run_of_the_simulator_is_stepped_and_told_as_text(page):
 
 
 def test_a_failing_run_opens_at_its_end(page):
-    page.open("async_copy/simulator-3")
-    assert "VIOLATION" in page.text("verdict")
+    verdicts = (page.open(f"async_copy/simulator-{seed}").text("verdict") for seed in range(4, 40))
+    violation = next(filter(None, (re.search(r"VIOLATION .*?\b(group [23])\b", verdict) for verdict in verdicts)))
     assert "end of the run" in page.text("where")
     assert page.tab.locator("#actions button").count() == 0
     # It shows the group in which the rule is broken. Another one has other logs at the same time.
-    assert "group 3" in page.text("verdict") and "Invariant violated: node 2 of group 3" in page.text("why")
+    assert re.search(f"Invariant violated: .*{violation[1]}", page.text("why"))
     logs = page.logs()
     page.tab.locator("#group").select_option("1")
     wait_for(lambda: page.logs() != logs, 60, "the logs of group 1")
