@@ -1,0 +1,282 @@
+// Scripted scenarios of a raw key space. scenario_for_test.h describes the cluster with which each begins.
+
+#include <chrono>
+#include <iterator>
+#include <string>
+
+#include <gtest/gtest.h>
+
+#include "group/state_machine/record_space.h"
+#include "ranges/sim/scenario_for_test.h"
+#include "testing/sim/faults/logged_payloads.h"
+
+namespace quorate::ranges::simulated {
+namespace {
+
+class RangeScenario : public Scenario {
+ protected:
+  using Scenario::Scenario;
+
+  /// Waits until the server has a replica of the range of `key`.
+  bool await_replica(Number number, const std::string& key) {
+    return await("a replica", [&] { return replica(number, key) != nullptr; });
+  }
+  /// True if the server has a replica of the range of `key`, and that replica is not waiting for its first snapshot.
+  bool has_data(Number number, const std::string& key) {
+    return replica(number, key) != nullptr && !replica(number, key)->state().is_uninitialized();
+  }
+  /// True if a record of the range of `key` contains `text`, even in a generation that the replica no longer uses.
+  bool stores(Number number, const std::string& key, const std::string& text) {
+    const GroupId group = group_of(range(key).id);
+    env::RecordStore& records = server(number).node().environment().records;
+    const auto cursor =
+        records.scan(group::RecordSpace::first_of(group).view(), group::RecordSpace::after_all(group).view());
+    while (cursor->valid() && !cursor->value().contains(text)) {
+      cursor->next();
+    }
+    return cursor->valid();
+  }
+
+  /// Writes an entry that can be applied only after a lookup in the records.
+  void swap_in(const std::string& key) { require(key, CompareAndSwap{{bytes(key), bytes("swapped")}}); }
+  /// Starts a server whose lookups take many election timeouts. So a range that has an entry of swap_in() lags behind
+  /// the range table.
+  void start_with_slow_lookups(Number number) {
+    server(number).set_engine({.pending_per_million = 1'000'000, .lookup_delay = timeouts(40)});
+    start(number);
+  }
+  /// Crashes the server, and makes an old frame of its log unreadable. That frame may have belonged to any group.
+  void crash_and_damage_log(Number number) {
+    for (int count = 0; count < 20; ++count) {  // damage at the very end of a log looks like an incomplete write
+      run(DrainCommand{NodeId(kAdmin), /*is_draining=*/false}, number);
+    }
+    crash_before_flush(number);
+    sim::Disk& disk = server(number).disk();
+    const auto payloads = sim::logged_payloads(disk, range_table_group(KeySpaceKind::raw));
+    ASSERT_GT(payloads.size(), 15U);
+    const sim::LoggedPayload& payload = std::next(payloads.rbegin(), 15)->second;
+    EXPECT_TRUE(disk.flip_bit_at(payload.path, payload.offset - 1));  // the frame's description precedes its payloads
+  }
+};
+
+class RangeScenarioWithTwoReplicas : public RangeScenario {
+ protected:
+  RangeScenarioWithTwoReplicas() : RangeScenario(key_space(KeySpaceKind::raw, 2)) {}
+};
+
+/// The records are not flushed periodically. So no log is truncated, and a replica is repaired without a snapshot.
+class RangeScenarioWithWholeLogs : public RangeScenario {
+ protected:
+  static sim::NodeSettings settings() {
+    sim::NodeSettings nodes = five_servers();
+    nodes.engine_flush_interval = std::chrono::hours(1);
+    return nodes;
+  }
+  RangeScenarioWithWholeLogs() : RangeScenario(key_space(KeySpaceKind::raw), settings()) {}
+};
+
+// ---- requests -----------------------------------------------------------------------------------------------
+
+TEST_F(RangeScenario, AWriteWhoseReplicaIsRemovedEndsAsUnknown) {
+  put("a", "old");
+  cluster.network().block(2, 1);
+  cluster.network().block(3, 1);
+  const Pending<Reply>& write = send("a", putting("a", "new"));
+  await("another leader", [&] { return status(2, "a").term > status(1, "a").term; });
+  move("a", {2, 3, 4});
+  heal();
+  await("the removal", [&] { return replica(1, "a") == nullptr; });
+  ASSERT_FALSE(write.result);
+
+  EXPECT_EQ(result_of(write).code, ReplyCode::unknown) << "any other error would let the client repeat the write";
+  EXPECT_EQ(get("a"), "new");
+}
+
+TEST_F(RangeScenario, AWriteWithAStaleVersionIsRefusedWithoutALogEntry) {
+  const Descriptor stale = range("a");
+  split("m");
+  const LogIndex last = status(1, "a").last;
+
+  EXPECT_EQ(result_of(send_to(1, {stale.id, stale.version, putting("a", "1")})).code, ReplyCode::version_mismatch);
+  EXPECT_EQ(status(1, "a").last, last);
+}
+
+TEST_F(RangeScenario, AKeyThatIsRewrittenAfterTheExpiryScanSurvives) {
+  put("a", "rewritten");
+  // The result of a scan that has seen an earlier, expired value.
+  require("a", Measured{.expired = {bytes("a")}, .measurements = replica(1, "a")->state().measurements});
+  EXPECT_EQ(get("a"), "rewritten");
+}
+
+TEST_F(RangeScenario, AQuiescedRangeReplacesACrashedLeaderWithoutARequest) {
+  await("quiescence", [&] { return status(2, "a").is_quiesced && status(3, "a").is_quiesced; });
+  crash(1);
+  EXPECT_NE(leader("a"), 1U);
+}
+
+// ---- splits -------------------------------------------------------------------------------------------------
+
+TEST_F(RangeScenario, FollowersReportASplitIfTheLeaderCannotReachTheRangeTable) {
+  cut(1, kAdmin);
+  split("m", /*via=*/2);
+  EXPECT_EQ(key_space_on(kAdmin).range_table().ranges.size(), 2U);
+}
+
+TEST_F(RangeScenarioWithTwoReplicas, ASplitNeedsAMajorityOfTheVotersThatTheChildInherits) {
+  const LogIndex last = status(1, "a").last;
+  hang_disk(2, 5);
+  const Pending<Status>& splitting = send(SplitCommand{{"m"}});
+  await("the split's entry", [&] { return status(1, "a").last > last; });
+  send(moving("a", {1}));
+  await("the membership's entry", [&] { return status(1, "a").membership.voters == ids({1}); });
+
+  wait(2);
+  EXPECT_EQ(range("a").id, range("z").id) << "only server 1 has the split";
+  EXPECT_TRUE(result_of(splitting));
+}
+
+// Invariant 3 in local_ranges.h.
+TEST_F(RangeScenario, AChildKeepsItsLogWhileItsParentReplaysTheSplit) {
+  hold_flushes(3);
+  swap_in("a");
+  split("m");
+  crash(2);
+  put("z", "on 1 and 3");
+  crash(1);
+  crash_before_flush(3);
+
+  start(2);
+  start_with_slow_lookups(3);
+  ASSERT_TRUE(await_replica(3, "z"));
+  EXPECT_TRUE(has_data(3, "z"));
+  server(3).set_engine({});
+  EXPECT_EQ(get("z"), "on 1 and 3");
+}
+
+TEST_F(RangeScenario, TheLogOfARangeThatHasMovedAwayStaysUntilItsSplitIsReplayed) {
+  hold_flushes(3);
+  swap_in("a");
+  split("m");
+  split("t");
+  wait(1);
+  crash_before_flush(3);
+  move("m", {1, 2, 4});
+
+  // Only the log of the middle range can create the last range again.
+  start_with_slow_lookups(3);
+  ASSERT_TRUE(await_replica(3, "z"));
+  EXPECT_TRUE(has_data(3, "z"));
+}
+
+TEST_F(RangeScenario, ALateSplitErasesTheOldKeysOfAChildThatCameFromASnapshot) {
+  put("z", "outdated");
+  wait(3);
+  crash(3);
+  split("m");
+  move("z", {2, 3, 4});
+  put("z", "current");
+  cut(1, 3);
+  start(3);
+  await("the child's snapshot", [&] { return has_data(3, "z"); });
+  ASSERT_TRUE(stores(3, "a", "outdated"));
+
+  heal();
+  await("the split", [&] { return replica(3, "a")->state().descriptor.end == "m"; });
+  wait(3);
+  EXPECT_FALSE(stores(3, "a", "outdated"));
+  EXPECT_FALSE(stores(3, "z", "outdated"));
+  EXPECT_TRUE(stores(3, "z", "current"));
+}
+
+// ---- merges and moves ---------------------------------------------------------------------------------------
+
+TEST_F(RangeScenario, AMergeIsNotAbortedWhileItsSealMayStillCommit) {
+  put("z", "1");
+  split("m");
+  move("z", {2, 3, 4});
+  lead("z", 2);
+  hang_disk(3, 15);
+  hang_disk(4, 15);
+
+  merge("a", "z");
+  EXPECT_EQ(traced("sim.merge_given_up"), 0U);
+  EXPECT_EQ(get("z"), "1");
+}
+
+TEST_F(RangeScenario, AServerIsNeededWhileAnotherVoterOfItsRangeIsDown) {
+  wait(3);
+  EXPECT_FALSE(key_space_on(kAdmin).needs(NodeId(2)));
+  crash(3);
+  wait(3);
+  EXPECT_TRUE(key_space_on(kAdmin).needs(NodeId(2)));
+  EXPECT_FALSE(key_space_on(kAdmin).needs(NodeId(4)));
+}
+
+TEST_F(RangeScenario, AParentWithAnUnsavedSplitStaysAndCanBecomeAVoterAgain) {
+  hold_flushes(3);
+  split("m");
+  move("a", {1, 2, 4});
+  wait(3);
+  EXPECT_TRUE(has_data(3, "a"));
+
+  move("a", {1, 2, 3});
+  crash(2);
+  put("a", "on 1 and 3");
+  EXPECT_EQ(traced("group.snapshot_adopted"), 1U) << "only server 4 has needed one";
+}
+
+TEST_F(RangeScenario, AStaleRangeTableDoesNotRemoveAReplicaThatWasAddedAgain) {
+  cut(3, kAdmin);
+  move("a", {1, 2, 4});
+  wait(1);
+
+  // Server 3 is added again. Without a majority, the range can neither commit nor report that.
+  hang_disk(2, 10);
+  hang_disk(4, 10);
+  const Pending<Status>& returning = send(moving("a", {1, 2, 3}), /*via=*/1);
+  await("the new membership", [&] { return status(3, "a").membership.learners == ids({3}); });
+  heal();
+  await("the old membership",
+        [&] { return !key_space_on(3).range_table().find("a")->descriptor.has_member(NodeId(3)); });
+  wait(1);
+  ASSERT_TRUE(has_data(3, "a"));
+
+  // It becomes a voter, and then a candidate. So it knows no leader, while server 1 still reports that it leads.
+  cut(3, kAdmin);
+  EXPECT_TRUE(result_of(returning));
+  wait(1);
+  hang_disk(3, 1);
+  server(1).host().replica(group_of(range("a").id)).transfer_leadership(NodeId(3));
+  wait(2);
+  EXPECT_TRUE(has_data(3, "a"));
+}
+
+// ---- damaged logs -------------------------------------------------------------------------------------------
+
+TEST_F(RangeScenarioWithWholeLogs, ALearnerOnADamagedDiskAssumesThatItHasLostVotes) {
+  crash_and_damage_log(4);
+  start(4);
+  wait(10);
+
+  // The unreadable frame may have been the tombstone of an earlier replica.
+  send(moving("a", {1, 2, 4}));
+  ASSERT_TRUE(await_replica(4, "a"));
+  EXPECT_EQ(status(4, "a").loss.kind, consensus::Loss::Kind::promises);
+}
+
+TEST_F(RangeScenarioWithWholeLogs, TheChildOfARepairedParentAssumesThatItHasLostVotes) {
+  crash_and_damage_log(3);
+  swap_in("a");
+  split("m");
+
+  // The parent is repaired before it applies the split. It cannot tell whether it had applied the split before.
+  start_with_slow_lookups(3);
+  ASSERT_NE(status(3, "a").loss.kind, consensus::Loss::Kind::none);
+  ASSERT_TRUE(await_replica(3, "z"));
+  EXPECT_EQ(status(3, "a").loss.kind, consensus::Loss::Kind::none);
+  EXPECT_TRUE(has_data(3, "z"));
+  EXPECT_EQ(status(3, "z").loss.kind, consensus::Loss::Kind::promises);
+}
+
+}  // namespace
+}  // namespace quorate::ranges::simulated

@@ -1,0 +1,311 @@
+// Scripted scenarios of transactions. ../scenario_for_test.h describes the cluster with which each begins.
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include <gtest/gtest.h>
+
+#include "ranges/sim/scenario_for_test.h"
+
+namespace quorate::ranges::simulated {
+namespace {
+
+using mvcc::Timestamp;
+
+/// Only clients move the safe point. A transaction is named by its start timestamp.
+class TransactionScenario : public Scenario {
+ protected:
+  static constexpr std::uint64_t kLockTtlMs = 1000;
+  static constexpr std::int64_t kHourMs = 3'600'000;
+
+  TransactionScenario()
+      : Scenario(
+            key_space(KeySpaceKind::transactional, 3,
+                      {.retention = {}, .timestamp_window = std::chrono::milliseconds(100), .locks_per_page = 2})) {}
+
+  Transactions& on(Number number) const { return transactions_of(server(number)); }
+
+  // ---- timestamps and safe points
+  /// Calls a method of Transactions whose result is a timestamp. Returns 0 if it fails.
+  template <class Method, class... Arguments>
+  Timestamp ask(Number number, Method method, Arguments... arguments) {
+    auto& pending = new_call<Result<Timestamp>>();
+    (on(number).*method)(arguments..., Instant::max(), pending.callback());
+    return result_of(pending).value_or(0);
+  }
+  Timestamp timestamp(Number via = kAdmin) { return ask(via, &Transactions::timestamps, 1U); }
+  void request_safe_point(Timestamp at) { EXPECT_EQ(ask(kAdmin, &Transactions::raise_safe_point, at), at); }
+  Timestamp hold_safe_point(Timestamp at, Duration ttl) {
+    return ask(kAdmin, &Transactions::set_service_safe_point, "backup", at, ttl);
+  }
+  Timestamp safe_point() const { return on(kAdmin).state().safe_point; }
+  void await_safe_point(Timestamp at) {
+    await("the safe point", [&] { return safe_point() == at; });
+  }
+
+  // ---- writes
+  static mvcc::Prewrite prewriting(Timestamp start, const std::string& key, const std::string& value,
+                                   const std::string& primary) {
+    return {.mutations = {{.key = bytes(key), .value = bytes(value)}},
+            .primary = bytes(primary),
+            .start_ts = start,
+            .ttl_ms = kLockTtlMs};
+  }
+  /// Prewrites `value` to each key. The first key is the primary.
+  void prewrite(Timestamp start, const std::vector<std::string>& keys, const std::string& value) {
+    for (const std::string& key : keys) {
+      require(key, prewriting(start, key, value, keys.front()));
+    }
+  }
+  Reply commit(Timestamp start, const std::string& key) {
+    return call(key, mvcc::Commit{{bytes(key)}, start, timestamp()});
+  }
+  Pending<Reply>& send_one_phase(Timestamp start, const std::string& key, const std::string& value) {
+    mvcc::Prewrite request = prewriting(start, key, value, key);
+    request.commit_ts = start + 1;
+    return send(key, request);
+  }
+  /// Commits in one phase, and returns the commit timestamp.
+  Timestamp write(Timestamp start, const std::string& key, const std::string& value) {
+    const Timestamp committed = result_of(send_one_phase(start, key, value)).transactional().commit_ts;
+    EXPECT_GT(committed, start);
+    return committed;
+  }
+  Pending<Reply>& send_lock(Timestamp start, const std::string& key) {
+    return send(key, mvcc::PessimisticLock{{{bytes(key)}}, bytes(key), start, start, kLockTtlMs});
+  }
+
+  // ---- reads
+  /// The value, "none", "locked" or "too old".
+  std::string read(Timestamp at, const std::string& key) {
+    const Reply reply = call(key, mvcc::Get{{bytes(key)}, {at}});
+    const std::vector<mvcc::Row>& rows = reply.transactional().rows;
+    if (reply.code != ReplyCode::done) {
+      return has<mvcc::BelowSafePoint>(reply) ? "too old" : text_of(reply);
+    }
+    return rows.empty() ? "none" : rows.front().is_locked ? "locked" : std::string(rows.front().value.view());
+  }
+  /// Resolves the lock on `key`, as a blocked reader does. Returns false if the lock's transaction is alive.
+  bool resolve(const std::string& key) {
+    const Reply found = require(key, mvcc::ScanLocks{.from = bytes(key), .max_ts = timestamp(), .limit = 1});
+    auto& pending = new_call<Result<bool>>();
+    on(kAdmin).resolve(found.transactional().locks, Instant::max(), pending.callback());
+    return result_of(pending).value_or(false);
+  }
+  void let_locks_expire() { cluster.run_for(std::chrono::milliseconds(kLockTtlMs + 100)); }
+  template <class Error>
+  static bool has(const Reply& reply) {
+    return std::ranges::any_of(reply.transactional().errors,
+                               [](const mvcc::KeyError& error) { return std::holds_alternative<Error>(error); });
+  }
+};
+
+// ---- two-phase commit ---------------------------------------------------------------------------------------
+
+TEST_F(TransactionScenario, AReaderCommitsASecondaryLockWhosePrimaryIsCommitted) {
+  split("m");
+  const Timestamp start = timestamp();
+  prewrite(start, {"a", "z"}, "1");
+  commit(start, "a");
+
+  EXPECT_EQ(read(timestamp(), "z"), "locked");
+  EXPECT_TRUE(resolve("z"));
+  EXPECT_EQ(read(timestamp(), "z"), "1");
+  EXPECT_EQ(read(start, "z"), "none");
+}
+
+TEST_F(TransactionScenario, AReaderRollsATransactionBackOnlyAfterItsLockHasExpired) {
+  split("m");
+  const Timestamp start = timestamp();
+  prewrite(start, {"a", "z"}, "1");
+  EXPECT_FALSE(resolve("z"));
+
+  let_locks_expire();
+  EXPECT_TRUE(resolve("z"));
+  EXPECT_TRUE(has<mvcc::LockNotFound>(commit(start, "a")));
+  EXPECT_EQ(read(timestamp(), "z"), "none");
+}
+
+TEST_F(TransactionScenario, AReadOfTheLatestVersionIgnoresOnlyAPrimaryLock) {
+  const Timestamp start = timestamp();
+  prewrite(start, {"a", "b"}, "1");
+  EXPECT_EQ(read(mvcc::kLatest, "a"), "none");
+
+  commit(start, "a");
+  EXPECT_EQ(read(mvcc::kLatest, "a"), "1");
+  EXPECT_EQ(read(mvcc::kLatest, "b"), "locked");
+}
+
+TEST_F(TransactionScenario, APrewriteThatArrivesAfterItsRollbackFails) {
+  const Timestamp start = timestamp();
+  require("a", mvcc::Rollback{{bytes("a")}, start});
+  EXPECT_TRUE(has<mvcc::WriteConflict>(call("a", prewriting(start, "a", "1", "a"))));
+}
+
+TEST_F(TransactionScenario, APrimaryThatArrivesAfterItsSecondaryWasRolledBackFails) {
+  split("m");
+  const Timestamp start = timestamp();
+  require("z", prewriting(start, "z", "1", "a"));
+  let_locks_expire();
+  EXPECT_TRUE(resolve("z"));
+
+  EXPECT_TRUE(has<mvcc::WriteConflict>(call("a", prewriting(start, "a", "1", "a"))));
+}
+
+// ---- one-phase commit ---------------------------------------------------------------------------------------
+
+TEST_F(TransactionScenario, AOnePhaseCommitComesAfterEarlierReadsAndScans) {
+  write(timestamp(), "a", "old");
+  const Timestamp start = timestamp();
+  wait(0.1);
+  const Timestamp reader = timestamp();
+  EXPECT_EQ(read(reader, "a"), "old");
+  EXPECT_GT(write(start, "a", "new"), reader);
+
+  wait(0.1);
+  const Timestamp scanner = timestamp();
+  require("b", mvcc::Scan{.from = bytes("b"), .snapshot = {scanner}, .limit = 10});
+  EXPECT_GT(write(start, "c", "new"), scanner);
+}
+
+TEST_F(TransactionScenario, AOnePhaseCommitComesAfterTheReadsThatAnotherLeaderHasServed) {
+  write(timestamp(), "a", "old");
+  const Timestamp start = timestamp();
+  lead("a", 2);
+  const Timestamp reader = timestamp();
+  EXPECT_EQ(read(reader, "a"), "old");
+
+  lead("a", 1);
+  write(start, "a", "new");
+  EXPECT_EQ(read(reader, "a"), "old");
+}
+
+TEST_F(TransactionScenario, AReadWaitsForAOnePhaseCommitWithAnEarlierTimestamp) {
+  write(timestamp(), "a", "old");
+  const Timestamp start = timestamp();
+  hang_disk(2, 0.5);
+  hang_disk(3, 0.5);
+  const Pending<Reply>& committing = send_one_phase(start, "a", "new");
+  wait(0.1);
+  const Timestamp reader = timestamp();
+  ASSERT_FALSE(committing.result);
+
+  EXPECT_EQ(read(reader, "a"), "new");
+  EXPECT_LE(result_of(committing).transactional().commit_ts, reader);
+}
+
+// ---- pessimistic locks --------------------------------------------------------------------------------------
+
+TEST_F(TransactionScenario, ADeadlockAcrossServersFailsOneWaiterAndTheOtherGetsItsLock) {
+  split("m");
+  lead("z", 2);
+  const Timestamp first = timestamp();
+  const Timestamp second = timestamp();
+  result_of(send_lock(first, "a"));
+  result_of(send_lock(second, "z"));
+  const Pending<Reply>& waiting = send_lock(first, "z");
+  wait(1);
+
+  EXPECT_TRUE(has<mvcc::Deadlock>(result_of(send_lock(second, "a"))));
+  EXPECT_FALSE(waiting.result);
+  require("z", mvcc::PessimisticRollback{{bytes("z")}, second, second});
+  EXPECT_EQ(result_of(waiting).code, ReplyCode::done);
+}
+
+// ---- timestamps ---------------------------------------------------------------------------------------------
+
+TEST_F(TransactionScenario, AnOracleWithoutAMajorityIssuesNoTimestamp) {
+  EXPECT_NE(timestamp(), 0U);
+  isolate(kAdmin);
+  EXPECT_EQ(timestamp(), 0U) << "another server may be the oracle by now";
+}
+
+TEST_F(TransactionScenario, ATimestampIsReservedInTheRangeTableBeforeItIsIssued) {
+  const Timestamp floor = timestamp() + mvcc::timestamp_at(kHourMs);
+  const Timestamp issued = ask(kAdmin, &Transactions::timestamp_above, floor);
+  EXPECT_GT(issued, floor);
+  EXPECT_LT(mvcc::physical_ms_of(issued), on(kAdmin).state().timestamp_window.end_ms);
+
+  crash(kAdmin);
+  EXPECT_GT(timestamp(/*via=*/1), issued);
+}
+
+TEST_F(TransactionScenario, ATimestampFromTheFutureIsRefused) {
+  const Timestamp future = timestamp() + mvcc::timestamp_at(kHourMs);
+  EXPECT_EQ(call("a", prewriting(future, "a", "1", "a")).code, ReplyCode::invalid);
+  EXPECT_EQ(read(timestamp(), "a"), "none");
+}
+
+// ---- garbage collection -------------------------------------------------------------------------------------
+
+TEST_F(TransactionScenario, GcRemovesOldVersionsOnlyUpToAServiceSafePoint) {
+  const Timestamp first = write(timestamp(), "a", "1");
+  write(timestamp(), "a", "2");
+  const Timestamp backup = timestamp();
+  write(timestamp(), "a", "3");
+  EXPECT_EQ(hold_safe_point(backup, std::chrono::hours(1)), backup);
+  const Timestamp wanted = timestamp();
+  request_safe_point(wanted);
+
+  await_safe_point(backup);
+  await("a GC pass", [&] { return on(1).counts().removals > 0; });
+  wait(3);
+  EXPECT_EQ(read(first, "a"), "too old");
+  EXPECT_EQ(read(backup, "a"), "2");
+
+  hold_safe_point(backup, /*ttl=*/{});
+  await_safe_point(wanted);
+  EXPECT_EQ(read(wanted, "a"), "3");
+}
+
+TEST_F(TransactionScenario, GcResolvesAllOldLocksBeforeTheSafePointPassesThem) {
+  split("m");
+  const Timestamp start = timestamp();
+  prewrite(start, {"a", "x", "y", "z"}, "1");
+  commit(start, "a");
+  const Timestamp wanted = timestamp();
+  request_safe_point(wanted);
+
+  await_safe_point(wanted);
+  EXPECT_EQ(read(wanted, "z"), "1");
+}
+
+TEST_F(TransactionScenario, TheSafePointWaitsForARangeThatDoesNotRespond) {
+  prewrite(timestamp(), {"a"}, "1");
+  const Timestamp wanted = timestamp();
+  crash(2);
+  crash(3);
+  request_safe_point(wanted);
+  wait(15);
+  EXPECT_EQ(safe_point(), 0U);
+  EXPECT_EQ(on(kAdmin).status().gc_blocker, GcBlocker::range);
+
+  start(2);
+  await_safe_point(wanted);
+  EXPECT_EQ(read(wanted, "a"), "none");
+}
+
+TEST_F(TransactionScenario, ANewLeaderWithAWrongClockExpiresNoServiceSafePoint) {
+  const Timestamp backup = timestamp();
+  hold_safe_point(backup, std::chrono::hours(1));
+  request_safe_point(timestamp());
+  await_safe_point(backup);
+  wait(10);
+
+  // After a restart, server 4 has not compared its clock with the others yet.
+  crash(4);
+  start(4);
+  wait(3);
+  cluster.set_clock(server(4), 24 * kHourMs);
+  lead_cluster(4);
+  wait(10);
+  EXPECT_EQ(safe_point(), backup);
+  EXPECT_LT(timestamp(), backup + mvcc::timestamp_at(kHourMs));
+}
+
+}  // namespace
+}  // namespace quorate::ranges::simulated
