@@ -365,7 +365,13 @@ bool LocalRanges::may_come_from_local_split(const Descriptor& range) const {
     return std::ranges::any_of(replicas_, [&](const auto& other) { return is_ancestor(*other.second); });
   }
   const LocalRange* left = find(range.start);
-  return range.members_index == LogIndex(1) && left != nullptr && is_ancestor(*left);
+  if (left == nullptr) {
+    return false;
+  }
+  // A range that has changed its members does not wait for a lagging parent. It does wait for a split that is already
+  // applied: may_split() has let that split pass, so an uninitialized replica would now get its keys erased.
+  return range.members_index == LogIndex(1) ? is_ancestor(*left)
+                                            : left->state_machine.has_pending_child_for(range.start);
 }
 
 /// True while some replica is still replaying its log. Until then, the log of a range without records must be kept,

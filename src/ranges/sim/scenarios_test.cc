@@ -168,6 +168,25 @@ TEST_F(RangeScenario, TheLogOfARangeThatHasMovedAwayStaysUntilItsSplitIsReplayed
   EXPECT_TRUE(has_data(3, "z"));
 }
 
+// Invariant 6 in local_ranges.h.
+TEST_F(RangeScenario, AnUninitializedChildWithoutALeaderYieldsToTheSplit) {
+  put("z", "1");
+  crash(3);
+  split("m");
+  move("z", {1, 3, 4});
+  crash(1);
+  crash(4);
+
+  // Server 3 learns of the child from the range table, and only then gets the split from server 2.
+  cut(2, 3);
+  start(3);
+  ASSERT_TRUE(await_replica(3, "z"));
+  ASSERT_FALSE(has_data(3, "z"));
+  heal();
+  ASSERT_TRUE(await("the child's keys", [&] { return has_data(3, "z"); }));
+  EXPECT_EQ(stored_pairs(*replica(3, "z")).size(), 1U);
+}
+
 TEST_F(RangeScenario, ALateSplitErasesTheOldKeysOfAChildThatCameFromASnapshot) {
   put("z", "outdated");
   wait(3);
