@@ -250,6 +250,32 @@ TEST(Log, AFailedWriteConfirmsNothingEverAgain) {
   EXPECT_EQ(node.confirmations, 0U);
 }
 
+// After a failed sync the kernel keeps the pages in its cache and marks them as clean, so no later sync writes them.
+TEST(Log, RecoveryRewritesABatchThatIsOnlyInThePageCache) {
+  LogNode node(small_log());
+  ASSERT_TRUE(node.open().has_value());
+  node.settle();
+  node.append(1, {put_op(1, 1, "only cached")});
+  node.files->fail_next_write = true;
+  node.settle();
+  node.kill();
+  node.lies_about_writes = true;  // so the power loss below chooses among all writes from the failed one on
+  ASSERT_TRUE(node.open().has_value());
+  node.check_recovered();
+  node.append(1, {put_op(2, 1, "confirmed")});
+  node.settle();
+  node.kill();
+  bool has_dropped = false;
+  node.disk.lose_power([&has_dropped](const fakes::TestDisk::Write& write) {
+    const bool is_failed_write = write.bytes.contains("only cached") && !std::exchange(has_dropped, true);
+    return is_failed_write ? fakes::TestDisk::Ranges{} : fakes::TestDisk::Ranges{{0, write.bytes.size()}};
+  });
+  ASSERT_TRUE(node.open().has_value());
+  ASSERT_EQ(node.recovery.groups.size(), 1U);
+  EXPECT_EQ(node.recovery.groups[0].entries.size(), 2U);
+  node.check_recovered();
+}
+
 TEST(Log, AFullDiskStopsTheLogOnlyWhenASegmentIsMissing) {
   LogNode node(small_log());
   ASSERT_TRUE(node.open().has_value());

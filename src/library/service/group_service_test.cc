@@ -138,6 +138,21 @@ TEST_F(UsersGroup, AMachineOnDiskThatIsAheadOfItsMarkGetsNoCommandTwice) {
   EXPECT_EQ(submit(1, "c").value(), text + "a-bc");
 }
 
+TEST_F(UsersGroup, AMachineOnDiskCommitsOnlyWhatIsDurableInTheLocalLog) {
+  start_all(state_machine_type<TextOnDisk>());
+  const std::uint64_t slow = after(leader());
+  const auto stored_text = [&] { return TextOnDisk(root / std::to_string(slow) / "group-1/machine-1").text; };
+  EXPECT_TRUE(submit(slow, "a"));
+  run(200);
+  processes[slow]->is_disk_hanging = true;
+  EXPECT_EQ(submit(slow, "b").value(), "ab");  // durable on the other two members
+  run(200);
+  EXPECT_EQ(stored_text(), "a") << "a power loss would leave the state machine ahead of its log";
+  processes[slow]->is_disk_hanging = false;
+  run(200);
+  EXPECT_EQ(stored_text(), "ab");
+}
+
 TEST_F(UsersGroup, AnErrorSaysWhetherTheCommandMayBeApplied) {
   start_all(state_machine_type<Text>());
   const std::uint64_t first = leader();

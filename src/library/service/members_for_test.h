@@ -1,6 +1,6 @@
 #pragma once
 // Three members of the library in one thread, with group 1. Time is virtual. A test can kill a member, partition it,
-// and block each of its workers; library/sim has all other faults.
+// and block its disk and each of its workers; library/sim has all other faults.
 
 #include <array>
 #include <deque>
@@ -37,7 +37,7 @@ class TestMembers : public testing::Test {
 
     /// False if there was nothing to do.
     bool work() {
-      bool any = files.complete_one();
+      bool any = !is_disk_hanging && files.complete_one();
       for (auto& [worker, jobs] : workers) {
         for (; !jobs.empty() && !held.contains(worker); any = true) {
           Job job = std::move(jobs.front());
@@ -56,6 +56,7 @@ class TestMembers : public testing::Test {
     std::unique_ptr<RecordFile> records;
     std::map<Worker, std::deque<Job>> workers;
     std::set<Worker> held;
+    bool is_disk_hanging = false;  ///< asynchronous calls, such as log writes, do not complete
     std::unique_ptr<Member> member;
     GroupService* group = nullptr;
   };

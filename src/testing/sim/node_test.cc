@@ -118,6 +118,7 @@ struct TestDaemon final : Daemon {
   Status open() override {
     node::NodeOptions options = draw_node_options();
     options.published.client_urls = {"http://clients"};
+    options.service.strict_reconfiguration = is_strict;
     options.core.version = options.service.version = options.host.mesh.version = version;
     is_removed = false;
     QUORATE_TRY(open_node(std::move(options)));
@@ -128,6 +129,7 @@ struct TestDaemon final : Daemon {
   [[nodiscard]] Sums& sums() const { return static_cast<Sums&>(*find_service("sums")); }
 
   Version version = kNewestVersion;
+  bool is_strict = true;  ///< ServiceConfig::strict_reconfiguration
   std::string failure;
   bool is_removed = false;
 };
@@ -189,6 +191,14 @@ class NodeWithoutProduct : public testing::TestWithParam<const consensus::Protoc
         .kind = kind, .node = NodeId(member), .urls = kind == ChangeKind::add ? peer_url_of(member) : ""};
     return await([&](auto to) { members_at(index).change(wanted, Instant::max(), to); }).outcome;
   }
+  /// Makes the member the leader of all groups.
+  void transfer_all_to(std::uint32_t index) {
+    for (const GroupId group : at(index).host().groups()) {
+      cluster_.leader_of(group)->host().replica(group).transfer_leadership(NodeId(index));
+      settle();
+      ASSERT_EQ(cluster_.leader_of(group), &at(index));
+    }
+  }
   Version version_at(std::uint32_t index) { return at(index).node().host().replica(kFirstSum).cluster_version(); }
 
   RunResult result_;
@@ -222,6 +232,18 @@ TEST_P(NodeWithoutProduct, AFourthMemberJoinsAndAFounderLeavesForGood) {
   at(1).is_leaving = true;  // so it may refuse to start
   cluster_.start(at(1));
   EXPECT_TRUE(run_until([&] { return at(1).is_gone || at(1).is_removed; }));
+}
+
+TEST_P(NodeWithoutProduct, AMemberFindsALeaderThatWasAddedWhileItWasDown) {
+  at(1).is_strict = at(2).is_strict = false;  // a strict cluster adds no member while one is down
+  start_and_wait({1, 2, 3});
+  crash(3);
+  settle();
+  ASSERT_EQ(change(1, ChangeKind::add, 4), service::Outcome::ok);
+  start_and_wait({4});
+  transfer_all_to(4);
+  start_and_wait({3});
+  EXPECT_EQ(members_at(3).status().leader, NodeId(4));
 }
 
 TEST_P(NodeWithoutProduct, TheClustersVersionRisesWithTheLastMemberAndStays) {
