@@ -39,13 +39,11 @@ void add_options(CLI::App& app, SimOptions& options) {
       ->check(above_zero());
   add_consensus_flag(app, options.protocol, "consensus protocol")
       ->type_name(join(simulated_protocols(), "|", &consensus::Protocol::name));
-  app.add_option(
-         "--service", options.overrides.service,
-         "services to simulate on the same nodes: a comma-separated list of etcd, zookeeper, ranges and "
-         "transactions (over ranges), or `all`; `both` for etcd and zookeeper with the server list of a zoo.cfg; "
-         "or `library` for state machines of the C++ library")
+  app.add_option("--service", options.overrides.service,
+                 "services to simulate on the same nodes; join any of the first four with commas. `both` is etcd and "
+                 "zookeeper with the server list of a zoo.cfg, and `library` is state machines of the C++ library")
       ->capture_default_str()
-      ->type_name("NAME,...")
+      ->type_name("etcd|zookeeper|ranges|transactions|all|both|library")
       ->transform([](const std::string& name) { return name == "znode" ? "zookeeper" : name; });
   app.add_option("--inject-bug", options.injected_bug, "activate an injected bug (only in the `injected-bugs` build)")
       ->envname("QUORATE_INJECTED_BUG");
