@@ -12,6 +12,8 @@ std::uint64_t slots_of(LogIndex first, LogIndex last) { return last.value() - fi
 
 }  // namespace
 
+LogIndex Follower::durable_match() const { return std::max(durable_decided, std::min(match(), last_accepted_)); }
+
 LogIndex Follower::next_to_send(LogIndex lowest) {
   next_ = std::max(next_, lowest);
   if (next_ <= decided_) {
@@ -41,6 +43,7 @@ void Follower::on_sent(LogIndex first, LogIndex last) {
 bool Follower::on_accepted(LogIndex first, LogIndex last) {
   paused_ = false;
   has_response_ = true;
+  last_accepted_ = std::max(last_accepted_, last);
   in_flight_.erase_if([&](const Range& range) {
     const bool is_acknowledged = range.first >= first && range.last <= last;
     entries_in_flight_ -= is_acknowledged ? slots_of(range.first, range.last) : 0;
@@ -82,6 +85,7 @@ void Follower::on_send_dropped(LogIndex first, LogIndex last) {
 void Follower::on_restarted(LogIndex chosen) {
   decided_ = durable_decided;
   accepted_.clear();
+  last_accepted_ = LogIndex();
   in_flight_.clear();
   entries_in_flight_ = 0;
   decided_sent = LogIndex();

@@ -38,6 +38,9 @@ class Follower {
   [[nodiscard]] LogIndex next() const { return next_; }
   /// Up to here every slot is durable at the follower, or the follower knows that it is decided.
   [[nodiscard]] LogIndex match() const { return accepted_.end_from(decided_.next()); }
+  /// Like match(), but at most the highest slot that the follower has synced; lower slots may be unsynced. A follower
+  /// whose disk hangs still learns what is decided, so match() alone would show it as up to date.
+  [[nodiscard]] LogIndex durable_match() const;
   [[nodiscard]] bool has(LogIndex slot) const { return slot <= decided_ || accepted_.at(slot).has_value(); }
   /// Returns the end of the run of slots that the follower has from `slot` on. If it lacks `slot`, returns `slot` - 1.
   [[nodiscard]] LogIndex end_from(LogIndex slot) const {
@@ -91,8 +94,9 @@ class Follower {
 
   NodeId node_;
   LogIndex next_;
-  LogIndex decided_;   ///< the last decided index that the follower reported
-  TermRuns accepted_;  ///< the slots after decided_ that the follower has accepted
+  LogIndex decided_;        ///< the last decided index that the follower reported
+  TermRuns accepted_;       ///< the slots after decided_ that the follower has accepted
+  LogIndex last_accepted_;  ///< only for durable_match(); not hashed, because the protocol does not depend on it
   Fifo<Range> in_flight_;
   std::uint64_t entries_in_flight_ = 0;
   bool has_reported_ = false;

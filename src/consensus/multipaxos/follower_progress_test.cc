@@ -28,6 +28,18 @@ TEST(multipaxos_follower, accepts_in_any_order) {
   EXPECT_FALSE(follower.on_accepted(at(5), at(6))) << "late";
 }
 
+TEST(multipaxos_follower, a_decided_slot_is_durable_only_when_it_is_accepted_or_recorded) {
+  Follower follower(NodeId(2), at(1));
+  follower.on_accepted(at(1), at(2));
+  follower.on_decided(at(4));
+  EXPECT_EQ(follower.match(), at(4));
+  EXPECT_EQ(follower.durable_match(), at(2));
+  follower.durable_decided = at(3);
+  EXPECT_EQ(follower.durable_match(), at(3));
+  follower.on_accepted(at(6), at(7));
+  EXPECT_EQ(follower.durable_match(), at(4)) << "slot 5 is missing";
+}
+
 TEST(multipaxos_follower, unsent_slots_are_sent_again) {
   Follower follower(NodeId(2), at(1));
   follower.on_sent(at(1), at(3));

@@ -191,6 +191,13 @@ class NodeWithoutProduct : public testing::TestWithParam<const consensus::Protoc
         .kind = kind, .node = NodeId(member), .urls = kind == ChangeKind::add ? peer_url_of(member) : ""};
     return await([&](auto to) { members_at(index).change(wanted, Instant::max(), to); }).outcome;
   }
+  /// Returns why `member` must not stop now; empty if it may.
+  std::string stop_blocker(std::uint32_t member) {
+    std::optional<std::string> blocker;
+    at(member).node().check_stop(NodeId(member), [&blocker](const std::string& found) { blocker = found; });
+    run_until([&blocker] { return blocker.has_value(); });
+    return blocker.value();
+  }
   /// Makes the member the leader of all groups.
   void transfer_all_to(std::uint32_t index) {
     for (const GroupId group : at(index).host().groups()) {
@@ -244,6 +251,17 @@ TEST_P(NodeWithoutProduct, AMemberFindsALeaderThatWasAddedWhileItWasDown) {
   transfer_all_to(4);
   start_and_wait({3});
   EXPECT_EQ(members_at(3).status().leader, NodeId(4));
+}
+
+TEST_P(NodeWithoutProduct, AMemberMustNotStopWhileAnotherVoterLacksCommittedEntries) {
+  start_and_wait({1, 2, 3});
+  transfer_all_to(1);
+  EXPECT_EQ(stop_blocker(2), "");
+  at(3).disk().hang(8 * cluster_.election_timeout());
+  EXPECT_EQ(add(1, "5"), "5");
+  EXPECT_EQ(stop_blocker(2), "sums would have no quorum without n2: n3 lacks data");
+  settle();
+  EXPECT_EQ(stop_blocker(2), "");
 }
 
 TEST_P(NodeWithoutProduct, TheClustersVersionRisesWithTheLastMemberAndStays) {
