@@ -18,6 +18,7 @@
 #include "group/state_machine/state_machine.h"
 #include "net/peer/mesh.h"
 #include "testing/fakes/loop.h"
+#include "testing/fakes/traces.h"
 #include "wal/log.h"
 
 namespace quorate::group {
@@ -155,8 +156,8 @@ class FakeLog final : public wal::Log {
   void end_fetches(GroupId) override {}
   void tail_settled() override { events_.push_back("settled"); }
   void damage_recorded() override { events_.push_back("damage noted"); }
-  [[nodiscard]] std::uint64_t added_frames() const override { return 0; }
-  [[nodiscard]] std::uint64_t durable_frames() const override { return 0; }
+  [[nodiscard]] std::uint64_t added_frames() const override { return frames; }
+  [[nodiscard]] std::uint64_t durable_frames() const override { return frames; }
   [[nodiscard]] std::size_t unsynced_bytes() const override { return unsynced; }
   [[nodiscard]] const wal::LogStats& stats() const override { return statistics; }
 
@@ -176,6 +177,7 @@ class FakeLog final : public wal::Log {
   LogIndex memory_from;  ///< entries below it must be fetched
   std::deque<Callback<Status>> fetches;
   std::size_t unsynced = 0;
+  std::uint64_t frames = 0;  ///< reported as both added and durable
   wal::LogStats statistics;
   Buffer discard_blob;
 
@@ -295,6 +297,7 @@ class FakeRecords final : public env::RecordStore {
     events_.push_back("flush");
     flushes.push_back(done);
   }
+  void drain(Callback<> done) override { drains.push_back(done); }
   [[nodiscard]] bool stalled() const override { return is_stalled; }
   [[nodiscard]] std::uint64_t size_bytes() const override { return 0; }
 
@@ -306,6 +309,7 @@ class FakeRecords final : public env::RecordStore {
   bool fails = false;
   bool is_stalled = false;
   std::deque<Callback<Status>> flushes;
+  std::deque<Callback<>> drains;
   std::deque<Callback<Result<env::RecordPage>>> page_reads;
 
  private:
@@ -334,6 +338,33 @@ class FakeService final : public GroupEvents {
 
  private:
   Events& events_;
+};
+
+/// A base class for fixtures: a HostContext of fakes, and an owner that records what it is told.
+class FakeHost : public ReplicaOwner {
+ protected:
+  void on_applied(ReplicaImpl&) override { ++applies_; }
+  bool on_snapshot_offered(GroupId, EntryId) override { return false; }
+  bool replace_payloads(GroupId, const consensus::SnapshotReceived&) override { return false; }
+  void on_fatal(const Error& reason) override { fatal_ = reason.text; }
+  void on_configuration_changed(GroupId, const consensus::ConfigurationChanged&) override {}
+  [[nodiscard]] std::vector<consensus::MemberUrls> member_urls() const override { return {}; }
+  [[nodiscard]] bool has_backpressure() const override { return pushes_back_; }
+  [[nodiscard]] bool is_log_full() const override { return false; }
+  [[nodiscard]] bool is_away(NodeId) const override { return false; }
+
+  Events events_;
+  fakes::TestLoop loop_;
+  fakes::TestEntropy entropy_{1};
+  fakes::TestTraces traces_;
+  FakeLog log_{events_};
+  FakeMesh mesh_{events_};
+  FakeRecords records_{events_};
+  RateLimiter rate_limiter_{0};
+  HostContext node_{loop_, loop_, entropy_, traces_, log_, records_, rate_limiter_, *this};
+  std::string fatal_;
+  bool pushes_back_ = false;
+  int applies_ = 0;
 };
 
 }  // namespace quorate::group

@@ -56,7 +56,10 @@ class EmptyServer : public testing::Test {
     }
     const Notify notify = [this](const Notice& notice) { advice_ = notice.fields.back().second; };
     bootstrap_.emplace(NodeContext{NodeId(), kElectionTimeout, loop_, loop_, notify}, "own", servers,
-                       std::set<NodeId>(), network_, [this](const BootstrapResult&) { has_joined_ = true; });
+                       std::set<NodeId>(), network_, [this](const BootstrapResult& result) {
+                         has_joined_ = true;
+                         starts_new_cluster_ = !result.reported;
+                       });
   }
 
   /// `member` is at the URLs of the empty server. With JoinStatus::awaited these servers have had a link to it.
@@ -84,6 +87,7 @@ class EmptyServer : public testing::Test {
   bool joins_at_once() { return joins_within(kElectionTimeout / 3); }
 
   std::string advice_;
+  bool starts_new_cluster_ = false;
 
  private:
   peer::FakeLoop loop_;
@@ -92,6 +96,14 @@ class EmptyServer : public testing::Test {
   std::optional<Bootstrap> bootstrap_;
   bool has_joined_ = false;
 };
+
+TEST_F(EmptyServer, StartsANewClusterWhenAllOthersAreEmptyToo) {
+  respond({1, 2, 3}, JoinStatus::no_data, NodeId());
+  EXPECT_FALSE(joins_at_once()) << "the fourth server may have data";
+  respond({4}, JoinStatus::no_data, NodeId());
+  EXPECT_TRUE(joins_at_once());
+  EXPECT_TRUE(starts_new_cluster_);
+}
 
 TEST_F(EmptyServer, TakesANewIdAtOnce) {
   respond({1, 2, 3, 4}, JoinStatus::awaited, NodeId());

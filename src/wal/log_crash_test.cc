@@ -334,6 +334,21 @@ TEST_F(DamagedLogTest, ALostOrMisdirectedWriteIsDetected) {  // F-D7, F-D8, C-07
   }
 }
 
+TEST_F(DamagedLogTest, AZeroedEndOfASegmentIsDamageIfTheNextSegmentHasFrames) {
+  LogNode node({.segment_bytes = 8U << 10, .open_damaged = true});
+  ASSERT_TRUE(node.open().has_value());
+  for (std::uint64_t index = 1; index <= 5; ++index) {
+    node.append(1, {put_op(index, 1, std::string(1000, 'x'))});
+    node.settle();
+  }
+  node.kill();
+  ASSERT_EQ(node.disk.files.erase("log/segment-000003"), 1U) << "the spare segment, which may not exist yet";
+  std::string& bytes = node.disk.files.at("log/segment-000001").durable;
+  std::fill(bytes.begin() + 4096, bytes.end(), '\0');
+  ASSERT_TRUE(node.open().has_value());
+  EXPECT_TRUE(node.recovery.lost_frames) << "the log must not look empty";
+}
+
 TEST_F(DamagedLogTest, AMissingOrForeignSegmentIsNamed) {
   write_log(false, 60);
   ASSERT_GE(disk_.files.size(), 3U);

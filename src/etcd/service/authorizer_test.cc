@@ -217,6 +217,19 @@ TEST_F(AuthorizerTest, the_keys_of_a_lease_are_checked_on_a_state_as_new_as_the_
   EXPECT_TRUE(last.body.empty());
 }
 
+TEST_F(AuthorizerTest, a_query_for_the_keys_of_a_large_lease_fails_if_the_leader_does_not_respond) {
+  grant_lease();
+  attach(std::string(store::StoreOptions().max_read_bytes + 1, 'k'));
+  cluster.settle();
+  ASSERT_TRUE(cluster[3].store->is_large_lease(5));
+  cluster[3].is_cut_off = true;
+  const int before = responses;
+  at(3).lease_time_to_live(encode_lease_query({.id = 5, .keys = true}), Instant::max(), to());
+  cluster.pass(cluster[3].config.request_timeout + std::chrono::seconds(1));
+  EXPECT_EQ(responses, before + 1);
+  EXPECT_EQ(last.outcome, service::Outcome::timed_out);
+}
+
 class RefusedWatchers final : public WatchSink {
  public:
   bool can_take() const override { return true; }

@@ -418,6 +418,7 @@ TEST(WriteRouter, QueuesAndRequestsAreBounded) {
   }
   EXPECT_EQ(cluster.submitted[2]->responses, 0);
   EXPECT_EQ(cluster.submitted[3]->response.outcome, service::Outcome::too_many_requests);
+  EXPECT_EQ(cluster.range(1, "a").response.outcome, service::Outcome::too_many_requests) << "reads share the limit";
   cluster.elect(1);
   cluster.settle();
   EXPECT_TRUE(cluster.submitted[2]->ok());

@@ -223,6 +223,16 @@ TEST_F(EngineWriterTest, RecoveredRecordsAreFlushedBeforeTheLogIsDiscarded) {
   EXPECT_EQ(happened(), (Events{"discard 4"}));
 }
 
+TEST_F(EngineWriterTest, NoFlushFollowsAFailedWrite) {
+  a_.apply(3);
+  a_.log_durable = LogIndex(3);
+  log_.statistics.bytes_written = 1000;  // enough for an early flush
+  records_.fails = true;
+  writer_.on_applied(a_);
+  loop_.pass(2s);
+  EXPECT_EQ(happened(), (Events{"collect 3", "write 1"}));
+}
+
 TEST_F(EngineWriterTest, AFailedWriteOrFlushEndsTheWork) {
   a_.apply(3);
   a_.log_durable = LogIndex(3);

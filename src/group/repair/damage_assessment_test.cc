@@ -151,6 +151,9 @@ TEST(LogRepair, AnUnreadableRecordOfALossCountsAsTheGreatestLoss) {
   RecoveredGroup group = some_log();
   group.cells.emplace_back(Buffer(), Buffer::copy_of("?"));
   EXPECT_EQ(repair_log(group, LogIndex(12), false).loss.kind, Loss::Kind::promises);
+  RecoveredGroup unknown_kind = some_log();
+  unknown_kind.cells.emplace_back(Buffer(), Buffer::copy_of("\x01\x7f\x10\x02"));  // version, kind, index, term
+  EXPECT_EQ(repair_log(unknown_kind, LogIndex(12), false).loss.kind, Loss::Kind::promises);
   RecoveredGroup repaired = some_log();
   repaired.cells.emplace_back(Buffer(), loss_repaired_frame().front().blob);
   EXPECT_EQ(repair_log(repaired, LogIndex(12), false).loss, Loss());

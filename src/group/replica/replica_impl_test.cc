@@ -4,7 +4,6 @@
 
 #include "consensus/contract/membership_codec.h"
 #include "group/fakes_for_test.h"
-#include "testing/fakes/traces.h"
 
 namespace quorate::group {
 namespace {
@@ -13,7 +12,7 @@ using namespace consensus;  // NOLINT(google-build-using-namespace)
 using namespace std::chrono_literals;
 using testing::Test;
 
-class ReplicaImplTest : public Test, public ReplicaOwner {
+class ReplicaImplTest : public Test, public FakeHost {
  protected:
   ReplicaImplTest() { begin(LogIndex()); }
 
@@ -63,35 +62,12 @@ class ReplicaImplTest : public Test, public ReplicaOwner {
   [[nodiscard]] Events reported() { return std::exchange(core_.reported, {}); }
   [[nodiscard]] Events happened() { return std::exchange(events_, {}); }
 
-  void on_applied(ReplicaImpl&) override { ++applies_; }
-  bool on_snapshot_offered(GroupId, EntryId) override { return false; }
-  bool replace_payloads(GroupId, const consensus::SnapshotReceived&) override { return false; }
-  void on_fatal(const Error& reason) override { fatal_ = reason.text; }
-  void on_configuration_changed(GroupId, const consensus::ConfigurationChanged&) override {}
-  [[nodiscard]] std::vector<consensus::MemberUrls> member_urls() const override { return {}; }
-  [[nodiscard]] bool has_backpressure() const override { return pushes_back_; }
-  [[nodiscard]] bool is_log_full() const override { return false; }
-  [[nodiscard]] bool is_away(NodeId node) const override { return away_.contains(node); }
-
-  Events events_;
-  fakes::TestLoop loop_;
-  fakes::TestEntropy entropy_{1};
-  fakes::TestTraces traces_;
-  FakeLog log_{events_};
-  FakeMesh mesh_{events_};
   FakeStateMachine state_machine_{events_};
   FakeService service_{events_};
   FakeCore::Script core_;
-  FakeRecords records_{events_};
-  RateLimiter rate_limiter_{0};
-  HostContext node_{loop_, loop_, entropy_, traces_, log_, records_, rate_limiter_, *this};
   ReplicaLimits limits_{
       .max_uncommitted_bytes = 100, .uncommitted_share_bytes = 100, .max_attached_bytes = 40, .slice_entries = 4};
   std::unique_ptr<ReplicaImpl> replica_;
-  std::string fatal_;
-  bool pushes_back_ = false;
-  std::set<NodeId> away_;
-  int applies_ = 0;
 };
 
 TEST_F(ReplicaImplTest, ProposalsOfAnIterationAreOneBatchAndReadsOneRound) {
@@ -339,6 +315,18 @@ TEST_F(ReplicaImplTest, AnUnreadableLogStopsTheNode) {
   });
   log_.finish_fetch(fail(ErrorCode::corrupt, "damaged"));
   EXPECT_EQ(fatal_, "damaged");
+}
+
+TEST_F(ReplicaImplTest, AnUnreadableEntryForAFollowerStopsTheNode) {
+  log_.put(1, 1, "old");
+  log_.memory_from = LogIndex(2);
+  start();
+  effects([](FakeCore::Script& core) {
+    core.emit(Send{NodeId(2), Buffer::copy_of("append"), Attach{LogIndex(1), LogIndex(1), Term(1)}, WriteSeq()});
+  });
+  log_.finish_fetch(fail(ErrorCode::corrupt, "damaged"));
+  EXPECT_EQ(fatal_, "damaged");
+  EXPECT_EQ(happened(), (Events{"fetch 1-1"})) << "nothing is sent";
 }
 
 TEST_F(ReplicaImplTest, ASendThatFetchesDelaysOnlyItsOwnDestination) {

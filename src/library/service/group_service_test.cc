@@ -4,6 +4,7 @@
 #include <stdexcept>
 #include <string>
 
+#include "library/service/joiner.h"
 #include "library/service/members_for_test.h"
 #include "library/state/backup.h"
 #include "library/state/manifest.h"
@@ -110,6 +111,7 @@ class UsersGroup : public TestMembers {
     };
     flip_and_start();
     EXPECT_TRUE(status(damaged).stopped.value().text.contains("is damaged"));
+    EXPECT_TRUE(status(damaged).stopped.value().text.contains("open the node again")) << "the error names the remedy";
     flip_and_start();  // the files are intact again
     EXPECT_EQ(traces.counts["group.snapshot_offered"], 0);
     EXPECT_FALSE(status(damaged).stopped);
@@ -178,6 +180,18 @@ TEST_F(UsersGroup, OnlyACommandOfASessionIsSentAgain) {
   EXPECT_EQ(await(plain).error().code, v1::ErrorCode::unknown);
 }
 
+TEST_F(UsersGroup, ACommandIsRefusedWhileTooManyBytesArePending) {
+  max_waiting_bytes = 1000;
+  start_all(state_machine_type<Text>());
+  const std::string large(1000, 'a');
+  const auto pending = begin(1, large);
+  const v1::Result<std::string> refused = submit(1, "b");
+  ASSERT_FALSE(refused);
+  EXPECT_EQ(refused.error().code, v1::ErrorCode::not_done);
+  EXPECT_TRUE(await(pending));
+  EXPECT_EQ(submit(1, "c").value(), large + "c");
+}
+
 TEST_F(UsersGroup, ASlowMachineChangesNoTermAndLosesNoCommand) {
   start_all(state_machine_type<Text>());
   const std::uint64_t first = leader();
@@ -209,6 +223,17 @@ TEST_F(UsersGroup, AnExceptionStopsOneMemberAndAMendedProgramGoesOn) {
     start(1, state_machine_type<Text>(start_count == 1));
   }
   EXPECT_EQ(submit(1, "c").value(), "a!c");
+}
+
+TEST_F(UsersGroup, ALeadershipTransferToAMemberThatIsDownTimesOut) {
+  start_all(state_machine_type<Text>());
+  const std::uint64_t first = leader();
+  kill(after(first));
+  Awaited<void> transfer;
+  processes[first]->member->transfer_leadership(1, std::to_string(after(first)), transfer.done());
+  const v1::Result<void> result = await(transfer);
+  ASSERT_FALSE(result);
+  EXPECT_EQ(result.error().code, v1::ErrorCode::unknown) << result.error().text;
 }
 
 TEST_F(UsersGroup, TheLeadershipStaysIfAllMachinesHaveStopped) {
@@ -258,6 +283,24 @@ TEST_F(UsersGroup, ABackupHasEveryAcknowledgedCommandAndNeverReplacesAFile) {
                             any.files, *any.records));
   EXPECT_EQ(read_manifest(*any.records, {group_of(2), group::kFirstGeneration})->index, LogIndex(1));
   EXPECT_EQ(TextOnDisk(root / "group-2/machine-1").text, "ab");
+}
+
+TEST_F(UsersGroup, AnInitialMemberMayStartLateButNotWithTheJoinOption) {
+  start(1, state_machine_type<Text>());
+  start(2, state_machine_type<Text>());
+  run(1000);
+  processes[3] = std::make_unique<Process>(network, 3, disks[3], starts);
+  v1::Options options = options_of(3);
+  const auto find_identity = [&, &late = *processes[3]] {
+    Awaited<node::ClusterIdentity> call;
+    const Joiner joiner(options, late.loop, late.loop, late.network, call.done());
+    return await(call);
+  };
+  EXPECT_EQ(find_identity().value().self, initial_member_identity(options).self);
+  options.join = true;
+  const v1::Result<node::ClusterIdentity> joined = find_identity();
+  ASSERT_FALSE(joined);
+  EXPECT_TRUE(joined.error().text.contains("is an initial member")) << joined.error().text;
 }
 
 }  // namespace

@@ -77,17 +77,21 @@ class TestMembers : public testing::Test {
     std::filesystem::remove_all(root);
   }
 
+  [[nodiscard]] v1::Options options_of(std::uint64_t number) const {
+    return {.name = std::to_string(number),
+            .directory = root / std::to_string(number),
+            .members = {{"1", "n1:1"}, {"2", "n2:1"}, {"3", "n3:1"}},
+            .timeout = std::chrono::seconds(2),
+            .election_timeout = std::chrono::milliseconds(100),
+            .save_after_bytes = 1000};
+  }
   [[nodiscard]] MemberConfig config_of(std::uint64_t number) {
-    const v1::Options options{.name = std::to_string(number),
-                              .directory = root / std::to_string(number),
-                              .members = {{"1", "n1:1"}, {"2", "n2:1"}, {"3", "n3:1"}},
-                              .timeout = std::chrono::seconds(2),
-                              .election_timeout = std::chrono::milliseconds(100),
-                              .save_after_bytes = 1000};
+    const v1::Options options = options_of(number);
     MemberConfig config = member_config(options, initial_member_identity(options), {Incarnation(++starts)});
     config.group.files.syncs_real_files = false;
     config.group.files.block_bytes = 64;
     config.group.max_queued_bytes = 500;
+    config.group.max_waiting_bytes = max_waiting_bytes;
     config.group.commit_interval = std::chrono::milliseconds(50);
     group::HostConfig& host = config.node.host;
     host.log = {.segment_bytes = 64U << 10};
@@ -189,6 +193,7 @@ class TestMembers : public testing::Test {
   fakes::TestTraces traces;
   std::array<fakes::TestDisk, 4> disks;
   std::array<std::unique_ptr<Process>, 4> processes;
+  std::size_t max_waiting_bytes = GroupConfig().max_waiting_bytes;
   std::uint64_t starts = 0;
 };
 

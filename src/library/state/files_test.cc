@@ -43,6 +43,16 @@ TEST_F(StateFiles, AStreamIsReadAcrossBlocks) {
   EXPECT_TRUE((*file)->finish());
 }
 
+TEST_F(StateFiles, ABlockOfTheMaximumSizeIsRead) {
+  GroupFiles large(group_of(7), {.block_bytes = kMaxBlockBytes}, file_system);
+  const auto written = large.begin_state(kName.generation);
+  (*written)->write(std::string(kMaxBlockBytes, 'x'));
+  ASSERT_TRUE(large.finish_state(**written, kName));
+  const auto file = large.open_state(kName);
+  EXPECT_EQ((*file)->read(kMaxBlockBytes).size(), kMaxBlockBytes);
+  EXPECT_TRUE((*file)->finish());
+}
+
 TEST_F(StateFiles, NoDamagedByteIsGivenOutAndNoEndIsMissed) {
   const std::string content = "abcdabcdabcde";
   save(content);

@@ -445,6 +445,32 @@ TEST_F(MeshTest, MessagesBeforeTheHandshakeAreIgnored) {
   EXPECT_TRUE(rude.closed);
 }
 
+TEST_F(MeshTest, AFrameThatOvertakesTheResponseToAHelloIsIgnored) {
+  network.bend = [this](const std::string& chunk) {
+    const std::string early = frame_bytes(FrameType::heartbeat, Incarnation(22), std::string(24, '\0'));
+    const bool is_response = network.chunks == 2;
+    return is_response ? std::vector{early, chunk} : std::vector{chunk};
+  };
+  start_pair();
+  EXPECT_EQ(one->traces["peer.early_frame"], 1);
+  EXPECT_EQ(network.connects[address_of(NodeId(2))], 1);
+}
+
+TEST_F(MeshTest, ATruncatedHeartbeatEndsTheConnection) {
+  two = start(config(NodeId(2), 22, {NodeId(1)}));
+  Stranger peer;
+  peer.stream = network.connect(address_of(NodeId(2)), peer);
+  network.deliver();
+  peer.say(hello_bytes({.cluster = kCluster, .from = NodeId(1), .to = NodeId(2), .instance = {Incarnation(11)}}));
+  peer.say(frame_bytes(FrameType::heartbeat, Incarnation(11), std::string(24, '\0')));
+  network.deliver();
+  ASSERT_TRUE(two->mesh->is_up(NodeId(1)));
+  peer.say(frame_bytes(FrameType::heartbeat, Incarnation(11), std::string(23, '\0')));
+  network.deliver();
+  EXPECT_TRUE(peer.closed);
+  EXPECT_EQ(two->link(NodeId(1)).damaged_frames, 1U);
+}
+
 TEST_F(MeshTest, ANewIncarnationReplacesTheOldAndItsMessagesAreIgnored) {
   start_pair();
   one.reset();

@@ -70,6 +70,18 @@ TEST_F(RulesTest, a_healthy_cluster_has_no_findings_and_the_survey_names_what_it
   EXPECT_TRUE(ClusterSummary(reports_).gaps().at(0).contains("n2 and n3"));
 }
 
+TEST_F(RulesTest, a_member_that_a_service_has_not_added_yet_reports_no_lost_majority) {
+  reports_.resize(1);
+  tree(1).membership = {};
+  tree(1).leader = NodeId();
+  EXPECT_TRUE(first().headline.contains("has not been added")) << first().headline;
+}
+
+TEST_F(RulesTest, a_member_that_is_down_is_no_gap_in_the_survey) {
+  lose_third();
+  EXPECT_TRUE(ClusterSummary(reports_).gaps().empty());
+}
+
 TEST_F(RulesTest, two_members_that_do_not_run_a_service_take_its_majority) {
   stop_tree(2);
   node(3).services.pop_back();  // it never had the tree
@@ -252,6 +264,7 @@ TEST_F(RulesTest, a_report_is_decoded_as_it_was_encoded_also_with_later_fields) 
   EXPECT_EQ(decode_report(bytes), node(1));
   EXPECT_EQ(decode_report(bytes + "\x78\x01"), node(1));
   EXPECT_EQ(decode_report(bytes.substr(0, bytes.size() - 1)), std::nullopt);
+  EXPECT_EQ(decode_report(bytes + "\x52\x01\x08"), std::nullopt) << "a peer whose first field has no value";
   EXPECT_EQ(decode_report(""), std::nullopt);
 }
 

@@ -57,7 +57,9 @@ TEST(Placement, RepairsTheMostEndangeredRangeFirstAndNoneWithoutAMajority) {
             (std::vector<Step>{{.range = RangeId(3), .voters = node_ids({3, 4, 5}), .reason = "n2 is dead"}}));
   cluster.in_progress = cluster.plan();
   EXPECT_TRUE(cluster.plan().empty()) << "n5 receives one range at a time";
+  cluster.apply(cluster.in_progress.at(0));
   cluster.in_progress.clear();
+  EXPECT_EQ(cluster.plan().at(0).reason, "n1 is draining");
   cluster.settle();
   EXPECT_EQ(cluster.range(1).descriptor.voters, node_ids({3, 4, 5}));
   EXPECT_EQ(cluster.range(2).descriptor.voters, node_ids({2, 3, 6}));
@@ -113,6 +115,17 @@ TEST(Placement, ANewNodeTakesItsShareWithoutOtherMoves) {
   cluster.node(2).health = up;
   cluster.settle();
   EXPECT_LE(cluster.gap(&Share::leaders), 5) << "it gets its leaders back after a restart";
+}
+
+TEST(Placement, EvensOutCountsWithARangeThatAlsoEvensOutBytes) {
+  ModelCluster cluster(4);
+  for (const std::uint64_t mebibytes : {0, 90, 45}) {
+    cluster.add_range(node_ids({1, 2, 3}), mebibytes << 20);
+  }
+  const std::vector<Step> steps = cluster.plan();
+  const auto first_move = std::ranges::find(steps, move, &Step::kind);
+  ASSERT_NE(first_move, steps.end());
+  EXPECT_EQ(first_move->range, RangeId(3));
 }
 
 TEST(Placement, PassesLeadersOnBetweenNodesWithoutACommonRange) {

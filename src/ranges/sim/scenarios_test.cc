@@ -3,6 +3,7 @@
 #include <chrono>
 #include <iterator>
 #include <string>
+#include <vector>
 
 #include <gtest/gtest.h>
 
@@ -59,6 +60,11 @@ class RangeScenario : public Scenario {
   }
 };
 
+class RangeScenarioWithOneReplica : public RangeScenario {
+ protected:
+  RangeScenarioWithOneReplica() : RangeScenario(key_space(KeySpaceKind::raw, 1)) {}
+};
+
 class RangeScenarioWithTwoReplicas : public RangeScenario {
  protected:
   RangeScenarioWithTwoReplicas() : RangeScenario(key_space(KeySpaceKind::raw, 2)) {}
@@ -73,6 +79,18 @@ class RangeScenarioWithWholeLogs : public RangeScenario {
     return nodes;
   }
   RangeScenarioWithWholeLogs() : RangeScenario(key_space(KeySpaceKind::raw), settings()) {}
+
+  /// Loses server 2 and damages the log of server 3, so that the range has no majority. Then sends a RecoverCommand.
+  Pending<Status>& recover_from_one_lost_and_one_damaged_voter() {
+    put("a", "1");
+    crash_and_damage_log(3);
+    cluster.lose(server(2));
+    wait(5);
+    start(3);
+    wait(10);
+    ranges.note_survivors();
+    return send(RecoverCommand{range("a").id, ids({2})}, /*via=*/1);
+  }
 };
 
 // ---- requests -----------------------------------------------------------------------------------------------
@@ -99,6 +117,16 @@ TEST_F(RangeScenario, AWriteWithAStaleVersionIsRefusedWithoutALogEntry) {
 
   EXPECT_EQ(result_of(send_to(1, {stale.id, stale.version, putting("a", "1")})).code, ReplyCode::version_mismatch);
   EXPECT_EQ(status(1, "a").last, last);
+}
+
+TEST_F(RangeScenario, AVersionMismatchListsTheRangeAndItsRightNeighbour) {
+  split("m");
+  const auto listed_for = [&](const std::string& key) {
+    return result_of(send_to(leader(key), {range(key).id, range(key).version - 1, Get{{bytes(key)}}})).ranges;
+  };
+  wait(1);
+  EXPECT_EQ(listed_for("a"), (std::vector{range("a"), range("z")}));
+  EXPECT_EQ(listed_for("z"), std::vector{range("z")});
 }
 
 TEST_F(RangeScenario, AKeyThatIsRewrittenAfterTheExpiryScanSurvives) {
@@ -222,6 +250,77 @@ TEST_F(RangeScenario, AMergeIsNotAbortedWhileItsSealMayStillCommit) {
   EXPECT_EQ(get("z"), "1");
 }
 
+TEST_F(RangeScenario, AMergeRepeatsAnExportThatHasTimedOut) {
+  put("z", "1");
+  split("m");
+  move("z", {3, 4, 5});
+  lead("z", 4);
+  const Pending<Status>& merged = send(merging("a", "z"));
+  await("the seal", [&] { return replica(4, "z")->state().is_sealed(); });
+  cluster.network().blackhole(1, 4);
+  wait(10);
+  EXPECT_FALSE(merged.result);
+
+  heal();
+  EXPECT_TRUE(result_of(merged));
+  EXPECT_EQ(get("z"), "1");
+}
+
+TEST_F(RangeScenarioWithOneReplica, AStoppingLeaderBeginsNoMerge) {
+  split("m");
+  key_space_on(1).begin_graceful_stop();
+  const LogIndex last = status(1, "a").last;
+  send(merging("a", "z"));
+  wait(3);
+  EXPECT_EQ(status(1, "a").last, last);
+}
+
+TEST_F(RangeScenario, AMoveToNoVotersIsInvalid) {
+  const Status moved = result_of(send(moving("a", {})));
+  ASSERT_FALSE(moved);
+  EXPECT_EQ(moved.error().code, ErrorCode::invalid);
+}
+
+TEST_F(RangeScenario, ALeadershipTransferWaitsForAMoveOfItsRange) {
+  send(moving("a", {1, 2, 4}));
+  lead("a", 2);
+  EXPECT_EQ(range("a").voters, ids({1, 2, 4}));
+}
+
+TEST_F(RangeScenario, ALearnerThatIsFarBehindIsNotPromoted) {
+  lead_cluster(2);
+  cut(1, 5);  // the move waits for server 5 at first
+  const Pending<Status>& moved = send(moving("a", {1, 4, 5}), /*via=*/2);
+  await("the first snapshot", [&] { return has_data(4, "a"); });
+  wait(1);
+  hang_disk(4, 15);
+  for (int count = 0; count < 300; ++count) {
+    put("a", std::to_string(count));
+  }
+  heal();
+  await("the second snapshot", [&] { return has_data(5, "a"); });
+  wait(2);
+
+  EXPECT_EQ(status(1, "a").membership.learners, ids({4, 5}));
+  EXPECT_TRUE(result_of(moved));
+}
+
+TEST_F(RangeScenario, ANewServerIsNotReadyWhileAVoterOfARangeIsDown) {
+  wait(10);
+  Pending<service::Response>& added = new_call<service::Response>();
+  server(kAdmin).node().member_sync().members().change(
+      {.kind = service::MemberChange::Kind::add, .node = NodeId(6), .urls = sim::peer_url_of(6)}, Instant::max(),
+      added.callback());
+  ASSERT_EQ(result_of(added).outcome, service::Outcome::ok);
+  crash(3);
+  cluster.start(cluster.add<sim::Daemon>(cluster.next_identity(ids({1, 2, 3, 4, 5, 6}), /*is_initial_member=*/false)));
+  wait(15);
+  EXPECT_EQ(key_space_on(6).health().not_ready, "it is new and is waiting for the repair of 1 range");
+
+  start(3);
+  EXPECT_TRUE(await("readiness", [&] { return key_space_on(6).health().not_ready.empty(); }));
+}
+
 TEST_F(RangeScenario, AServerIsNeededWhileAnotherVoterOfItsRangeIsDown) {
   wait(3);
   EXPECT_FALSE(key_space_on(kAdmin).needs(NodeId(2)));
@@ -242,6 +341,21 @@ TEST_F(RangeScenario, AParentWithAnUnsavedSplitStaysAndCanBecomeAVoterAgain) {
   crash(2);
   put("a", "on 1 and 3");
   EXPECT_EQ(traced("group.snapshot_adopted"), 1U) << "only server 4 has needed one";
+}
+
+TEST_F(RangeScenario, ADeposedLeaderWithALongerLogIsRemovedOnceItKnowsOfAnotherLeader) {
+  cut(1, 2);
+  cut(1, 3);
+  for (int count = 0; count < 20; ++count) {
+    send("a", putting("a", std::to_string(count)));
+  }
+  await("another leader", [&] { return status(2, "a").term > status(1, "a").term; });
+  move("a", {2, 3, 4});
+  wait(3);
+  ASSERT_GT(status(1, "a").last, range("a").members_index);
+
+  heal();
+  EXPECT_TRUE(await("the removal", [&] { return replica(1, "a") == nullptr; }));
 }
 
 TEST_F(RangeScenario, AStaleRangeTableDoesNotRemoveAReplicaThatWasAddedAgain) {
@@ -268,6 +382,34 @@ TEST_F(RangeScenario, AStaleRangeTableDoesNotRemoveAReplicaThatWasAddedAgain) {
   server(1).host().replica(group_of(range("a").id)).transfer_leadership(NodeId(3));
   wait(2);
   EXPECT_TRUE(has_data(3, "a"));
+}
+
+// ---- unsafe recovery ----------------------------------------------------------------------------------------
+
+TEST_F(RangeScenario, RecoveryLeavesAHealthyRangeAlone) {
+  const Descriptor before = range("a");
+  run(RecoverCommand{before.id});
+  EXPECT_EQ(range("a"), before);
+}
+
+TEST_F(RangeScenarioWithWholeLogs, RecoveryWaitsIfOnlyAMinorityOfTheVotersIsLost) {
+  const Pending<Status>& recovered = recover_from_one_lost_and_one_damaged_voter();
+  wait(8);
+  EXPECT_TRUE(key_space_on(1).range_table().replaced.empty()) << "the range may still elect a leader";
+  EXPECT_TRUE(result_of(recovered));
+  EXPECT_EQ(key_space_on(1).range_table().replaced.size(), 1U);
+}
+
+TEST_F(RangeScenarioWithWholeLogs, TheWaitOfARecoveryRestartsIfTheRangeTableHadNoLeader) {
+  const Pending<Status>& recovered = recover_from_one_lost_and_one_damaged_voter();
+  crash(4);
+  crash(5);
+  wait(15);
+  start(4);
+  start(5);
+  wait(8);
+  EXPECT_TRUE(key_space_on(1).range_table().replaced.empty()) << "a report of the range may still be on its way";
+  EXPECT_TRUE(result_of(recovered));
 }
 
 // ---- damaged logs -------------------------------------------------------------------------------------------

@@ -44,6 +44,11 @@ TEST(RangeRequest, HasTheDocumentedBytesAndSkipsUnknownFields) {
   }
 }
 
+TEST(RangeDescriptor, HasAtLeastOneKey) {
+  EXPECT_TRUE(decode_descriptor(encode_descriptor({.id = kLeft, .start = "m", .end = "n"})));
+  EXPECT_FALSE(decode_descriptor(encode_descriptor({.id = kLeft, .start = "m", .end = "m"})));
+}
+
 TEST(RangeStateMachine, ARefusedCommandChangesNothing) {
   RangeWorld world(1);
   const Merge merge = split_in_two(world);
@@ -55,6 +60,8 @@ TEST(RangeStateMachine, ARefusedCommandChangesNothing) {
   EXPECT_EQ(world.apply(kLeft, Put{{{bytes_of("a")}, {bytes_of("m")}}}).next.view(), "m");
   EXPECT_EQ(world.apply(kLeft, EraseRange{bytes_of("a"), bytes_of("n")}).code, ReplyCode::key_not_in_range);
   EXPECT_EQ(world.apply(kLeft, Reserve{{kLeft, 2, kRight, 2, "n", ""}}).code, ReplyCode::mismatch);
+  EXPECT_EQ(world.apply(kLeft, Reserve{{kLeft, 2, RangeId(), 2, "m", ""}}).code, ReplyCode::invalid);
+  EXPECT_EQ(world.apply(kRight, Seal{{kLeft, 2, kRight, 2, "n", ""}, 100}).code, ReplyCode::mismatch);
   EXPECT_EQ(world.apply(kLeft, Absorb{merge, bytes_of("m")}).code, ReplyCode::mismatch);
   EXPECT_EQ(world.read(kRight, Export{bytes_of("m")}).code, ReplyCode::mismatch);
   EXPECT_EQ(world.replicas.at(kLeft).hashes.rbegin()->second, before);
@@ -109,6 +116,24 @@ TEST(RangeStateMachine, AReleaseErasesWhatWasAbsorbed) {
   EXPECT_EQ(stored_pairs(world, kLeft), 2U);
   world.apply(kLeft, Release{merge});
   EXPECT_EQ(stored_pairs(world, kLeft), 1U);
+}
+
+TEST(RangeStateMachine, AbsorbsNoKeyOutsideTheSource) {
+  RangeWorld world(1);
+  world.apply(kLeft, put_of("x", "v"));
+  Merge merge = split_in_two(world);
+  world.apply(kRight, Seal{merge, 100});
+  const Reply page = world.read(kRight, Export{bytes_of("m")});
+  merge.source_end = "t";
+  world.apply(kLeft, Reserve{merge});
+  EXPECT_EQ(world.apply(kLeft, Absorb{merge, bytes_of("m"), page.records}).code, ReplyCode::invalid);
+}
+
+TEST(RangeStateMachine, RefusesASnapshotWithAnUnknownKindOfDescriptor) {
+  RangeWorld world(1);
+  RangeStateMachine& range = world.state_machine(kLeft);
+  range.begin_restore(Generation(2));
+  EXPECT_EQ(range.restore("\x01-more", "").error().code, ErrorCode::newer_format);
 }
 
 TEST(RangeStateMachine, AReplacementGetsThePairsOfItsIntervalButNoSeal) {

@@ -52,6 +52,15 @@ TEST(EncodedKeys, AreThoseOfTheClients) {
   }
 }
 
+TEST(GcState, LocksThatARecoveryHasRestoredMayBeBelowTheSafePoint) {
+  mvcc::GcState usual{.locks = 2, .oldest_lock = 5, .newest_lock = 20};
+  mvcc::GcState recovered{.locks = 2, .oldest_lock = 5, .newest_lock = mvcc::kLatest};
+  usual.raise_safe_points(10, 10);
+  recovered.raise_safe_points(10, 10);
+  EXPECT_EQ(usual.oldest_lock, 10U) << "older locks were resolved before the safe point moved";
+  EXPECT_EQ(recovered.oldest_lock, 5U);
+}
+
 TEST_F(TransactionalRange, RefusesWhatMakesNoSense) {
   mvcc::Prewrite twice = put(a_, 5, 0);
   twice.mutations.push_back(twice.mutations.front());

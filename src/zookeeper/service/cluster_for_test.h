@@ -133,6 +133,9 @@ class TestClient final : public ZnodeClient {
   void on_event(const ZnodeEvent& event) override {
     constexpr std::string_view kNames[] = {"", "created", "deleted", "changed", "children"};
     heard.push_back(std::string(kNames[std::to_underlying(event.type)]) + " " + std::string(event.path));
+    if (closes_on_event) {
+      std::exchange(connection, nullptr)->close();
+    }
   }
   void on_closed(DisconnectReason reason) override {
     closed = reason;
@@ -170,6 +173,7 @@ class TestClient final : public ZnodeClient {
   std::optional<DisconnectReason> closed;
   std::int32_t last_xid = 0;
   bool reads = true;  ///< see accepts_responses()
+  bool closes_on_event = false;
   ZnodeConnection* connection;
 };
 

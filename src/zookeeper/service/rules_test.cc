@@ -121,8 +121,13 @@ TEST_F(ServiceRules, ReconfigNeedsThePermissionToWriteTheConfigurationNode) {
     request.string(part);
   }
   request.int64(-1);
-  client->submit(Call::reconfigure, request.view());
-  EXPECT_EQ(client->hear(), Heard{"-102 1"});
+  {
+    test::TestClient other(*cluster, 2);
+    client->submit(Call::reconfigure, request.view());
+    other.submit(Call::reconfigure, request.view());
+    EXPECT_EQ(client->hear(), Heard{"-102 1"});
+    EXPECT_EQ(other.hear(), Heard{"-102 1"}) << "a concurrent reconfig runs after the first";
+  }
   client->connection->set_identities({{"super", ""}});
   client->submit(Call::reconfigure, request.view());
   client->hear();

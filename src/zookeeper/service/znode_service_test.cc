@@ -393,6 +393,10 @@ TEST(znode_service, reports_what_a_client_missed_when_it_sets_its_watches_again)
   writer.set("/same", "1");
   writer.set("/same", "2");
   EXPECT_EQ(client.hear(), (Strings{"created /none", "changed /same", "changed /same"}));
+
+  client.closes_on_event = true;
+  client.submit(Operation::set_watches2, body.view());
+  EXPECT_EQ(client.hear(), Strings{"changed /same"}) << "a closed connection gets no further event";
 }
 
 TEST(znode_service, counts_what_zookeepers_metrics_show) {
@@ -727,6 +731,16 @@ TEST(znode_service, shows_all_ephemerals_of_a_session_or_none) {
   }
 }
 
+TEST(znode_service, admits_clients_without_waiting_for_addresses_that_nobody_announces) {
+  ZnodeConfig config;
+  config.client_address = "0.0.0.0:2181";
+  config.announces_client_address = false;
+  Cluster cluster(config);
+  cluster.pass(seconds(1));
+  const TestClient client(cluster, 1);
+  EXPECT_NE(client.session.id, 0);
+}
+
 TEST(znode_service, keeps_the_servers_in_the_configuration_node) {
   ZnodeConfig config;
   config.client_address = "0.0.0.0:2181";
@@ -747,6 +761,8 @@ TEST(znode_service, keeps_the_servers_in_the_configuration_node) {
     return std::ranges::count(client.hear(), std::string("changed /zookeeper/config"));
   };
   EXPECT_EQ(events(), 0) << "nothing is left to write";
+  cluster[1].known_member_urls.pop_back();
+  EXPECT_EQ(events(), 0) << "a member stays listed while the leader does not know its address";
   for (auto& node : cluster.nodes) {
     node->own.membership = {.voters = {NodeId(1), NodeId(2)}, .outgoing_voters = {}, .learners = {}};
   }

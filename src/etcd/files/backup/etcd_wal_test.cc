@@ -1,5 +1,7 @@
 #include "etcd/files/backup/etcd_wal.h"
 
+#include <utility>
+
 #include <gtest/gtest.h>
 
 #include "codec/crc32c.h"
@@ -25,15 +27,22 @@ class LogFile {
  public:
   LogFile() { add(4, "", 0); }
   LogFile& entry(std::uint64_t index, std::uint64_t term, const std::string& data) {
-    const std::string entry =
-        varint_field(1, 0) + varint_field(2, term) + varint_field(3, index) + bytes_field(4, data);
-    checksum_ = codec::crc32c(entry, checksum_);
-    add(2, entry, checksum_);
-    return *this;
+    return append(2, varint_field(1, 0) + varint_field(2, term) + varint_field(3, index) + bytes_field(4, data));
   }
+  enum class Change : std::uint8_t { add, remove };
+  LogFile& member_change(std::uint64_t index, Change change, std::uint64_t member) {
+    const std::string data = varint_field(2, std::to_underlying(change)) + varint_field(3, member);
+    return append(2, varint_field(1, 1) + varint_field(2, 1) + varint_field(3, index) + bytes_field(4, data));
+  }
+  LogFile& commit(std::uint64_t index) { return append(3, varint_field(1, 1) + varint_field(3, index)); }
   std::string bytes = {};
 
  private:
+  LogFile& append(std::uint64_t type, const std::string& data) {
+    checksum_ = codec::crc32c(data, checksum_);
+    add(type, data, checksum_);
+    return *this;
+  }
   void add(std::uint64_t type, const std::string& data, std::uint32_t checksum) {
     const std::string record = varint_field(1, type) + varint_field(2, checksum) + bytes_field(3, data);
     const std::size_t padding = (8 - record.size() % 8) % 8;
@@ -71,6 +80,19 @@ TEST(EtcdWal, ALaterEntryReplacesThatIndexAndAllBehind) {
   ASSERT_TRUE(log.add_file(LogFile().entry(2, 1, "b").entry(3, 1, "c").entry(4, 1, "d").entry(3, 2, "C").bytes, true)
                   .has_value());
   EXPECT_EQ(texts(log), "2@1:b 3@2:C ");
+}
+
+TEST(EtcdWal, AMemberIsRemovedOnceItsRemovalIsCommitted) {
+  using enum LogFile::Change;
+  LogFile file;
+  file.member_change(1, add, 7).member_change(2, add, 8).member_change(3, remove, 8);
+  const auto members_after_commit = [&file](std::uint64_t index) {
+    EtcdWal log(0);
+    EXPECT_TRUE(log.add_file(file.commit(index).bytes, true).has_value());
+    return log.members({});
+  };
+  EXPECT_EQ(members_after_commit(2), (std::set<std::uint64_t>{7, 8}));
+  EXPECT_EQ(members_after_commit(3), (std::set<std::uint64_t>{7}));
 }
 
 TEST(EtcdWal, AMissingEntryIsAnError) {

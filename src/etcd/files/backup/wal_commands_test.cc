@@ -181,5 +181,14 @@ TEST(EtcdCommands, ARequestOfALaterEtcdIsRefused) {
   EXPECT_NE(command.error().text.find("unknown request 1299"), std::string::npos) << command.error().text;
 }
 
+TEST(EtcdCommands, ATruncatedRequestIsRefused) {
+  std::string put = request(4, bytes(1, "key"), "ann", 9);
+  put.pop_back();
+  const Result<std::optional<Buffer>> command =
+      EtcdCommands({}, &fake_hash).convert({.index = 7, .term = 2, .data = put});
+  ASSERT_FALSE(command.has_value());
+  EXPECT_EQ(command.error().code, ErrorCode::corrupt);
+}
+
 }  // namespace
 }  // namespace quorate::etcd::backup

@@ -110,6 +110,13 @@ TEST_F(RecordReaderTest, a_page_read_ahead_needs_no_further_look_ups) {
   EXPECT_FALSE(reader_.is_in_memory({2, 0})) << "a page does not stay in memory for one of its records";
 }
 
+TEST_F(RecordReaderTest, a_recent_record_is_in_memory) {
+  const std::int64_t next = 20'000;
+  recent_.append({next, 0}, Buffer::copy_of(std::string(100, 'v')));
+  EXPECT_TRUE(reader_.is_in_memory({next, 0}));
+  EXPECT_FALSE(reader_.is_in_memory({next + 1, 0}));
+}
+
 TEST(ValueCache, is_bounded_and_forgets_the_oldest) {
   ValueCache cache(64 * 100);
   const Buffer value = Buffer::copy_of(std::string(100, 'v'));

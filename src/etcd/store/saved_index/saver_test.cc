@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "etcd/store/records/record.h"
+#include "etcd/store/records/version_record.h"
 #include "etcd/store/store_world_for_test.h"
 
 namespace quorate::etcd::store {
@@ -144,6 +146,25 @@ TEST_F(SavedIndex, is_stale_after_an_older_program_has_compacted) {
   settle();
   world.collect_all();
   expect_rebuilt();
+}
+
+TEST_F(SavedIndex, does_not_let_an_older_program_open_the_records_of_a_newer_cluster) {
+  env::RecordBatch batch;
+  batch.put(RecordKeys({GroupId(3), group::kFirstGeneration}).version(),
+            encode_version_record({.version = kNewestVersion + 1}));
+  ASSERT_TRUE(world.records.write(std::move(batch)).has_value());
+  world.store = Store::make(GroupId(3), world.records, {.saved_index = {.files = &*world.files}}, world.observer);
+  const Result<LogIndex> recovered = world.store->recover(group::kFirstGeneration);
+  ASSERT_FALSE(recovered.has_value());
+  EXPECT_EQ(recovered.error().code, ErrorCode::newer_format);
+}
+
+TEST_F(SavedIndex, a_compaction_that_makes_an_idle_store_small_erases_all_obsolete_records) {
+  world.erase("k", "l");
+  world.put("last", "one");
+  world.compact(world.store->revision());
+  settle();
+  EXPECT_EQ(world.records.record_count(), 1U + 2) << "the key, the lease and meta";
 }
 
 TEST_F(SavedIndex, is_erased_when_the_store_has_become_small) {

@@ -9,6 +9,7 @@
 
 #include <gtest/gtest.h>
 
+#include "ranges/admin/transaction_messages.h"
 #include "ranges/sim/scenario_for_test.h"
 
 namespace quorate::ranges::simulated {
@@ -28,6 +29,11 @@ class TransactionScenario : public Scenario {
                       {.retention = {}, .timestamp_window = std::chrono::milliseconds(100), .locks_per_page = 2})) {}
 
   Transactions& on(Number number) const { return transactions_of(server(number)); }
+  /// Much quicker than an admin command, and needs no link to the range table's leader.
+  void transfer_leadership(GroupId group, Number from, Number to) {
+    server(from).host().replica(group).transfer_leadership(NodeId(to));
+    await("the new leader", [&] { return cluster.leader_of(group) == &server(to); });
+  }
 
   // ---- timestamps and safe points
   /// Calls a method of Transactions whose result is a timestamp. Returns 0 if it fails.
@@ -94,7 +100,9 @@ class TransactionScenario : public Scenario {
     const Reply found = require(key, mvcc::ScanLocks{.from = bytes(key), .max_ts = timestamp(), .limit = 1});
     auto& pending = new_call<Result<bool>>();
     on(kAdmin).resolve(found.transactional().locks, Instant::max(), pending.callback());
-    return result_of(pending).value_or(false);
+    const Result<bool> resolved = result_of(pending);
+    EXPECT_TRUE(resolved.has_value());
+    return resolved.value_or(false);
   }
   void let_locks_expire() { cluster.run_for(std::chrono::milliseconds(kLockTtlMs + 100)); }
   template <class Error>
@@ -150,6 +158,7 @@ TEST_F(TransactionScenario, APrimaryThatArrivesAfterItsSecondaryWasRolledBackFai
   split("m");
   const Timestamp start = timestamp();
   require("z", prewriting(start, "z", "1", "a"));
+  EXPECT_FALSE(resolve("z")) << "the primary may still arrive";
   let_locks_expire();
   EXPECT_TRUE(resolve("z"));
 
@@ -182,6 +191,37 @@ TEST_F(TransactionScenario, AOnePhaseCommitComesAfterTheReadsThatAnotherLeaderHa
   lead("a", 1);
   write(start, "a", "new");
   EXPECT_EQ(read(reader, "a"), "old");
+}
+
+TEST_F(TransactionScenario, ATimestampRequestedInAnEarlierTermDoesNotCoverTheReadsOfAnotherLeader) {
+  const auto set_latency = [&](Duration delay) { cluster.network().behaviour = {delay, delay}; };
+  const Timestamp start = timestamp(/*via=*/1);
+  wait(0.2);
+
+  // The oracle's response for the first commit is delayed, and the oracle gets no further requests from server 1.
+  set_latency(timeouts(0.01));
+  const TransactionCounts before = on(kAdmin).counts();
+  const Pending<Reply>& first = send_one_phase(start, "a", "1");
+  await("the request", [&] { return on(kAdmin).counts().timestamp_rounds > before.timestamp_rounds; });
+  cluster.network().blackhole(1, kAdmin);
+  wait(0.015);
+  set_latency(timeouts(0.6));
+  await("the response", [&] { return on(kAdmin).counts().timestamps > before.timestamps; });
+  wait(0.001);
+  set_latency(timeouts(0.001));
+
+  transfer_leadership(group_of(range("a").id), 1, 2);
+  const Timestamp reader = timestamp();
+  EXPECT_EQ(read(reader, "c"), "none");
+  transfer_leadership(group_of(range("a").id), 2, 1);
+  send_one_phase(start, "b", "1");
+  wait(0.05);
+  ASSERT_FALSE(first.result);
+  EXPECT_EQ(result_of(first).code, ReplyCode::not_leader);
+
+  const Pending<Reply>& last = send_one_phase(start, "c", "1");
+  heal();
+  EXPECT_GT(result_of(last).transactional().commit_ts, reader);
 }
 
 TEST_F(TransactionScenario, AReadWaitsForAOnePhaseCommitWithAnEarlierTimestamp) {
@@ -224,6 +264,21 @@ TEST_F(TransactionScenario, AnOracleWithoutAMajorityIssuesNoTimestamp) {
   EXPECT_EQ(timestamp(), 0U) << "another server may be the oracle by now";
 }
 
+TEST_F(TransactionScenario, ADeposedOraclePassesItsCallsToTheNewOne) {
+  auto& pending = new_call<Result<Timestamp>>();
+  on(kAdmin).timestamps(1, Instant::max(), pending.callback());
+  transfer_leadership(range_table_group(KeySpaceKind::transactional), kAdmin, 1);
+  EXPECT_TRUE(result_of(pending));
+}
+
+TEST_F(TransactionScenario, ADeposedOracleReservesNoMoreTimestamps) {
+  timestamp();
+  transfer_leadership(range_table_group(KeySpaceKind::transactional), kAdmin, 1);
+  const std::uint64_t windows = on(kAdmin).counts().windows;
+  wait(3);
+  EXPECT_EQ(on(kAdmin).counts().windows, windows);
+}
+
 TEST_F(TransactionScenario, ATimestampIsReservedInTheRangeTableBeforeItIsIssued) {
   const Timestamp floor = timestamp() + mvcc::timestamp_at(kHourMs);
   const Timestamp issued = ask(kAdmin, &Transactions::timestamp_above, floor);
@@ -260,6 +315,15 @@ TEST_F(TransactionScenario, GcRemovesOldVersionsOnlyUpToAServiceSafePoint) {
   hold_safe_point(backup, /*ttl=*/{});
   await_safe_point(wanted);
   EXPECT_EQ(read(wanted, "a"), "3");
+}
+
+TEST_F(TransactionScenario, AnExpiredServiceSafePointIsNotReported) {
+  hold_safe_point(timestamp(), std::chrono::seconds(1));
+  EXPECT_EQ(report_on(on(kAdmin), NodeId(kAdmin)).service_safe_points.size(), 1U);
+  isolate(kAdmin);  // so that it cannot erase the record
+  cluster.run_for(std::chrono::seconds(2));
+  ASSERT_EQ(on(kAdmin).state().service_safe_points.size(), 1U);
+  EXPECT_TRUE(report_on(on(kAdmin), NodeId(kAdmin)).service_safe_points.empty());
 }
 
 TEST_F(TransactionScenario, GcResolvesAllOldLocksBeforeTheSafePointPassesThem) {

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "zookeeper/files/format/checksums.h"
+#include "zookeeper/files/format/learner.h"
 #include "zookeeper/files/format/log_file.h"
 #include "zookeeper/files/format/snapshot.h"
 #include "zookeeper/tree/jute.h"
@@ -152,6 +153,45 @@ TEST(ZookeeperFiles, TransactionsThatTheSnapshotHasAlreadyChangeNothing) {
   EXPECT_EQ(once.tree.nodes().path(once.tree.first_owned(kSession)), "/a/c");
   add(once, transaction(7, -11, ""));  // as old versions log the end of a session
   EXPECT_EQ(once.tree.nodes().find("/a/c"), tree::kNoNode);
+}
+
+/// A learner's connection and owner. The test sends the leader's packets.
+struct ScriptedLeader final : env::Transport, LearnerEvents {
+  struct Connection final : env::Stream {
+    void send(std::span<const Buffer>) override {}
+    std::size_t unsent_bytes() const override { return 0; }
+  };
+  std::unique_ptr<env::Stream> connect(std::string_view, env::StreamEvents& events) override {
+    learner = &events;
+    return std::make_unique<Connection>();
+  }
+  Status listen(std::string_view, env::AcceptEvents&) override { return {}; }
+  void on_synced() override {}
+  void on_transaction(const tree::Transaction&) override {}
+  void on_ended(const std::string& reason) override { ADD_FAILURE() << reason; }
+
+  void send(std::int32_t type, std::int64_t zxid, ByteView data = {}) const {
+    tree::JuteWriter packet;
+    packet.int32(type);
+    packet.int64(zxid);
+    packet.buffer(data);
+    packet.count(0);  // identities
+    learner->on_bytes(Buffer::adopt(packet.take()));
+  }
+  env::StreamEvents* learner = nullptr;
+};
+
+TEST(ZookeeperLearner, AppliesAProposalWhenItIsCommitted) {
+  constexpr std::int32_t kProposal = 2;
+  constexpr std::int32_t kCommit = 4;
+  ScriptedLeader leader;
+  Learner learner(leader, 9, leader);
+  learner.connect("leader:2888");
+  leader.send(kProposal, 1, creation(1, "/a", 1));
+  leader.send(kProposal, 2, creation(2, "/b", 2));
+  leader.send(kCommit, 1);
+  EXPECT_NE(learner.state().tree.nodes().find("/a"), tree::kNoNode);
+  EXPECT_EQ(learner.state().tree.nodes().find("/b"), tree::kNoNode);
 }
 
 }  // namespace
