@@ -22,7 +22,7 @@ PATH = re.compile(r"[\w.{},*-]+(/[\w.{},*-]+)*/?")
 FENCE = re.compile(r"^(```|~~~).*?^\1", re.S | re.M)
 HEADING = re.compile(r"^#{1,6} +(.+?) *$", re.M)
 CITATION = re.compile(r"\bdocs/[\w./-]+\.md\b(?:#[\w-]+)?")
-SOURCES = ["*.h", "*.cc", "*.js", "*.py", ":!tools/check_*_test.py"]  # the tests of the checks make up documents
+SOURCES = ["*.h", "*.cc", "*.js", "*.py", "packaging/*.y*ml", ":!tools/check_*_test.py"]  # the tests of the checks make up documents
 
 
 def expand(pattern):

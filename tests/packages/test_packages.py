@@ -58,7 +58,8 @@ def standalone(tmp_path):
 
 def check_share(share, ending):
     pages = [f"man/man1/{name}{ending}" for name in ("quorate", "quorate-serve", "quorate-member-add", "quorate-sim")]
-    for name in (*pages, "bash-completion/completions/quorate", "zsh/vendor-completions/_quorate", "fish/vendor_completions.d/quorate.fish"):
+    examples = ["quorate/monitoring/alerts.yml", "quorate/monitoring/dashboard.json", "quorate/compose/compose.yaml"]
+    for name in (*pages, *examples, "bash-completion/completions/quorate", "zsh/vendor-completions/_quorate", "fish/vendor_completions.d/quorate.fish"):
         assert (share / name).stat().st_size > 0
 
 
