@@ -117,6 +117,19 @@ def test_tarball_has_manual_pages_and_completions(standalone):
     check_share(standalone / "share", ".1")
 
 
+def test_the_checksums_cover_every_package():
+    listed = run("sha256sum", "--check", "SHA256SUMS", cwd=PACKAGES)
+    for pattern in ("quorate_*.deb", "libquorate-dev_*.deb", "*.tar.xz", "*-oci.tar", "*.cdx.json"):
+        assert f"{the_package(pattern).name}: OK" in listed
+
+
+def test_each_library_in_the_tarball_is_in_the_sbom_and_has_its_license(standalone):
+    packages = {component["name"] for component in json.loads(the_package("*.cdx.json").read_text())["components"]}
+    assert packages == {path.name for path in (standalone / "lib/quorate/licenses").iterdir()}
+    described = {pathlib.Path(path).name for path in run("dpkg-query", "--listfiles", *packages).splitlines()}
+    assert {path.name for path in (standalone / "lib/quorate").glob("*.so*")} <= described
+
+
 def test_tarball_through_links(standalone, tmp_path):
     """`quorate dev` starts its nodes through the launcher, also if that was found through a link."""
     (tmp_path / "q").symlink_to(standalone / "bin/quorate")

@@ -1,0 +1,84 @@
+# Runs .ci/run for every change. A tag vX.Y.Z also publishes the packages, the image and the website (CONTRIBUTING.md, "Releases").
+name: CI
+
+on:
+  push:
+    branches: [main]
+    tags: ["v*"]
+  pull_request:
+
+permissions:
+  contents: read
+
+defaults:
+  run:
+    shell: bash
+
+jobs:
+  verify:
+    runs-on: ubuntu-latest
+    timeout-minutes: 100
+    container:
+      image: rust:1-bookworm # Debian 12, with the Rust that some test clients need
+      options: --privileged --init # the tests create network namespaces and mount file systems
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-go@v5
+        with:
+          go-version: "1.26"
+          cache: false
+      - run: .ci/run
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: logs
+          path: build/verify/*.log
+      - if: github.ref_type == 'tag'
+        uses: actions/upload-artifact@v4
+        with:
+          name: packages
+          path: |
+            build/package
+            !build/package/*.log
+      - if: github.ref_type == 'tag'
+        uses: actions/upload-pages-artifact@v3
+        with:
+          path: build/site
+
+  release:
+    if: github.ref_type == 'tag'
+    needs: verify
+    runs-on: ubuntu-latest
+    permissions:
+      contents: write
+      packages: write
+    env:
+      GH_TOKEN: ${{ github.token }}
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/download-artifact@v4
+        with:
+          name: packages
+          path: packages
+      - name: Check that the tag, the packages and the changelog have the same version
+        run: |
+          version=${GITHUB_REF_NAME#v}
+          (cd packages && sha256sum --check SHA256SUMS && ls "quorate-$version-oci.tar")
+          awk -v version="$version" '$1 == "##" { is_wanted = $2 == version; next } is_wanted' CHANGELOG.md >notes.md
+          test -s notes.md
+      - name: Push the image
+        run: |
+          version=${GITHUB_REF_NAME#v}
+          skopeo login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
+          skopeo copy "oci-archive:packages/quorate-$version-oci.tar" "docker://ghcr.io/${GITHUB_REPOSITORY,,}:$version"
+      - run: gh release create "$GITHUB_REF_NAME" --verify-tag --notes-file notes.md packages/*
+
+  site:
+    needs: release
+    runs-on: ubuntu-latest
+    permissions:
+      pages: write
+      id-token: write
+    environment: github-pages
+    steps:
+      - uses: actions/deploy-pages@v4
