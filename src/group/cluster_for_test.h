@@ -1,14 +1,10 @@
 #pragma once
-// Three nodes in one process for the tests of this folder. Each is a complete host (log, links, engine, replicas) over
-// a disk, a network and records in memory. Its state machine records what it applied.
-//
-// Time is virtual and passes in steps. Its only faults are a killed process, a power loss, a node that is partitioned
-// or paused, and slow disks; `sim` has the others.
+// The test cluster (testing/fakes/cluster_for_test.h) for this folder. Each node is a complete host: log, links, engine
+// and replicas. Its state machine records what it applied.
 
 #include <functional>
 #include <map>
 #include <memory>
-#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -18,10 +14,7 @@
 #include "env/memory/record_store.h"
 #include "group/fakes_for_test.h"
 #include "group/host/host.h"
-#include "testing/fakes/files.h"
-#include "testing/fakes/loop.h"
-#include "testing/fakes/network.h"
-#include "testing/fakes/traces.h"
+#include "testing/fakes/cluster_for_test.h"
 
 namespace quorate::group {
 
@@ -156,8 +149,33 @@ class CountingService final : public GroupEvents {
   std::vector<std::string> messages;
 };
 
-class Cluster {
+/// Everything that a killed process loses.
+struct HostProcess final : fakes::TestProcess, HostEvents {
+  using TestProcess::TestProcess;
+  void on_stopped(const Error& error) override { stopped = error.text; }
+  void on_peer_rejected(NodeId, std::string_view) override {}
+  void on_removed(std::string_view) override {}
+
+  std::unique_ptr<env::MemoryRecordStore> records;
+  std::vector<std::unique_ptr<JournalStateMachine>> state_machines;
+  std::vector<std::unique_ptr<CountingService>> services;
+  std::vector<std::unique_ptr<DecidedCells>> cells;  ///< instead of both, without a log
+  std::unique_ptr<Host> host;
+  std::string stopped;
+};
+
+struct HostDirectory {
+  env::MemoryRecords records;
+  std::uint64_t incarnation = 0;
+};
+/// In this order, the records outlive the process.
+struct HostNode : HostDirectory, fakes::TestNode<HostProcess> {};
+
+class Cluster : public fakes::TestCluster<HostNode> {
  public:
+  using Node = HostNode;
+  using Process = HostProcess;
+
   struct Options {
     std::uint64_t nodes = 3;
     std::uint64_t groups = 3;
@@ -176,85 +194,16 @@ class Cluster {
     SnapshotLimits snapshots{.chunk_bytes = 1000, .window_chunks = 4, .stall_timeout = std::chrono::seconds(2)};
   };
 
-  /// Everything that a killed process loses.
-  struct Process final : HostEvents {
-    explicit Process(Cluster& owner, std::uint64_t which)
-        : network(owner.network, which), entropy(which * 977 + owner.incarnations) {}
-    void on_stopped(const Error& error) override { stopped = error.text; }
-    void on_peer_rejected(NodeId, std::string_view) override {}
-    void on_removed(std::string_view) override {}
-
-    fakes::TestLoop loop;
-    fakes::MemoryNetwork::Node network;
-    fakes::TestEntropy entropy;
-    std::unique_ptr<fakes::TestFiles> files;
-    std::unique_ptr<env::MemoryRecordStore> records;
-    std::vector<std::unique_ptr<JournalStateMachine>> state_machines;
-    std::vector<std::unique_ptr<CountingService>> services;
-    std::vector<std::unique_ptr<DecidedCells>> cells;  ///< instead of both, without a log
-    std::unique_ptr<Host> host;
-    std::string stopped;
-  };
-  struct Node {
-    fakes::TestDisk disk;
-    env::MemoryRecords records;
-    std::uint64_t incarnation = 0;
-    std::unique_ptr<Process> process;
-    bool stands_still = false;
-    Duration stood_still{};
-    Duration disk_delay{};  ///< latency of each disk operation
-    std::optional<Duration> disk_done;
-  };
-
-  explicit Cluster(Options chosen) : options(std::move(chosen)), nodes(options.nodes) {}
+  explicit Cluster(Options chosen) : TestCluster(chosen.nodes), options(std::move(chosen)) {}
 
   Status start(std::uint64_t index);
   /// Adds a group to a node, before its start or while it runs. Groups are numbered from 1 on.
   Status add_group(std::uint64_t index, std::uint64_t group);
   void kill(std::uint64_t index);
-  /// Pauses the node; its clock keeps running.
-  void stand_still(std::uint64_t index) {
-    nodes[index - 1].stands_still = true;
-    network.stand_still(index);
-  }
-  void go_on(std::uint64_t index) {
-    Node& node = nodes[index - 1];
-    node.stands_still = false;
-    if (node.process != nullptr) {
-      node.process->loop.stand_still(std::exchange(node.stood_still, Duration{}));
-    }
-    network.go_on(index);
-  }
-  /// Advances the time, in steps of a millisecond.
-  void run(Duration time) {
-    for (Duration passed{}; passed < time; passed += std::chrono::milliseconds(1)) {
-      passed_ += std::chrono::milliseconds(1);
-      for (Node& node : nodes) {
-        if (node.stands_still) {
-          node.stood_still += std::chrono::milliseconds(1);
-        } else if (node.process != nullptr) {
-          node.process->loop.pass(std::chrono::milliseconds(1));
-        }
-      }
-      settle();
-    }
-  }
-  /// Runs until `done` is true, at most for `limit`.
-  bool run_until(const std::function<bool()>& done, Duration limit = std::chrono::seconds(20)) {
-    for (Duration passed{}; passed < limit; passed += std::chrono::milliseconds(1)) {
-      if (done()) {
-        return true;
-      }
-      run(std::chrono::milliseconds(1));
-    }
-    return done();
-  }
   /// The leader of `group`, or 0.
   [[nodiscard]] std::uint64_t leader_of(std::uint64_t group) const {
     for (std::uint64_t i = 1; i <= nodes.size(); ++i) {
-      const Process* process = nodes[i - 1].process.get();
-      if (process != nullptr && process->services[group - 1]->role == consensus::Role::leader &&
-          !network.cut.contains(i)) {
+      if (is_reachable(i) && nodes[i - 1].process->services[group - 1]->role == consensus::Role::leader) {
         return i;
       }
     }
@@ -269,7 +218,6 @@ class Cluster {
     return true;
   }
   [[nodiscard]] GroupId id_of(std::uint64_t group) const { return GroupId(options.ids_after + group); }
-  [[nodiscard]] Process& process(std::uint64_t index) { return *nodes[index - 1].process; }
   [[nodiscard]] JournalStateMachine& state_machine(std::uint64_t index, std::uint64_t group) {
     return *process(index).state_machines[group - 1];
   }
@@ -306,55 +254,17 @@ class Cluster {
   }
 
   Options options;
-  fakes::MemoryNetwork network;
-  fakes::TestTraces traces;
-  std::vector<Node> nodes;
   std::uint64_t incarnations = 0;
   std::uint64_t last_request_id = 0;
   /// Called with a node whose host is about to start.
   std::function<void(std::uint64_t)> before_start;
-
- private:
-  void settle() {
-    for (int bound = 0; bound < 1000; ++bound) {
-      bool any = network.deliver();
-      for (Node& node : nodes) {
-        if (node.process != nullptr && !node.stands_still) {
-          any = complete_one(node) || any;
-          node.process->loop.end_iteration();
-        }
-      }
-      if (!any) {
-        return;
-      }
-    }
-  }
-  /// Completes the oldest disk operation, if it is due.
-  bool complete_one(Node& node) {
-    fakes::TestFiles& files = *node.process->files;
-    if (node.disk_delay == Duration{} || !files.has_work()) {
-      node.disk_done.reset();
-      return files.complete_one();
-    }
-    if (!node.disk_done) {
-      node.disk_done = passed_ + node.disk_delay;
-    }
-    if (passed_ < *node.disk_done) {
-      return false;
-    }
-    node.disk_done.reset();
-    return files.complete_one();
-  }
-
-  Duration passed_{};
 };
 
 inline Status Cluster::start(std::uint64_t index) {
   Node& node = nodes[index - 1];
   ++incarnations;
-  node.process = std::make_unique<Process>(*this, index);
+  node.process = std::make_unique<Process>(network, index, node.disk, index * 977 + incarnations);
   Process& process = *node.process;
-  process.files = std::make_unique<fakes::TestFiles>(node.disk);
   process.records = std::make_unique<env::MemoryRecordStore>(node.records, process.loop, process.loop, process.entropy);
   HostConfig config;
   config.mesh.cluster = ClusterId(9);
@@ -375,7 +285,7 @@ inline Status Cluster::start(std::uint64_t index) {
   config.records_quarantined = options.records_quarantined;
   config.scrub_interval = options.scrub_interval;
   config.snapshot_bytes_per_second = options.snapshot_bytes_per_second;
-  const Environment environment{process.loop,    process.loop,     process.entropy, *process.files,
+  const Environment environment{process.loop,    process.loop,     process.entropy, process.files,
                                 process.network, *process.records, traces};
   Result<std::unique_ptr<Host>> host = Host::open(config, environment, process);
   QUORATE_TRY(host);
@@ -419,7 +329,7 @@ inline void Cluster::kill(std::uint64_t index) {
   node.process->loop.crash();
   node.process->host.reset();
   node.process.reset();
-  node.stood_still = {};
+  node.paused_for = node.paused_for.transform([](Duration) { return Duration(); });
   node.disk_done.reset();
   std::mt19937_64 random(incarnations);
   node.records.crash(options.keeps_unflushed ? random() % (node.records.unflushed() + 1) : 0);

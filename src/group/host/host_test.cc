@@ -85,11 +85,11 @@ TEST_F(HostTest, AMessageLeavesBeforeTheOwnDiskWriteBegins) {
   made()[0].script.emit(
       Send{NodeId(2), Buffer::copy_of("append"), Attach{LogIndex(1), LogIndex(1), Term(1)}, WriteSeq()});
   (void)reported(2);
-  cluster_.network.on_send = [&process] { EXPECT_FALSE(process.files->has_work()) << "the disk came first"; };
+  cluster_.network.on_send = [&process] { EXPECT_FALSE(process.files.has_work()) << "the disk came first"; };
   process.host->replica(GroupId(1)).read(RequestId(1000));
   process.loop.end_iteration();
   cluster_.network.on_send = nullptr;
-  EXPECT_TRUE(process.files->has_work()) << "both at the end of the same loop iteration";
+  EXPECT_TRUE(process.files.has_work()) << "both at the end of the same loop iteration";
   cluster_.run(1ms);
   EXPECT_EQ(reported(2), (Events{"receive append +1"}));
 }
@@ -181,7 +181,7 @@ TEST_F(HostTest, ARemovedMemberKeepsItsLinkUntilEveryGroupHasCommittedTheRemoval
 TEST_F(HostTest, AFailedLogStopsEveryReplica) {
   start_both();
   Cluster::Process& process = cluster_.process(1);
-  process.files->fail_next_write = true;
+  process.files.fail_next_write = true;
   effects(1, 0, 1, [](FakeCore::Script& core) {
     const WriteSeq write_seq = core.persist({put(1, 1, "a")});
     core.emit(Send{NodeId(2), Buffer::copy_of("ack"), std::nullopt, write_seq});

@@ -77,20 +77,20 @@ class UsersGroup : public TestMembers {
     const v1::Once once{open_session(first), 1};
     EXPECT_EQ(submit(first, "b", once).value(), "ab");
     const std::string text = fill(first);
-    processes[first]->held = {Worker::apply, Worker::transfer};
+    process(first).held = {Worker::apply, Worker::transfer};
     start(late, type);
-    processes[late]->held = {Worker::transfer};
+    process(late).held = {Worker::transfer};
     run(1500);
-    processes[first]->held = {};
+    process(first).held = {};
     run(1500);
-    processes[late]->held = {};
+    process(late).held = {};
     EXPECT_EQ(submit(late, "b", once).value(), "ab");
     EXPECT_EQ(traces.counts["group.snapshot_offered"], 1);
     run(2500);
     EXPECT_EQ(traces.counts["group.snapshot_installed"], 1);
     EXPECT_FALSE(std::filesystem::exists(root / std::to_string(late) / "group-1/machine-1"));
     EXPECT_FALSE(std::filesystem::exists(root / std::to_string(first) / "group-1/copy-1"));
-    EXPECT_EQ(processes[first]->files.list("group-1")->size(), 1U);
+    EXPECT_EQ(process(first).files.list("group-1")->size(), 1U);
     start_all(type);
     EXPECT_EQ(submit(late, "c").value(), text + "c");
   }
@@ -101,7 +101,7 @@ class UsersGroup : public TestMembers {
     const std::string text = fill(leader());
     kill(damaged);
     const auto flip_and_start = [&] {
-      for (auto& [path, content] : disks[damaged].files) {
+      for (auto& [path, content] : nodes[damaged - 1].disk.files) {
         if (path.starts_with("group-1/")) {
           content.durable[10] ^= 1;
         }
@@ -146,11 +146,11 @@ TEST_F(UsersGroup, AMachineOnDiskCommitsOnlyWhatIsDurableInTheLocalLog) {
   const auto stored_text = [&] { return TextOnDisk(root / std::to_string(slow) / "group-1/machine-1").text; };
   EXPECT_TRUE(submit(slow, "a"));
   run(200);
-  processes[slow]->is_disk_hanging = true;
+  nodes[slow - 1].disk_delay = std::chrono::hours(1);
   EXPECT_EQ(submit(slow, "b").value(), "ab");  // durable on the other two members
   run(200);
   EXPECT_EQ(stored_text(), "a") << "a power loss would leave the state machine ahead of its log";
-  processes[slow]->is_disk_hanging = false;
+  nodes[slow - 1].disk_delay = {};
   run(200);
   EXPECT_EQ(stored_text(), "ab");
 }
@@ -197,12 +197,12 @@ TEST_F(UsersGroup, ASlowMachineChangesNoTermAndLosesNoCommand) {
   const std::uint64_t first = leader();
   EXPECT_TRUE(submit(first, "a"));
   const std::uint64_t term = status(first).term;
-  processes[first]->held = {Worker::apply};
+  process(first).held = {Worker::apply};
   const auto waiting = begin(first, "b");
   const std::string text = fill(after(first));
-  EXPECT_LT(processes[first]->workers[Worker::apply].size(), 10U);
+  EXPECT_LT(process(first).workers[Worker::apply].size(), 10U);
   EXPECT_EQ(await(waiting).error().code, v1::ErrorCode::unknown);
-  processes[first]->held = {};
+  process(first).held = {};
   EXPECT_EQ(submit(first, "c").value(), text + "c");
   EXPECT_EQ(status(first).term, term);
 }
@@ -211,7 +211,7 @@ TEST_F(UsersGroup, AnExceptionStopsOneMemberAndAMendedProgramGoesOn) {
   start_all(state_machine_type<Text>(true));
   start(1, state_machine_type<Text>(false));
   Awaited<void> transfer;
-  group(1).transfer_leadership(processes[1]->member->node().identity().self, transfer.done());
+  group(1).transfer_leadership(process(1).member->node().identity().self, transfer.done());
   EXPECT_TRUE(await(transfer));
   EXPECT_TRUE(submit(1, "a"));
   EXPECT_EQ(submit(1, "!").error().code, v1::ErrorCode::unknown);
@@ -230,7 +230,7 @@ TEST_F(UsersGroup, ALeadershipTransferToAMemberThatIsDownTimesOut) {
   const std::uint64_t first = leader();
   kill(after(first));
   Awaited<void> transfer;
-  processes[first]->member->transfer_leadership(1, std::to_string(after(first)), transfer.done());
+  process(first).member->transfer_leadership(1, std::to_string(after(first)), transfer.done());
   const v1::Result<void> result = await(transfer);
   ASSERT_FALSE(result);
   EXPECT_EQ(result.error().code, v1::ErrorCode::unknown) << result.error().text;
@@ -250,7 +250,7 @@ TEST_F(UsersGroup, TheVersionRisesWhenAllMembersHaveIt) {
   start(1, state_machine_type<NewerText>());
   start(2, state_machine_type<NewerText>());
   Awaited<void> transfer;
-  group(2).transfer_leadership(processes[1]->member->node().identity().self, transfer.done());
+  group(2).transfer_leadership(process(1).member->node().identity().self, transfer.done());
   EXPECT_TRUE(await(transfer));
   run(500);
   EXPECT_EQ(submit(1, "version").value(), "1");
@@ -278,7 +278,7 @@ TEST_F(UsersGroup, ABackupHasEveryAcknowledgedCommandAndNeverReplacesAFile) {
   group(3).backup(root / "backup", second.done());
   EXPECT_EQ(await(second).error().code, v1::ErrorCode::io);
 
-  Process& any = *processes[1];
+  MemberProcess& any = process(1);
   ASSERT_TRUE(restore_group(group_of(2), root / "backup", {.state_machine_root = root, .syncs_real_files = false},
                             any.files, *any.records));
   EXPECT_EQ(read_manifest(*any.records, {group_of(2), group::kFirstGeneration})->index, LogIndex(1));
@@ -289,9 +289,9 @@ TEST_F(UsersGroup, AnInitialMemberMayStartLateButNotWithTheJoinOption) {
   start(1, state_machine_type<Text>());
   start(2, state_machine_type<Text>());
   run(1000);
-  processes[3] = std::make_unique<Process>(network, 3, disks[3], starts);
+  MemberProcess& late = begin_process(3);
   v1::Options options = options_of(3);
-  const auto find_identity = [&, &late = *processes[3]] {
+  const auto find_identity = [&] {
     Awaited<node::ClusterIdentity> call;
     const Joiner joiner(options, late.loop, late.loop, late.network, call.done());
     return await(call);

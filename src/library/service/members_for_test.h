@@ -1,8 +1,8 @@
 #pragma once
-// Three members of the library in one thread, with group 1. Time is virtual. A test can kill a member, partition it,
-// and block its disk and each of its workers; library/sim has all other faults.
+// The test cluster (testing/fakes/cluster_for_test.h) with three members of the library, and group 1. A test can also
+// block each worker of a member.
 
-#include <array>
+#include <chrono>
 #include <deque>
 #include <filesystem>
 #include <functional>
@@ -18,49 +18,38 @@
 
 #include "library/service/member.h"
 #include "library/state/record_file.h"
-#include "testing/fakes/files.h"
-#include "testing/fakes/loop.h"
-#include "testing/fakes/network.h"
-#include "testing/fakes/traces.h"
+#include "testing/fakes/cluster_for_test.h"
 
 namespace quorate::library {
 
-class TestMembers : public testing::Test {
- protected:
-  struct Process final : MemberOwner, Workers {
-    Process(fakes::MemoryNetwork& all, std::uint64_t number, fakes::TestDisk& disk, std::uint64_t seed)
-        : network(all, number), entropy(seed), files(disk) {}
-    Workers& workers_of(v1::GroupNumber) override { return *this; }
-    void on_log(v1::Severity, std::string) override {}
-    void on_ended() override { ADD_FAILURE() << member->status().stopped->text; }
-    void post(Worker worker, Job job) override { workers[worker].push_back(std::move(job)); }
+struct MemberProcess final : fakes::TestProcess, MemberOwner, Workers {
+  using TestProcess::TestProcess;
+  Workers& workers_of(v1::GroupNumber) override { return *this; }
+  void on_log(v1::Severity, std::string) override {}
+  void on_ended() override { ADD_FAILURE() << member->status().stopped->text; }
+  void post(Worker worker, Job job) override { workers[worker].push_back(std::move(job)); }
 
-    /// False if there was nothing to do.
-    bool work() {
-      bool any = !is_disk_hanging && files.complete_one();
-      for (auto& [worker, jobs] : workers) {
-        for (; !jobs.empty() && !held.contains(worker); any = true) {
-          Job job = std::move(jobs.front());
-          jobs.pop_front();
-          job();
-        }
+  bool run_jobs() {
+    bool any = false;
+    for (auto& [worker, jobs] : workers) {
+      for (; !jobs.empty() && !held.contains(worker); any = true) {
+        Job job = std::move(jobs.front());
+        jobs.pop_front();
+        job();
       }
-      loop.end_iteration();
-      return any;
     }
+    return any;
+  }
 
-    fakes::TestLoop loop;
-    fakes::MemoryNetwork::Node network;
-    fakes::TestEntropy entropy;
-    fakes::TestFiles files;
-    std::unique_ptr<RecordFile> records;
-    std::map<Worker, std::deque<Job>> workers;
-    std::set<Worker> held;
-    bool is_disk_hanging = false;  ///< asynchronous calls, such as log writes, do not complete
-    std::unique_ptr<Member> member;
-    GroupService* group = nullptr;
-  };
+  std::unique_ptr<RecordFile> records;
+  std::map<Worker, std::deque<Job>> workers;
+  std::set<Worker> held;
+  std::unique_ptr<Member> member;
+  GroupService* group = nullptr;
+};
 
+class TestMembers : public testing::Test, public fakes::TestCluster<fakes::TestNode<MemberProcess>> {
+ protected:
   template <class T>
   struct Awaited {
     [[nodiscard]] Done<T> done() {
@@ -72,8 +61,9 @@ class TestMembers : public testing::Test {
     std::shared_ptr<std::optional<v1::Result<T>>> result = std::make_shared<std::optional<v1::Result<T>>>();
   };
 
+  TestMembers() : TestCluster(std::size(kNumbers)) {}
   ~TestMembers() override {
-    processes = {};
+    nodes.clear();
     std::filesystem::remove_all(root);
   }
 
@@ -103,11 +93,15 @@ class TestMembers : public testing::Test {
     return config;
   }
 
+  /// Replaces the node's process by one that runs nothing yet.
+  MemberProcess& begin_process(std::uint64_t number) {
+    kill(number);
+    nodes[number - 1].process = std::make_unique<MemberProcess>(network, number, nodes[number - 1].disk, starts);
+    return process(number);
+  }
   /// Kills the member, if it runs, and starts it with a state machine of this type.
   void start(std::uint64_t number, v1::detail::StateMachineType type) {
-    kill(number);
-    processes[number] = std::make_unique<Process>(network, number, disks[number], starts);
-    Process& one = *processes[number];
+    MemberProcess& one = begin_process(number);
     one.records = *RecordFile::open(one.files, one.loop, one.loop, one.entropy);
     one.member = std::make_unique<Member>(
         config_of(number),
@@ -124,29 +118,12 @@ class TestMembers : public testing::Test {
     }
     run_until([this] { return leader() != 0; });
   }
-  void kill(std::uint64_t number) { processes[number].reset(); }
+  void kill(std::uint64_t number) { nodes[number - 1].process.reset(); }
 
-  void run(int milliseconds) {
-    for (; milliseconds > 0; --milliseconds) {
-      for (const std::uint64_t number : kNumbers) {
-        if (processes[number] != nullptr) {
-          processes[number]->loop.pass(std::chrono::milliseconds(1));
-        }
-      }
-      for (bool any = true; any;) {
-        any = network.deliver();
-        for (const std::uint64_t number : kNumbers) {
-          any |= processes[number] != nullptr && processes[number]->work();
-        }
-      }
-    }
-  }
-  void run_until(const std::function<bool()>& is_so) {
-    for (int left = 10'000; !is_so(); --left) {
-      if (left == 0) {
-        throw std::runtime_error("it did not happen");
-      }
-      run(1);
+  void run(int milliseconds) { TestCluster::run(std::chrono::milliseconds(milliseconds)); }
+  void run_until(const std::function<bool()>& done) {
+    if (!TestCluster::run_until(done)) {
+      throw std::runtime_error("it did not happen");
     }
   }
   template <class T>
@@ -156,14 +133,14 @@ class TestMembers : public testing::Test {
   }
 
   [[nodiscard]] GroupService& group(std::uint64_t number) {
-    run_until([&] { return processes[number]->group != nullptr; });
-    return *processes[number]->group;
+    run_until([&] { return process(number).group != nullptr; });
+    return *process(number).group;
   }
-  [[nodiscard]] v1::GroupStatus status(std::uint64_t number) { return processes[number]->member->status_of(1); }
+  [[nodiscard]] v1::GroupStatus status(std::uint64_t number) { return process(number).member->status_of(1); }
   /// 0: none.
   [[nodiscard]] std::uint64_t leader() {
     for (const std::uint64_t number : kNumbers) {
-      if (processes[number] != nullptr && !network.cut.contains(number) && status(number).is_leader) {
+      if (is_reachable(number) && status(number).is_leader) {
         return number;
       }
     }
@@ -189,10 +166,6 @@ class TestMembers : public testing::Test {
   const std::filesystem::path root = testing::TempDir() + "quorate_" +
                                      testing::UnitTest::GetInstance()->current_test_info()->name() +
                                      std::to_string(std::random_device()());
-  fakes::MemoryNetwork network;
-  fakes::TestTraces traces;
-  std::array<fakes::TestDisk, 4> disks;
-  std::array<std::unique_ptr<Process>, 4> processes;
   std::size_t max_waiting_bytes = GroupConfig().max_waiting_bytes;
   std::uint64_t starts = 0;
 };
