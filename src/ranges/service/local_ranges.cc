@@ -246,6 +246,8 @@ void LocalRanges::reconcile_soon(RangeId range) {
 }
 
 void LocalRanges::reconcile_batch(std::uint64_t) {
+  std::erase_if(recent_parents_,
+                [this](RangeId id) { return find(id) == nullptr || find(id)->state_machine.is_collected(); });
   for (std::size_t done = 0; done < kReconciliationsPerSlice && !to_reconcile_.empty() && new_children_.empty();
        ++done) {
     const RangeId range = to_reconcile_.extract(to_reconcile_.begin()).value();
@@ -351,27 +353,26 @@ bool LocalRanges::may_come_from_local_split(const Descriptor& range) const {
     const Descriptor& older = other.descriptor();
     const bool has_ended = other.is_kept_for_recovery && other.replica != nullptr &&
                            other.state_machine.applied() >= other.replica->committed();
-    return other.state_machine.has_pending_child_for(range.start) ||
-           (!other.state().is_uninitialized() && older.contains(range.start) && older.version < range.version &&
-            !other.waits_for_children && !range_table_.replaced.contains(other.id) && !has_ended);
+    return !other.state().is_uninitialized() && older.contains(range.start) && older.version < range.version &&
+           !other.waits_for_children && !range_table_.replaced.contains(other.id) && !has_ended;
   };
   const auto is_awaited = [&](const auto& split) {
     return range.id >= split.second.children.first && range.id < split.second.children.end;
   };
-  if (std::ranges::any_of(waiting_splits_, is_awaited)) {
+  // may_split() has let such a split pass, so an uninitialized replica would now get its keys erased.
+  const auto has_applied_split = [&](RangeId id) {
+    const LocalRange* parent = find(id);
+    return parent != nullptr && parent->state_machine.has_pending_child_for(range.start);
+  };
+  if (std::ranges::any_of(waiting_splits_, is_awaited) || std::ranges::any_of(recent_parents_, has_applied_split)) {
     return true;
   }
   if (const auto remains = remains_.find(range.id); remains != remains_.end() && remains->second == Remains::log) {
     return std::ranges::any_of(replicas_, [&](const auto& other) { return is_ancestor(*other.second); });
   }
+  // A range that has changed its members does not wait for a lagging parent.
   const LocalRange* left = find(range.start);
-  if (left == nullptr) {
-    return false;
-  }
-  // A range that has changed its members does not wait for a lagging parent. It does wait for a split that is already
-  // applied: may_split() has let that split pass, so an uninitialized replica would now get its keys erased.
-  return range.members_index == LogIndex(1) ? is_ancestor(*left)
-                                            : left->state_machine.has_pending_child_for(range.start);
+  return range.members_index == LogIndex(1) && left != nullptr && is_ancestor(*left);
 }
 
 /// True while some replica is still replaying its log. Until then, the log of a range without records must be kept,
@@ -488,6 +489,7 @@ bool LocalRanges::may_split(LocalRange& parent, const Split& split, Callback<> r
       return false;
     }
   }
+  recent_parents_.insert(parent.id);
   return true;
 }
 

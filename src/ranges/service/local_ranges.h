@@ -111,6 +111,8 @@ class LocalRanges {
   std::set<RangeId> bootstrapping_;  ///< ranges whose initial records are being flushed
   std::set<RangeId> removing_;
   std::map<RangeId, WaitingSplit> waiting_splits_;  ///< keyed by the parent range
+  /// Includes every replica that has applied a split, but has not created the children yet.
+  std::set<RangeId> recent_parents_;
   /// Replicas that are replaying their logs after a start, each with the commit index to reach. Some may have finished.
   std::map<RangeId, LogIndex> replaying_;
   std::set<RangeId> to_reconcile_;

@@ -215,6 +215,25 @@ TEST_F(RangeScenario, AnUninitializedChildWithoutALeaderYieldsToTheSplit) {
   EXPECT_EQ(stored_pairs(*replica(3, "z")).size(), 1U);
 }
 
+TEST_F(RangeScenario, AnUninitializedChildYieldsToTheSplitAlthoughItsLeftSiblingCameFromASnapshot) {
+  put("z", "1");
+  crash(3);
+  split("t");
+  split("m");
+  move("m", {2, 3, 5});
+  lead("m", 5);
+  move("z", {1, 3, 4});
+  crash(1);
+  crash(4);
+
+  cut(2, 3);
+  start(3);
+  ASSERT_TRUE(await("the sibling's snapshot", [&] { return has_data(3, "m") && replica(3, "z") != nullptr; }));
+  heal();
+  ASSERT_TRUE(await("the child's keys", [&] { return has_data(3, "z"); }));
+  EXPECT_EQ(stored_pairs(*replica(3, "z")).size(), 1U);
+}
+
 TEST_F(RangeScenario, ALateSplitErasesTheOldKeysOfAChildThatCameFromASnapshot) {
   put("z", "outdated");
   wait(3);
