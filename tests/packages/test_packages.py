@@ -126,6 +126,7 @@ def test_the_checksums_cover_every_package():
 def test_each_library_in_the_tarball_is_in_the_sbom_and_has_its_license(standalone):
     packages = {component["name"] for component in json.loads(the_package("*.cdx.json").read_text())["components"]}
     assert packages == {path.name for path in (standalone / "lib/quorate/licenses").iterdir()}
+    assert (standalone / "lib/quorate/common-licenses/LGPL-2.1").exists()
     described = {pathlib.Path(path).name for path in run("dpkg-query", "--listfiles", *packages).splitlines()}
     assert {path.name for path in (standalone / "lib/quorate").glob("*.so*")} <= described
 
