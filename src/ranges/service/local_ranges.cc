@@ -403,6 +403,9 @@ bool LocalRanges::may_install_snapshot(LocalRange& range, const Descriptor& late
 /// `later` is the range's descriptor after the missed entries; null if the range is gone.
 bool LocalRanges::may_give_up(LocalRange& range, const Descriptor* later) {
   const Descriptor& own = range.descriptor();
+  if (range.state_machine.has_pending_child_for(own.end)) {
+    return false;  // the descriptor excludes the keys of an applied split's children, but only this replica has them
+  }
   if (range.state().is_uninitialized() || (later != nullptr && (later->version <= own.version || later->end.empty())) ||
       (range.replica != nullptr && QUORATE_INJECTED_BUG(parent_given_up_early))) {
     return true;

@@ -362,6 +362,20 @@ TEST_F(RangeScenario, AParentWithAnUnsavedSplitStaysAndCanBecomeAVoterAgain) {
   EXPECT_EQ(traced("group.snapshot_adopted"), 1U) << "only server 4 has needed one";
 }
 
+TEST_F(RangeScenario, AParentThatMovesAwayFirstCreatesTheChildOfASplitThatItHasApplied) {
+  put("z", "1");
+  split("m");
+  wait(3);
+  hang_disk(3, 10);  // server 3 applies the split, but writes it out only when its log is durable
+  split("t");
+  move("m", {1, 2, 4});
+  wait(20);
+
+  EXPECT_EQ(replica(3, "m"), nullptr);
+  EXPECT_TRUE(has_data(3, "z"));
+  EXPECT_EQ(traced("group.snapshot_adopted"), 1U) << "only server 4 has needed one";
+}
+
 TEST_F(RangeScenario, ADeposedLeaderWithALongerLogIsRemovedOnceItKnowsOfAnotherLeader) {
   cut(1, 2);
   cut(1, 3);
