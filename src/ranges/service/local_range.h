@@ -84,15 +84,17 @@ class LocalRange final : public group::GroupEvents, private RangeObserver {
   void on_read_ready(RequestId request) override { events_.on_read_ready(*this, request.value()); }
   void on_service_message(NodeId /*from*/, Buffer /*message*/) override {}
   void on_peer_down(NodeId /*node*/) override {}
+  void on_loss_repaired() override { note_repair(); }
 
   // RangeObserver
   void on_command_applied(const group::RequestOrigin& origin, Reply reply) override {
-    if (!repaired_at && replica != nullptr && replica->status().loss.kind == consensus::Loss::Kind::none) {
-      repaired_at = replica->status().last;
-    }
+    note_repair();
     events_.on_command_applied(*this, origin, std::move(reply));
   }
-  void on_changed() override { events_.on_changed(*this); }
+  void on_changed() override {
+    note_repair();
+    events_.on_changed(*this);
+  }
   [[nodiscard]] bool on_split_child(const Descriptor& child, LogIndex index) override {
     return events_.on_split_child(*this, child, index);
   }
@@ -101,6 +103,13 @@ class LocalRange final : public group::GroupEvents, private RangeObserver {
   }
   [[nodiscard]] bool may_install_snapshot(const Descriptor& later) override {
     return events_.may_install_snapshot(*this, later);
+  }
+
+  /// Called as early as possible, because on_loss_repaired() waits for a flush.
+  void note_repair() {
+    if (!repaired_at && replica != nullptr && replica->status().loss.kind == consensus::Loss::Kind::none) {
+      repaired_at = replica->status().last;
+    }
   }
 
   RangeEvents& events_;

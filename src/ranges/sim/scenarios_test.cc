@@ -472,5 +472,16 @@ TEST_F(RangeScenarioWithWholeLogs, TheChildOfARepairedParentAssumesThatItHasLost
   EXPECT_EQ(status(3, "z").loss.kind, consensus::Loss::Kind::promises);
 }
 
+TEST_F(RangeScenarioWithWholeLogs, TheChildOfASplitThatBeginsAfterTheRepairHasLostNothing) {
+  crash_and_damage_log(3);
+  start(3);
+  ASSERT_NE(status(3, "a").loss.kind, consensus::Loss::Kind::none);
+  wait(10);
+
+  crash(2);  // so the child needs server 3 for its majority
+  split("m");
+  put("z", "1");
+}
+
 }  // namespace
 }  // namespace quorate::ranges::simulated
