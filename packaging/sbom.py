@@ -2,6 +2,7 @@
 
 import json
 import os
+import platform
 import subprocess
 import sys
 import urllib.parse
@@ -23,7 +24,7 @@ def package_of(path):
 def component_of(package):
     """Vulnerability scanners look up the source package, which is the qualifier `upstream`."""
     version, architecture, source = output_of("dpkg-query", "--show", "--showformat=${Version} ${Architecture} ${source:Package}\n", package).split()[:3]
-    release = dict(line.strip().replace('"', "").split("=", 1) for line in open("/etc/os-release") if "=" in line)
+    release = platform.freedesktop_os_release()
     qualifiers = urllib.parse.urlencode({"arch": architecture, "distro": f"{release['ID']}-{release['VERSION_ID']}", "upstream": source})
     url = f"pkg:deb/{release['ID']}/{urllib.parse.quote(package)}@{urllib.parse.quote(version)}?{qualifiers}"
     return {"type": "library", "bom-ref": package, "name": package, "version": version, "purl": url}

@@ -131,7 +131,7 @@ struct CoreStatus {
 /// The replication progress of another member, as seen by the leader.
 struct MemberProgress {
   NodeId node;
-  LogIndex match;    ///< the member has stored all entries up to this index durably
+  LogIndex match;    ///< the member has all entries up to this index, and has synced the last of them
   LogIndex settled;  ///< the member will not request entries up to this index again, unless its disk is damaged
   /// True if, as far as the leader knows, the member lost data (see Loss) and has not been repaired yet.
   bool is_in_repair = false;
