@@ -476,6 +476,7 @@ RunResult run_restored(RunSettings settings, const RestorePoint& restore_point) 
     return std::make_unique<EtcdWorkload>(cluster, restored, random, &restore_point);
   };
   settings.nodes.has_learners = false;
+  settings.nodes.mix.versions = false;  // the newest binary has restored the data, and an older one may refuse it
   settings.faults.schedule = FaultSchedule();
   settings.operator_kind = OperatorKind::none;
   settings.groups = 1;

@@ -62,7 +62,15 @@ void RangeObserver::observe(sim::CoreChecks& cores, const sim::TimelinePrinter* 
 }
 
 bool RangeObserver::has_spare_replicas() const {
-  return std::ranges::all_of(present(), [](const RangeState* range) { return range->descriptor.voters.size() >= 3; });
+  // The logs count too: a descriptor has only the applied members, and during a joint change both sets in one list.
+  const auto has_few_voters = [](const Server* server) {
+    return std::ranges::any_of(state_machines_of(*server), [server](const RangeStateMachine* state_machine) {
+      const consensus::Membership members = status_of(*server, state_machine->range())->membership;
+      return members.is_joint() && std::min(members.voters.size(), members.outgoing_voters.size()) < 3;
+    });
+  };
+  return std::ranges::all_of(present(), [](const RangeState* range) { return range->descriptor.voters.size() >= 3; }) &&
+         std::ranges::none_of(cluster_.servers(&Server::is_running), has_few_voters);
 }
 
 std::string RangeObserver::describe(const Server& server) const {
