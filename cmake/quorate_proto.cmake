@@ -29,10 +29,10 @@ function(quorate_proto_library name root)
   target_link_libraries(${name} PUBLIC protobuf::libprotobuf)
   target_compile_options(${name} PRIVATE -w)
   quorate_unity(${name} 0)
-  # Each generated file has its own static `schemas` and `file_default_instances`.
+  # Each generated file has its own static `schemas` and so on.
   set(names "#define QUORATE_JOIN_(a, b) a##b\n#define QUORATE_JOIN(a, b) QUORATE_JOIN_(a, b)\n")
   set(no_names "")
-  foreach(static schemas file_default_instances)
+  foreach(static schemas file_default_instances file_message_globals _static_init2_)
     string(APPEND names "#define ${static} QUORATE_JOIN(${static}_, QUORATE_PROTO_FILE)\n")
     string(APPEND no_names "#undef ${static}\n")
   endforeach()

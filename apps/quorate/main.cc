@@ -29,7 +29,11 @@ void choose_injected_bug_of_environment() {
 int main(int argc, char** argv) {
 #ifdef QUORATE_MIMALLOC
   // Delay returning freed pages to the OS, because large blocks are constantly freed and reallocated.
-  mi_option_set(mi_option_decommit_delay, 10);  // ms
+#if MI_MALLOC_VERSION >= 212
+  mi_option_set(mi_option_purge_delay, 10);  // ms
+#else
+  mi_option_set(mi_option_decommit_delay, 10);
+#endif
 #endif
   const std::vector<std::string> args(argv + 1, argv + argc);
   choose_injected_bug_of_environment();

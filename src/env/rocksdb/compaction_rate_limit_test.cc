@@ -37,9 +37,7 @@ class RocksDbBackground : public ::testing::Test {
     options.env = &env_;
     options.compression = rocksdb::kNoCompression;
     limit_background_work(options, [this] { return backlog_.load(); });
-    rocksdb::DB* db = nullptr;
-    ASSERT_TRUE(rocksdb::DB::Open(options, directory_, &db).ok());
-    db_.reset(db);
+    db_ = open_database(options, directory_, DatabaseAccess::read_write).value();
     flush_a_file();
     flush_a_file();
   }

@@ -8,6 +8,7 @@
 #include <rocksdb/convenience.h>
 #include <rocksdb/filter_policy.h>
 #include <rocksdb/table.h>
+#include <rocksdb/version.h>
 
 #include "env/rocksdb/cursors.h"
 
@@ -77,6 +78,22 @@ Error engine_error(const char* what, const rocksdb::Status& status) {
                          : status.IsBusy()     ? ErrorCode::busy
                                                : ErrorCode::io;
   return {code, "the record store cannot " + std::string(what) + ": " + status.ToString()};
+}
+
+Result<std::unique_ptr<rocksdb::DB>> open_database(const rocksdb::Options& options, const std::string& directory,
+                                                   DatabaseAccess access) {
+#if ROCKSDB_MAJOR >= 10
+  std::unique_ptr<rocksdb::DB> db;
+#else
+  rocksdb::DB* db = nullptr;
+#endif
+  const rocksdb::Status status = access == DatabaseAccess::read_only
+                                     ? rocksdb::DB::OpenForReadOnly(options, directory, &db)
+                                     : rocksdb::DB::Open(options, directory, &db);
+  if (!status.ok()) {
+    return std::unexpected(engine_error("open", status));
+  }
+  return std::unique_ptr<rocksdb::DB>(std::move(db));
 }
 
 }  // namespace quorate::env

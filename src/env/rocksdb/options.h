@@ -3,8 +3,11 @@
 //
 // Used in this folder only, so that RocksDB's headers stay in few files.
 
+#include <cstdint>
 #include <memory>
+#include <string>
 
+#include <rocksdb/db.h>
 #include <rocksdb/options.h>
 
 #include "base/result.h"
@@ -21,6 +24,10 @@ inline constexpr int kBackpressureMemtables = 3;  ///< stalled() is true once th
 inline constexpr int kMaxMemtables = 8;
 
 [[nodiscard]] rocksdb::Options make_rocksdb_options(const EngineOptions& options);
+
+enum class DatabaseAccess : std::uint8_t { read_write, read_only };
+[[nodiscard]] Result<std::unique_ptr<rocksdb::DB>> open_database(const rocksdb::Options& options,
+                                                                 const std::string& directory, DatabaseAccess access);
 
 /// Converts a RocksDB error; `what` names the failed operation.
 [[nodiscard]] Error engine_error(const char* what, const rocksdb::Status& status);

@@ -184,12 +184,10 @@ class RocksDbStore final : public RecordStore {
     });
     settings.listeners.push_back(watcher_);
     limit_background_work(settings, [watcher = watcher_] { return watcher->backlog(); });
-    rocksdb::DB* db = nullptr;
-    if (const rocksdb::Status status = rocksdb::DB::Open(settings, directory, &db); !status.ok()) {
-      return std::unexpected(engine_error("open", status));
-    }
-    db_.reset(db);
-    watcher_->look(db);
+    Result<std::unique_ptr<rocksdb::DB>> db = open_database(settings, directory, DatabaseAccess::read_write);
+    QUORATE_TRY(db);
+    db_ = std::move(*db);
+    watcher_->look(db_.get());
     reader_ = std::make_unique<posix::WorkerThread>("engine-read");
     scanner_ = std::make_unique<posix::WorkerThread>("engine-scan");
     flusher_ = std::make_unique<posix::WorkerThread>("engine-flush");
@@ -574,11 +572,9 @@ Status check_rocksdb_files(const std::string& directory) {
   settings.env = &env;
   settings.create_if_missing = false;
   settings.info_log = std::make_shared<NoLog>();
-  rocksdb::DB* opened = nullptr;
-  if (const rocksdb::Status status = rocksdb::DB::OpenForReadOnly(settings, directory, &opened); !status.ok()) {
-    return std::unexpected(engine_error("open", status));
-  }
-  const std::unique_ptr<rocksdb::DB> db(opened);
+  const Result<std::unique_ptr<rocksdb::DB>> opened = open_database(settings, directory, DatabaseAccess::read_only);
+  QUORATE_TRY(opened);
+  rocksdb::DB* const db = opened->get();
   std::vector<rocksdb::LiveFileMetaData> files;
   db->GetLiveFilesMetaData(&files);
   for (const rocksdb::LiveFileMetaData& file : files) {

@@ -13,7 +13,11 @@ namespace quorate::etcd {
 
 template <class Message>
 [[nodiscard]] Message& make(google::protobuf::Arena& arena) {
+#if GOOGLE_PROTOBUF_VERSION >= 5026000
+  return *google::protobuf::Arena::Create<Message>(&arena);
+#else
   return *google::protobuf::Arena::CreateMessage<Message>(&arena);
+#endif
 }
 
 [[nodiscard]] inline Buffer encode(const google::protobuf::Message& message) {

@@ -23,7 +23,7 @@ util::TypeResolver& types() {
 }
 
 std::string url_of(const google::protobuf::Descriptor& type) {
-  return std::string(kUrlPrefix) + "/" + type.full_name();
+  return std::string(kUrlPrefix) + "/" + std::string(type.full_name());
 }
 
 /// Collects the proto and JSON names of every bytes field in `type` and its nested messages. The name alone identifies

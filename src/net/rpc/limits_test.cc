@@ -266,7 +266,13 @@ TEST_F(LimitsTest, RapidResets) {
   expect_calm_down("too_many_resets");
 }
 
+/// Since version 1.67, nghttp2 itself closes the connection if a client provokes a reset.
+bool closes_at_first_stream_error() { return nghttp2_version(0x014300) != nullptr; }
+
 TEST_F(LimitsTest, ResetsThatTheClientProvokes) {
+  if (closes_at_first_stream_error()) {
+    GTEST_SKIP();
+  }
   connect({.reset_burst = 20, .resets_per_second = 10});
   int sent = 0;
   while (wire->is_open && sent < 30) {
@@ -493,6 +499,9 @@ TEST_F(LimitsTest, CallsCancelledDuringAStall) {
 }
 
 TEST_F(LimitsTest, EndsAreCountedByTheirReason) {
+  if (closes_at_first_stream_error()) {
+    GTEST_SKIP();
+  }
   connect({.reset_burst = 0, .resets_per_second = 0});
   const auto stream = client().unary("/test.Service/Hold", "x");
   wire->run();

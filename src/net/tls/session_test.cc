@@ -137,7 +137,7 @@ TEST_F(SessionPair, OnlyClientsWithAGoodCertificateAreAccepted) {
   EXPECT_EQ(refusal(files.client(), files.strict_server()), "");
   EXPECT_NE(refusal(files.client_without_certificate(), files.strict_server()).find("certificate"), std::string::npos);
   EXPECT_EQ(refusal(files.client("late"), files.strict_server()), "certificate has expired");
-  EXPECT_EQ(refusal(files.client("soon"), files.strict_server()), "certificate is not yet valid");
+  EXPECT_TRUE(refusal(files.client("soon"), files.strict_server()).starts_with("certificate is not yet valid"));
   EXPECT_NE(refusal(files.client("for-servers"), files.strict_server()).find("purpose"), std::string::npos);
   files.authority = CertificateFolder::make_authority("second");
   files.issue("stranger", {.common_name = "root"});

@@ -20,7 +20,9 @@ Result<Decision> RegisterClient::propose(std::string_view key, std::string_view 
   const Result<std::string> bytes = send_request(kPropose, request.SerializeAsString());
   QUORATE_TRY(bytes);
   v1::ProposeResponse response;
-  response.ParseFromString(*bytes);
+  if (!response.ParseFromString(*bytes)) {
+    return fail(ErrorCode::io, "the node sent a malformed response");
+  }
   return Decision{.value = response.value(), .is_yours = response.is_yours()};
 }
 
@@ -30,7 +32,9 @@ Result<std::optional<std::string>> RegisterClient::learn(std::string_view key) {
   const Result<std::string> bytes = send_request(kLearn, request.SerializeAsString());
   QUORATE_TRY(bytes);
   v1::LearnResponse response;
-  response.ParseFromString(*bytes);
+  if (!response.ParseFromString(*bytes)) {
+    return fail(ErrorCode::io, "the node sent a malformed response");
+  }
   return response.is_decided() ? std::optional(response.value()) : std::nullopt;
 }
 

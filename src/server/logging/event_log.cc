@@ -1,6 +1,7 @@
 #include "server/logging/event_log.h"
 
 #include <chrono>
+#include <ctime>
 #include <map>
 
 #include <fmt/chrono.h>
@@ -122,8 +123,10 @@ void EventLog::write_line(Level level, std::string_view message, std::span<const
   const auto micros = now.time_since_epoch().count() % 1'000'000;
   const std::time_t seconds = std::chrono::system_clock::to_time_t(now);
   if (is_for_people) {
-    lines_->logger->log(spdlog_level(level), "{:%H:%M:%S}.{:03} {:5} {}{}", fmt::localtime(seconds), micros / 1000,
-                        level_name(level), message, text);
+    std::tm local{};
+    ::localtime_r(&seconds, &local);
+    lines_->logger->log(spdlog_level(level), "{:%H:%M:%S}.{:03} {:5} {}{}", local, micros / 1000, level_name(level),
+                        message, text);
     return;
   }
   const std::string time = fmt::format("{:%Y-%m-%dT%H:%M:%S}.{:06}Z", fmt::gmtime(seconds), micros);

@@ -107,6 +107,10 @@ nghttp2_option* make_options() {
   // Disable nghttp2's reset limit, which reads the system clock. FrameRateLimits limits resets using the injected
   // clock.
   nghttp2_option_set_stream_reset_rate_limit(options, UINT64_MAX, UINT64_MAX);
+#if NGHTTP2_VERSION_NUM >= 0x014300
+  // It counts frames for closed streams too, which an ordinary client sends when it races with the end of a call.
+  nghttp2_option_set_glitch_rate_limit(options, UINT64_MAX, UINT64_MAX);
+#endif
   return options;
 }
 
