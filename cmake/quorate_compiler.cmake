@@ -32,6 +32,14 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   endif()
 endif()
 
+if(CMAKE_SYSTEM_PROCESSOR STREQUAL "aarch64")
+  if(NOT CMAKE_CXX_FLAGS MATCHES "-m(arch|cpu)=")
+    add_compile_options(-march=armv8-a+crc)
+  endif()
+  add_compile_options(-ffp-contract=off) # a fused multiply-add rounds differently, and a seed must give the same run everywhere
+  add_compile_options(-Wno-psabi) # notes about calling conventions before gcc 10
+endif()
+
 # Warnings of our own code; generated code gets -w (quorate_proto.cmake).
 set(QUORATE_WARNINGS
   -Wall -Wextra -Wpedantic
@@ -75,6 +83,8 @@ if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL "wasm32")
     add_compile_options(-fstack-protector-strong -fstack-clash-protection)
     if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
       add_compile_options(-fcf-protection)
+    elseif(CMAKE_SYSTEM_PROCESSOR STREQUAL "aarch64")
+      add_compile_options(-mbranch-protection=standard)
     endif()
     add_compile_definitions($<$<CONFIG:Release>:_FORTIFY_SOURCE=2>)
   endif()
@@ -83,7 +93,7 @@ if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL "wasm32")
 
   find_program(QUORATE_MOLD mold)
   find_program(QUORATE_LLD NAMES ld.lld-19 ld.lld)
-  if(QUORATE_MOLD)
+  if(QUORATE_MOLD AND NOT CMAKE_CROSSCOMPILING)
     add_link_options(-fuse-ld=mold)
   elseif(QUORATE_LLD AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
     add_link_options(-fuse-ld=lld)

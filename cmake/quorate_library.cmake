@@ -139,7 +139,9 @@ function(quorate_test name directory)
     target_compile_options(${name} PRIVATE -O0 -U_FORTIFY_SOURCE)
   endif()
   add_test(NAME ${name} COMMAND ${name} WORKING_DIRECTORY ${directory})
-  set_tests_properties(${name} PROPERTIES TIMEOUT 300)
+  if(NOT CMAKE_CROSSCOMPILING) # an emulator is ten times slower
+    set_tests_properties(${name} PROPERTIES TIMEOUT 300)
+  endif()
 endfunction()
 
 # quorate_unity(<target> <count>): compiles so many of the target's sources together (0: all), unless QUORATE_UNITY is off.

@@ -54,7 +54,36 @@ constexpr std::array<std::uint32_t, 32> make_shifts() {
 constexpr std::array<std::uint32_t, 32> kShifts = make_shifts();
 
 #if defined(__x86_64__)
-// The CRC instruction takes three cycles, but the processor can start one in each cycle. So the code computes the
+#define QUORATE_CRC_TARGET __attribute__((target("sse4.2")))
+
+bool has_crc_instructions() { return __builtin_cpu_supports("sse4.2") != 0; }
+
+QUORATE_CRC_TARGET std::uint64_t add_word(std::uint64_t crc, const char* word) {
+  return __builtin_ia32_crc32di(crc, load<std::uint64_t>(word));
+}
+
+QUORATE_CRC_TARGET std::uint32_t add_byte(std::uint32_t crc, unsigned char byte) {
+  return __builtin_ia32_crc32qi(crc, byte);
+}
+#elif defined(__aarch64__) && defined(__ARM_FEATURE_CRC32)
+// The instructions are optional in ARMv8.0, but all servers have them (cmake/quorate_compiler.cmake).
+#define QUORATE_CRC_TARGET
+
+bool has_crc_instructions() { return true; }
+
+std::uint64_t add_word(std::uint64_t crc, const char* word) {
+  asm("crc32cx %w0, %w0, %x1" : "+r"(crc) : "r"(load<std::uint64_t>(word)));
+  return crc;
+}
+
+std::uint32_t add_byte(std::uint32_t crc, unsigned char byte) {
+  asm("crc32cb %w0, %w0, %w1" : "+r"(crc) : "r"(byte));
+  return crc;
+}
+#endif
+
+#ifdef QUORATE_CRC_TARGET
+// The CRC instruction takes up to three cycles, but the processor can start one in each cycle. So the code computes the
 // checksums of three parts in parallel.
 constexpr std::size_t kPartLog2 = 7;
 constexpr std::size_t kPartBytes = std::size_t{1} << kPartLog2;
@@ -78,8 +107,8 @@ std::uint64_t shift_by_part(std::uint64_t crc) {
          kPartShift[3][(crc >> 24) & 0xFFU];
 }
 
-// Requires SSE 4.2. The caller checks that the CPU supports it.
-__attribute__((target("sse4.2"))) std::uint32_t crc32c_sse42(ByteView bytes, std::uint32_t seed) {
+// The caller checks has_crc_instructions().
+QUORATE_CRC_TARGET std::uint32_t crc32c_with_instructions(ByteView bytes, std::uint32_t seed) {
   std::uint64_t crc = ~seed;
   const char* at = bytes.data();
   std::size_t left = bytes.size();
@@ -87,18 +116,18 @@ __attribute__((target("sse4.2"))) std::uint32_t crc32c_sse42(ByteView bytes, std
     std::uint64_t second = 0;
     std::uint64_t third = 0;
     for (const char* word = at; word < at + kPartBytes; word += 8) {
-      crc = __builtin_ia32_crc32di(crc, load<std::uint64_t>(word));
-      second = __builtin_ia32_crc32di(second, load<std::uint64_t>(word + kPartBytes));
-      third = __builtin_ia32_crc32di(third, load<std::uint64_t>(word + 2 * kPartBytes));
+      crc = add_word(crc, word);
+      second = add_word(second, word + kPartBytes);
+      third = add_word(third, word + 2 * kPartBytes);
     }
     crc = shift_by_part(shift_by_part(crc) ^ second) ^ third;
   }
   for (; left >= 8; at += 8, left -= 8) {
-    crc = __builtin_ia32_crc32di(crc, load<std::uint64_t>(at));
+    crc = add_word(crc, at);
   }
   auto narrow = static_cast<std::uint32_t>(crc);
   for (; left > 0; ++at, --left) {
-    narrow = __builtin_ia32_crc32qi(narrow, static_cast<unsigned char>(*at));
+    narrow = add_byte(narrow, static_cast<unsigned char>(*at));
   }
   return ~narrow;
 }
@@ -131,10 +160,10 @@ std::uint32_t crc32c_portable(ByteView bytes, std::uint32_t seed) {
 }
 
 std::uint32_t crc32c(ByteView bytes, std::uint32_t seed) {
-#if defined(__x86_64__)
-  static const bool has_instruction = __builtin_cpu_supports("sse4.2") != 0;
+#ifdef QUORATE_CRC_TARGET
+  static const bool has_instruction = has_crc_instructions();
   if (has_instruction) {
-    return crc32c_sse42(bytes, seed);
+    return crc32c_with_instructions(bytes, seed);
   }
 #endif
   return crc32c_portable(bytes, seed);
