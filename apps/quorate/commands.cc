@@ -1,7 +1,9 @@
 #include "commands.h"
 
 #include <algorithm>
+#include <csignal>
 #include <cstdio>
+#include <cstdlib>
 #include <span>
 #include <string_view>
 
@@ -12,7 +14,9 @@
 #include "bench/command.h"
 #include "cluster/member_command.h"
 #include "cluster/status_command.h"
+#include "cluster/users_command.h"
 #include "consensus/protocols/protocols.h"
+#include "data/backup_command.h"
 #include "data/export_command.h"
 #include "data/import_command.h"
 #include "data/snapshot_command.h"
@@ -88,9 +92,11 @@ constexpr MainCommand kMainCommands[] = {
     {"doctor", doctor_command, "diagnose a running cluster or the data directories of stopped members"},
     {"ui", ui_command, "serve the web UI locally, using your credentials"},
     {"member", member_command, "list, add, remove and promote members"},
+    {"users", users_command, "create etcd users from a file, and enable authentication"},
     {"range", range_cli::range_main, "list, split, merge, move and back up TiKV ranges, and drain nodes"},
     {"paxos", paxos_command, "propose and read write-once keys in a cluster with --consensus paxos"},
     {"snapshot", snapshot_command, "save, verify and restore backups"},
+    {"backup", backup_command, "back up several services at once, and delete old backups"},
     {"import", import_command, "import data from an etcd cluster or a ZooKeeper ensemble"},
     {"export", export_command, "export the znode tree for migration to a ZooKeeper ensemble"},
     {"sim", nullptr, "simulate a cluster under faults; --serve starts the lessons and playground"},
@@ -205,6 +211,9 @@ int unknown_command(const std::vector<std::string>& args) {
 }  // namespace
 
 int run_quorate(std::vector<std::string> args) {
+  if (::getpid() == 1) {  // the first process of a container ignores signals that have no handler
+    std::signal(SIGTERM, [](int signal) { std::_Exit(128 + signal); });
+  }
   if (is_usage_query(args)) {
     if (args.size() == 2 || find_main_command(args[1]) == nullptr) {
       return handle_usage_request(usage_of_quorate(), args);

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "base/text.h"
+#include "consensus/protocols/protocols.h"
 #include "etcd/sim/workload.h"
 #include "ranges/sim/workload.h"
 #include "register/sim/workload.h"
@@ -25,7 +26,7 @@ std::vector<sim::Product> products_of(std::string_view service) {
 }  // namespace
 
 bool is_simulated_service(std::string_view service) {
-  return service == "library" || service == "both" || service == "all" ||
+  return service == "library" || service == "both" || service == "helm" || service == "all" ||
          (!service.empty() && products_of(service).size() == split(service, ',').size());
 }
 
@@ -34,6 +35,11 @@ sim::RunSettings service_settings(std::string_view service, std::uint64_t seed, 
   std::optional<sim::OperatorKind> operator_kind;
   if (service == "both" || has_fixed_servers) {
     operator_kind = service == "both" ? sim::OperatorKind::server_list : sim::OperatorKind::none;
+  }
+  if (service == "helm") {
+    operator_kind = sim::OperatorKind::stateful_set;
+    const bool has_ranges = seed % 2 == 0 && factory.protocol == protocols::default_protocol().cores.protocol;
+    service = has_ranges ? "etcd,ranges" : "etcd,zookeeper";
   }
   return sim::draw_settings(
       seed, factory, factory.keeps_log() ? products_of(service) : std::vector{sim::register_product()}, operator_kind);

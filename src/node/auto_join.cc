@@ -27,6 +27,11 @@ bool is_empty(const consensus::CoreStatus& group) { return group.last.is_none() 
 
 }  // namespace
 
+const ListedServer* entry_of(const MemberUrls& member, const service::ClusterMembers& members, const ServerList& list) {
+  const ListedServer* const named = find_by_name(list, members.published_name(member.node).value_or(""));
+  return named != nullptr ? named : find_by_url(list, member.urls);
+}
+
 AutoJoin::AutoJoin(NodeContext context, AutoJoinConfig config, const MemberSync& member_sync, group::Host& host,
                    env::Transport& transport)
     : context_(std::move(context)),
@@ -91,7 +96,7 @@ JoinStatus AutoJoin::join_status_of(std::string_view urls) {
   if (changing_ != 0 || corrects_own_address()) {
     return JoinStatus::awaited;
   }
-  const ListedServer* const owner = known == members.end() ? nullptr : entry_of(*known, list);
+  const ListedServer* const owner = known == members.end() ? nullptr : entry_of(*known, members_, list);
   // The requester's address is stored for an existing member, but the list now gives that member another address.
   if (owner != nullptr && owner != server) {
     if (config_.list_decides_addresses) {
@@ -130,18 +135,13 @@ NodeId AutoJoin::predecessor_of(const ListedServer& server, const ServerList& li
   return nameless;
 }
 
-const ListedServer* AutoJoin::entry_of(const MemberUrls& member, const ServerList& list) const {
-  const ListedServer* const named = find_by_name(list, members_.published_name(member.node).value_or(""));
-  return named != nullptr ? named : find_by_url(list, member.urls);
-}
-
 std::vector<peer::MemberNames> AutoJoin::listed_names() const {
   const ServerList list = config_.read_list();
   std::vector<peer::MemberNames> names;
   std::set<const ListedServer*> taken{find_by_url(list, config_.own_urls)};
   std::vector<NodeId> nameless;
   for (const MemberUrls& member : members_.urls()) {
-    if (const ListedServer* const server = entry_of(member, list)) {
+    if (const ListedServer* const server = entry_of(member, members_, list)) {
       names.push_back({member.node, server->name, server->urls});
       taken.insert(server);
     } else if (member.node != context_.self && !members_.published_name(member.node)) {
@@ -206,10 +206,10 @@ void AutoJoin::on_changed(std::uint64_t, const service::Response& response) {
   if (response.outcome == service::Outcome::ok) {
     std::erase_if(replaceable_at_,
                   [now = members_.status().membership](const auto& one) { return !now.contains(one.first.first); });
-    context_.notify({.message = "membership changed to match zoo.cfg", .fields = {{"change", changed_}}});
+    context_.notify({.message = "membership changed to match " + list_name_, .fields = {{"change", changed_}}});
   } else if (std::exchange(refused_, changed_) != changed_) {
     context_.notify({.severity = Severity::warning,
-                     .message = "cannot change the membership to match zoo.cfg yet",
+                     .message = "cannot change the membership to match " + list_name_ + " yet",
                      .fields = {{"change", changed_},
                                 {"next",
                                  "the change is retried, and needs a majority of each service; if a server is "
@@ -236,7 +236,7 @@ bool AutoJoin::corrects_own_address() {
     return false;
   }
   change({.kind = MemberChange::Kind::update, .node = context_.self, .urls = config_.own_urls},
-         "this server now has the address from zoo.cfg");
+         "this server now has the address from " + list_name_);
   return true;
 }
 
@@ -246,7 +246,7 @@ bool AutoJoin::corrects_other_address(const ServerList& list) {
   const std::vector<MemberUrls> members = members_.urls();
   bool must_wait = false;
   for (const MemberUrls& member : members) {
-    const ListedServer* const server = entry_of(member, list);
+    const ListedServer* const server = entry_of(member, members_, list);
     if (member.node == context_.self || server == nullptr || has_common_url(server->urls, member.urls)) {
       continue;
     }
@@ -275,9 +275,12 @@ bool AutoJoin::compare() {
       context_.clock.now() < compare_at_) {
     return false;
   }
+  if (config_.is_authoritative) {
+    return true;  // such a list needs no operator to resolve a difference
+  }
   std::set<std::string> present;
   for (const MemberUrls& member : members_.urls()) {
-    if (const ListedServer* const server = entry_of(member, list)) {
+    if (const ListedServer* const server = entry_of(member, members_, list)) {
       present.insert(server->name);
       continue;
     }
@@ -306,7 +309,8 @@ bool AutoJoin::compare() {
 
 /// A server that finds no other servers at its first start bootstraps a new cluster. The others may later refuse its
 /// links, because they already have data or another cluster id. If its own log is still empty after a timeout, it
-/// restarts the bootstrap.
+/// restarts the bootstrap. A server that knows a leader does not: it may be receiving a snapshot, while another new
+/// member does not know it yet.
 void AutoJoin::on_peer_rejected() {
   if (!rejection_timer_.is_armed() && members_.status().last.is_none()) {
     rejection_timer_.arm(after(kTimeToConnect));
@@ -314,7 +318,7 @@ void AutoJoin::on_peer_rejected() {
 }
 
 void AutoJoin::on_rejected_for_long(std::uint64_t) {
-  if (members_.status().last.is_none()) {
+  if (is_empty(members_.status())) {
     config_.restart_bootstrap();
   }
 }

@@ -42,11 +42,16 @@ struct AutoJoinConfig {
   /// If true, members get their addresses from the list. False if clients change the members: the file may then be
   /// stale.
   bool list_decides_addresses = true;
+  bool is_authoritative = false;  ///< see server_list.h
   std::string member_command;  ///< for notices: the command that changes members, without its subcommand and arguments
   /// Called on the loop if this server has no data and the others refuse its links. The owner must then restart the
   /// bootstrap.
   std::function<void()> restart_bootstrap;
 };
+
+/// Finds a member's entry in the server list: by its published name, or else by its URLs. Null if there is none.
+[[nodiscard]] const ListedServer* entry_of(const consensus::MemberUrls& member, const service::ClusterMembers& members,
+                                           const ServerList& list);
 
 class AutoJoin {
  public:
@@ -70,8 +75,6 @@ class AutoJoin {
   /// The member at another address that `server` should replace: the one with the same name, or else one that never
   /// started and is no longer listed. None if there is no such member.
   [[nodiscard]] NodeId predecessor_of(const ListedServer& server, const ServerList& list) const;
-  /// Finds a member's entry in the server list: by its published name, or else by its URLs. Null if there is none.
-  [[nodiscard]] const ListedServer* entry_of(const consensus::MemberUrls& member, const ServerList& list) const;
   /// Starts replacing the disconnected `member` with `server`, once `timeout` election timeouts have passed since the
   /// first request to do so.
   void consider_replacing(NodeId member, const ListedServer& server, int timeout);
@@ -91,6 +94,7 @@ class AutoJoin {
 
   const NodeContext context_;
   const AutoJoinConfig config_;
+  const std::string list_name_ = name_of_list(config_.is_authoritative);
   const MemberSync& member_sync_;
   service::ClusterMembers& members_;
   group::Host& host_;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/injected_bug.h"
+#include "base/text.h"
 #include "net/peer/handshake.h"
 #include "net/peer/member_certificate_check.h"
 
@@ -18,27 +20,52 @@ constexpr int kTimeForHello = 1;
 constexpr int kTimeToRespond = 2;
 /// How long to wait for silent servers before bootstrapping without them. One may have data and just be restarting.
 constexpr int kTimeToBootstrap = 10;
-constexpr int kTimeToJoin = 20;  // a join that takes longer is reported as a problem
+constexpr int kLifeOfRequest = 5;  // a job repeats its request to bootstrap
+constexpr int kTimeToJoin = 20;    // a join that takes longer is reported as a problem
 constexpr int kRoundsPerElectionTimeout = 4;
 
 }  // namespace
+
+std::string objection_to_forcing(ClusterId cluster, std::span<const group::MembersReply> others) {
+  std::size_t survivors = 1;
+  std::size_t voters = 0;
+  for (const group::MembersReply& other : others) {
+    if (other.join_status == JoinStatus::no_data) {
+      continue;
+    }
+    if (other.cluster != cluster) {
+      return "another server already runs cluster " + hex(other.cluster.value());
+    }
+    ++survivors;
+    voters = std::max(voters, other.configuration.membership.voters.size());
+  }
+  return voters > 0 && 2 * survivors > voters ? "a majority of the members has its data" : "";
+}
 
 Bootstrap::Bootstrap(NodeContext context, std::string name, ServerList servers, std::set<NodeId> old_ids,
                      env::Transport& transport, std::function<void(BootstrapResult)> ended)
     : context_(std::move(context)),
       name_(std::move(name)),
-      servers_(std::move(servers)),
       old_ids_(std::move(old_ids)),
       transport_(transport),
       ended_(std::move(ended)),
       began_(context_.clock.now()),
-      own_urls_(urls_of(servers_, name_)) {
+      own_urls_(urls_of(servers, name_)) {
+  set_servers(std::move(servers));
+  next_round_.arm(began_);
+}
+
+void Bootstrap::set_servers(ServerList servers) {
+  if (bootstrap_request(servers) != bootstrap_request(servers_)) {
+    may_bootstrap_until_ = Instant::min();
+  }
+  servers_ = std::move(servers);
+  addresses_.clear();
   for (const ListedServer& server : servers_) {
     if (server.name != name_) {
       addresses_.push_back(group::address_of({NodeId(), server.urls}));
     }
   }
-  next_round_.arm(began_);
 }
 
 // ---- querying -----------------------------------------------------------------------------------------------
@@ -46,6 +73,15 @@ Bootstrap::Bootstrap(NodeContext context, std::string name, ServerList servers, 
 void Bootstrap::begin_round(std::uint64_t) {
   round_began_ = context_.clock.now();
   old_connections_ = std::exchange(connections_, {});
+  if (read_list_) {
+    set_servers(read_list_());
+  }
+  if (read_list_ && find_by_name(servers_, name_) == nullptr) {
+    report("this server is not in the members file", "",
+           "stop it, or add it to the file. With the Helm chart, change `replicas` instead of using `kubectl scale`");
+    next_round_.arm(round_began_ + context_.election_timeout);
+    return;
+  }
   send_query(name_, urls_timer_);
 }
 
@@ -56,6 +92,9 @@ void Bootstrap::send_query(const std::string& question, env::Timer& on_responses
       context_.loop, context_.clock, transport_, [this, &on_responses] { on_responses.arm(context_.clock.now()); });
   members_query_->join_as(question);
   members_query_->send_query(addresses_, kTimeToRespond * context_.election_timeout);
+  if (addresses_.empty()) {
+    on_responses.arm(context_.clock.now());
+  }
 }
 
 /// Chooses this server's URLs from the other servers' lists, which may differ while an operator edits them. The entry
@@ -80,6 +119,7 @@ void Bootstrap::on_members_responses(std::uint64_t) {
   const std::vector<PeerResponse> responses = read_responses();
   if (std::optional<BootstrapResult> bootstrap_result =
           context_.self.is_none() ? decide(responses) : decide_as_removed(responses)) {
+    bootstrap_result->servers = servers_;
     ended_(*std::move(bootstrap_result));
     return;
   }
@@ -97,11 +137,16 @@ std::vector<Bootstrap::PeerResponse> Bootstrap::read_responses() {
       continue;
     }
     const consensus::Membership& members = response->configuration.membership;
-    PeerResponse& reported = responses.emplace_back(
-        PeerResponse{.outcome = &outcome, .join_status = response->join_status, .voters = members.voters.size()});
+    PeerResponse& reported = responses.emplace_back(PeerResponse{.outcome = &outcome,
+                                                                 .join_status = response->join_status,
+                                                                 .voters = members.voters.size(),
+                                                                 .cluster = response->cluster});
     for (const consensus::MemberUrls& member : response->configuration.member_urls) {
       if (!members.contains(member.node)) {
         continue;
+      }
+      if (members.is_voter(member.node)) {
+        reported.voter_addresses.push_back(group::address_of(member));
       }
       if (has_common_url(member.urls, own_urls_)) {
         reported.member = member.node;
@@ -140,7 +185,14 @@ std::optional<BootstrapResult> Bootstrap::decide(const std::vector<PeerResponse>
   }
   if (clearest != nullptr) {
     has_data_ = true;
-    report(*clearest);
+    const bool is_lost = read_list_ && has_queried_for(kTimeToBootstrap) && has_lost_quorum(responses);
+    report(is_lost ? "a majority of the members has lost its data"
+                   : "waiting to join the cluster of the other servers, which has data",
+           clearest->outcome->address,
+           is_lost ? advice_for_lost_quorum(clearest->cluster, responses) : advice_for_joining(*clearest));
+  }
+  if (read_list_ && !QUORATE_INJECTED_BUG(empty_pods_create_a_cluster)) {
+    return clearest == nullptr ? decide_on_request(responses) : std::nullopt;
   }
   if (has_data_ || (empty_servers_.size() < addresses_.size() && !has_queried_for(kTimeToBootstrap))) {
     return std::nullopt;
@@ -148,6 +200,39 @@ std::optional<BootstrapResult> Bootstrap::decide(const std::vector<PeerResponse>
   context_.notify({.message = "no other server of zoo.cfg has data",
                    .fields = {{"no response from", silent_.empty() ? "none" : silent_}}});
   return BootstrapResult{own_urls_, std::nullopt};
+}
+
+/// Decides for an authoritative list, if all of `responses` are from empty servers.
+std::optional<BootstrapResult> Bootstrap::decide_on_request(const std::vector<PeerResponse>& responses) {
+  const bool are_all_empty = responses.size() == addresses_.size();
+  if (are_all_empty && context_.clock.now() <= may_bootstrap_until_) {
+    context_.notify({.message = "all servers of the members file are empty; creating the cluster as requested"});
+    return BootstrapResult{own_urls_, std::nullopt};
+  }
+  if (has_queried_for(kTimeToBootstrap)) {
+    report("waiting: no server that responds has data", "",
+           are_all_empty
+               ? "restore a backup, or create an empty cluster with `quorate member bootstrap`. With the Helm "
+                 "chart: helm upgrade RELEASE CHART --reuse-values --set bootstrap=true, and false again when the pods "
+                 "are ready (docs/operating/helm.md)"
+               : "start the other servers, which may have data: " + silent_);
+  }
+  return std::nullopt;
+}
+
+/// True if each server with data has a membership in which at least half of the voters are now empty servers.
+bool Bootstrap::has_lost_quorum(const std::vector<PeerResponse>& responses) const {
+  std::set<std::string> empty{group::address_of({NodeId(), own_urls_})};
+  for (const PeerResponse& reported : responses) {
+    if (reported.join_status == JoinStatus::no_data) {
+      empty.insert(reported.outcome->address);
+    }
+  }
+  return std::ranges::all_of(responses, [&empty](const PeerResponse& reported) {
+    const auto lost = std::ranges::count_if(reported.voter_addresses, [&](auto& one) { return empty.contains(one); });
+    return reported.join_status == JoinStatus::no_data ||
+           (reported.voters > 0 && std::cmp_greater_equal(2 * lost, reported.voters));
+  });
 }
 
 std::optional<BootstrapResult> Bootstrap::decide_as_removed(const std::vector<PeerResponse>& responses) const {
@@ -196,30 +281,61 @@ bool Bootstrap::has_queried_for(int election_timeouts) const {
   return context_.clock.now() - began_ >= election_timeouts * context_.election_timeout;
 }
 
-void Bootstrap::report(const PeerResponse& reported) {
+std::string Bootstrap::advice_for_joining(const PeerResponse& reported) const {
   const std::string own = urls_of(servers_, name_);
-  std::string next =
-      "no action is needed if a majority of that cluster is running: it will add this server within seconds";
+  const std::string file = read_list_ ? "members file" : "zoo.cfg";
   if (reported.join_status == JoinStatus::not_listed) {
-    next = "add the line of " + name_ + " (" + own + ") to the zoo.cfg of that server; it need not restart";
-  } else if (own_urls_ != own && !is_wildcard(own)) {
-    next = "the others have " + name_ + " at " + own_urls_ + ", and this server listens at " + own +
-           "; unless both addresses reach this server, correct the line of " + name_ + " in their zoo.cfg";
-  } else if (has_queried_for(kTimeToJoin) && reported.join_status == JoinStatus::member && !silent_.empty()) {
-    next = "start the unreachable servers (" + silent_ +
+    return "add the line of " + name_ + " (" + own + ") to the " + file + " of that server; it need not restart" +
+           (read_list_ ? ". Kubernetes updates that file within about a minute" : "");
+  }
+  if (own_urls_ != own && !is_wildcard(own)) {
+    return "the others have " + name_ + " at " + own_urls_ + ", and this server listens at " + own +
+           "; unless both addresses reach this server, correct the line of " + name_ + " in their " + file;
+  }
+  if (!has_queried_for(kTimeToJoin)) {
+    return "no action is needed if a majority of that cluster is running: it will add this server within seconds";
+  }
+  if (reported.join_status == JoinStatus::member && !silent_.empty()) {
+    return "start the unreachable servers (" + silent_ +
            "): they may know this server from before it lost its data; if one is permanently lost, run `quorate member "
            "remove NAME` on a server with data, delete its line, and start this server again";
-  } else if (has_queried_for(kTimeToJoin)) {
-    next = "the others must reach this server at " + own_urls_ +
-           ", and need a majority without it; run `quorate doctor` on them to see what is missing "
-           "(docs/operating/disaster-recovery.md#quorum-loss-in-one-service)";
   }
-  if (next != reported_) {
-    context_.notify({.severity = Severity::warning,
-                     .message = "waiting to join the cluster of the other servers, which has data",
-                     .fields = {{"server", reported.outcome->address}, {"next", next}}});
-    reported_ = std::move(next);
+  return "the others must reach this server at " + own_urls_ +
+         ", and need a majority without it; run `quorate doctor` on them to see what is missing "
+         "(docs/operating/disaster-recovery.md#quorum-loss-in-one-service)";
+}
+
+std::string Bootstrap::advice_for_lost_quorum(ClusterId cluster, const std::vector<PeerResponse>& responses) const {
+  std::vector<std::string> survivors;  // includes the servers that do not respond
+  for (const ListedServer& server : servers_) {
+    const auto is_empty_server = [address = group::address_of({NodeId(), server.urls})](const PeerResponse& reported) {
+      return reported.outcome->address == address && reported.join_status == JoinStatus::no_data;
+    };
+    if (server.name != name_ && std::ranges::none_of(responses, is_empty_server)) {
+      survivors.push_back(server.name);
+    }
   }
+  const std::string name = survivors.size() == 1 ? survivors.front() : "NAME";
+  const std::string which = survivors.size() == 1 ? "" : " (the most up-to-date one of " + join(survivors, ", ") + ")";
+  const std::string value = name + "/" + hex(cluster.value());
+  return "restore the lost disks or a backup. Or continue from the data of " + name + which +
+         ", which may lack acknowledged writes: add the line `force-new-cluster " + value +
+         "` to its members file, and restart it. With the Helm chart: helm upgrade RELEASE CHART --reuse-values --set "
+         "forceNewCluster=" +
+         value + " && kubectl delete pod " + name + " (docs/operating/helm.md#quorum-loss)";
+}
+
+void Bootstrap::report(std::string_view message, const std::string& server, std::string next) {
+  if (next == reported_) {
+    return;
+  }
+  reported_ = next;
+  Notice notice{.severity = Severity::warning, .message = message};
+  if (!server.empty()) {
+    notice.fields.emplace_back("server", server);
+  }
+  notice.fields.emplace_back("next", std::move(next));
+  context_.notify(notice);
 }
 
 // ---- responding ---------------------------------------------------------------------------------------------
@@ -240,11 +356,18 @@ void Bootstrap::on_frame(peer::Connection& connection, peer::Frame& frame) {
     connection.send(peer::FrameType::refusal, Incarnation(1), peer::encode_refusal(*refusal));
     return;
   }
-  const group::MembersReply response{.cluster = ClusterId(1),  // placeholder: no cluster exists yet
-                                     .configuration = {},
-                                     .join_status = JoinStatus::no_data,
-                                     .listed_urls = urls_of(servers_, question)};
-  connection.send(peer::FrameType::members, Incarnation(1), std::string(group::encode_members_reply(response).view()));
+  connection.send(peer::FrameType::members, Incarnation(1),
+                  std::string(group::encode_members_reply(respond(question)).view()));
+}
+
+group::MembersReply Bootstrap::respond(std::string_view question) {
+  if (read_list_ && question == bootstrap_request(servers_)) {
+    may_bootstrap_until_ = context_.clock.now() + kLifeOfRequest * context_.election_timeout;
+  }
+  return {.cluster = ClusterId(1),  // placeholder: no cluster exists yet
+          .configuration = {},
+          .join_status = JoinStatus::no_data,
+          .listed_urls = urls_of(servers_, question)};
 }
 
 }  // namespace quorate::node

@@ -6,6 +6,9 @@
 //   all others are empty too                   -> bootstrap the cluster
 //   none has data, but some do not respond     -> bootstrap after ten election timeouts; late servers join later
 //
+// With an authoritative list the last two cases differ. The server bootstraps only if all others respond that they are
+// empty, and a job requests it. So servers that have lost their disks never create a second cluster.
+//
 // Each round first asks for the URLs under which the others list this server. All initial members must agree on them.
 // Meanwhile this server responds to the same queries from the others. Otherwise all would wait for each other.
 //
@@ -23,6 +26,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -43,7 +47,12 @@ struct BootstrapResult {
   /// If the response has JoinStatus::unknown, that cluster does not add servers automatically, so this server might
   /// not be one of its members.
   std::optional<peer::MembersQuery::Outcome> reported;
+  ServerList servers{};  ///< the list of the last round
 };
+
+/// Why a member of `cluster` must not force a new cluster, given the other listed servers' responses to a
+/// removal_query(). Empty if it may. This catches a forgotten instruction, and one that was given to two members.
+[[nodiscard]] std::string objection_to_forcing(ClusterId cluster, std::span<const group::MembersReply> others);
 
 class Bootstrap final : public env::AcceptEvents, private peer::ConnectionOwner {
  public:
@@ -57,6 +66,11 @@ class Bootstrap final : public env::AcceptEvents, private peer::ConnectionOwner 
   Bootstrap(const Bootstrap&) = delete;
   Bootstrap& operator=(const Bootstrap&) = delete;
 
+  /// Call it before the loop runs. `read_list` is then called in each round, and its list may lack this server.
+  void use_authoritative_list(std::function<ServerList()> read_list) { read_list_ = std::move(read_list); }
+  /// Responds to the query of another server or of a job.
+  [[nodiscard]] group::MembersReply respond(std::string_view question);
+
  private:
   struct PeerResponse {
     const peer::MembersQuery::Outcome* outcome = nullptr;
@@ -65,8 +79,11 @@ class Bootstrap final : public env::AcceptEvents, private peer::ConnectionOwner 
     bool is_initial_member = false;  ///< `member` has been a voter since bootstrap; it did not join later
     std::size_t voters = 0;
     std::vector<std::string> other_members{};  ///< addresses of the other members
+    std::vector<std::string> voter_addresses{};
+    ClusterId cluster{};
   };
 
+  void set_servers(ServerList servers);
   void begin_round(std::uint64_t);
   void send_query(const std::string& question, env::Timer& on_responses);
   void on_urls_responses(std::uint64_t);
@@ -75,10 +92,15 @@ class Bootstrap final : public env::AcceptEvents, private peer::ConnectionOwner 
   /// Decides whether to bootstrap or join. Returns nullopt if the servers must be queried again.
   [[nodiscard]] std::optional<BootstrapResult> decide(const std::vector<PeerResponse>& responses);
   [[nodiscard]] std::optional<BootstrapResult> decide_as_removed(const std::vector<PeerResponse>& responses) const;
+  [[nodiscard]] std::optional<BootstrapResult> decide_on_request(const std::vector<PeerResponse>& responses);
+  [[nodiscard]] bool has_lost_quorum(const std::vector<PeerResponse>& responses) const;
   void note_old_ids(const std::vector<PeerResponse>& responses);
   [[nodiscard]] bool is_unused(const PeerResponse& offer, const std::vector<PeerResponse>& responses) const;
   [[nodiscard]] bool has_queried_for(int election_timeouts) const;
-  void report(const PeerResponse& reported);
+  [[nodiscard]] std::string advice_for_joining(const PeerResponse& reported) const;
+  [[nodiscard]] std::string advice_for_lost_quorum(ClusterId cluster, const std::vector<PeerResponse>& responses) const;
+  /// Logs why this server waits, unless `next` was the last advice. `server` may be empty.
+  void report(std::string_view message, const std::string& server, std::string next);
 
   // Queries from other servers.
   env::StreamEvents& on_accepted(std::unique_ptr<env::Stream> stream, std::string_view remote) override;
@@ -89,7 +111,9 @@ class Bootstrap final : public env::AcceptEvents, private peer::ConnectionOwner 
 
   const NodeContext context_;
   const std::string name_;
-  const ServerList servers_;
+  ServerList servers_;
+  std::function<ServerList()> read_list_;  ///< null unless the list is authoritative
+  Instant may_bootstrap_until_ = Instant::min();
   std::set<NodeId> old_ids_;  ///< member ids that may predate this bootstrap attempt
   /// True once a majority has responded in one round of queries. Any id that is not in `old_ids_` is then new.
   bool knows_old_ids_ = false;

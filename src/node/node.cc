@@ -11,6 +11,7 @@
 #include "node/health/link_refusals.h"
 #include "node/member_group.h"
 #include "node/server_list_transport.h"
+#include "node/unlisted_members.h"
 
 namespace quorate::node {
 namespace {
@@ -68,6 +69,7 @@ Node::~Node() {
   health_.reset();
   publisher_.reset();
   auto_join_.reset();
+  unlisted_.reset();
   lookup_.reset();
   for (const auto& service : services_) {
     service->close();
@@ -119,6 +121,10 @@ Status Node::open(std::vector<std::unique_ptr<Service>> services) {
     auto_join_ =
         std::make_unique<AutoJoin>(context_, std::move(config), member_sync_, *host_, listed_transport_->inner());
   }
+  if (listed && listed->is_authoritative) {
+    unlisted_ =
+        std::make_unique<UnlistedMembers>(context_, listed->read_list, member_sync_, listed_transport_->inner());
+  }
   if (is_member) {
     return {};
   }
@@ -151,8 +157,8 @@ void Node::report_recovery() const {
 }
 
 bool Node::must_separate() const {
-  return auto_join_ != nullptr && !is_removed_ && options_.cores.uses_members_before_commit &&
-         listed_transport_->is_listed_alone();
+  return auto_join_ != nullptr && !options_.auto_join->is_authoritative && !is_removed_ &&
+         options_.cores.uses_members_before_commit && listed_transport_->is_listed_alone();
 }
 
 Status Node::start() {
@@ -342,6 +348,9 @@ group::JoinResponse Node::on_join_request(std::string_view question) {
     // Make the joining server wait; a member that is not stopping will add it.
     return {.join_status = group::JoinStatus::awaited};
   }
+  if (unlisted_ != nullptr && is_from_job(question)) {
+    return {.join_status = unlisted_->respond_to_job(question)};
+  }
   return auto_join_ == nullptr ? events_.on_join_request(question) : auto_join_->consider(question);
 }
 
@@ -387,6 +396,8 @@ quorum::PhaseSizes Node::quorum_sizes_of(GroupId group) const {
   return known == groups_.end() ? quorum::PhaseSizes() : known->second.quorum_sizes;
 }
 
+bool Node::is_unlisted(NodeId member) const { return unlisted_ != nullptr && unlisted_->contains(member); }
+
 // ---- stop -----------------------------------------------------------------------------------------------
 
 void Node::check_stop(NodeId member, CanStopCheck::Done done) {
@@ -400,6 +411,7 @@ void Node::check_stop(NodeId member, CanStopCheck::Done done) {
 void Node::begin_graceful_stop() {
   is_stopping_ = true;
   auto_join_.reset();
+  unlisted_.reset();
   lookup_.reset();
   for (const auto& [id, group] : groups_) {
     if (!group.is_being_removed && host_->status(id).role == consensus::Role::leader) {

@@ -46,6 +46,7 @@ namespace quorate::node {
 
 class ServerListTransport;
 class MemberGroup;
+class UnlistedMembers;
 
 struct NodeOptions {
   ClusterIdentity identity;
@@ -172,6 +173,11 @@ class Node final : private group::HostEvents {
   /// range is named like "range 7".
   [[nodiscard]] std::string name_of(GroupId group) const;
   [[nodiscard]] quorum::PhaseSizes quorum_sizes_of(GroupId group) const;
+  /// Responds to the question of a server without data, or of a job (server_list.h).
+  group::JoinResponse on_join_request(std::string_view question) override;
+  /// True if `member` will be removed, because an authoritative server list does not name it. Services should move
+  /// their data off it.
+  [[nodiscard]] bool is_unlisted(NodeId member) const;
   /// Checks whether `member` can safely stop now. Call only after start(). See CanStopCheck::start_check().
   void check_stop(NodeId member, CanStopCheck::Done done);
 
@@ -197,7 +203,6 @@ class Node final : private group::HostEvents {
   void on_peer_rejected(NodeId peer, std::string_view reason) override;
   void on_link_event(NodeId peer, peer::LinkEvent event) override;
   void on_removed(std::string_view reason) override;
-  group::JoinResponse on_join_request(std::string_view question) override;
   [[nodiscard]] std::vector<peer::MemberNames> member_names() override;
 
   [[nodiscard]] group::GroupConfig config_of(const GroupSpec& group) const;
@@ -230,6 +235,7 @@ class Node final : private group::HostEvents {
   GroupId membership_group_;  ///< none: the members are fixed
   std::unique_ptr<group::Host> host_;
   std::unique_ptr<AutoJoin> auto_join_;         ///< null: only operators add members
+  std::unique_ptr<UnlistedMembers> unlisted_;   ///< null without an authoritative server list
   std::unique_ptr<NewMemberDiscovery> lookup_;  ///< null if the members are fixed
   std::unique_ptr<Publisher> publisher_;
   std::unique_ptr<HealthMonitor> health_;

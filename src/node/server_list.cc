@@ -2,10 +2,14 @@
 
 #include <algorithm>
 
+#include "base/text.h"
+
 namespace quorate::node {
 namespace {
 
 constexpr std::string_view kAfterScheme = "://";
+constexpr std::string_view kBootstrapRequest = "?bootstrap ";
+constexpr std::string_view kRemovalQuery = "?removed ";
 
 /// "host:port" of each URL.
 std::vector<std::string_view> places_in(std::string_view urls) {
@@ -17,6 +21,11 @@ std::vector<std::string_view> places_in(std::string_view urls) {
     places.push_back(scheme == std::string_view::npos ? url : url.substr(scheme + kAfterScheme.size()));
   }
   return places;
+}
+
+std::string sorted_names(ServerList servers) {
+  std::ranges::sort(servers, {}, &ListedServer::name);
+  return join(servers, ",", &ListedServer::name);
 }
 
 }  // namespace
@@ -46,6 +55,23 @@ const ListedServer* find_by_url(const ServerList& servers, std::string_view urls
 std::string urls_of(const ServerList& servers, std::string_view name) {
   const ListedServer* const server = find_by_name(servers, name);
   return server == nullptr ? std::string() : server->urls;
+}
+
+std::string name_of_list(bool is_authoritative) { return is_authoritative ? "the members file" : "zoo.cfg"; }
+
+std::string bootstrap_request(const ServerList& servers) {
+  return std::string(kBootstrapRequest) + sorted_names(servers);
+}
+
+std::string removal_query(const ServerList& servers) { return std::string(kRemovalQuery) + sorted_names(servers); }
+
+bool is_from_job(std::string_view question) {
+  return question.starts_with(kBootstrapRequest) || question.starts_with(kRemovalQuery);
+}
+
+bool names_all_of(std::string_view question, const ServerList& servers) {
+  const std::vector<std::string_view> names = split(question.substr(question.find(' ') + 1), ',');
+  return std::ranges::all_of(servers, [&](const ListedServer& one) { return std::ranges::count(names, one.name) > 0; });
 }
 
 }  // namespace quorate::node

@@ -3,6 +3,9 @@
 //
 // A server is identified by its name. Its address may differ between files: its own file often has 0.0.0.0, and other
 // files may be stale.
+//
+// A list from --members-file is authoritative: the members that it does not name are removed, and its servers create a
+// cluster only on request (docs/internals/decisions/members-file.md).
 // Pure functions.
 
 #include <string>
@@ -32,5 +35,19 @@ using ServerList = std::vector<ListedServer>;
 [[nodiscard]] const ListedServer* find_by_url(const ServerList& servers, std::string_view urls);
 /// The URLs of the server `name`; empty if it is not listed.
 [[nodiscard]] std::string urls_of(const ServerList& servers, std::string_view name);
+
+/// The name of the list's file in messages.
+[[nodiscard]] std::string name_of_list(bool is_authoritative);
+
+// A deployment's jobs send the next two questions to the servers of an authoritative list, in place of a name. The
+// response is JoinStatus::member if the server has data and its cluster has no members other than `servers`. It is
+// JoinStatus::awaited while there are others, and JoinStatus::no_data if the server is empty.
+
+/// Also permits an empty server that has exactly these servers in its list to create a cluster with them.
+[[nodiscard]] std::string bootstrap_request(const ServerList& servers);
+[[nodiscard]] std::string removal_query(const ServerList& servers);
+[[nodiscard]] bool is_from_job(std::string_view question);
+/// True if a job's question has the names of all these servers.
+[[nodiscard]] bool names_all_of(std::string_view question, const ServerList& servers);
 
 }  // namespace quorate::node

@@ -23,7 +23,7 @@ class UnlistedStream final : public env::Stream {
 
  private:
   void report(std::uint64_t) {
-    events_.on_closed(env::CloseReason::unreachable, "has no line in zoo.cfg, and has not connected");
+    events_.on_closed(env::CloseReason::unreachable, "is not in the list of servers, and has not connected");
   }
 
   env::StreamEvents& events_;
@@ -81,8 +81,11 @@ std::vector<std::string> ServerListTransport::candidates_for(std::string_view ad
   // If membership changes come from clients rather than from the server list, the list may be stale, so also try the
   // stored address. Do that only if the list still has one of the cluster's original addresses. Otherwise this disk may
   // have been cloned into another environment, and must not connect to the original cluster.
+  // Members that have left an authoritative list need links to each other until they are removed.
+  const AutoJoinConfig& config = *node_.options().auto_join;
   if ((!is_stored && std::ranges::find(list, address, listed_address) != list.end()) ||
-      (!node_.options().auto_join->list_decides_addresses && has_first_address()) ||
+      (!config.list_decides_addresses && has_first_address()) ||
+      (config.is_authoritative && is_stored && candidates.empty() && has_stored_address(members)) ||
       QUORATE_INJECTED_BUG(copy_dials_stored_addresses)) {
     add(address);
   }
@@ -104,6 +107,11 @@ bool ServerListTransport::has_first_address() {
   return std::ranges::any_of(node_.identity().member_urls(), [this](const consensus::MemberUrls& member) {
     return find_by_url(others(), member.urls) != nullptr;
   });
+}
+
+bool ServerListTransport::has_stored_address(const std::vector<consensus::MemberUrls>& members) const {
+  const auto own = std::ranges::find(members, node_.identity().self, &consensus::MemberUrls::node);
+  return own != members.end() && has_common_url(own->urls, node_.options().auto_join->own_urls);
 }
 
 bool ServerListTransport::has_only_new_addresses() {

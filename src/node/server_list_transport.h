@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "base/time.h"
+#include "consensus/contract/entry.h"
 #include "env/transport.h"
 #include "node/server_list.h"
 
@@ -45,6 +46,8 @@ class ServerListTransport final : public env::Transport {
   /// True if the list still gives some other server one of the cluster's original addresses: those that the members had
   /// when this node's data directory was created.
   [[nodiscard]] bool has_first_address();
+  /// True if this server is configured with the address that the cluster has stored for it, so it is not a copy.
+  [[nodiscard]] bool has_stored_address(const std::vector<consensus::MemberUrls>& members) const;
   /// The addresses that are tried in turn in place of `address`.
   [[nodiscard]] std::vector<std::string> candidates_for(std::string_view address);
 

@@ -84,6 +84,7 @@ Result<std::unique_ptr<Daemon>> Daemon::open(const ServerOptions& options, std::
                                              EventLog& log, bool forces_new_cluster) {
   const Result<const consensus::Protocol*> protocol = choose_protocol(options.member);
   QUORATE_TRY(protocol);
+  const bool had_data = is_bootstrapped(options.member.data_dir);
   Result<ClusterIdentity> identity = find_identity(options, **protocol, log);
   QUORATE_TRY(identity);
   if (!identity->bootstrapped && !(*protocol)->keeps_log()) {
@@ -103,6 +104,8 @@ Result<std::unique_ptr<Daemon>> Daemon::open(const ServerOptions& options, std::
              {{"next", "remove the flag; to force a new cluster again, delete '" + options.member.data_dir + "/" +
                            std::string(kForcedStartFile) + "' and restart with the flag"}});
   }
+  const bool has_forcing_line = had_data && is_forced_by_file(options, resources->directory->cluster(), log);
+  forces_new_cluster = forces_new_cluster || has_forcing_line;
   if (forces_new_cluster) {
     identity->cluster = ClusterId(posix::SystemEntropy().between(1, UINT64_MAX - 1));
   }
@@ -124,14 +127,16 @@ Result<std::unique_ptr<Daemon>> Daemon::open(const ServerOptions& options, std::
   // Store the new cluster id last, so that the node can still rejoin its former peers if a step above fails.
   if (forces_new_cluster) {
     QUORATE_TRY(daemon->resources_.directory->change_cluster(identity->cluster));
-    log.warn(is_forced ? "--force-new-cluster: this is now the only member"
-                       : "zoo.cfg lists no other server: this is now the only member",
-             {{"cluster", hex(identity->cluster.value())},
-              {"means", "the cluster has a new ID, so the former members reject this member"},
-              {"next",
-               is_forced ? "remove the flag; a former member can rejoin only with an empty data directory"
-                         : "no action needed; to rejoin the other servers, restore their zoo.cfg entries and delete '" +
-                               options.member.data_dir + "'"}});
+    log.warn(
+        is_forced || has_forcing_line ? "--force-new-cluster: this is now the only member"
+                                      : "zoo.cfg lists no other server: this is now the only member",
+        {{"cluster", hex(identity->cluster.value())},
+         {"means", "the cluster has a new ID, so the former members reject this member"},
+         {"next", has_forcing_line ? "remove the line from the members file; empty servers now join by themselves"
+                  : is_forced
+                      ? "remove the flag; a former member can rejoin only with an empty data directory"
+                      : "no action needed; to rejoin the other servers, restore their zoo.cfg entries and delete '" +
+                            options.member.data_dir + "'"}});
   }
   QUORATE_TRY(daemon->node_->start());
   log.info("listening",
@@ -179,6 +184,7 @@ Result<node::NodeOptions> Daemon::node_options() {
     options.auto_join = {.own_urls = urls_text(member.advertise_peer_urls),
                          .read_list = [&member] { return read_server_list(member); },
                          .list_decides_addresses = !member.server_file->clients_change_members,
+                         .is_authoritative = member.server_file->is_authoritative,
                          .member_command = "quorate member --endpoints=" + urls_text(options_.clients.listen_urls),
                          .restart_bootstrap = restart_bootstrap};
   }
@@ -346,9 +352,12 @@ void Daemon::on_removed(std::string_view reason) {
              {"cluster", hex(identity_.cluster.value())},
              {"error", "the member has been permanently removed from the cluster"},
              {"why", std::string(reason)},
-             {"next", "to reuse this machine, delete '" + member.data_dir +
-                          "' and add it as a new member (etcdctl member add, or quorate member add)"}});
-  if (queries_peers_before_bootstrap(member) && (member.server_file->clients_change_members || !was_ready_)) {
+             {"next", !member.members_file.empty()
+                          ? "no action needed: it joins as a new member whenever the members file lists it"
+                          : "to reuse this machine, delete '" + member.data_dir +
+                                "' and add it as a new member (etcdctl member add, or quorate member add)"}});
+  if (queries_peers_before_bootstrap(member) &&
+      (member.server_file->clients_change_members || member.server_file->is_authoritative || !was_ready_)) {
     next_action_ = NextAction::wait_until_added;
   }
 }

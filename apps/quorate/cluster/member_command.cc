@@ -14,6 +14,7 @@
 
 #include "base/text.h"
 #include "cluster/client.h"
+#include "cluster/members_file_commands.h"
 #include "cluster/membership_view.h"
 #include "codec/json.h"
 #include "etcd/rpc.pb.h"
@@ -344,6 +345,7 @@ int set(ClusterClient& cluster, const MemberOptions& options) {
 
 int member_command(std::span<const std::string> arguments) {
   MemberOptions options;
+  MembersFileCommands file_commands;
   CLI::App app("list and manage cluster members", "quorate member");
   app.require_subcommand(1);
   add_security_flags(app, options.security);
@@ -378,8 +380,12 @@ int member_command(std::span<const std::string> arguments) {
   set_app->add_option("--wait", options.timeout, "seconds to wait for lagging members to catch up")
       ->capture_default_str()
       ->check(CLI::Range(1, 86'400));
+  file_commands.add_to(app);
   if (const std::optional<int> ended = parse_command_line(app, arguments)) {
     return *ended;
+  }
+  if (file_commands.is_chosen()) {
+    return file_commands.run();
   }
   options.peer_urls = join(split_items(options.peer_urls), ",");
   for (const std::string_view url : split_items(options.peer_urls)) {

@@ -46,7 +46,8 @@ class EtcdWorkload final : public Workload, private StoreEvents {
     }
     if (restore_point != nullptr) {
       client_settings_.bypasses_auth = true;  // the backup may have authentication enabled
-    } else if (options.chance(1, 8) || settings.operator_kind == OperatorKind::server_list) {
+    } else if (options.chance(1, 8) || settings.operator_kind == OperatorKind::server_list ||
+               settings.operator_kind == OperatorKind::stateful_set) {
       unauthorized_.emplace(cluster, random_.split("unauthorized clients"));
       client_settings_.bypasses_auth = true;
       histories_[node::kFirstGroup].key_prefix = "k";

@@ -69,8 +69,9 @@ std::vector<v1::detail::Subject> draw_kinds(sim::Random& random) {
 }
 
 std::string draw_command(v1::Random& random) {
-  return std::string(static_cast<std::size_t>(random.between(0, random.chance(1, 30) ? 1000 : 8)),
-                     static_cast<char>(random.between('a', 'z')));
+  // In two statements, because the order in which arguments are evaluated depends on the processor.
+  const auto letter = static_cast<char>(random.between('a', 'z'));
+  return std::string(static_cast<std::size_t>(random.between(0, random.chance(1, 30) ? 1000 : 8)), letter);
 }
 
 }  // namespace

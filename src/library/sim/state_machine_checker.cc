@@ -93,7 +93,8 @@ void StateMachineChecker::on_first(const InstrumentedStateMachine& state_machine
 }
 
 std::unique_ptr<InstrumentedStateMachine> StateMachineChecker::load_twin(std::size_t kind, const std::string& saved) {
-  const FakeProcessEnv process_env(static_cast<std::uint32_t>(random_.next()), random_.split("twin"));
+  const sim::Random source = random_.split("twin");
+  const FakeProcessEnv process_env(static_cast<std::uint32_t>(random_.next()), source);
   auto twin = std::make_unique<InstrumentedStateMachine>(
       *this, std::make_shared<ProcessState>(ProcessState{"a new state machine", kind, process_env}), v1::Path());
   if (!history_.has_failed()) {

@@ -120,13 +120,16 @@ void diagnose_node(const NodeTotals& totals, bool has_room, std::vector<Finding>
                                   std::string(is_stuck ? "add a node with `quorate serve --join`, then " : "") + remove,
                         .resolved_message = "node " + name + " is no longer considered dead"});
   } else if (totals.node.is_draining) {
-    findings.push_back({.urgency = Urgency::later,
-                        .kind = "node_draining",
-                        .headline = "node " + name + (totals.replicas == 0 ? " is drained" : " is being drained"),
-                        .impact = replicas,
-                        .advice = (is_stuck ? "add a node with `quorate serve --join`" : "finish with " + remove) +
-                                  ", or use it again: `quorate range drain " + name + " --undo`",
-                        .resolved_message = "node " + name + " is no longer being drained"});
+    findings.push_back(
+        {.urgency = Urgency::later,
+         .kind = "node_draining",
+         .headline = "node " + name + (totals.replicas == 0 ? " is drained" : " is being drained"),
+         .impact = replicas,
+         .advice = totals.node.is_unlisted
+                       ? "keep it running; it is not in the members file, and is removed automatically"
+                       : (is_stuck ? "add a node with `quorate serve --join`" : "finish with " + remove) +
+                             ", or use it again: `quorate range drain " + name + " --undo`",
+         .resolved_message = "node " + name + " is no longer being drained"});
   }
 }
 

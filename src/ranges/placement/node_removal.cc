@@ -54,6 +54,10 @@ std::optional<std::string> needs(std::span<const NodeView> nodes, std::span<cons
   if (leaving == nullptr) {
     return std::nullopt;
   }
+  // No operator waits for such a node to be drained, and its pod stops right after its removal.
+  if (leaving->view->is_unlisted && leaving->is_up() && leaving->replicas > 0) {
+    return leaving->name() + " is still being drained";
+  }
   const auto has_gap = [](const RangeView& left, const RangeView& right) {
     return !left.descriptor->end.empty() && left.descriptor->end < right.descriptor->start;
   };

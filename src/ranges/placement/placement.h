@@ -40,6 +40,8 @@ struct NodeView {
   Health health = Health::up;
   bool is_draining = false;
   bool has_uninitialized_replicas = false;  ///< the node is waiting for a snapshot of some range
+  /// The node is draining because the cluster shrinks (node::Node::is_unlisted()). Ranges may then get fewer replicas.
+  bool is_unlisted = false;
 };
 
 struct RangeView {

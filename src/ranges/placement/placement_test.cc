@@ -89,6 +89,17 @@ TEST(Placement, WithTooFewNodesKeepsWhatCannotBeReplaced) {
   EXPECT_EQ(range.voters, node_ids({1, 2}));
 }
 
+TEST(Placement, ShrinksRangesBeforeUnlistedNodesMayLeave) {
+  ModelCluster cluster = cluster_on_first_three(3, 1);
+  for (NodeView* node : {&cluster.node(2), &cluster.node(3)}) {
+    node->is_draining = node->is_unlisted = true;
+  }
+  EXPECT_EQ(needs(cluster.nodes, cluster.views(), NodeId(3)), "n3 is still being drained");
+  cluster.settle();
+  EXPECT_EQ(cluster.range(1).descriptor.voters, node_ids({1}));
+  EXPECT_EQ(needs(cluster.nodes, cluster.views(), NodeId(3)), std::nullopt);
+}
+
 TEST(Placement, FinishesAnAbandonedMoveOnlyIfItStillHelps) {
   ModelCluster cluster = cluster_on_first_three(4, 1);
   cluster.options.balances = false;

@@ -112,10 +112,15 @@ class VoterChoice {
 
   /// If too few voters were chosen, adds back the current voters that are draining. Then adds back a dead one, since it
   /// may return, unless that would increase the quorum size.
+  /// An unlisted voter is kept only until each listed node has a replica.
   void keep_irreplaceable() {
+    const auto listed =
+        std::ranges::count_if(layout_.nodes(), [](const Node& node) { return !node.view->is_unlisted; });
+    const std::size_t wanted_after_removal = std::clamp<std::size_t>(static_cast<std::size_t>(listed), 1, wanted_);
     for (const NodeView::Health health : {NodeView::Health::up, NodeView::Health::down}) {
       for (Node* const voter : range_.voters) {
-        if (voters_.size() < wanted_ && voter->view->is_draining && voter->view->health == health) {
+        if (voters_.size() < (voter->view->is_unlisted ? wanted_after_removal : wanted_) && voter->view->is_draining &&
+            voter->view->health == health) {
           voters_.push_back(voter);
         }
       }

@@ -196,7 +196,9 @@ std::vector<NodeView> ClusterView::nodes() const {
       const bool has_uninitialized = id == context_.self
                                          ? !uninitialized_.empty()
                                          : peer != peers_.end() && peer->second.has_uninitialized_replicas;
-      nodes.push_back({id, node.name, node.zone, node.host, health_of(id), node.is_draining, has_uninitialized});
+      const bool is_unlisted = context_.node.is_unlisted(id);
+      nodes.push_back({id, node.name, node.zone, node.host, health_of(id), node.is_draining || is_unlisted,
+                       has_uninitialized, is_unlisted});
     }
   }
   return nodes;

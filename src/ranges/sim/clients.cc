@@ -64,7 +64,7 @@ void Clients::act(std::uint64_t) {
   Request request{route->range.id, route->range.version, draw_operation(key, route->range)};
   const bool is_routed = request.is_read() && random_.chance(1, 5);
   Server* server = route->leader.is_none() || is_routed ? nullptr : &cluster_.server(route->leader);
-  if (server == nullptr || !server->is_running()) {
+  if (server == nullptr || !server->is_member()) {
     server = cluster_.any_server(random_);
   }
   if (server != nullptr) {

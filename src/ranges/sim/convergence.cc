@@ -119,7 +119,7 @@ std::string missing_leader(RangeObserver& ranges) {
 
 std::string missing_convergence(RangeObserver& ranges) {
   const Cluster& cluster = ranges.cluster();
-  if (cluster.servers().size() != cluster.servers(&Server::is_running).size()) {
+  if (cluster.servers().size() != cluster.members().size()) {
     return "a server is down";
   }
   std::string wrong = missing_leader(ranges);

@@ -67,7 +67,9 @@ void Operator::issue_command(std::uint64_t) {
                     Callback<>::to<&Operator::issue_command>(this));
   if (const Server* const server = cluster_.any_server(random_)) {
     for (KeySpace* key_space : key_spaces_of(*server)) {
-      if (std::optional<AdminCommand> command = draw_command(*key_space)) {
+      // A list that is shortened drains nodes itself, and cannot succeed if the remaining ones are drained too.
+      if (std::optional<AdminCommand> command = draw_command(*key_space);
+          command && !(server->node().options().auto_join && std::holds_alternative<DrainCommand>(*command))) {
         send(*server, std::move(*command), key_space->options().kind);
       }
       if (random_.chance(1, 20)) {

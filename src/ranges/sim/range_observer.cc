@@ -70,7 +70,7 @@ bool RangeObserver::has_spare_replicas() const {
     });
   };
   return std::ranges::all_of(present(), [](const RangeState* range) { return range->descriptor.voters.size() >= 3; }) &&
-         std::ranges::none_of(cluster_.servers(&Server::is_running), has_few_voters);
+         std::ranges::none_of(cluster_.members(), has_few_voters);
 }
 
 std::string RangeObserver::describe(const Server& server) const {
@@ -114,7 +114,7 @@ void RangeObserver::note_survivors() {
   for (const Server* server : cluster_.servers(&Server::is_running)) {
     for (const RangeStateMachine* state_machine : state_machines_of(*server)) {
       if (!state_machine->state().is_uninitialized()) {
-        const sim::ReplicaId replica{server->number(), group_of(state_machine->range())};
+        const sim::ReplicaId replica{server->id().value(), group_of(state_machine->range())};
         checker().on_survivor(state_machine->applied(), state_machine->state(),
                               memory_check_->commands_after(replica, state_machine->applied()));
       }
@@ -193,7 +193,7 @@ void RangeObserver::count(Server& server, const AppliedCommand& applied, bool is
   if (std::holds_alternative<Split>(operation)) {
     what = "sim.split";
     for (const Descriptor& part : applied.reply.ranges) {
-      if (part.id != applied.request.range && memory_check_->has_run({server.number(), group_of(part.id)})) {
+      if (part.id != applied.request.range && memory_check_->has_run({server.id().value(), group_of(part.id)})) {
         cluster_.trace({"sim.split_replayed"});
       }
       if (is_new) {

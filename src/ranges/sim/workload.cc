@@ -168,7 +168,7 @@ class RangeWorkload final : public sim::Workload {
   [[nodiscard]] bool has_data() const override { return ranges_.has_first_ranges(); }
 
   [[nodiscard]] bool can_lose_server() const override {
-    const auto is_gone = [this](NodeId voter) { return cluster_.server(voter).is_gone; };
+    const auto is_gone = [this](NodeId voter) { return cluster_.find_member(voter) == nullptr; };
     return has_data() && ranges_.has_spare_replicas() &&
            std::ranges::none_of(ranges_.present(), [&](const RangeState* range) {
              return std::ranges::any_of(range->descriptor.voters, is_gone);

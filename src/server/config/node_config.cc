@@ -31,7 +31,7 @@ node::NodeOptions node_options_of(const ServerOptions& server) {
   node.published = {server.member.name, url_texts(server.clients.advertise_urls)};
   node.advice_after_removal = "delete '" + server.member.data_dir +
                               "' and add the node as a new member (etcdctl member add, or quorate member add)";
-  node.advice_for_copy = server.member.server_file
+  node.advice_for_copy = server.member.server_file && !server.member.server_file->is_authoritative
                              ? "to run the copy as a separate ensemble, give it a zoo.cfg without the original servers"
                              : "to run the copy as a separate cluster, start it once with --force-new-cluster";
 

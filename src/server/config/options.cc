@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "consensus/protocols/protocols.h"
 #include "server/config/flag_values.h"
+#include "server/config/members_file.h"
 #include "server/config/url_comparison.h"
 #include "server/data/unused_directory.h"
 
@@ -116,6 +117,9 @@ Status complete_options(MemberOptions& member) {
   }
   if (member.advertise_peer_urls.empty()) {
     member.advertise_peer_urls = local_urls(2380);
+  }
+  if (!member.members_file.empty()) {
+    QUORATE_TRY(apply_members_file(member));
   }
   if (member.initial_cluster.empty()) {
     member.initial_cluster = {InitialMember{member.name, member.advertise_peer_urls}};

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "base/ids.h"
 #include "base/result.h"
 #include "base/version.h"
 #include "net/tls/settings.h"
@@ -31,6 +32,9 @@ struct ServerFile {
   /// Returns the servers currently in the file, or nullopt if it is unreadable.
   std::function<std::optional<std::vector<InitialMember>>()> read;
   bool clients_change_members = false;  ///< clients may reconfigure the cluster, so the file may be out of date
+  bool is_authoritative = false;        ///< the file is a --members-file; see node/server_list.h
+  /// The file tells this member to force a new cluster from its data, if the data belongs to this cluster.
+  ClusterId forced_cluster{};
 };
 
 /// The identity of this member and the location of its data.
@@ -49,6 +53,7 @@ struct MemberOptions {
   /// The quorum size of each phase; 0 means a majority. Unset: the stored size, or a majority in a new cluster.
   std::optional<std::uint32_t> phase_1_quorum;
   std::optional<std::uint32_t> phase_2_quorum;
+  std::string members_file;
   std::optional<ServerFile> server_file;  ///< set if `initial_cluster` was read from a file
   bool has_restored_data = false;         ///< the data directory contains a backup that a product will restore
 };

@@ -261,6 +261,10 @@ Flags member_flags(MemberOptions& options) {
            "learner if this node has no data; requires ETCDCTL_USER if authentication is enabled; Quorate only",
            options.join)
           .common(),
+      flag("members-file", "",
+           "file with a line name=url for each member, instead of --initial-cluster; the cluster adds, replaces and "
+           "removes members to match it, and is created by `quorate member bootstrap`; Quorate only",
+           options.members_file),
       flag("force-new-cluster", "false",
            "force a new single-member cluster from this member's data, after all other members are permanently lost; "
            "remove the flag after the first start; Raft and ZAB only",

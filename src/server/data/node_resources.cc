@@ -46,7 +46,7 @@ Result<NodeResources> open_node_resources(const MemberOptions& options, ClusterI
                                 .quorum_sizes = identity.quorum_sizes};
   Result<posix::DataDirectory> directory = posix::DataDirectory::open(
       options.data_dir, who, origin_of(identity), [&options] { return is_unused(options.data_dir); },
-      {.allows_foreign_files = true, .has_marker = !options.server_file});
+      {.allows_foreign_files = true, .has_marker = !options.server_file || options.server_file->is_authoritative});
   QUORATE_TRY(directory);
   resources.directory = std::move(*directory);
   Result<posix::Descriptor> log_lock =

@@ -111,7 +111,10 @@ Result<ClusterIdentity> request_join(const MemberOptions& options, const PeerOpt
 }  // namespace
 
 std::vector<peer::MembersQuery::Outcome> query_members(const std::vector<std::string>& addresses,
-                                                       const PeerOptions& peers) {
+                                                       const PeerOptions& peers, const std::string& question) {
+  if (addresses.empty()) {
+    return {};
+  }
   Result<std::unique_ptr<posix::EventLoop>> loop = posix::EventLoop::make();
   if (!loop) {
     return {{"", std::unexpected(loop.error())}};
@@ -122,6 +125,7 @@ std::vector<peer::MembersQuery::Outcome> query_members(const std::vector<std::st
     return {{"", std::unexpected(tls.error())}};
   }
   peer::MembersQuery members_query(**loop, **loop, **tls, [&loop] { (*loop)->stop(); });
+  members_query.join_as(question);
   members_query.send_query(addresses, kTimeout);
   (*loop)->run();
   return members_query.outcomes();

@@ -14,8 +14,10 @@
 namespace quorate::server {
 
 /// Queries these peer ports for their cluster's members. Blocks for at most two seconds.
+/// `question`: see peer::MembersQuery::join_as().
 [[nodiscard]] std::vector<peer::MembersQuery::Outcome> query_members(const std::vector<std::string>& addresses,
-                                                                     const PeerOptions& peers);
+                                                                     const PeerOptions& peers,
+                                                                     const std::string& question = "");
 
 /// The identity for a new cluster that contains this member. Ids and quorum sizes follow from `options`, which must
 /// have passed complete_options().

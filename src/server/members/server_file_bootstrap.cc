@@ -19,13 +19,7 @@
 namespace quorate::server {
 namespace {
 
-node::ServerList server_list_of(const std::vector<InitialMember>& members) {
-  node::ServerList servers;
-  for (const InitialMember& line : members) {
-    servers.push_back({line.name, urls_text(line.peer_urls), line.votes});
-  }
-  return servers;
-}
+constexpr std::string_view kRemovedSuffix = ".removed-";  // followed by the member id
 
 /// Runs a node::Bootstrap on its own loop until it has a result. If this server was removed from the cluster, `removed`
 /// is its former id, and `old_ids` are the member ids that it knew then.
@@ -52,6 +46,9 @@ Result<node::BootstrapResult> query_other_servers(const ServerOptions& own, Node
                               bootstrap_result = std::move(found);
                               loop.stop();
                             });
+  if (options.server_file->is_authoritative) {
+    bootstrap.use_authoritative_list([&options] { return read_server_list(options); });
+  }
   for (const Url& url : own.peers.listen_urls) {
     const bool has_certificate =
         !url.is_secure() || own.peers.tls.settings.has_certificate();  // false with auto-TLS: no certificate exists yet
@@ -60,15 +57,25 @@ Result<node::BootstrapResult> query_other_servers(const ServerOptions& own, Node
     }
   }
   if (removed.is_none()) {
-    log.info("this server has no data; querying the other servers in zoo.cfg");
+    log.info("this server has no data; querying the other servers in " +
+             node::name_of_list(options.server_file->is_authoritative));
   }
   loop.run();
   return bootstrap_result;
 }
 
-/// Returns `options` with this server's peer URLs replaced by those that the other servers list for it.
-Result<MemberOptions> with_own_urls(MemberOptions options, const std::string& urls) {
-  const Result<std::vector<Url>> parsed = parse_urls("initial-advertise-peer-urls", urls);
+/// Returns `options` with this server's peer URLs replaced by those that the other servers list for it. A members file
+/// may also have changed during the bootstrap.
+Result<MemberOptions> options_after(const node::BootstrapResult& result, MemberOptions options) {
+  if (options.server_file->is_authoritative) {
+    options.initial_cluster.clear();
+    for (const node::ListedServer& server : result.servers) {
+      const Result<std::vector<Url>> urls = parse_urls("members-file", server.urls);
+      QUORATE_TRY(urls);
+      options.initial_cluster.push_back({server.name, *urls});
+    }
+  }
+  const Result<std::vector<Url>> parsed = parse_urls("initial-advertise-peer-urls", result.own_urls);
   QUORATE_TRY(parsed);
   for (InitialMember& line : options.initial_cluster) {
     if (line.name == options.name) {
@@ -78,17 +85,36 @@ Result<MemberOptions> with_own_urls(MemberOptions options, const std::string& ur
   return options;
 }
 
+/// Deletes what earlier removals have set aside, so that a volume that is scaled down and up many times does not fill.
+void delete_set_aside(const std::filesystem::path& directory) {
+  const std::string prefix = directory.filename().string() + std::string(kRemovedSuffix);
+  std::error_code error;
+  for (const auto& entry : std::filesystem::directory_iterator(directory / "..", error)) {
+    if (entry.path().filename().string().starts_with(prefix)) {
+      std::filesystem::remove_all(entry.path(), error);
+    }
+  }
+}
+
 Status set_aside(const std::string& directory, const std::string& suffix) {
   std::error_code error;
   std::filesystem::rename(directory, directory + suffix, error);
   if (error) {
-    return fail(ErrorCode::io, "this server was removed and added again, so it must start without data. '" + directory +
+    return fail(ErrorCode::io, "this server was removed, so it must start without data. '" + directory +
                                    "' cannot be renamed: " + error.message() + "; empty it and restart");
   }
   return {};
 }
 
 }  // namespace
+
+node::ServerList server_list_of(const std::vector<InitialMember>& members) {
+  node::ServerList servers;
+  for (const InitialMember& line : members) {
+    servers.push_back({line.name, urls_text(line.peer_urls), line.votes});
+  }
+  return servers;
+}
 
 node::ServerList read_server_list(const MemberOptions& options) {
   const std::optional<std::vector<InitialMember>> lines = options.server_file->read();
@@ -98,7 +124,7 @@ node::ServerList read_server_list(const MemberOptions& options) {
 
 bool queries_peers_before_bootstrap(const MemberOptions& options) {
   return options.server_file && options.initial_cluster_state == "new" && !options.force_new_cluster &&
-         options.initial_cluster.size() > 1;
+         (options.initial_cluster.size() > 1 || options.server_file->is_authoritative);
 }
 
 Result<ClusterIdentity> join_or_bootstrap(const ServerOptions& server, const consensus::Protocol& protocol,
@@ -107,7 +133,7 @@ Result<ClusterIdentity> join_or_bootstrap(const ServerOptions& server, const con
   QUORATE_TRY(bootstrap_cluster(options, protocol));  // only to report configuration errors before querying others
   const Result<node::BootstrapResult> bootstrap_result = query_other_servers(server, NodeId(), {}, log);
   QUORATE_TRY(bootstrap_result);
-  const Result<MemberOptions> listed = with_own_urls(options, bootstrap_result->own_urls);
+  const Result<MemberOptions> listed = options_after(*bootstrap_result, options);
   QUORATE_TRY(listed);
   const Result<ClusterIdentity> bootstrapped = bootstrap_cluster(*listed, protocol);
   QUORATE_TRY(bootstrapped);
@@ -130,19 +156,48 @@ Result<ClusterIdentity> join_or_bootstrap(const ServerOptions& server, const con
   return node::choose_identity(*bootstrapped, theirs, before);
 }
 
+bool is_forced_by_file(const ServerOptions& server, ClusterId cluster, EventLog& log) {
+  const MemberOptions& options = server.member;
+  if (!options.server_file || options.server_file->forced_cluster != cluster) {
+    return false;
+  }
+  std::vector<std::string> addresses;
+  for (const InitialMember& line : options.initial_cluster) {
+    if (line.name != options.name) {
+      addresses.push_back(line.peer_urls.front().transport_address());
+    }
+  }
+  std::vector<group::MembersReply> others;
+  for (const auto& outcome : query_members(addresses, server.peers, node::removal_query(read_server_list(options)))) {
+    if (std::optional<group::MembersReply> response = group::members_reply_in(outcome.response)) {
+      others.push_back(std::move(*response));
+    }
+  }
+  const std::string objection = node::objection_to_forcing(cluster, others);
+  if (!objection.empty()) {
+    log.warn("force-new-cluster in the members file is ignored", {{"why", objection}, {"next", "remove that line"}});
+  }
+  return objection.empty();
+}
+
 Status wait_until_added_again(const ServerOptions& server, NodeId removed, std::set<NodeId> old_ids, EventLog& log) {
   const MemberOptions& options = server.member;
-  log.warn("this server was removed from the cluster: it serves no clients and waits until it is added again",
-           {{"member", hex(removed.value())},
-            {"next", "stop it; or add it with reconfig; or, if the other servers still list it, stop it, delete '" +
-                         options.data_dir + (options.wal_dir.empty() ? "" : "' and '" + options.wal_dir) +
-                         "', and start it again"}});
-  QUORATE_TRY(query_other_servers(server, removed, std::move(old_ids), log));
-  const std::string suffix = ".removed-" + hex(removed.value());
+  if (options.server_file->is_authoritative) {
+    delete_set_aside(options.data_dir);
+  } else {
+    log.warn("this server was removed from the cluster: it serves no clients and waits until it is added again",
+             {{"member", hex(removed.value())},
+              {"next", "stop it; or add it with reconfig; or, if the other servers still list it, stop it, delete '" +
+                           options.data_dir + (options.wal_dir.empty() ? "" : "' and '" + options.wal_dir) +
+                           "', and start it again"}});
+    QUORATE_TRY(query_other_servers(server, removed, std::move(old_ids), log));
+  }
+  const std::string suffix = std::string(kRemovedSuffix) + hex(removed.value());
   QUORATE_TRY(set_aside(options.data_dir, suffix));
   QUORATE_TRY(options.wal_dir.empty() ? Status() : set_aside(options.wal_dir, suffix));
   log.info(
-      "this server was added again, and joins as a new member",
+      options.server_file->is_authoritative ? "this server continues without data"
+                                            : "this server was added again, and joins as a new member",
       {{"former data", options.data_dir + suffix}, {"next", "the former data is no longer needed and can be deleted"}});
   return {};
 }

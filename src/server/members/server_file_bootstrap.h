@@ -13,6 +13,8 @@
 
 namespace quorate::server {
 
+[[nodiscard]] node::ServerList server_list_of(const std::vector<InitialMember>& members);
+
 /// The servers currently in the file. Falls back to the list from startup while the file is being rewritten.
 [[nodiscard]] node::ServerList read_server_list(const MemberOptions& options);
 
@@ -26,8 +28,13 @@ namespace quorate::server {
                                                         const consensus::Protocol& protocol,
                                                         const std::optional<ClusterIdentity>& before, EventLog& log);
 
+/// True if the members file tells this member of `cluster` to force a new cluster, and the other servers give no reason
+/// against it. The line takes effect only once, because the new cluster has another id.
+[[nodiscard]] bool is_forced_by_file(const ServerOptions& server, ClusterId cluster, EventLog& log);
+
 /// For a server whose member `removed` was removed from the cluster. Waits indefinitely until the server is added
-/// again. Then moves the former member's data aside, so that the server restarts empty. `old_ids`: see node::Bootstrap.
+/// again, unless it has a members file. Then moves the former member's data aside, so that the server restarts empty.
+/// `old_ids`: see node::Bootstrap.
 [[nodiscard]] Status wait_until_added_again(const ServerOptions& server, NodeId removed, std::set<NodeId> old_ids,
                                             EventLog& log);
 

@@ -92,7 +92,8 @@ void adapt_to_operator(RunSettings& settings) {
   settings.faults.exclude(needs_fixed_servers);
   settings.faults.keeps_majority = false;
   settings.faults.interval = std::max(settings.faults.interval, 2 * nodes.core.election_timeout);
-  if (settings.operator_kind == OperatorKind::server_list) {
+  if (settings.operator_kind == OperatorKind::server_list || settings.operator_kind == OperatorKind::stateful_set) {
+    nodes.node_count = std::min(nodes.node_count, 5U);
     settings.lane_group = GroupId();
     settings.safety_phase = kTimeForServerList * nodes.core.election_timeout;
   } else if (!nodes.has_learners) {

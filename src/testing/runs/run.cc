@@ -6,6 +6,7 @@
 #include "testing/runs/operators/copied_disks.h"
 #include "testing/runs/operators/member_operator.h"
 #include "testing/runs/operators/server_list_operator.h"
+#include "testing/runs/operators/stateful_set_operator.h"
 #include "testing/sim/core_checks.h"
 
 namespace quorate::sim {
@@ -27,6 +28,8 @@ class Run {
     }
     if (settings.operator_kind == OperatorKind::server_list) {
       list_operator_.emplace(cluster_, workloads_, random_.split("operator"));
+    } else if (settings.operator_kind == OperatorKind::stateful_set) {
+      set_operator_.emplace(cluster_, workloads_, random_.split("operator"));
     } else {
       cluster_.add_initial_daemons();
     }
@@ -41,7 +44,7 @@ class Run {
     }
     safety_phase();
     std::ranges::for_each(workloads_, &Workload::finish);
-    if (const std::optional<std::uint64_t> choice = faults_.clone_choice()) {
+    if (const std::optional<std::uint64_t> choice = faults_.clone_choice(); choice && !set_operator_) {
       copy_disks(*choice);
     }
     cluster_.record_event_totals();
@@ -66,7 +69,7 @@ class Run {
   void safety_phase() {
     const Instant end = cluster_.now() + settings_.safety_phase;
     faults_.start(settings_.safety_phase);
-    list_operator_ ? list_operator_->bootstrap() : cluster_.start_all();
+    list_operator_ ? list_operator_->bootstrap() : set_operator_ ? set_operator_->install() : cluster_.start_all();
     cluster_.log_event("the safety phase begins");
     for (const auto& workload : workloads_) {
       workload->start(std::max(end - cluster_.now(), Duration()));
@@ -75,6 +78,7 @@ class Run {
       case OperatorKind::none: break;
       case OperatorKind::member_api: member_operator_.work_until(end); break;
       case OperatorKind::server_list: list_operator_->work_until(end); break;
+      case OperatorKind::stateful_set: set_operator_->work_until(end); break;
       case OperatorKind::product: std::ranges::for_each(workloads_, &Workload::operate); break;
     }
     cluster_.run_until(settings_.safety_phase, [this] { return faults_.have_ended(); });
@@ -108,6 +112,7 @@ class Run {
   std::vector<std::unique_ptr<Workload>> workloads_;
   MemberOperator member_operator_{cluster_, workloads_, random_.split("operator")};
   std::optional<ServerListOperator> list_operator_;
+  std::optional<StatefulSetOperator> set_operator_;
 };
 
 }  // namespace

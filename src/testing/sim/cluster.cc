@@ -85,6 +85,9 @@ Status Cluster::try_to_start(Server& server) {
   }
   server.end_impostor();
   log_detail(server.name() + " starts");
+  if (!server.is_copy) {
+    hosts_of_members_[server.id()] = server.number();
+  }
   const Status started = server.start();
   if (started) {
     return {};

@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <span>
 #include <string>
@@ -96,10 +97,10 @@ class Cluster final : public TraceSink {
   [[nodiscard]] Own& server(std::uint64_t host) const {
     return static_cast<Own&>(*servers_[host - 1]);
   }
-  /// Like server(host), for runs in which a member's id is its host's number.
+  /// The server on which this member runs or has run. Without a server list, a member's id is its host's number.
   template <class Own = Server>
   [[nodiscard]] Own& server(NodeId member) const {
-    return server<Own>(member.value());
+    return server<Own>(member.value() <= host_count() ? member.value() : hosts_of_members_.at(member));
   }
   /// The servers that satisfy `is`, except copies and those that are gone.
   template <class Own = Server>
@@ -197,6 +198,7 @@ class Cluster final : public TraceSink {
   std::uint64_t events_at_once_ = 0;  ///< events since virtual time last advanced
   Hasher hasher_;
   std::vector<std::unique_ptr<Server>> servers_;  ///< indexed by host - 1
+  std::map<NodeId, std::uint32_t> hosts_of_members_;
 };
 
 /// The groups of a member that are not ranges, in ascending order.

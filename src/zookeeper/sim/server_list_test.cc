@@ -1,4 +1,4 @@
-// Servers that join through the list of a zoo.cfg, in situations that random runs do not reach.
+// Servers that join through the list of a zoo.cfg or a members file, in situations that random runs do not reach.
 
 #include <algorithm>
 
@@ -7,6 +7,7 @@
 #include "consensus/protocols/each_protocol_for_test.h"
 #include "etcd/sim/workload.h"
 #include "testing/runs/operators/server_list_operator.h"
+#include "testing/runs/operators/stateful_set_operator.h"
 #include "zookeeper/sim/tree_service.h"
 #include "zookeeper/sim/workload.h"
 
@@ -17,12 +18,15 @@ class ListedServers : public testing::TestWithParam<const consensus::Protocol*> 
  protected:
   ~ListedServers() override { cluster->remove_servers(); }
 
-  void bootstrap(std::uint32_t servers) {
+  void make_cluster(std::uint32_t servers) {
     settings.nodes.node_count = servers;
     cluster.emplace(settings.nodes, Random(1), result);
     for (const Product& product : settings.products) {
       cluster->observers.push_back(workloads.emplace_back(product.make_workload(*cluster, settings, Random(3))).get());
     }
+  }
+  void bootstrap(std::uint32_t servers) {
+    make_cluster(servers);
     list_operator.emplace(*cluster, workloads, Random(2)).bootstrap();
     wait(10);
   }
@@ -38,6 +42,7 @@ class ListedServers : public testing::TestWithParam<const consensus::Protocol*> 
   std::optional<Cluster> cluster;
   std::vector<std::unique_ptr<Workload>> workloads;
   std::optional<ServerListOperator> list_operator;
+  std::optional<StatefulSetOperator> set_operator;
 };
 INSTANTIATE_TEST_SUITE_P(All, ListedServers, protocols::each_ordered(), protocols::name_of_case);
 
@@ -84,6 +89,52 @@ TEST_P(ListedServers, AnEmptyServerDoesNotTakeTheIdOfAnAdditionThatIsNotCommitte
 
   cluster->start_all();
   EXPECT_TRUE(await_serving(joiner)) << result.violation << cluster->describe();
+}
+
+// A random run never loses a majority of the volumes, because it could not go on.
+TEST_P(ListedServers, PodsThatLoseAMajorityOfTheVolumesWaitAndCreateNoCluster) {
+  make_cluster(3);
+  set_operator.emplace(*cluster, workloads, Random(2)).install();
+  const std::vector<ListedDaemon*> pods = cluster->servers<ListedDaemon>();
+  const auto expect_waiting = [&](std::size_t empty_pods) {
+    wait(30);
+    EXPECT_TRUE(std::ranges::none_of(std::span(pods).first(empty_pods), &Server::is_member)) << cluster->describe();
+  };
+  const NodeId survivor = pods[2]->id();
+
+  cluster->end(*pods[2], false);
+  set_operator->delete_volume(*pods[0]);
+  set_operator->delete_volume(*pods[1]);
+  const std::string request =
+      node::bootstrap_request({pods[0]->list_entry(), pods[1]->list_entry(), pods[2]->list_entry()});
+  for (int i = 0; i < 20; ++i, wait(1)) {  // as after `helm install` over a volume that attaches late
+    EXPECT_EQ(pods[i % 2]->respond_to_job(request), group::JoinStatus::no_data);
+  }
+  expect_waiting(2);
+
+  cluster->start(*pods[2]);
+  expect_waiting(2);
+  EXPECT_EQ(pods[2]->id(), survivor);
+
+  set_operator->delete_volume(*pods[2]);
+  expect_waiting(3);
+  EXPECT_EQ(result.violation, "");
+}
+
+// In a random run, a member that was removed by mistake just joins again.
+TEST_P(ListedServers, ALeaderRemovesAMemberOnlyWhenNoServerListsIt) {
+  make_cluster(3);
+  set_operator.emplace(*cluster, workloads, Random(2)).install();
+  wait(10);
+  const Server& leader = *cluster->leader_of(node::kFirstGroup);
+  const auto followers = cluster->servers<ListedDaemon>([&](const Server& pod) { return &pod != &leader; });
+  const auto voters = [&] { return leader.host().status(node::kFirstGroup).membership.voters.size(); };
+
+  followers[0]->keep_list_until(cluster->now() + 30 * cluster->election_timeout());
+  std::erase_if(set_operator->file.servers, [&](const auto& one) { return one.name == followers[1]->listed_name(); });
+  wait(29);
+  EXPECT_EQ(voters(), 3U);
+  EXPECT_TRUE(await([&] { return voters() == 2; })) << cluster->describe();
 }
 
 }  // namespace

@@ -35,10 +35,28 @@ void ListedDaemon::copy_disk_of(Server& other) {
   Daemon::copy_disk_of(other);
 }
 
+void ListedDaemon::keep_list_until(Instant time) {
+  stale_list_ = read_list();
+  is_stale_until_ = time;
+}
+
+group::JoinStatus ListedDaemon::respond_to_job(const std::string& question) {
+  return is_member()             ? node().on_join_request(question).join_status
+         : bootstrap_ != nullptr ? bootstrap_->respond(question).join_status
+                                 : group::JoinStatus::no_data;
+}
+
+std::string ListedDaemon::own_urls() const {
+  return file_.own_entry_is_wildcard ? "http://0.0.0.0:1" : peer_url_of(number());
+}
+
 node::ServerList ListedDaemon::read_list() const {
+  if (file_.is_authoritative) {
+    return cluster_.now() < is_stale_until_ ? stale_list_ : file_.servers;
+  }
   node::ServerList servers = file_.servers;
   std::erase_if(servers, [this](const node::ListedServer& server) { return server.name == listed_name_; });
-  servers.push_back({listed_name_, file_.own_entry_is_wildcard ? "http://0.0.0.0:1" : peer_url_of(number())});
+  servers.push_back({listed_name_, own_urls()});
   return servers;
 }
 
@@ -78,7 +96,8 @@ void ListedDaemon::on_removed(std::string_view reason) {
   removed_ = id();
   old_ids_ = node().member_sync().members().all_ids();
   cluster_.log_event(name() + " was removed: " + std::string(reason));
-  restart_after(cluster_.election_timeout() / 20, Start::to_ask_again);  // first it responds to its last requests
+  // First it responds to its last requests.
+  restart_after(cluster_.election_timeout() / 20, file_.is_authoritative ? Start::as_new_member : Start::to_ask_again);
 }
 
 bool ListedDaemon::has_written_log() {
@@ -90,11 +109,15 @@ bool ListedDaemon::has_written_log() {
 }
 
 void ListedDaemon::query_others() {
+  const node::ServerList servers = file_.is_authoritative ? node::ServerList{list_entry()} : read_list();
   bootstrap_ =
       std::make_unique<node::Bootstrap>(node::NodeContext{removed_, cluster_.election_timeout(), *env_, *env_,
                                                           [this](const node::Notice& notice) { on_notice(notice); }},
-                                        listed_name_, read_list(), old_ids_, *transport_,
+                                        listed_name_, servers, old_ids_, *transport_,
                                         [this](const node::BootstrapResult& result) { on_bootstrapped(result); });
+  if (file_.is_authoritative) {
+    bootstrap_->use_authoritative_list([this] { return read_list(); });
+  }
   if (removed_.is_none()) {
     (void)transport_->listen(Network::address_of(number()), *bootstrap_);
   }
@@ -112,7 +135,7 @@ void ListedDaemon::on_bootstrapped(const node::BootstrapResult& result) {
 
 node::ClusterIdentity ListedDaemon::identity_after(const node::BootstrapResult& result) const {
   std::vector<node::BootstrapMember> initial_members;
-  for (const node::ListedServer& server : read_list()) {
+  for (const node::ListedServer& server : file_.is_authoritative ? result.servers : read_list()) {
     initial_members.push_back({server.name, {server.name == listed_name_ ? result.own_urls : server.urls}});
   }
   const auto name_at = [&](const std::vector<std::string>& urls) {
@@ -138,8 +161,9 @@ Status ListedDaemon::start_node(bool forces_new_cluster) {
   }
   options.published = {listed_name_};
   options.host.force_new_cluster = forces_new_cluster;
-  options.auto_join = {.own_urls = read_list().back().urls,
+  options.auto_join = {.own_urls = own_urls(),
                        .read_list = [this] { return read_list(); },
+                       .is_authoritative = file_.is_authoritative,
                        .restart_bootstrap = [this] { restart_after(Duration(), Start::to_ask_again); }};
   QUORATE_TRY(open_node(std::move(options)));
   if (forces_new_cluster || !node().must_separate()) {

@@ -20,6 +20,7 @@ namespace quorate::sim {
 struct ServerListFile {
   node::ServerList servers{};
   bool own_entry_is_wildcard = false;  ///< each server's file has 0.0.0.0 instead of its own address
+  bool is_authoritative = false;       ///< a members file, not a zoo.cfg
   ClusterId cluster{};                 ///< the first cluster that a server has founded from this file
 };
 
@@ -31,6 +32,10 @@ class ListedDaemon final : public Daemon {
   /// Gives a stopped host an empty disk, for the server `listed_name`. An empty name marks the host as unused.
   void install(std::string listed_name);
   void copy_disk_of(Server& other) override;
+  /// This server sees no change of the file before `time`.
+  void keep_list_until(Instant time);
+  /// The response of the running server to a job's question (node/server_list.h).
+  [[nodiscard]] group::JoinStatus respond_to_job(const std::string& question);
 
   [[nodiscard]] const std::string& listed_name() const { return listed_name_; }
   [[nodiscard]] node::ListedServer list_entry() const { return {listed_name_, peer_url_of(number())}; }
@@ -49,7 +54,9 @@ class ListedDaemon final : public Daemon {
   void close() override;
   void on_removed(std::string_view reason) override;
 
+  /// The file as this server sees it. Only an authoritative list may lack this server.
   [[nodiscard]] node::ServerList read_list() const;
+  [[nodiscard]] std::string own_urls() const;
   [[nodiscard]] bool has_written_log();
   void query_others();
   void on_bootstrapped(const node::BootstrapResult& result);
@@ -60,6 +67,8 @@ class ListedDaemon final : public Daemon {
 
   ServerListFile& file_;
   std::string listed_name_;
+  node::ServerList stale_list_;
+  Instant is_stale_until_ = Instant::min();
   Start next_start_ = Start::by_operator;
   NodeId removed_;            ///< this server's former id, once it has learned of its removal
   std::set<NodeId> old_ids_;  ///< the ids of the members that this server knew when it was removed

@@ -21,12 +21,12 @@ std::vector<NodeId> members_at(const Server& member) {
   return status.is_changing_members ? std::vector<NodeId>() : status.membership.all_nodes();
 }
 
+}  // namespace
+
 bool reports_ready(const Server& server) {
   return server.is_member() && std::ranges::all_of(health::check_services(server.node().health().report()),
                                                    [](const health::ServiceCheck& one) { return one.failure.empty(); });
 }
-
-}  // namespace
 
 void MemberOperator::work_until(Instant end) {
   const auto is_over = [&] { return cluster_.now() >= end; };

@@ -17,6 +17,9 @@
 
 namespace quorate::sim {
 
+/// True if /readyz would succeed for all services of the server.
+[[nodiscard]] bool reports_ready(const Server& server);
+
 class MemberOperator {
  public:
   static constexpr std::uint32_t kMaxHosts = 9;

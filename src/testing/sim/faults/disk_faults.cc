@@ -161,7 +161,7 @@ bool DiskFaults::scatter_damage(GroupId group, std::size_t first) {
 void DiskFaults::damage_records(Server& server) {
   server.lose_records();
   note_damage(server, false);
-  cluster_.trace({"sim.records_lost", server.number()});
+  cluster_.trace({"sim.records_lost", server.id().value()});
 }
 
 }  // namespace quorate::sim

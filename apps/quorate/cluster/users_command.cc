@@ -1,0 +1,186 @@
+#include "cluster/users_command.h"
+
+#include <algorithm>
+#include <chrono>
+#include <fstream>
+#include <map>
+#include <thread>
+#include <vector>
+
+#include <CLI/CLI.hpp>
+
+#include "base/text.h"
+#include "cluster/client.h"
+#include "etcd/rpc.pb.h"
+#include "server/command_line/command_line.h"
+#include "server/command_line/output.h"
+
+namespace quorate {
+namespace {
+
+constexpr std::string_view kUsersCommand = "quorate users";
+
+struct ListedUser {
+  std::string password;
+  std::map<std::string, authpb::Permission::Type> permissions;  ///< by prefix
+};
+using ListedUsers = std::map<std::string, ListedUser>;
+
+/// The keys with this prefix, as `etcdctl role grant-permission --prefix` grants them.
+authpb::Permission permission_for(authpb::Permission::Type type, std::string prefix) {
+  authpb::Permission permission;
+  permission.set_permtype(type);
+  permission.set_key(prefix.empty() ? std::string(1, '\0') : prefix);
+  while (!prefix.empty() && ++prefix.back() == '\0') {
+    prefix.pop_back();
+  }
+  permission.set_range_end(prefix.empty() ? std::string(1, '\0') : prefix);
+  return permission;
+}
+
+Result<ListedUsers> read_users(const std::string& path, const std::string& passwords) {
+  const std::map<std::string_view, authpb::Permission::Type> types = {{"read", authpb::Permission::READ},
+                                                                      {"write", authpb::Permission::WRITE},
+                                                                      {"readwrite", authpb::Permission::READWRITE}};
+  std::ifstream file(path);
+  if (!file) {
+    return fail(ErrorCode::invalid, "cannot read '" + path + "'");
+  }
+  ListedUsers users{{"root", {}}};
+  for (std::string line; std::getline(file, line);) {
+    const std::vector<std::string_view> words = split_items(line, ' ');
+    if (words.empty() || words.front().starts_with('#')) {
+      continue;
+    }
+    if (words.size() < 2 || words.size() > 3 || !types.contains(words[1]) || words.front() == "root") {
+      return fail(ErrorCode::invalid, "'" + path + "': `" + line +
+                                          "` must have the form NAME read|write|readwrite [PREFIX], for a user other "
+                                          "than root");
+    }
+    const authpb::Permission::Type type = types.at(words[1]);
+    auto& permissions = users[std::string(words.front())].permissions;
+    const auto entry = permissions.emplace(words.size() == 3 ? words[2] : "", type).first;
+    entry->second = entry->second == type ? type : authpb::Permission::READWRITE;
+  }
+  for (auto& [name, user] : users) {
+    if (!std::getline(std::ifstream(passwords + "/" + name), user.password) || user.password.empty()) {
+      return fail(ErrorCode::invalid, "'" + passwords + "/" + name + "' must contain the password of user " + name);
+    }
+  }
+  return users;
+}
+
+/// Makes a call of etcd's Auth service. An error that contains `harmless` counts as success, with an empty response.
+Result<std::string> call_auth(ClusterClient& cluster, const std::string& method,
+                              const google::protobuf::Message& request, std::string_view harmless = {}) {
+  Result<std::string> response = cluster.change("/etcdserverpb.Auth/" + method, request);
+  return !response && !harmless.empty() && response.error().text.contains(harmless) ? "" : response;
+}
+
+/// Gives the role `name` exactly the permissions of `user`.
+Status apply_role(ClusterClient& cluster, const std::string& name, const ListedUser& user) {
+  std::vector<authpb::Permission> permissions;
+  for (const auto& [prefix, type] : user.permissions) {
+    permissions.push_back(permission_for(type, prefix));
+  }
+  etcdserverpb::AuthRoleAddRequest role;
+  role.set_name(name);
+  QUORATE_TRY(call_auth(cluster, "RoleAdd", role, "already exists"));
+  for (const authpb::Permission& permission : permissions) {
+    etcdserverpb::AuthRoleGrantPermissionRequest grant;
+    grant.set_name(name);
+    *grant.mutable_perm() = permission;
+    QUORATE_TRY(call_auth(cluster, "RoleGrantPermission", grant));
+  }
+  const Result<std::string> response = call_auth(cluster, "RoleGet", role);  // both requests have the same encoding
+  QUORATE_TRY(response);
+  etcdserverpb::AuthRoleGetResponse present;
+  if (name == "root" || !present.ParseFromString(*response)) {
+    return {};
+  }
+  for (const authpb::Permission& old : present.perm()) {
+    const auto has_same_keys = [&old](auto& one) {
+      return one.key() == old.key() && one.range_end() == old.range_end();
+    };
+    if (std::ranges::none_of(permissions, has_same_keys)) {
+      etcdserverpb::AuthRoleRevokePermissionRequest revoke;
+      revoke.set_role(name);
+      revoke.set_key(old.key());
+      revoke.set_range_end(old.range_end());
+      QUORATE_TRY(call_auth(cluster, "RoleRevokePermission", revoke));
+    }
+  }
+  return {};
+}
+
+Status apply_users(ClusterClient& cluster, const ListedUsers& users) {
+  for (const auto& [name, listed] : users) {
+    etcdserverpb::AuthUserAddRequest user;  // also encodes the requests to log in and to change the password
+    user.set_name(name);
+    user.set_password(listed.password);
+    QUORATE_TRY(call_auth(cluster, "UserAdd", user, "already exists"));
+    if (!call_auth(cluster, "Authenticate", user)) {  // a change of the password would end the user's logins
+      QUORATE_TRY(call_auth(cluster, "UserChangePassword", user));
+    }
+    QUORATE_TRY(apply_role(cluster, name, listed));
+    etcdserverpb::AuthUserGrantRoleRequest grant;
+    grant.set_user(name);
+    grant.set_role(name);
+    QUORATE_TRY(call_auth(cluster, "UserGrantRole", grant));
+  }
+  QUORATE_TRY(call_auth(cluster, "AuthEnable", etcdserverpb::AuthEnableRequest()));
+  return {};
+}
+
+}  // namespace
+
+int users_command(std::span<const std::string> arguments) {
+  std::string path;
+  std::string passwords;
+  std::string endpoints = "127.0.0.1:2379";
+  int wait_seconds = 0;
+  client::Security security;
+  CLI::App app("create the etcd users that a file lists, and enable authentication", std::string(kUsersCommand));
+  app.add_option("FILE", path, "lines of the form NAME read|write|readwrite [PREFIX]; without a prefix, all keys")
+      ->required();
+  app.add_option("--passwords", passwords, "directory with each user's password in a file of that name, and root's")
+      ->type_name("DIR")
+      ->required();
+  app.add_option("--endpoints", endpoints, "comma-separated client endpoints")
+      ->envname("ETCDCTL_ENDPOINTS")
+      ->capture_default_str();
+  app.add_option("--wait", wait_seconds, "seconds to retry after an error")
+      ->capture_default_str()
+      ->check(CLI::Range(0, 86'400));
+  add_security_flags(app, security);
+  app.footer(
+      "Each user gets a role of the same name, with exactly the listed permissions. Other users and roles are not "
+      "changed. The command logs in as root, unless --user is given.");
+  if (const std::optional<int> ended = parse_command_line(app, arguments)) {
+    return *ended;
+  }
+  const Result<ListedUsers> users = read_users(path, passwords);
+  if (!users) {
+    return print_error(kUsersCommand, users.error().text, 2);
+  }
+  if (security.login == nullptr) {
+    security.login = std::make_shared<client::Login>("root", users->at("root").password);
+  }
+  ClusterClient cluster(endpoints, security);
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(wait_seconds);
+  for (std::string printed;; std::this_thread::sleep_for(std::chrono::seconds(1))) {
+    const Status applied = apply_users(cluster, *users);
+    if (applied) {
+      print_line("authentication is enabled; users: " + join(*users, ", ", [](auto& user) { return user.first; }));
+      return 0;
+    }
+    if (std::exchange(printed, applied.error().text) != applied.error().text) {
+      print_error(kUsersCommand, printed);
+    }
+    if (std::chrono::steady_clock::now() >= deadline) {
+      return 1;
+    }
+  }
+}
+
+}  // namespace quorate
