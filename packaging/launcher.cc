@@ -23,7 +23,7 @@ int main(int argc, char** argv) {
   const std::string folder = program.substr(0, program.rfind("/bin/")) + "/lib/quorate";
   ::setenv("QUORATE_PROGRAM", program.c_str(), 1);
 
-  std::string loader = folder + "/ld-linux-x86-64.so.2";
+  std::string loader = folder + "/" LOADER;  // packaging/package defines the file name
   std::vector<std::string> words = {loader,           "--argv0", argc > 0 ? argv[0] : "quorate",
                                     "--library-path", folder,    folder + program.substr(program.rfind('/'))};
   for (int i = 1; i < argc; ++i) {

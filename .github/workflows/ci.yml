@@ -17,7 +17,7 @@ defaults:
 jobs:
   verify:
     runs-on: ubuntu-latest
-    timeout-minutes: 100
+    timeout-minutes: 150
     container:
       image: rust:1-bookworm # Debian 12, with the Rust that some test clients need
       options: --privileged --init # the tests create network namespaces and mount file systems
@@ -28,6 +28,10 @@ jobs:
           go-version: "1.26"
           cache: false
       - run: .ci/run
+      - if: github.ref_type == 'tag'
+        run: ./dev package --arm64
+        env:
+          QUORATE_IMAGE_REPOSITORY: ghcr.io/${{ github.repository }} # for the chart
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
@@ -63,14 +67,18 @@ jobs:
       - name: Check that the tag, the packages and the changelog have the same version
         run: |
           version=${GITHUB_REF_NAME#v}
-          (cd packages && sha256sum --check SHA256SUMS && ls "quorate-$version-oci.tar")
+          (cd packages && sha256sum --check SHA256SUMS && ls "quorate-$version-amd64-oci.tar")
           awk -v version="$version" '$1 == "##" { is_wanted = $2 == version; next } is_wanted' CHANGELOG.md >notes.md
           test -s notes.md
       - name: Push the image
         run: |
           version=${GITHUB_REF_NAME#v}
-          skopeo login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
-          skopeo copy "oci-archive:packages/quorate-$version-oci.tar" "docker://ghcr.io/${GITHUB_REPOSITORY,,}:$version"
+          podman login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
+          podman manifest create quorate
+          for architecture in amd64 arm64; do
+            podman manifest add quorate "oci-archive:packages/quorate-$version-$architecture-oci.tar"
+          done
+          podman manifest push --all quorate "docker://ghcr.io/${GITHUB_REPOSITORY,,}:$version"
       - run: gh release create "$GITHUB_REF_NAME" --verify-tag --notes-file notes.md packages/*
 
   site:

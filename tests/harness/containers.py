@@ -54,6 +54,7 @@ class Containers:
         self._hosts = {name: f"c{number}" for number, name in enumerate(names)}  # an interface's name has at most 15 bytes
         self._network = Network(self._hosts.values())
         self._running = {}  # name: (Container, process)
+        self._aliases = {}  # another DNS name: a container's name
         self._relays = []
 
     def __enter__(self):
@@ -92,13 +93,22 @@ class Containers:
                  "\n".join(shlex.join(map(str, line)) for line in script)], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         self._publish_names()
 
-    def stop(self, name):
-        """Sends SIGTERM, and returns the exit code."""
-        os.kill(self._pid(name), signal.SIGTERM)
-        code = self._running[name][1].wait(120)
-        del self._running[name]
+    def stop(self, *names):
+        """Sends SIGTERM to those that have not exited, and returns the highest exit code."""
+        for name in names:
+            if self.exit_code(name) is None:
+                os.kill(self._pid(name), signal.SIGTERM)
+        code = max((abs(self._running.pop(name)[1].wait(120)) for name in names), default=0)
         self._publish_names()
         return code
+
+    def exit_code(self, name):
+        """None while the container runs."""
+        return self._running[name][1].poll()
+
+    def set_alias(self, alias, name):
+        self._aliases[alias] = name
+        self._publish_names()
 
     def execute(self, name, *command):
         """As `docker exec`. Returns the CompletedProcess."""
@@ -113,7 +123,8 @@ class Containers:
             return f"127.0.0.1:{listener.getsockname()[1]}"
 
     def log(self, name):
-        return whole_lines(self._directory / f"{name}.log")
+        path = self._directory / f"{name}.log"
+        return whole_lines(path) if path.exists() else ""
 
     def _pid(self, name):
         process = self._running[name][1]
@@ -126,7 +137,8 @@ class Containers:
         return ["env", "-i", *variables, "/usr/sbin/chroot", f"--userspec={container.image.user}", container.image.root, *command]
 
     def _publish_names(self):
-        lines = ["127.0.0.1 localhost", *(f"{self._network.address(self._hosts[name])} {name}" for name in self._running)]
+        names = {name: name for name in self._running} | self._aliases
+        lines = ["127.0.0.1 localhost", *(f"{self._network.address(self._hosts[name])} {known_as}" for known_as, name in names.items())]
         for root in {container.image.root for container, _ in self._running.values()}:
             (root / "etc/hosts.new").write_text("\n".join(lines) + "\n")
             (root / "etc/hosts.new").replace(root / "etc/hosts")

@@ -44,7 +44,7 @@ def services(**variables):
 
 @pytest.fixture(scope="module")
 def images(tmp_path_factory):
-    quorate = Image.unpack(the_package("*-oci.tar"), tmp_path_factory.mktemp("quorate"))
+    quorate = Image.unpack(the_package("*-amd64-oci.tar"), tmp_path_factory.mktemp("quorate"))
     root, binary = tmp_path_factory.mktemp("prometheus"), PROMTOOL.with_name("prometheus")
     run("cp", "--parents", "-L", *re.findall(r"/\S+", run("ldd", binary)), root)
     shutil.copy(binary, root / "server")

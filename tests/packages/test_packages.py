@@ -51,7 +51,7 @@ def write_and_read(command, client, log, **options):
 
 @pytest.fixture
 def standalone(tmp_path):
-    run("tar", "-C", tmp_path, "-xf", the_package("*.tar.xz"))
+    run("tar", "-C", tmp_path, "-xf", the_package("*-amd64.tar.xz"))
     (folder,) = tmp_path.iterdir()
     return folder
 
@@ -64,7 +64,7 @@ def check_share(share, ending):
 
 
 def test_debian_package(tmp_path):
-    package = the_package("quorate_*.deb")
+    package = the_package("quorate_*_amd64.deb")
     said = subprocess.run(["lintian", "--fail-on", "error", package], capture_output=True, text=True)
     assert said.returncode == 0, said.stdout
     run("dpkg", "-x", package, tmp_path / "root")
@@ -76,7 +76,7 @@ def test_debian_package(tmp_path):
 
 def test_the_example_in_the_package_of_the_library_builds_and_runs(tmp_path):
     """Without lintian, which can take many minutes for large archives of C++."""
-    run("dpkg", "-x", the_package("libquorate-dev_*.deb"), tmp_path / "root")
+    run("dpkg", "-x", the_package("libquorate-dev_*_amd64.deb"), tmp_path / "root")
     usr = tmp_path / "root/usr"
     run("cmake", "-S", usr / "share/doc/libquorate-dev/examples/counter", "-B", tmp_path / "counter", f"-DCMAKE_PREFIX_PATH={usr}")
     run("cmake", "--build", tmp_path / "counter", "--target", "counter")
@@ -119,12 +119,12 @@ def test_tarball_has_manual_pages_and_completions(standalone):
 
 def test_the_checksums_cover_every_package():
     listed = run("sha256sum", "--check", "SHA256SUMS", cwd=PACKAGES)
-    for pattern in ("quorate_*.deb", "libquorate-dev_*.deb", "*.tar.xz", "*-oci.tar", "*.cdx.json"):
+    for pattern in ("quorate_*_amd64.deb", "libquorate-dev_*_amd64.deb", "*-amd64.tar.xz", "*-amd64-oci.tar", "*-amd64.cdx.json", "*.tgz"):
         assert f"{the_package(pattern).name}: OK" in listed
 
 
 def test_each_library_in_the_tarball_is_in_the_sbom_and_has_its_license(standalone):
-    packages = {component["name"] for component in json.loads(the_package("*.cdx.json").read_text())["components"]}
+    packages = {component["name"] for component in json.loads(the_package("*-amd64.cdx.json").read_text())["components"]}
     assert packages == {path.name for path in (standalone / "lib/quorate/licenses").iterdir()}
     assert (standalone / "lib/quorate/common-licenses/LGPL-2.1").exists()
     described = {pathlib.Path(path).name for path in run("dpkg-query", "--listfiles", *packages).splitlines()}
@@ -144,7 +144,7 @@ def test_tarball_through_links(standalone, tmp_path):
 def test_image(tmp_path):
     layout = tmp_path / "layout"
     layout.mkdir()
-    run("tar", "-C", layout, "-xf", the_package("*-oci.tar"))
+    run("tar", "-C", layout, "-xf", the_package("*-amd64-oci.tar"))
     index = json.loads((layout / "index.json").read_text())
     (tag,) = (manifest["annotations"]["org.opencontainers.image.ref.name"] for manifest in index["manifests"])
     run("umoci", "unpack", "--image", f"{layout}:{tag}", tmp_path / "bundle")

@@ -19,11 +19,14 @@ sys.path[:0] = [str(pathlib.Path(__file__).resolve().parent), str(pathlib.Path(_
 
 import programs  # noqa: E402
 from control_plane import Api, ControlPlane, Store  # noqa: E402
+from helm_release import CHART, helm  # noqa: E402
 from kubeadm import Kubeadm  # noqa: E402
 from load import KINDS, NAMESPACE, SECRET, WIDGETS, Follower, Ledger, Shell, Writer, create_all  # noqa: E402
 from processes import BINARY, choose_consensus, consensus, wait_for  # noqa: E402
 
-MANIFEST = programs.ROOT / "packaging" / "kubernetes" / "quorate.yaml"
+CHART_VALUES = {"zookeeper": {"enabled": True, "jaasSecret": "jaas"}, "tikv": {"raw": True, "txn": True}, "requireSeparateNodes": True,
+                "tls": {"secret": "tls"}, "backup": {"schedule": "@daily", "claim": "backups"},
+                "etcd": {"passwordsSecret": "passwords", "users": [{"name": "app", "permissions": [{"type": "read", "prefix": ""}]}]}}
 CLIENTS = 8
 WRITERS = 4
 TIMEOUT = 120
@@ -57,7 +60,7 @@ class Trial:
         self.figures["controller manager restarted"] = str(self.control_plane.manager_restarts)
 
     def prepare(self):
-        """The namespace for the load, a resource of our own, and our manifest in a namespace with the strictest rules."""
+        """The namespace for the load, a resource of our own, and our Helm chart in a namespace with the strictest rules."""
         kubectl = self.control_plane.kubectl
         self.wait_for_pods("kube-system", 2)  # of CoreDNS, from kubeadm
         kubectl("create", "namespace", NAMESPACE)
@@ -66,11 +69,33 @@ class Trial:
         assert status == 201, answer
         kubectl("wait", "--for=condition=Established", f"crd/{WIDGETS['metadata']['name']}")
         wait_for(lambda: self.api.call("GET", KINDS["widgets"].path)[0] == 200, TIMEOUT, "the new resource is served")
-        kubectl("create", "namespace", "manifest")
-        kubectl("label", "namespace", "manifest", "pod-security.kubernetes.io/enforce=restricted")
-        for words in (["--dry-run=server"], []):
-            kubectl("apply", "--server-side", "-n", "manifest", "-f", str(MANIFEST), *words)
-        self.wait_for_pods("manifest", 3)
+        self.install_chart()
+
+    def install_chart(self):
+        """No pod runs, so no Job ends. The upgrades therefore skip their hook's Job, and kubectl creates it instead."""
+        def run_helm(*words, error=None, **values):
+            done = helm(*words, CHART, "--namespace=chart", f"--kubeconfig={self.control_plane.kubeadm.folder}/super-admin.conf",
+                        values=CHART_VALUES | values)
+            assert error in done.stderr if error else done.returncode == 0, done.stderr
+            return done.stdout
+
+        kubectl = self.control_plane.kubectl
+        restore = {"claim": "backups", "folder": "monday"}
+        kubectl("create", "namespace", "chart")
+        kubectl("label", "namespace", "chart", "pod-security.kubernetes.io/enforce=restricted")
+        run_helm("install", "quorate", restore=restore)
+        self.wait_for_pods("chart", 1)
+        run_helm("upgrade", "quorate", waitForRemoval=False, bootstrap=True, restore=restore | {"api": "tikv"})
+        self.wait_for_pods("chart", 3 + 4)  # the members, and the Jobs for the bootstrap, the users and two key spaces
+        run_helm("upgrade", "quorate", waitForRemoval=False, replicas=5)
+        kubectl("create", "job", "-n", "chart", "backup", "--from=cronjob/quorate-backup")
+        kubectl("apply", "-n", "chart", "-f", "-", stdin=run_helm("template", "quorate", "--is-upgrade", "--show-only=templates/members.yaml"))
+        self.wait_for_pods("chart", 5 + 4)  # the members, and the Jobs for the unfinished bootstrap, the users, the backup and the removal
+        assert "-bootstrap-" in kubectl("get", "jobs", "-n", "chart")
+
+        helm("uninstall", "quorate", "--namespace=chart", f"--kubeconfig={self.control_plane.kubeadm.folder}/super-admin.conf")
+        run_helm("install", "quorate", error="data-quorate-3 may have the data")
+        run_helm("install", "quorate", error="data-quorate-1 may have the data", restore=restore)
 
     def wait_for_pods(self, namespace, count):
         """The controllers have made them. There is no scheduler, so that they do not run."""

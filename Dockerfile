@@ -1,0 +1,11 @@
+# A development environment for macOS and Windows (docs/start/building.md). Mount the checkout at /quorate.
+# The image for production comes from `./dev package image`.
+FROM debian:12
+
+COPY dev /opt/quorate/dev
+RUN bash -c 'source /opt/quorate/dev && need "${unit_test_packages[@]}" ca-certificates curl etcd-client git' \
+    && rm -rf /var/lib/apt/lists/* \
+    && git config --system safe.directory '*'
+
+WORKDIR /quorate
+CMD ["bash"]

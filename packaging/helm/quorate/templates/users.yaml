@@ -1,0 +1,38 @@
+{{- define "quorate.usersJob" -}}
+{{ include "quorate.pod" . }}
+containers:
+  - name: quorate
+    {{- include "quorate.container" . | nindent 4 }}
+    command: [quorate, users, /etc/quorate/users/users, --passwords=/etc/quorate/passwords, --wait=3600]
+    env: {{- include "quorate.clientEnv" (list . (include "quorate.clientHost" .)) | nindent 6 }}
+    volumeMounts:
+      - {name: users, mountPath: /etc/quorate/users, readOnly: true}
+      - {name: passwords, mountPath: /etc/quorate/passwords, readOnly: true}
+      {{- include "quorate.tlsMount" . | indent 6 }}
+volumes:
+  - {name: users, configMap: {name: {{ include "quorate.name" . }}-users}}
+  - {name: passwords, secret: {secretName: {{ .Values.etcd.passwordsSecret | quote }}}}
+  {{- include "quorate.tlsVolume" . | indent 2 }}
+{{- end }}
+
+{{- if and .Values.etcd.users (not .Values.etcd.passwordsSecret) }}
+{{- fail "etcd.users needs etcd.passwordsSecret" }}
+{{- end }}
+{{- if and .Values.etcd.passwordsSecret (not (include "quorate.restoresOffline" .)) }}
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ include "quorate.name" . }}-users
+  labels: {{- include "quorate.labels" . | nindent 4 }}
+data:
+  users: |
+    # NAME TYPE PREFIX
+    {{- range $user := .Values.etcd.users }}
+    {{- range .permissions }}
+    {{ $user.name }} {{ .type }} {{ .prefix }}
+    {{- end }}
+    {{- end }}
+---
+{{- /* Each upgrade runs it again, because the Secret may have changed. */}}
+{{ include "quorate.job" (list . "users" (include "quorate.usersJob" .) (toJson .Values.etcd.users) (toString .Release.Revision)) }}
+{{- end }}
