@@ -95,8 +95,11 @@ Status apply_role(ClusterClient& cluster, const std::string& name, const ListedU
   const Result<std::string> response = call_auth(cluster, "RoleGet", role);  // both requests have the same encoding
   QUORATE_TRY(response);
   etcdserverpb::AuthRoleGetResponse present;
-  if (name == "root" || !present.ParseFromString(*response)) {
-    return {};
+  if (!present.ParseFromString(*response)) {
+    return fail(ErrorCode::io, "the node sent a malformed response");
+  }
+  if (name == "root") {
+    return {};  // its permission for all keys is implicit
   }
   for (const authpb::Permission& old : present.perm()) {
     const auto has_same_keys = [&old](auto& one) {
