@@ -57,6 +57,8 @@ def test_up_tells_how_long_it_took(directory):
         result = dev(directory, "up")
         assert result.returncode == 0, result.stderr
         assert re.search(r"ready after \d+ ms", result.stdout)
+        report = subprocess.run([BINARY, "status", f"--endpoints={rows(result.stdout)['n1'][2]}"], capture_output=True, text=True)
+        assert "not ready" not in report.stdout and "transactions" in report.stdout, report.stdout
         assert dev(directory, "reset", "--yes").returncode == 0
         assert not directory.exists()
 

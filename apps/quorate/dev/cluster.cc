@@ -298,7 +298,8 @@ NodeState Cluster::state(const NodePlan& node) const {
     return state;
   }
   state.is_leader = metrics && metrics->body.find("\netcd_server_is_leader 1") != std::string::npos;
-  state.ready = is_ready(node, kHttpTimeoutMs);
+  const auto health = http_get({"127.0.0.1", node.client_port}, "/health", kHttpTimeoutMs);
+  state.ready = health && health->status == 200;
   return state;
 }
 
@@ -311,8 +312,8 @@ bool Cluster::is_reachable(const NodePlan& node) const {
 }
 
 bool Cluster::is_ready(const NodePlan& node, int timeout_ms) const {
-  const auto health = http_get({"127.0.0.1", node.client_port}, "/health", timeout_ms);
-  return health && health->status == 200;
+  const auto checks = http_get({"127.0.0.1", node.client_port}, "/readyz", timeout_ms);
+  return checks && checks->status == 200;
 }
 
 std::string Cluster::last_output(const NodePlan& node) const {

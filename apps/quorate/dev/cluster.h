@@ -65,7 +65,7 @@ class Cluster {
   [[nodiscard]] server::DevFaults faults(const NodePlan& node) const;
   /// True if the node's HTTP port responds, even if the node is not ready.
   [[nodiscard]] bool is_reachable(const NodePlan& node) const;
-  /// True if a linearizable read through this node completes within `timeout_ms`.
+  /// True if the node reports within `timeout_ms` that all its services are ready.
   [[nodiscard]] bool is_ready(const NodePlan& node, int timeout_ms) const;
   /// The node's pid, or 0 if it is not running.
   [[nodiscard]] pid_t running_pid(const NodePlan& node) const;

@@ -112,7 +112,7 @@ int start_all(Cluster& cluster, bool dies_with_parent) {
     // A read issued before the election may block for a long time, so retry with a short timeout.
     const Started outcome = wait_for_node(cluster, node, [&] { return cluster.is_ready(node, kReadyTimeoutMs); });
     if (outcome == Started::silent) {
-      return fail_with(describe_silence(cluster, node, "is not serving reads"));
+      return fail_with(describe_silence(cluster, node, "is not ready"));
     }
     if (outcome != Started::ready) {
       const std::string message = outcome == Started::interrupted
