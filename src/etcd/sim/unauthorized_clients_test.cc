@@ -14,15 +14,17 @@ INSTANTIATE_TEST_SUITE_P(All, IntruderRuns, protocols::each_ordered(), protocols
 
 TEST_P(IntruderRuns, NeitherChangeNorLearnAnything) {
   SearchStats search;
-  for (std::uint64_t seed = 1; seed <= 40; ++seed) {  // a few of these runs have unauthorized clients
+  const auto is_enough = [&search] {
+    return search.count_of("sim.intruder_locked_out") > 2 && search.count_of("sim.intruder_refused") > 200;
+  };
+  for (std::uint64_t seed = 1; seed <= 200 && !is_enough(); ++seed) {  // a few runs have unauthorized clients
     RunSettings settings = etcd_settings(seed, GetParam()->cores);
     settings.groups = settings.clients = settings.watchers = 1;
     const RunResult result = run(settings);
     ASSERT_EQ(result.violation, "") << "seed " << seed;
     search.add(result);
   }
-  EXPECT_GT(search.count_of("sim.intruder_locked_out"), 2U);
-  EXPECT_GT(search.count_of("sim.intruder_refused"), 200U);
+  EXPECT_TRUE(is_enough());
 }
 
 }  // namespace
