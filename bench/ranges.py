@@ -211,9 +211,25 @@ def row_transaction(directory, options):
         cluster.start()
         for key_space in ("raw", "txn"):
             cluster.split_at([(2**63).to_bytes(8, "big")], key_space=key_space)
-        operations = {"one write": "one-phase", "one write in two phases": "two-phase", "two ranges": "two-halves"}
+        operations = {"one write": "one-phase", "one write in two phases": "two-phase", "two ranges": "async-halves",
+                      "two ranges in two phases": "two-halves"}
         loads = {name: {"operation": operation, "pd": ",".join(cluster.addresses_of("txn"))} for name, operation in operations.items()}
-        compare_latencies(cluster, options, {"raw put": {}, **loads}, {("one write", "raw put"): 1.5, ("two ranges", "raw put"): 3})
+        compare_latencies(cluster, options, {"raw put": {}, **loads}, {("one write", "raw put"): 1.5, ("two ranges", "raw put"): 2.5})
+
+
+def row_reads(directory, options):
+    """the CPU of the busiest of three nodes for a get in one hot range, in microseconds"""
+    with RangeCluster(directory, extra_flags=FIXED_RANGES, node_type=TxnNode) as cluster:
+        put(cluster.start(), operation="one-phase", keys=100, total=2000, clients=10)
+        time.sleep(10)  # the age of the reads' timestamps
+        busiest = {}
+        for kind in ("leader", "replica", "stale"):
+            before = [node.cpu_seconds() for node in cluster.nodes]
+            reads = put(cluster, operation=f"{kind}-get", keys=100, clients=CLIENTS, total=int(300_000 * options.scale))["operations"]
+            busiest[kind] = 1e6 / reads * max(node.cpu_seconds() - earlier for node, earlier in zip(cluster.nodes, before))
+            show(f"{kind} reads", busiest[kind])
+        for kind in ("replica", "stale"):
+            show(f"{kind} reads / leader reads", busiest[kind] / busiest["leader"], "goal: at most 0.5")
 
 
 def row_versions(directory, options):
@@ -254,7 +270,7 @@ def row_mdtest(directory, options):
 
 
 ROWS = {row.__name__.removeprefix("row_"): row for row in (row_idle, row_dragonboat, row_put, row_nodes, row_split, row_move, row_large,
-                                                           row_transaction, row_versions, row_mdtest)}
+                                                           row_transaction, row_reads, row_versions, row_mdtest)}
 
 
 def parse():

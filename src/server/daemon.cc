@@ -245,11 +245,15 @@ Status Daemon::open_services() {
                                .client_memory = client_memory_,
                                .metrics = [this] { return metrics_text(); },
                                .ui_handlers = ui_handlers,
-                               .operator_calls = operator_calls};
+                               .operator_calls = operator_calls,
+                               .client_api = [this] { return frontends_.front()->client_api(); }};
   std::vector<std::unique_ptr<node::Service>> services;
   for (Product* product : products_) {
     Result<std::unique_ptr<HostedService>> service = product->make_service(context);
-    QUORATE_TRY(service);
+    if (!service) {
+      frontends_.clear();  // they are destroyed with `services`
+      return std::unexpected(service.error());
+    }
     if (*service != nullptr) {
       frontends_.push_back(service->get());
       services.push_back(std::move(*service));
@@ -284,7 +288,9 @@ Status Daemon::quarantine_records(const Error& reason) {
 }
 
 void Daemon::close() {
-  frontends_.clear();
+  for (ServiceFrontend* frontend : std::exchange(frontends_, {})) {
+    frontend->release_client_api();
+  }
   members_port_.reset();
   node_.reset();
   records_.reset();

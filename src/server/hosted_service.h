@@ -11,6 +11,7 @@
 
 #include "consensus/contract/protocol.h"
 #include "net/rpc/client_memory_limit.h"
+#include "net/rpc/server.h"
 #include "node/node.h"
 #include "server/config/options.h"
 #include "server/data/node_resources.h"
@@ -35,6 +36,9 @@ struct ServiceContext {
   std::function<std::string()> metrics;                    ///< the text of /metrics
   std::function<ui::ApiHandlers()> ui_handlers;            ///< the web UI handlers of all services
   std::function<service::OperatorCalls()> operator_calls;  ///< the operator calls of all services
+  /// The gRPC API of the client URLs, for a service that offers it on its own port too. Valid from that service's
+  /// listen() until its release_client_api().
+  std::function<rpc::Handler*()> client_api;
 };
 
 /// The client-facing side of a service.
@@ -51,6 +55,10 @@ class ServiceFrontend {
   virtual void add_ui_handlers(ui::ApiHandlers& /*parts*/) const {}
   /// Adds this service's operator calls, which the member serves on its client port. Called after open().
   virtual void add_operator_calls(service::OperatorCalls& /*calls*/) {}
+  /// See ServiceContext::client_api. Null unless this service listens on the client URLs.
+  [[nodiscard]] virtual rpc::Handler* client_api() { return nullptr; }
+  /// Called before any service is closed.
+  virtual void release_client_api() {}
 };
 
 class HostedService : public node::Service, public ServiceFrontend {};

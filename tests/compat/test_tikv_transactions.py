@@ -13,14 +13,15 @@ from ranges import Bank, Load, RangeCluster, TxnNode, figures_of, go_program
 FOR_EVERY_PROTOCOL = False  # ranges always use Raft
 CLIENTS = os.environ.get("QUORATE_PEER_TIKV")
 #: The scenarios of tests/harness/go/txncheck.
-SCENARIOS = ["timestamps", "snapshots", "conflicts", "one-phase", "async-commit", "dead-client", "slow-client", "waiting", "deadlock",
-             "lock-modes", "large", "delete-range", "safe-point"]
+SCENARIOS = ["timestamps", "snapshots", "conflicts", "one-phase", "async-commit", "async-dead", "dead-client", "slow-client", "waiting",
+             "deadlock", "scatter", "lock-modes", "large", "delete-range", "safe-point"]
 
 
 @pytest.fixture(scope="module")
 def nodes(tmp_path_factory):
     with RangeCluster(tmp_path_factory.mktemp("txn") / "cluster", 3, ["--range-max-bytes=1000000", "--range-split-load=0"], TxnNode) as cluster:
-        cluster.start().split_at([f"{name}/m".encode() for name in [*SCENARIOS, "python"]])
+        cluster.start().split_at([f"{name}/m".encode() for name in [*SCENARIOS, "replicas", "python"]])
+        wait_for(lambda: all(node.cluster_version() >= 3 for node in cluster.nodes), 20, "all members know async commit")
         yield cluster
 
 
@@ -32,14 +33,29 @@ def client(nodes, monkeypatch):
     return importlib.import_module("tikv_client").TransactionClient.connect(nodes.tikv_addresses)
 
 
-@pytest.mark.parametrize("scenario", SCENARIOS)
-def test_go_client(nodes, scenario):
-    ended = subprocess.run([go_program("txncheck"), ",".join(nodes.tikv_addresses), scenario], capture_output=True, text=True, timeout=300)
+def check(cluster, scenario):
+    ended = subprocess.run([go_program("txncheck"), ",".join(cluster.tikv_addresses), scenario], capture_output=True, text=True, timeout=300)
     assert (ended.returncode, ended.stdout) == (0, "passed\n"), ended.stderr[-4000:]
 
 
+@pytest.mark.parametrize("scenario", SCENARIOS)
+def test_go_client(nodes, scenario):
+    check(nodes, scenario)
+
+
+def test_followers_serve_replica_reads_and_stale_reads(nodes):
+    check(nodes, "replicas")
+    for kind in ("replica", "stale"):
+        assert sum(node.metric(f"quorate_txn_{kind}_reads_total") for node in nodes.running) > 0, kind
+
+
+def test_a_scan_returns_all_that_was_written(tmp_path):
+    with RangeCluster(tmp_path / "cluster", 1, node_type=TxnNode) as cluster:
+        check(cluster.start(), "large-scan")
+
+
 def test_go_client_at_its_highest_rate(nodes):
-    for operation in ("one-phase", "two-halves"):
+    for operation in ("one-phase", "two-halves", "async-halves"):
         with Load(nodes, operation=operation, clients=500, total=2000, value=10) as load:
             assert figures_of(load.finish())["errors"] == 0, load.log_path.read_text()[-2000:]
 

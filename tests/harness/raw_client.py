@@ -12,13 +12,13 @@ def _varint(number):
     return bytes([number]) if number < 128 else bytes([number & 127 | 128]) + _varint(number >> 7)
 
 
-def _encode(fields):
+def encode(fields):
     """`fields`: pairs of a number and an integer or bytes."""
     return b"".join(_varint(number << 3) + _varint(value) if isinstance(value, int) else _varint(number << 3 | 2) + _varint(len(value)) + value
                     for number, value in fields)
 
 
-def _decode(message):
+def decode(message):
     """The values of each field."""
     fields, at = collections.defaultdict(list), 0
 
@@ -33,6 +33,12 @@ def _decode(message):
             value, at = message[at:at + value], at + value
         fields[tag >> 3].append(value)
     return fields
+
+
+def memcomparable(key):
+    """The form of a key in the bounds of a transactional range."""
+    groups = (key[at:at + 8] for at in range(0, len(key) + 1, 8))
+    return b"".join(group.ljust(8, b"\0") + bytes([247 + len(group)]) for group in groups)
 
 
 def _connect(address):
@@ -50,18 +56,18 @@ class _Client:
     def _call(self, address, path, fields):
         if address not in self.channels:
             self.channels[address] = _connect(address)
-        return _decode(self.channels[address].unary_unary(path)(_encode(fields), timeout=20))
+        return decode(self.channels[address].unary_unary(path)(encode(fields), timeout=20))
 
     def _call_once(self, address, path, fields):
         """Uses a new connection. An idle channel may notice only at its next call that the node has restarted, and that call fails."""
         with _connect(address) as channel:
-            return _decode(channel.unary_unary(path)(_encode(fields), timeout=20))
+            return decode(channel.unary_unary(path)(encode(fields), timeout=20))
 
     def known_addresses(self):
         """The addresses of all stores and of all members of PD."""
         pd = self.cluster.addresses_of(self.key_space)[0]
-        stores = {_decode(store)[2][0] for store in self._call_once(pd, "/pdpb.PD/GetAllStores", [])[2]}
-        members = {_decode(member)[4][0].partition(b"//")[2] for member in self._call_once(pd, "/pdpb.PD/GetMembers", [])[2]}
+        stores = {decode(store)[2][0] for store in self._call_once(pd, "/pdpb.PD/GetAllStores", [])[2]}
+        members = {decode(member)[4][0].partition(b"//")[2] for member in self._call_once(pd, "/pdpb.PD/GetMembers", [])[2]}
         return {address.decode() for address in stores | members}
 
     def _bound(self, key):
@@ -71,9 +77,9 @@ class _Client:
         pd = self.cluster.addresses_of(self.key_space)[0]
         try:
             found = self._call(pd, "/pdpb.PD/GetRegion", [(2, self._bound(key))])
-            region, leader = _decode(found[2][0]), found[3][0]
-            store = _decode(self._call(pd, "/pdpb.PD/GetStore", [(2, _decode(leader)[2][0])])[2][0])
-            context = _encode([(1, region[1][0]), (2, region[4][0]), (3, leader)])
+            region, leader = decode(found[2][0]), found[3][0]
+            store = decode(self._call(pd, "/pdpb.PD/GetStore", [(2, decode(leader)[2][0])])[2][0])
+            context = encode([(1, region[1][0]), (2, region[4][0]), (3, leader)])
             answer = self._call(store[2][0].decode(), f"/tikvpb.Tikv/{method}", [(1, context), *fields])
         except (grpc.RpcError, IndexError):  # a node is down, or does not know the range yet
             return None
@@ -93,7 +99,7 @@ class RawClient(_Client):
     def timestamp(self):
         """Only on the port for transactions."""
         with _connect(self.cluster.tikv_addresses[0]) as channel:
-            parts = _decode(_decode(next(channel.stream_stream("/pdpb.PD/Tso")(iter([_encode([(2, 1)])]), timeout=20)))[3][0])
+            parts = decode(decode(next(channel.stream_stream("/pdpb.PD/Tso")(iter([encode([(2, 1)])]), timeout=20)))[3][0])
         return parts[1][0] << 18 | parts[2][0]
 
     def ttl(self, key):
@@ -103,7 +109,7 @@ class RawClient(_Client):
         pairs, start = {}, b""
         while True:
             answer, start = self._ask("RawScan", start, (2, start), (3, 10_000))
-            pairs |= {pair[2][0]: b"".join(pair[3]) for pair in map(_decode, answer[2])}
+            pairs |= {pair[2][0]: b"".join(pair[3]) for pair in map(decode, answer[2])}
             if not start:
                 return pairs
 
@@ -114,14 +120,13 @@ class TxnClient(_Client):
     key_space = "txn"
 
     def _bound(self, key):
-        groups = (key[at:at + 8] for at in range(0, len(key) + 1, 8))
-        return b"".join(group.ljust(8, b"\0") + bytes([247 + len(group)]) for group in groups)
+        return memcomparable(key)
 
     def timestamp(self):
         def ask():
             with _connect(self.cluster.addresses_of("txn")[0]) as channel, contextlib.suppress(grpc.RpcError):
-                answer = next(channel.stream_stream("/pdpb.PD/Tso")(iter([_encode([(2, 1)])]), timeout=20))
-                parts = _decode(_decode(answer)[3][0])
+                answer = next(channel.stream_stream("/pdpb.PD/Tso")(iter([encode([(2, 1)])]), timeout=20))
+                parts = decode(decode(answer)[3][0])
                 return parts[1][0] << 18 | sum(parts[2])
             return None
 
@@ -129,7 +134,7 @@ class TxnClient(_Client):
 
     def continue_above(self, timestamp):
         """As a restore does."""
-        self._call_once(self.cluster.running[0].endpoint, "/quorate.v1.Operator/Command", [(1, b"txn-ranges/timestamp"), (2, _encode([(1, timestamp)]))])
+        self._call_once(self.cluster.running[0].endpoint, "/quorate.v1.Operator/Command", [(1, b"txn-ranges/timestamp"), (2, encode([(1, timestamp)]))])
 
     def raise_safe_point(self, to):
         self._call_once(self.cluster.addresses_of("txn")[0], "/pdpb.PD/UpdateGCSafePoint", [(2, to)])
@@ -139,11 +144,11 @@ class TxnClient(_Client):
 
     def lock(self, key, start, primary, ttl_ms):
         """A pessimistic lock."""
-        errors = self._ask("KvPessimisticLock", key, (2, _encode([(1, 5), (2, key)])), (3, primary), (4, start), (5, ttl_ms), (6, start))[0][2]
+        errors = self._ask("KvPessimisticLock", key, (2, encode([(1, 5), (2, key)])), (3, primary), (4, start), (5, ttl_ms), (6, start))[0][2]
         assert not errors, errors
 
     def prewrite(self, key, value, start, primary=None, ttl_ms=3000):
-        mutation = _encode([(2, key), (3, value)])
+        mutation = encode([(2, key), (3, value)])
         errors = self._ask("KvPrewrite", key, (2, mutation), (3, primary or key), (4, start), (5, ttl_ms))[0][2]
         assert not errors, errors
 
@@ -159,7 +164,7 @@ class TxnClient(_Client):
         pairs, start, now = {}, b"", self.timestamp()
         while True:
             answer, end = self._ask("KvScan", start, (2, start), (3, 10_000), (4, now))
-            pairs |= {pair[2][0]: b"".join(pair[3]) for pair in map(_decode, answer[2])}
+            pairs |= {pair[2][0]: b"".join(pair[3]) for pair in map(decode, answer[2])}
             if not end:
                 return pairs
             start = b"".join(end[at:at + end[at + 8] - 247] for at in range(0, len(end), 9))

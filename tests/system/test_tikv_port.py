@@ -11,7 +11,7 @@ import pytest
 
 from processes import BINARY, wait_for
 from ranges import RangeCluster, RangeNode, RawAndTxnNode, TxnNode
-from raw_client import RawClient
+from raw_client import RawClient, decode
 
 FOR_EVERY_PROTOCOL = False
 
@@ -29,7 +29,7 @@ def context_of(one):
 
 
 def call(node, name, request):
-    with grpc.insecure_channel(node.tikv_address) as channel:
+    with grpc.insecure_channel(node.tikv_address, [("grpc.max_receive_message_length", -1)]) as channel:
         return channel.unary_unary(f"/tikvpb.Tikv/{name}")(request, timeout=60)
 
 
@@ -40,6 +40,7 @@ def call(node, name, request):
     (["--tikv-raw-listen=127.0.0.1:20160", "--tikv-txn-listen=127.0.0.1:20160"], "need separate ports"),
     (["--tikv-txn-retention=1ms"], "must be 0 or at least 1s"),
     (["--tikv-cert-allowed-cn=friend"], "needs --tikv-trusted-ca-file"),
+    (["--tikv-serve-etcd-api", "--client-cert-auth", "--trusted-ca-file=/dev/null"], "would admit clients that the client URLs reject"),
     (["--range-max-bytes=10"], "must be at least 1024"),
 ])
 def test_flags_that_cannot_work_are_refused(tmp_path, flags, text):
@@ -91,6 +92,23 @@ def test_a_client_that_reads_nothing_takes_limited_memory(tmp_path, is_on_disk):
         assert node.stop() == 0
 
 
+def test_large_scans_take_little_memory(tmp_path):
+    count, size = 40, 2 << 20
+    with RangeCluster(tmp_path / "cluster", 1) as cluster:
+        node = cluster.start().nodes[0]
+        context = context_of(cluster.ranges()[0])
+        for number in range(count):
+            assert call(node, "RawPut", context + field(2, b"%02d" % number) + field(3, b"x" * size)) == b""
+        scan = context + field(3, count)
+        before = node.resident_bytes()
+        with grpc.insecure_channel(node.tikv_address, [("grpc.http2.bdp_probe", 0)]) as channel:
+            unread = channel.stream_stream("/tikvpb.Tikv/BatchCommands")(iter([b"".join(field(1, field(19, scan)) + field(2, number) for number in range(20))]))
+            assert [len(decode(pair)[3][0]) for pair in decode(call(node, "RawScan", scan))[2]] == [size] * count
+            assert node.resident_bytes() - before < 400 << 20  # 1,600 MiB are unread
+            unread.cancel()
+        assert node.stop() == 0
+
+
 def test_overlapping_range_deletions_take_little_memory(tmp_path):
     """RocksDB needs quadratic memory and time for overlapping tombstones."""
     count = 4000
@@ -132,9 +150,10 @@ def test_a_client_at_the_wrong_port_learns_the_right_flag(tmp_path):
 
 def test_nonsense_in_transactions_harms_no_other_client(tmp_path):
     """The fuzzer has no real ranges. These messages are well-formed, so most of them reach one."""
-    numbers = {1: [3, 4], 2: [3, 4, 5, 6], 3: [4, 5, 8, 9, 10, 13, 14, 15], 4: [2, 4], 6: [3, 4], 7: [3], 8: [2], 9: [2, 4], 10: [2, 3], 12: [],
-               23: [4, 5, 6, 10, 11, 12, 13], 24: [2, 3], 25: [3, 4, 5, 6, 8, 9], 26: [3, 4, 5]}
-    keys = {1: [2], 2: [2, 7], 3: [3], 4: [3, 3], 6: [2], 7: [2, 2], 8: [3, 3], 9: [3, 5], 10: [5], 12: [2, 3], 23: [3], 24: [4], 25: [2], 26: [2]}
+    numbers = {1: [3, 4], 2: [3, 4, 5, 6], 3: [4, 5, 8, 9, 10, 11, 13, 14, 15], 4: [2, 4], 6: [3, 4], 7: [3], 8: [2], 9: [2, 4], 10: [2, 3], 12: [],
+               23: [4, 5, 6, 10, 11, 12, 13], 24: [2, 3], 25: [3, 4, 5, 6, 7, 8, 9], 26: [3, 4, 5], 33: [3]}
+    keys = {1: [2], 2: [2, 7], 3: [3, 12], 4: [3, 3], 6: [2], 7: [2, 2], 8: [3, 3], 9: [3, 5], 10: [5], 12: [2, 3], 23: [3], 24: [4], 25: [2], 26: [2],
+            33: [2, 2]}
     dice = random.Random(1)
 
     def key():

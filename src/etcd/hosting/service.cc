@@ -249,6 +249,8 @@ Status EtcdService::listen() {
   return {};
 }
 
+rpc::Handler* EtcdService::client_api() { return front_end_->api.get(); }
+
 // ---- stop -----------------------------------------------------------------------------------------------
 
 void EtcdService::begin_graceful_stop() {

@@ -39,6 +39,7 @@ class EtcdService final : public server::HostedService {
   [[nodiscard]] Status listen() override;
   void begin_graceful_stop() override;
   [[nodiscard]] bool has_clients() const override;
+  [[nodiscard]] rpc::Handler* client_api() override;
   void add_metrics(server::Metrics& metrics) const override;
   void add_load(std::vector<server::ServiceLoad>& services) const override;
 

@@ -29,6 +29,9 @@ class Replica {
   /// Returns false, and proposes nothing, if too much is uncommitted; try again later.
   [[nodiscard]] virtual bool propose(RequestId request_id, Buffer command, NodeId origin) = 0;
 
+  /// True while a proposal or membership change of this replica is neither applied nor dropped.
+  [[nodiscard]] virtual bool has_pending_proposals() const { return false; }
+
   /// Requests a linearizable read; on_read_ready or on_dropped follows. Reads of one loop iteration share a quorum
   /// round.
   virtual void read(RequestId request_id) = 0;

@@ -100,6 +100,7 @@ class ReplicaImpl final : public CoreDriver,
   }
   [[nodiscard]] std::optional<Instant> receives_snapshot_since() const override { return receiver_.receives_since(); }
   [[nodiscard]] Version version() const override { return node_.version; }
+  [[nodiscard]] bool has_pending_proposals() const override { return proposals_.outstanding() > 0; }
   [[nodiscard]] Version cluster_version() const override { return node_.cluster_version; }
   void set_cluster_version(Version version) override;
   [[nodiscard]] LogIndex committed() const override { return applier_.committed(); }

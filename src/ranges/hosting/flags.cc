@@ -71,6 +71,19 @@ std::string weakness_of(const server::ClientOptions& clients, const tls::Setting
              : "--client-cert-allowed-cn admits names that --tikv-cert-allowed-cn lacks";
 }
 
+/// True if the TiKV ports admit a client that the client URLs reject. With etcd's API there, such a client could also
+/// pass for the user in its certificate.
+bool admits_more_than(const tls::Settings& tikv, const tls::Settings& etcd) {
+  if (!etcd.needs_client_certificate()) {
+    return false;
+  }
+  const auto is_allowed = [&etcd](const std::string& name) { return std::ranges::count(etcd.allowed_cns, name) > 0; };
+  return !tikv.needs_client_certificate() || !etcd.allowed_hostnames.empty() ||
+         authorities_in(tikv.trusted_ca_file) != authorities_in(etcd.trusted_ca_file) ||
+         (!etcd.allowed_cns.empty() &&
+          (tikv.allowed_cns.empty() || !std::ranges::all_of(tikv.allowed_cns, is_allowed)));
+}
+
 /// Derives the missing URLs from the peer URL, because etcd's fixed default ports do not work if several nodes share a
 /// machine. The client port is the peer port minus one, like etcd's 2379 and 2380. A derived listen URL is always on
 /// loopback.
@@ -113,6 +126,12 @@ Status complete_key_space(RangesSettings& settings, server::ServerOptions& serve
                                         ", with this machine's name or address as HOST");
   }
   QUORATE_TRY(complete_tikv_tls(settings.tls, server.clients.tls.settings));
+  if (settings.serves_etcd_api && admits_more_than(settings.tls, server.clients.tls.settings)) {
+    return fail(ErrorCode::invalid,
+                "--tikv-serve-etcd-api would admit clients that the client URLs reject: give --tikv-trusted-ca-file "
+                "and --tikv-cert-allowed-cn the values of --trusted-ca-file and --client-cert-allowed-cn, and do not "
+                "use --client-cert-allowed-hostname");
+  }
   settings.listen->scheme = settings.tls.has_certificate() ? "https" : "http";
 
   options.address = advertised.address();
@@ -181,6 +200,9 @@ server::Flags ranges_flags(KeySpacesSettings& both) {
           "tikv-trust-client-urls", "false",
           "allow `quorate range` commands on client URLs that have weaker access control than the TiKV client ports",
           settings.trusts_client_urls),
+      server::flag("tikv-serve-etcd-api", "false",
+                   "serve the etcd API on the TiKV client ports too, as PD does, with etcd's users and permissions",
+                   settings.serves_etcd_api),
       server::flag("range-max-bytes", "100663296",
                    "size above which a range is split; cold ranges smaller than 1/12 of this size are merged",
                    placement.range_max_bytes)
@@ -221,6 +243,7 @@ Status complete_ranges_settings(KeySpacesSettings& settings, server::ServerOptio
   }
   transactional.tls = raw.tls;
   transactional.trusts_client_urls = raw.trusts_client_urls;
+  transactional.serves_etcd_api = raw.serves_etcd_api;
   transactional.key_space = raw.key_space;
   transactional.key_space.kind = KeySpaceKind::transactional;
   transactional.key_space.chooses_voters = !raw.listen;

@@ -24,6 +24,7 @@ struct RangesSettings {
   std::optional<server::Url> advertise{};
   tls::Settings tls{};  ///< without a certificate the port has no TLS
   bool trusts_client_urls = false;
+  bool serves_etcd_api = false;
   /// The reason why the client URLs refuse admin calls that show or change keys; empty if they are allowed.
   std::string operators_refusal{};
   KeySpaceOptions key_space{};

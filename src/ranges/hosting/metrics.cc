@@ -65,6 +65,14 @@ void add_transaction_counts(const RangeSeries& series, const TransactionCounts& 
                  counts.one_phase_rounds);
   series.counter("quorate_txn_one_phase_fallbacks_total", "One-phase commits that fell back to two phases.",
                  counts.one_phase_fallbacks);
+  series.counter("quorate_txn_async_prewrites_total", "Prewrites that took async commit locks.",
+                 counts.async_prewrites);
+  series.counter("quorate_txn_async_fallbacks_total", "Prewrites of async commits that fell back to two phases.",
+                 counts.async_fallbacks);
+  series.counter("quorate_txn_replica_reads_total",
+                 "Reads that this node served as a follower, after a ReadIndex round.", counts.replica_reads);
+  series.counter("quorate_txn_stale_reads_total",
+                 "Stale reads that this node served as a follower, without the leader.", counts.stale_reads);
   series.gauge("quorate_txn_lock_waiters", "Requests currently waiting for a pessimistic lock.", counts.lock_waiters);
   series.counter("quorate_txn_lock_waits_total", "Number of times a request had to wait for a pessimistic lock.",
                  counts.lock_waits);

@@ -120,6 +120,12 @@ void RangesService::begin_graceful_stop() {
   key_space_.begin_graceful_stop();
 }
 
+void RangesService::release_client_api() {
+  if (settings_.serves_etcd_api) {
+    port_.reset();
+  }
+}
+
 void RangesService::close() {
   port_.reset();
   admin_.reset();

@@ -41,6 +41,7 @@ class RangesService final : public server::HostedService {
   [[nodiscard]] bool has_clients() const override;
   void add_metrics(server::Metrics& metrics) const override;
   void add_load(std::vector<server::ServiceLoad>& services) const override;
+  void release_client_api() override;
   void add_operator_calls(service::OperatorCalls& calls) override;
 
  private:

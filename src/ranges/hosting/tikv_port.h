@@ -41,6 +41,10 @@ class TikvPort final : private tikv::Ranges {
     return transactions_ == nullptr ? key_space_.submit(std::move(request), deadline, to)
                                     : transactions_->submit(std::move(request), deadline, to, lock_wait);
   }
+  Ticket read_slice(std::uint64_t view, Instant deadline, ReplyCallback to) override {
+    return key_space_.read_slice(view, deadline, to);
+  }
+  void end_view(std::uint64_t view) override { key_space_.end_view(view); }
   Ticket route(Request request, Instant deadline, ReplyCallback to) override {
     return key_space_.route(std::move(request), deadline, to);
   }
@@ -48,6 +52,7 @@ class TikvPort final : private tikv::Ranges {
     return key_space_.run_admin_command(std::move(command), deadline, to);
   }
   void abandon(Ticket ticket) override { key_space_.abandon(ticket); }
+  [[nodiscard]] const KeySpaceOptions& options() const override { return key_space_.options(); }
   [[nodiscard]] const RangeTable& range_table() const override { return key_space_.range_table(); }
   [[nodiscard]] RangeView view_of(const RangeEntry& entry) const override { return key_space_.view_of(entry); }
   [[nodiscard]] std::optional<RangeView> locate(ByteView key) const override { return key_space_.locate(key); }
@@ -58,10 +63,14 @@ class TikvPort final : private tikv::Ranges {
   Ticket raise_safe_point(mvcc::Timestamp at, Instant deadline, TimestampTo to) override {
     return transactions_->raise_safe_point(at, deadline, to);
   }
+  Ticket raise_txn_safe_point(mvcc::Timestamp at, Instant deadline, TimestampTo to) override {
+    return transactions_->raise_txn_safe_point(at, deadline, to);
+  }
   Ticket set_service_safe_point(std::string name, mvcc::Timestamp at, Duration ttl, Instant deadline,
                                 TimestampTo to) override {
     return transactions_->set_service_safe_point(std::move(name), at, ttl, deadline, to);
   }
+  [[nodiscard]] mvcc::Timestamp safe_timestamp() override { return transactions_->safe_timestamp(); }
   [[nodiscard]] const TransactionState& transaction_state() const override { return transactions_->state(); }
   [[nodiscard]] NodeId timestamp_leader() const override { return transactions_->timestamp_leader(); }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <utility>
 
 #include "base/injected_bug.h"
 #include "ranges/mvcc/lock_checks.h"
@@ -11,10 +12,22 @@
 namespace quorate::ranges::mvcc {
 namespace {
 
+Reply alive(const Workspace::Key& key, Action action) {
+  Lock lock = key.head.lock_on(key.plain);
+  for (const ByteView secondary : key.head.secondaries) {
+    lock.secondaries.push_back(key.record.slice_of(secondary));
+  }
+  const std::uint64_t ttl_ms = std::max<std::uint64_t>(lock.ttl_ms, 1);  // clients take 0 to mean "rolled back"
+  return {.locks = {std::move(lock)}, .ttl_ms = ttl_ms, .action = action};
+}
+
 Reply check_primary_lock(const CheckTxnStatus& request, Workspace::Key& key, Workspace& workspace) {
   Lock& lock = *key.head.lock;
   if (request.verifies_primary && key.head.primary != key.plain) {
     return failure(PrimaryMismatch{key.head.lock_on(key.plain)});
+  }
+  if (lock.is_async_commit && !request.forces_sync_commit && !QUORATE_INJECTED_BUG(async_primary_expires)) {
+    return alive(key, Action::none);
   }
   if (is_expired(lock, request.current_ts)) {
     if (request.is_for_pessimistic_lock && lock.kind == Lock::Kind::pessimistic) {
@@ -31,9 +44,7 @@ Reply check_primary_lock(const CheckTxnStatus& request, Workspace::Key& key, Wor
     key.is_changed = !QUORATE_INJECTED_BUG(push_not_stored);
   }
   const bool is_pushed = reads_latest || (request.caller_start_ts != 0 && lock.min_commit_ts > request.caller_start_ts);
-  return {.locks = {key.head.lock_on(key.plain)},
-          .ttl_ms = std::max<std::uint64_t>(lock.ttl_ms, 1),  // clients take a TTL of 0 to mean "rolled back"
-          .action = is_pushed ? Action::min_commit_ts_pushed : Action::none};
+  return alive(key, is_pushed ? Action::min_commit_ts_pushed : Action::none);
 }
 
 }  // namespace

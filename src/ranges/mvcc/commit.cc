@@ -12,7 +12,7 @@ Reply commit(const Commit& request, Workspace& workspace, const GcState& gc_stat
   Reply reply{.commit_ts = request.commit_ts};
   for (Workspace::Key& key : workspace.keys()) {
     const Head& head = key.head;
-    if (head.is_locked_by(request.start_ts) && head.lock->kind != Lock::Kind::pessimistic) {
+    if (is_prewritten(key, request.start_ts)) {
       const Timestamp min = std::max(head.lock->min_commit_ts, head.last.commit_ts + 1);
       if (request.commit_ts < min && !QUORATE_INJECTED_BUG(commit_ignores_min_commit_ts)) {
         return failure(CommitTsExpired{Buffer::copy_of(key.plain), request.start_ts, request.commit_ts, min});

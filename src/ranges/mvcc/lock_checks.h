@@ -15,6 +15,10 @@ namespace quorate::ranges::mvcc {
 
 [[nodiscard]] inline Reply failure(KeyError error) { return {.errors = {std::move(error)}}; }
 
+[[nodiscard]] inline bool is_prewritten(const Workspace::Key& key, Timestamp start_ts) {
+  return key.head.is_locked_by(start_ts) && key.head.lock->kind != Lock::Kind::pessimistic;
+}
+
 /// True if GC may have removed the record of this transaction's commit or rollback on the key.
 [[nodiscard]] inline bool is_forgotten(const Workspace::Key& key, Timestamp start_ts, const GcState& gc_state) {
   return !key.outcome && !key.head.is_locked_by(start_ts) && start_ts < gc_state.safe_point;

@@ -114,7 +114,12 @@ Status check_own(const Prewrite& prewrite) {
   if (std::ranges::adjacent_find(keys) != keys.end()) {
     return fail(ErrorCode::invalid, "a prewrite has two mutations of one key");
   }
+  QUORATE_TRY(at_most("the request", prewrite.secondaries.size(), "secondary keys", kMaxItems));
+  for (const Buffer& key : prewrite.secondaries) {
+    QUORATE_TRY(at_most("a secondary key", key.size(), "bytes", kMaxUserKeyBytes));
+  }
   QUORATE_TRY(check_timestamp("for_update_ts", prewrite.for_update_ts, 0));
+  QUORATE_TRY(check_timestamp("the timestamp of an async commit", prewrite.async_commit_ts, 0));
   return check_commit_ts(prewrite.start_ts, prewrite.commit_ts);
 }
 
@@ -165,6 +170,7 @@ std::size_t size_bytes_of(const Operation& operation) {
     for_each_key(one, add);
     if constexpr (requires { one.mutations; }) {
       std::ranges::for_each(one.mutations, add, &Mutation::value);
+      std::ranges::for_each(one.secondaries, add);
     } else if constexpr (requires { one.records; }) {
       std::ranges::for_each(one.records, add);
     } else if constexpr (requires { one.outcomes; }) {

@@ -23,11 +23,12 @@ namespace quorate::ranges::mvcc {
 /// A read sees the versions that were committed at or before `ts`. Below the range's safe point it fails with
 /// BelowSafePoint. A put or erase lock blocks the read if its transaction may commit at or before `ts`.
 struct Snapshot {
-  /// The read timestamp; if it is kLatest, a lock on a transaction's primary key does not block the read.
+  /// The read timestamp. If it is kLatest, a lock on a primary key does not block the read, except in an async commit.
   Timestamp ts = 0;
   /// The read ignores the locks of these transactions, which are rolled back or will commit after `ts`.
   std::vector<Timestamp> resolved{};
   std::vector<Timestamp> committed{};  ///< transactions that committed at or before `ts`: their locks count as versions
+  bool ignores_locks = false;          ///< the isolation level "read committed": no lock blocks the read
 };
 
 /// Returns the keys that exist or are locked in Reply::rows, in ascending order and without duplicates.
@@ -100,6 +101,13 @@ struct Prewrite {
   /// two-phase commit.
   Timestamp commit_ts = 0;
   Timestamp max_commit_ts = 0;  ///< 0: no limit
+  /// If not 0, requests async commit: the transaction is committed once all its keys have async commit locks, at their
+  /// highest `min_commit_ts`. That of a new lock is at least this value, and is raised like `commit_ts`.
+  /// Reply::min_commit_ts is the highest one among the request's keys. It is 0 if one of them has an ordinary lock, for
+  /// example because `max_commit_ts` is exceeded; the client must then commit in two phases. Ignored in a one-phase
+  /// commit.
+  Timestamp async_commit_ts = 0;
+  std::vector<Buffer> secondaries{};  ///< for async commit, if the request has the primary key: all other locked keys
 };
 /// Commits the prewritten keys, and sets Reply::commit_ts. Errors: CommitTsExpired, LockNotFound, BelowSafePoint.
 struct Commit {
@@ -112,8 +120,8 @@ struct Rollback {
   std::vector<Buffer> keys{};
   Timestamp start_ts = 0;
 };
-/// Rolls back one key. Fails with Locked if the lock has not expired. If the key is already committed, sets
-/// Reply::commit_ts and returns no error.
+/// Rolls back one key. Fails with Locked if the lock has not expired, or belongs to an async commit. If the key is
+/// already committed, sets Reply::commit_ts and returns no error.
 struct Cleanup {
   Buffer key{};
   Timestamp start_ts = 0;
@@ -122,6 +130,7 @@ struct Cleanup {
 /// Checks the primary key. If the transaction is alive, Reply::ttl_ms is above 0 and Reply::locks has the lock. If it
 /// is committed, Reply::commit_ts is set. Otherwise it is rolled back, unless Reply::action says otherwise. Errors:
 /// TxnNotFound, PrimaryMismatch, BelowSafePoint.
+/// An async commit lock counts as alive even if it has expired, because CheckSecondaryLocks decides the outcome.
 struct CheckTxnStatus {
   Buffer primary{};
   Timestamp start_ts = 0;
@@ -130,6 +139,17 @@ struct CheckTxnStatus {
   bool rolls_back_if_missing = false;
   bool is_for_pessimistic_lock = false;  ///< the caller hit a pessimistic lock; write no rollback record
   bool verifies_primary = false;
+  /// The caller has seen that an async commit fell back to two phases, so its primary lock counts as an ordinary one.
+  bool forces_sync_commit = false;
+  /// For a client that cannot resolve async commits: Transactions::submit() resolves an expired one before it replies.
+  bool resolves_async_commit = false;
+};
+/// Finds the outcome of an async commit on some of its secondary keys. If all are prewritten, Reply::locks has their
+/// locks. Otherwise it is empty, and the transaction is committed at Reply::commit_ts, or rolled back if that is 0: a
+/// key that is not prewritten gets a rollback record. Error: BelowSafePoint.
+struct CheckSecondaryLocks {
+  std::vector<Buffer> keys{};
+  Timestamp start_ts = 0;
 };
 /// Raises the TTL and the `min_commit_ts` of a lock, and returns the new TTL in Reply::ttl_ms. Error: TxnNotFound.
 struct TxnHeartbeat {
@@ -212,9 +232,9 @@ struct RemoveGarbage {
 };
 
 /// The encoding depends on the order of the alternatives, so add new operations at the end.
-using Operation =
-    std::variant<Get, Scan, ScanLocks, FindGarbage, Prewrite, Commit, Rollback, Cleanup, CheckTxnStatus, TxnHeartbeat,
-                 ResolveLock, PessimisticLock, PessimisticRollback, EraseRange, RaiseSafePoints, RemoveGarbage>;
+using Operation = std::variant<Get, Scan, ScanLocks, FindGarbage, Prewrite, Commit, Rollback, Cleanup, CheckTxnStatus,
+                               TxnHeartbeat, ResolveLock, PessimisticLock, PessimisticRollback, EraseRange,
+                               RaiseSafePoints, RemoveGarbage, CheckSecondaryLocks>;
 
 /// True for a read; false for a write, which goes through the log.
 [[nodiscard]] bool is_read(const Operation& operation);

@@ -1,5 +1,5 @@
 #pragma once
-// Percolator's rules for the writes of transactions, with TiKV's pessimistic locks and one-phase commit.
+// Percolator's rules for the writes of transactions, with TiKV's pessimistic locks, one-phase and async commit.
 //
 // Invariants:
 //   1. The result depends only on the operation, the loaded records and the GcState. No rule reads a clock.
@@ -33,6 +33,8 @@ struct Decision {
 [[nodiscard]] Reply rollback(const Rollback& request, Workspace& workspace, const GcState& gc_state);
 [[nodiscard]] Reply cleanup(const Cleanup& request, Workspace& workspace, const GcState& gc_state);  // rollback.cc
 [[nodiscard]] Reply check_txn_status(const CheckTxnStatus& request, Workspace& workspace, const GcState& gc_state);
+[[nodiscard]] Reply check_secondary_locks(const CheckSecondaryLocks& request, Workspace& workspace,
+                                          const GcState& gc_state);
 [[nodiscard]] Reply txn_heartbeat(const TxnHeartbeat& request, Workspace& workspace);
 [[nodiscard]] Reply resolve_lock(const ResolveLock& request, Workspace& workspace);
 [[nodiscard]] Reply pessimistic_lock(const PessimisticLock& request, Workspace& workspace, const GcState& gc_state);

@@ -1,7 +1,8 @@
 // The first phase of a commit: checks each key for conflicts, then locks it and stores its new value (Percolator,
-// section 2.2). A one-phase commit also commits the keys at once.
+// section 2.2). A one-phase commit also commits the keys at once. An async commit fixes each lock's commit timestamp.
 
 #include <algorithm>
+#include <iterator>
 #include <optional>
 #include <utility>
 #include <variant>
@@ -64,10 +65,6 @@ bool is_committed(const Workspace::Key& state) {
   return state.outcome.value_or(0) != 0 && !QUORATE_INJECTED_BUG(one_phase_conflicts_with_itself);
 }
 
-bool is_prewritten(const Workspace::Key& state, Timestamp start_ts) {
-  return state.head.is_locked_by(start_ts) && state.head.lock->kind != Lock::Kind::pessimistic;
-}
-
 /// The commit timestamp, if an earlier attempt has committed all writes of the request; otherwise 0.
 Timestamp earlier_commit_of(const Prewrite& prewrite, Workspace& workspace) {
   Timestamp commit_ts = 0;
@@ -81,23 +78,55 @@ Timestamp earlier_commit_of(const Prewrite& prewrite, Workspace& workspace) {
   return commit_ts;
 }
 
-/// The commit timestamp of a one-phase commit, or 0 if the request only locks.
-Timestamp one_phase_commit_ts(const Prewrite& prewrite, Workspace& workspace) {
-  if (prewrite.commit_ts == 0) {
+/// Raises the leader's choice of a commit timestamp as far as the transaction requires. Returns 0 if the leader has
+/// chosen none, or if the result exceeds the client's limit.
+Timestamp commit_ts_from(Timestamp chosen, const Prewrite& prewrite, Workspace& workspace) {
+  if (chosen == 0) {
     return 0;
   }
-  Timestamp commit_ts = std::max({prewrite.commit_ts, prewrite.min_commit_ts, prewrite.for_update_ts + 1});
+  Timestamp commit_ts = std::max({chosen, prewrite.min_commit_ts, prewrite.start_ts + 1, prewrite.for_update_ts + 1});
   for (const Workspace::Key& state : workspace.keys()) {
-    if (is_prewritten(state, prewrite.start_ts)) {
-      // An earlier attempt has already locked the key, so do not commit in one phase: the client may have seen that
-      // attempt's reply, and may be committing with its own timestamp.
-      return 0;
-    }
     if (const std::optional<Lock>& lock = state.head.lock; state.head.is_locked_by(prewrite.start_ts)) {
       commit_ts = std::max({commit_ts, lock->min_commit_ts, lock->for_update_ts + 1});
     }
   }
   return prewrite.max_commit_ts == 0 || commit_ts <= prewrite.max_commit_ts ? commit_ts : 0;
+}
+
+/// How the keys of a request are written. If both timestamps are 0, they get ordinary locks.
+struct Mode {
+  Timestamp commit_ts = 0;        ///< commit them at this timestamp
+  Timestamp async_commit_ts = 0;  ///< give them async commit locks with this `min_commit_ts`
+};
+
+Mode mode_of(const Prewrite& prewrite, Workspace& workspace) {
+  if (prewrite.commit_ts == 0) {
+    return {.async_commit_ts = commit_ts_from(prewrite.async_commit_ts, prewrite, workspace)};
+  }
+  // If an earlier attempt has already locked a key, do not commit in one phase: the client may have seen that attempt's
+  // reply, and may be committing with its own timestamp.
+  const bool is_retry = std::ranges::any_of(
+      workspace.keys(), [&](const Workspace::Key& state) { return is_prewritten(state, prewrite.start_ts); });
+  return {.commit_ts = is_retry ? 0 : commit_ts_from(prewrite.commit_ts, prewrite, workspace)};
+}
+
+/// Reply::min_commit_ts of a successful request. It depends on the stored locks and not on this attempt, so that the
+/// client and a lock resolver compute the same commit timestamp, and agree on a fallback to two phases.
+Timestamp min_commit_ts_of(const Prewrite& prewrite, Workspace& workspace) {
+  Timestamp highest = 0;
+  for (const Workspace::Key& state : workspace.keys()) {
+    if (is_committed(state)) {
+      highest = std::max(highest, *state.outcome);
+    } else if (is_prewritten(state, prewrite.start_ts)) {
+      if (!state.head.lock->is_async_commit) {
+        return 0;
+      }
+      highest = std::max(highest, state.head.lock->min_commit_ts);
+    }
+  }
+  // A request that locks nothing must not raise the commit timestamp, because no resolver could find that out.
+  const bool locks_nothing = highest == 0 && prewrite.async_commit_ts != 0;
+  return locks_nothing ? std::max(prewrite.min_commit_ts, prewrite.start_ts + 1) : highest;
 }
 
 /// Builds the prewrite lock for `mutation`. It replaces the transaction's pessimistic lock on the key, if any.
@@ -113,18 +142,24 @@ Lock lock_for(const Prewrite& prewrite, const Mutation& mutation, const Head& he
           .min_commit_ts = std::max(prewrite.min_commit_ts, former.min_commit_ts)};
 }
 
-void prewrite_key(const Prewrite& prewrite, const Mutation& mutation, Timestamp commit_ts, Workspace& workspace) {
+void prewrite_key(const Prewrite& prewrite, const Mutation& mutation, const Mode& mode, Workspace& workspace) {
   Workspace::Key& state = workspace.at(mutation.key);
   if (mutation.kind == Mutation::Kind::check_absent) {
-    if (commit_ts != 0 && state.head.lock) {
+    if (mode.commit_ts != 0 && state.head.lock) {
       workspace.unlock(state);
     }
     return;
   }
   const Lock lock = lock_for(prewrite, mutation, state.head);
   workspace.lock(state, lock, prewrite.primary.view(), lock.kind == Lock::Kind::put ? mutation.value : Buffer());
-  if (commit_ts != 0) {
-    workspace.commit(state, commit_ts);
+  if (mode.commit_ts != 0) {
+    workspace.commit(state, mode.commit_ts);
+  } else if (mode.async_commit_ts != 0) {
+    state.head.lock->is_async_commit = true;
+    state.head.lock->min_commit_ts = mode.async_commit_ts;
+    if (mutation.key == prewrite.primary) {
+      std::ranges::transform(prewrite.secondaries, std::back_inserter(state.head.secondaries), &Buffer::view);
+    }
   }
 }
 
@@ -133,6 +168,7 @@ void prewrite_key(const Prewrite& prewrite, const Mutation& mutation, Timestamp 
 Reply prewrite(const Prewrite& request, Workspace& workspace, const GcState& gc_state) {
   Reply reply{.commit_ts = earlier_commit_of(request, workspace)};
   if (reply.commit_ts != 0) {
+    reply.min_commit_ts = request.commit_ts == 0 ? reply.commit_ts : 0;
     return reply;
   }
   std::vector<const Mutation*> to_write;
@@ -153,9 +189,15 @@ Reply prewrite(const Prewrite& request, Workspace& workspace, const GcState& gc_
     }
   }
   if (reply.errors.empty()) {
-    reply.commit_ts = one_phase_commit_ts(request, workspace);
+    const Mode mode = mode_of(request, workspace);
     for (const Mutation* mutation : to_write) {
-      prewrite_key(request, *mutation, reply.commit_ts, workspace);
+      prewrite_key(request, *mutation, mode, workspace);
+    }
+    reply.commit_ts = mode.commit_ts;
+    if (request.commit_ts == 0) {
+      reply.min_commit_ts = QUORATE_INJECTED_BUG(repeated_prewrite_reports_new_timestamp)
+                                ? mode.async_commit_ts
+                                : min_commit_ts_of(request, workspace);
     }
   }
   return reply;

@@ -113,6 +113,13 @@ std::string encode_head(const Head& head) {
     codec::append_varint(out, head.pending.size);
     out.append(head.pending.bytes);
   }
+  if (head.lock && head.lock->is_async_commit) {
+    codec::append_varint(out, head.secondaries.size());
+    for (const ByteView key : head.secondaries) {
+      codec::append_varint(out, key.size());
+      out.append(key);
+    }
+  }
   return out;
 }
 
@@ -131,6 +138,11 @@ std::optional<Head> decode_head(ByteView record) {
                      .min_commit_ts = parts.number()};
     head.primary = parts.bytes(parts.number());
     head.pending = parts.value();
+    head.lock->is_async_commit = !parts.is_at_end();
+    head.secondaries.resize(parts.is_at_end() ? 0 : static_cast<std::size_t>(parts.number(record.size())));
+    for (ByteView& key : head.secondaries) {
+      key = parts.bytes(parts.number());
+    }
   }
   return parts.result(std::move(head));
 }

@@ -17,6 +17,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "base/bytes.h"
 #include "ranges/mvcc/reply.h"
@@ -52,13 +53,14 @@ struct Version {
 };
 
 struct Head {
-  std::optional<Lock> lock{};  ///< the key's lock, without Lock::key and Lock::primary; lock_on() fills them in
+  std::optional<Lock> lock{};  ///< the key's lock, without any keys; lock_on() fills in Lock::key and Lock::primary
   ByteView primary{};
-  Value pending{};            ///< the value that the lock will write
-  Version present{};          ///< the current version; empty if the key is erased
-  Outcome last{};             ///< the last commit, including erasures and lock-only commits
-  Timestamp replaced_ts = 0;  ///< commit timestamp of the last write that replaced or erased a version
-  Timestamp decided_ts = 0;   ///< upper bound on the start timestamps of outcome records
+  std::vector<ByteView> secondaries{};  ///< only with the primary lock of an async commit
+  Value pending{};                      ///< the value that the lock will write
+  Version present{};                    ///< the current version; empty if the key is erased
+  Outcome last{};                       ///< the last commit, including erasures and lock-only commits
+  Timestamp replaced_ts = 0;            ///< commit timestamp of the last write that replaced or erased a version
+  Timestamp decided_ts = 0;             ///< upper bound on the start timestamps of outcome records
 
   [[nodiscard]] bool exists() const { return present.commit_ts != 0; }
   [[nodiscard]] bool is_locked_by(Timestamp start_ts) const { return lock && lock->start_ts == start_ts; }

@@ -18,7 +18,13 @@ std::string text_of_conflict(const WriteConflict& error) {
          transaction_named(error.conflict_start_ts) + " has committed at " + std::to_string(error.conflict_commit_ts);
 }
 
-std::size_t bytes_of_lock(const Lock& lock) { return sizeof(Lock) + lock.key.size() + lock.primary.size(); }
+std::size_t bytes_of_lock(const Lock& lock) {
+  std::size_t bytes = sizeof(Lock) + lock.key.size() + lock.primary.size();
+  for (const Buffer& key : lock.secondaries) {
+    bytes += key.size();
+  }
+  return bytes;
+}
 
 }  // namespace
 

@@ -29,6 +29,9 @@ struct Lock {
   std::uint64_t txn_size = 0;
   Timestamp for_update_ts = 0;
   Timestamp min_commit_ts = 0;
+  bool is_async_commit = false;  ///< if true, `min_commit_ts` is final
+  /// The other keys of an async commit. Set only for its primary lock, in a reply to CheckTxnStatus.
+  std::vector<Buffer> secondaries{};
 };
 
 // ---- errors. `start_ts` identifies the requesting transaction.
@@ -147,6 +150,7 @@ struct Reply {
   Buffer next{};  ///< For a paged Scan: the `from` of the next page. Empty if the interval is exhausted in this range.
   GcState gc_state{};
   RemoveGarbage removal{};
+  Timestamp min_commit_ts = 0;  ///< see Prewrite::async_commit_ts
 
   /// The approximate size of its keys and values.
   [[nodiscard]] std::size_t size_bytes() const;

@@ -14,7 +14,9 @@ Reply txn_heartbeat(const TxnHeartbeat& request, Workspace& workspace) {
   }
   Lock& lock = *key.head.lock;
   lock.ttl_ms = std::max(lock.ttl_ms, request.ttl_ms);
-  lock.min_commit_ts = lock.min_commit_ts == 0 ? 0 : std::max(lock.min_commit_ts, request.min_commit_ts);
+  if (lock.min_commit_ts != 0 && !lock.is_async_commit) {
+    lock.min_commit_ts = std::max(lock.min_commit_ts, request.min_commit_ts);
+  }
   key.is_changed = true;
   return {.ttl_ms = lock.ttl_ms};
 }

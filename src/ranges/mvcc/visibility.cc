@@ -11,13 +11,13 @@ namespace {
 /// True if the lock's transaction may change the key at or before the read's timestamp.
 bool may_commit_before(ByteView encoded, const Head& head, const Snapshot& snapshot) {
   const Lock& lock = *head.lock;
-  if (lock.kind > Lock::Kind::erase || lock.start_ts > snapshot.ts || lock.min_commit_ts > snapshot.ts ||
-      std::ranges::binary_search(snapshot.resolved, lock.start_ts)) {
+  if (snapshot.ignores_locks || lock.kind > Lock::Kind::erase || lock.start_ts > snapshot.ts ||
+      lock.min_commit_ts > snapshot.ts || std::ranges::binary_search(snapshot.resolved, lock.start_ts)) {
     return false;
   }
   // A read at kLatest may ignore a lock on the transaction's primary key: while that key is locked, the transaction has
-  // not committed, so the read can be ordered before it.
-  return snapshot.ts != kLatest ||
+  // not committed, so the read can be ordered before it. An async commit does not wait for its primary key.
+  return snapshot.ts != kLatest || (lock.is_async_commit && !QUORATE_INJECTED_BUG(latest_read_ignores_async_primary)) ||
          (encoded != encode_key(head.primary) && !QUORATE_INJECTED_BUG(latest_read_ignores_locks));
 }
 

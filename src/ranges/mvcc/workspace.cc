@@ -137,6 +137,7 @@ void Workspace::unlock(Key& key) {
   }
   head.lock.reset();
   head.primary = {};
+  head.secondaries.clear();
   head.pending = {};
   key.is_changed = true;
 }

@@ -242,6 +242,12 @@ Ticket KeySpace::submit(Request request, Instant deadline, ReplyCallback to, Ter
   return parts_->requests.submit(std::move(request), deadline, to, term);
 }
 
+Ticket KeySpace::read_slice(std::uint64_t view, Instant deadline, ReplyCallback to) {
+  return parts_->requests.read_slice(view, deadline, to);
+}
+
+void KeySpace::end_view(std::uint64_t view) { parts_->reader.end_view(view); }
+
 Ticket KeySpace::route(Request request, Instant deadline, ReplyCallback to) {
   return parts_->router.route(request, deadline, to);
 }

@@ -101,7 +101,13 @@ class KeySpace {
   /// request is held while the range has no leader. Reads are linearizable. A write with a `term` is proposed only in
   /// that term, and fails with ReplyCode::not_leader in any other.
   /// Once proposed, such a write stays pending past its deadline, until it is applied or that term ends on this node.
+  /// Request::read lets a follower serve a read. With a `term`, it does so only if its ReadIndex round ends in that
+  /// term.
   Ticket submit(Request request, Instant deadline, ReplyCallback to, Term term = {});
+  /// Reads the next slice of a read that has ReadOptions::is_sliced; see RangeReader::read_slice().
+  Ticket read_slice(std::uint64_t view, Instant deadline, ReplyCallback to);
+  /// Releases a cursor of a sliced read before its end.
+  void end_view(std::uint64_t view);
   /// Like submit(), but works on any node by routing to the leader. Only for idempotent requests.
   Ticket route(Request request, Instant deadline, ReplyCallback to);
   /// Runs an admin command from any node. The command times out only at `deadline`. After ErrorCode::busy the command

@@ -21,6 +21,8 @@ class KeySpaceExtension {
   virtual void on_registered() = 0;
   /// Called when the range table has a new leader or TransactionState, with a replica or state machine on the stack.
   virtual void on_range_table_changed() = 0;
+  /// Called when this node has proposed a write to a range that it leads.
+  virtual void on_proposed(const LocalRange& range) = 0;
   /// A replica has a new leader or descriptor, or is being removed. Called from inside a replica or a state machine.
   virtual void on_range_changed(const LocalRange& range) = 0;
 };

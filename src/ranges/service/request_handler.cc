@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/injected_bug.h"
+#include "ranges/service/key_space_extension.h"
 
 namespace quorate::ranges {
 namespace {
@@ -14,6 +15,12 @@ constexpr std::size_t kMaxUndeliveredBytes = 32U << 20;
 
 Reply too_many_replies() {
   return {.code = ReplyCode::busy, .reason = "too many large replies are pending on this node"};
+}
+
+bool may_serve_as_follower(const Request& request, const LocalRange& range) {
+  const ReadFrom from = request.read.from;
+  return from != ReadFrom::leader && request.is_read() && !range.state().is_uninitialized() &&
+         (from == ReadFrom::applied_state || !range.leader.is_none());
 }
 
 }  // namespace
@@ -41,6 +48,14 @@ Ticket RequestHandler::submit(Request request, Instant deadline, ReplyCallback t
   return ticket;
 }
 
+Ticket RequestHandler::read_slice(std::uint64_t view, Instant deadline, ReplyCallback to) {
+  const auto [ticket, waiting] = waiting_.add({.stage = Stage::fetching}, deadline, to, sizeof(Waiting));
+  if (waiting != nullptr) {
+    reader_.read_slice(view, Callback<Reply&&>::to<&RequestHandler::on_read>(this, ticket));
+  }
+  return ticket;
+}
+
 RequestHandler::Waiting* RequestHandler::find(Ticket ticket, Stage stage) {
   Waiting* waiting = waiting_.find(ticket);
   return waiting != nullptr && waiting->stage == stage ? waiting : nullptr;
@@ -53,7 +68,9 @@ void RequestHandler::place(Waiting& waiting) {
   // If unsafe recovery has replaced the range, ignore its old replica, which stays for a while. Any writes that it
   // accepted would be missing from the new range.
   LocalRange* range = range_table_.replaced.contains(request.range) ? nullptr : ranges_.find(request.range);
-  if (range == nullptr || !range->is_leader) {
+  if (range != nullptr && may_serve_as_follower(request, *range)) {
+    begin_read(waiting, *range);
+  } else if (range == nullptr || !range->is_leader) {
     place_without_leading(waiting, range);
   } else if (request.version < range->descriptor().version && !QUORATE_INJECTED_BUG(version_checked_only_at_proposal)) {
     finish(waiting, {.code = ReplyCode::version_mismatch, .ranges = {range->descriptor()}});
@@ -62,12 +79,18 @@ void RequestHandler::place(Waiting& waiting) {
   } else if (!request.is_read()) {
     propose(waiting, *range);
   } else {
-    waiting.stage = Stage::reading;
-    if (QUORATE_INJECTED_BUG(range_read_without_round)) {
-      on_read_ready(*range, waiting.ticket);
-    } else {
-      range->replica->read(RequestId(waiting.ticket));
-    }
+    begin_read(waiting, *range);
+  }
+}
+
+void RequestHandler::begin_read(Waiting& waiting, LocalRange& range) {
+  waiting.stage = Stage::reading;
+  const ReadFrom from = waiting.request.read.from;
+  if (from == ReadFrom::applied_state || QUORATE_INJECTED_BUG(range_read_without_round) ||
+      (from == ReadFrom::any_replica && QUORATE_INJECTED_BUG(replica_read_without_round))) {
+    on_read_ready(range, waiting.ticket);
+  } else {
+    range.replica->read(RequestId(waiting.ticket));
   }
 }
 
@@ -108,6 +131,9 @@ void RequestHandler::propose(Waiting& waiting, LocalRange& range) {
   const Buffer request = encode_request(waiting.request);
   if (range.replica->propose(RequestId(waiting.ticket), group::encode_command(header, request.view()), NodeId())) {
     waiting.stage = Stage::proposed;
+    if (context_.extension != nullptr) {
+      context_.extension->on_proposed(range);
+    }
   }
 }
 
@@ -148,6 +174,7 @@ void RequestHandler::on_dropped(Ticket ticket, consensus::Dropped::Outcome outco
     return;
   }
   waiting->stage = Stage::held;
+  waiting->request.read.from = ReadFrom::leader;
   LocalRange* range = ranges_.find(waiting->request.range);
   if (range == nullptr || !range->is_leader) {
     place(*waiting);
@@ -165,19 +192,28 @@ void RequestHandler::on_read_ready(LocalRange& range, Ticket ticket) {
     finish(*waiting, {.code = ReplyCode::no_replica});
     return;
   }
+  // LocalRange::term is not enough: a follower gets no event if its leader is elected again.
+  if (!waiting->term.is_none() && waiting->term != range.replica->status().term &&
+      !QUORATE_INJECTED_BUG(replica_read_ignores_term)) {
+    finish(*waiting, {.code = ReplyCode::not_leader, .leader = range.leader});
+    return;
+  }
   if (undelivered_bytes() > kMaxUndeliveredBytes) {
     finish(*waiting, too_many_replies());
     return;
   }
   waiting->stage = Stage::fetching;
   ++context_.counts.reads;
-  Request request{waiting->request.range, waiting->request.version, std::move(waiting->request.operation)};
+  Request request{waiting->request.range, waiting->request.version, std::move(waiting->request.operation),
+                  waiting->request.read};
   reader_.read(range.state_machine, std::move(request), Callback<Reply&&>::to<&RequestHandler::on_read>(this, ticket));
 }
 
 void RequestHandler::on_read(std::uint64_t ticket, Reply&& reply) {
   if (Waiting* waiting = find(ticket, Stage::fetching); waiting != nullptr) {
     finish(*waiting, std::move(reply));
+  } else {
+    reader_.end_view(reply.view);
   }
 }
 

@@ -1,5 +1,5 @@
 #pragma once
-// Handles the requests to the ranges that this node leads: one table and one timer for all ranges.
+// Handles the requests to the ranges that this node leads, and replica reads: one table and one timer for all ranges.
 //
 //   held --> proposed --> completed       held --> reading --> fetching --> completed
 //     ^---------+ certainly not appended    ^---------+ the ReadIndex was dropped
@@ -7,7 +7,7 @@
 // Invariants:
 //   1. A request completes once, at the end of a loop iteration.
 //   2. A write that may have been appended is never proposed again, and never reported as rejected.
-//   3. A read sees everything that was committed before it arrived.
+//   3. A read sees everything that was committed before it arrived, unless it asks for ReadFrom::applied_state.
 //   4. The number of requests and their bytes are bounded; further ones are `busy`.
 // Owned by the key space, on the loop.
 
@@ -26,6 +26,8 @@ class RequestHandler {
 
   /// Implements KeySpace::submit().
   Ticket submit(Request request, Instant deadline, ReplyCallback to, Term term = {});
+  /// Implements KeySpace::read_slice().
+  Ticket read_slice(std::uint64_t view, Instant deadline, ReplyCallback to);
 
   // ---- see RangeEvents
   void on_command_applied(const group::RequestOrigin& origin, Reply reply);
@@ -37,7 +39,7 @@ class RequestHandler {
   enum class Stage : std::uint8_t { held, proposed, reading, fetching };
   struct State {
     Request request{};
-    Term term{};  ///< if set, the write may be proposed only in this term
+    Term term{};  ///< if set, the request may be served only in this term
     Stage stage = Stage::held;
     bool is_in_range_list = false;  ///< see LocalRange::held
   };
@@ -47,6 +49,7 @@ class RequestHandler {
   /// Returns the pending request with this ticket, or null if there is none in `stage`.
   [[nodiscard]] Waiting* find(Ticket ticket, Stage stage);
   void place(Waiting& waiting);
+  void begin_read(Waiting& waiting, LocalRange& range);
   void place_without_leading(Waiting& waiting, LocalRange* range);
   void hold(std::vector<Ticket>& list, Ticket ticket);
   void propose(Waiting& waiting, LocalRange& range);

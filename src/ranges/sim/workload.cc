@@ -86,6 +86,7 @@ ServerOptions draw_options(const sim::RunSettings& settings) {
                           .timestamp_window = timeouts(1, 8) / 2,
                           .lock_wait = timeouts(1, 4) / 2,
                           .wake_delay = timeouts(1, 10) / 50,
+                          .safe_timestamps_last = timeouts(2, 5),
                           .old_lock_after = timeouts(3, 20),
                           .locks_per_page = static_cast<std::uint32_t>(random.between(1, 3))};
   return options;

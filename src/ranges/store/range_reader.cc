@@ -26,8 +26,8 @@ constexpr std::size_t kMaxHeldBytes = 128U << 20;
 /// Limits concurrent page reads to bound memory: a page holds at least one pair, which may be megabytes, and its actual
 /// size is accounted only when the page reaches the loop.
 constexpr std::size_t kMaxClientPagesAtOnce = 32;
-constexpr std::size_t kMaxDumpViews = 64;
-constexpr Duration kDumpViewLifetime = std::chrono::seconds(30);
+constexpr std::size_t kMaxViews = 64;  // of dumps, and as many of sliced reads
+constexpr Duration kViewLifetime = std::chrono::seconds(30);
 
 using PageCallback = Callback<Result<env::RecordPage>>;
 
@@ -157,8 +157,9 @@ std::uint64_t hash_of_time(const env::Clock& clock) {
 
 Reply too_large_reply() {
   return {.code = ReplyCode::invalid,
-          .reason = "the reply has more than " + std::to_string(kMaxReplyBytes) +
-                    " bytes of keys and values, which is the limit; ask for fewer keys"};
+          .reason = "the reply has more than " + std::to_string(kMaxUnslicedBytes) +
+                    " bytes of keys and values, which is the limit; ask for fewer keys",
+          .needs_slices = true};
 }
 
 Reply too_many_reads() {
@@ -188,6 +189,21 @@ void RangeReader::read(const RangeStateMachine& state_machine, Request request, 
   read_next_page(number, reads_.emplace(number, std::move(read)).first->second);
 }
 
+void RangeReader::read_slice(std::uint64_t view, Callback<Reply&&> done) {
+  auto kept = views_.extract(view);
+  if (!kept) {
+    done({.code = ReplyCode::unavailable, .reason = "the read has expired, or its range has left this node"});
+    return;
+  }
+  Read read{std::move(kept.mapped().request), done, kept.mapped().now, std::move(kept.mapped().cursor)};
+  read.reply.ranges = {std::move(kept.mapped().range)};
+  if (kind_of(read.request.range) == KeySpaceKind::transactional) {
+    read.reply.txn_reply = read.txn_reply = std::make_shared<mvcc::Reply>();
+  }
+  const std::uint64_t number = ++last_number_;
+  read_next_page(number, reads_.emplace(number, std::move(read)).first->second);
+}
+
 bool RangeReader::read_inline(Read& read) {
   constexpr std::size_t kBytesOfARecord = 128;  // finding a record costs as much as copying this many bytes
   // Extra cost, in bytes, of a read that stopped before its end, because it may have skipped over many records.
@@ -207,7 +223,8 @@ bool RangeReader::read_inline(Read& read) {
 
 bool RangeReader::begin(const RangeStateMachine& state_machine, Read& read) {
   const Dump* dump = std::get_if<Dump>(&read.request.operation);
-  if (held_bytes_ > kMaxHeldBytes || (dump != nullptr && dump->view == 0 && views_.size() >= kMaxDumpViews)) {
+  const bool needs_view = read.request.read.is_sliced || (dump != nullptr && dump->view == 0);
+  if (held_bytes_ > kMaxHeldBytes || (needs_view && count_views(read.request.read.is_sliced) >= kMaxViews)) {
     read.reply = too_many_reads();
   } else if (dump != nullptr && dump->view != 0) {
     return resume_dump(dump->view, read);
@@ -215,6 +232,8 @@ bool RangeReader::begin(const RangeStateMachine& state_machine, Read& read) {
     read.reply = {.code = ReplyCode::invalid, .reason = "a write must go through the log"};
   } else if (std::optional<Reply> refusal = state_machine.state().refusal_of(read.request)) {
     read.reply = std::move(*refusal);
+  } else if (read.request.read.is_sliced) {
+    open_slices(state_machine, read);
   } else {
     read.cursor = cursor_for(read.request.operation, state_machine, read.now);
     if (dump != nullptr) {
@@ -225,6 +244,17 @@ bool RangeReader::begin(const RangeStateMachine& state_machine, Read& read) {
     }
   }
   return read.cursor != nullptr;
+}
+
+void RangeReader::open_slices(const RangeStateMachine& state_machine, Read& read) {
+  read.reply.ranges = {state_machine.state().descriptor};
+  for (int cursors = 0; cursors < 2; ++cursors) {
+    read.cursor = cursor_for(read.request.operation, state_machine, read.now);
+    keep_view(read);
+  }
+  const std::uint64_t second = read.reply.view--;
+  views_.at(read.reply.view).twin = second;
+  expire_later(read.reply.view);
 }
 
 void RangeReader::read_next_page(std::uint64_t number, Read& read) {
@@ -269,7 +299,7 @@ void RangeReader::on_page(std::uint64_t number, Result<env::RecordPage> page) {
     read_queued_pages();
   }
   if (!take(read, std::move(page))) {
-    if (held_bytes_ <= kMaxHeldBytes) {
+    if (held_bytes_ <= kMaxHeldBytes || read.request.read.is_sliced) {  // slices are bounded by kMaxViews
       read_next_page(number, read);
       return;
     }
@@ -302,40 +332,64 @@ bool RangeReader::take(Read& read, Result<env::RecordPage> page) {
     read.reply.pairs.push_back({block.slice_of(key), block.slice_of(value.bytes), value.seconds_left(read.now)});
     read.reply_bytes += key.size() + value.bytes.size();
   });
-  if (const Get* get = std::get_if<Get>(&operation); get != nullptr && page->is_last && !ascend_strictly(get->keys)) {
+  if (const Get* get = std::get_if<Get>(&operation);
+      get != nullptr && page->is_last && !read.request.read.is_sliced && !ascend_strictly(get->keys)) {
     read.reply.pairs = in_order_of(get->keys, read.reply.pairs, read.reply_bytes);
   }
-  if (read.reply_bytes > kMaxReplyBytes) {
+  return limit_reply(read, page->is_last);
+}
+
+bool RangeReader::limit_reply(Read& read, bool is_last_page) {
+  const bool is_full = read.request.read.is_sliced ? read.reply_bytes >= page_bytes_
+                                                   : std::holds_alternative<Dump>(read.request.operation);
+  if (read.reply_bytes > kMaxUnslicedBytes && !read.request.read.is_sliced) {
     read.reply = too_large_reply();
-    return true;
-  }
-  if (std::holds_alternative<Dump>(operation) && !page->is_last) {
+  } else if (is_full && !is_last_page) {
     keep_view(read);
-    return true;
+  } else {
+    return is_last_page;
   }
-  return page->is_last;
+  return true;
 }
 
 bool RangeReader::take_for_transaction(Read& read, const mvcc::Operation& operation, env::RecordPage page) {
   const bool is_complete = page.is_last || !is_for_client(operation);
   const Result<std::size_t> added = add_page(operation, std::move(page), *read.txn_reply);
-  read.reply_bytes += added.value_or(0);
-  if (!added || read.reply_bytes > kMaxReplyBytes) {
-    read.reply = added ? too_large_reply() : Reply{.code = ReplyCode::unavailable, .reason = added.error().text};
+  if (!added) {
+    read.reply = {.code = ReplyCode::unavailable, .reason = added.error().text};
     return true;
   }
-  return is_complete;
+  read.reply_bytes += *added;
+  return limit_reply(read, is_complete);
 }
 
-// ---- the views of dumps -------------------------------------------------------------------------------------
+// ---- views --------------------------------------------------------------------------------------------------
 
-/// Saves a Dump's cursor for the request for the next page. The view id changes with each page, so a retried request
+/// Saves a read's cursor for the request for the next page. The view id changes with each page, so a retried request
 /// fails instead of skipping a page.
 void RangeReader::keep_view(Read& read) {
   read.reply.view = ++last_number_;
-  auto expiry = std::make_unique<env::Timer>(loop_, Callback<>::to<&RangeReader::end_view>(this, read.reply.view));
-  expiry->arm(clock_.now() + kDumpViewLifetime);
-  views_.emplace(read.reply.view, View{std::move(read.cursor), read.reply.ranges.front(), read.now, std::move(expiry)});
+  views_.emplace(read.reply.view, View{read.request, std::move(read.cursor), read.reply.ranges.front(), read.now});
+  if (!read.request.read.is_sliced) {
+    expire_later(read.reply.view);
+  }
+}
+
+void RangeReader::expire_later(std::uint64_t view) {
+  std::unique_ptr<env::Timer>& expiry = views_.at(view).expiry;
+  expiry = std::make_unique<env::Timer>(loop_, Callback<>::to<&RangeReader::end_view>(this, view));
+  expiry->arm(clock_.now() + kViewLifetime);
+}
+
+void RangeReader::end_view(std::uint64_t view) {
+  if (const auto ended = views_.extract(view)) {
+    views_.erase(ended.mapped().twin);
+  }
+}
+
+std::size_t RangeReader::count_views(bool are_sliced) const {
+  const auto is_sliced = [](const auto& view) { return view.second.request.read.is_sliced; };
+  return static_cast<std::size_t>(std::ranges::count(views_, are_sliced, is_sliced));
 }
 
 bool RangeReader::resume_dump(std::uint64_t view, Read& read) {

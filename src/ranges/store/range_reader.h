@@ -33,6 +33,12 @@ class RangeReader {
   /// Reads the currently applied state. The caller has confirmed that it is recent enough. Calls `done` exactly once,
   /// possibly before returning. For a Dump, the point-in-time view kept between pages expires after 30 s without use.
   void read(const RangeStateMachine& state_machine, Request request, Callback<Reply&&> done);
+  /// Reads about one page from a cursor of a sliced read. Calls `done` exactly once, in a later loop iteration unless
+  /// it fails. The reply's `view` replaces `view`, and is 0 after the last slice. Both cursors expire if the first
+  /// is not read within 30 s. Once it is read, the caller must finish or release both.
+  void read_slice(std::uint64_t view, Callback<Reply&&> done);
+  /// Releases the view of a Dump, or a cursor of a sliced read.
+  void end_view(std::uint64_t view);
   /// Scans the whole range, off the loop. Calls `done` exactly once, in a later loop iteration.
   void measure(const RangeStateMachine& state_machine, std::uint64_t part_bytes, Callback<Result<Measurement>> done);
   /// Call before `state_machine` is destroyed. Releases the storage snapshots that its Dump requests have pinned.
@@ -52,12 +58,14 @@ class RangeReader {
     std::uint64_t reply_bytes = 0;             ///< total size of the keys and values in `reply`
     std::size_t held_bytes = 0;                ///< this read's share of `held_bytes_`
   };
-  /// The state of a dump, kept until the client requests the next page.
+  /// The state of a dump or a sliced read, kept until the client requests the next page.
   struct View {
+    Request request;
     Cursor cursor;
     Descriptor range;
     WallTime now;  ///< time of the first page; all TTLs are relative to it
-    std::unique_ptr<env::Timer> expiry;
+    std::unique_ptr<env::Timer> expiry{};
+    std::uint64_t twin = 0;  ///< the second cursor of a sliced read that has not begun; it ends with this one
   };
   struct Measuring {
     Cursor cursor;
@@ -67,6 +75,7 @@ class RangeReader {
 
   /// Opens the read's cursor. False if the read is rejected; its reply is then set.
   [[nodiscard]] bool begin(const RangeStateMachine& state_machine, Read& read);
+  void open_slices(const RangeStateMachine& state_machine, Read& read);
   [[nodiscard]] bool resume_dump(std::uint64_t view, Read& read);
   /// Reads cached records, within this loop iteration's budget. True if the reply is complete.
   [[nodiscard]] bool read_inline(Read& read);
@@ -74,13 +83,16 @@ class RangeReader {
   /// Adds the page to the reply. True if the reply is complete.
   [[nodiscard]] bool take(Read& read, Result<env::RecordPage> page);
   [[nodiscard]] bool take_for_transaction(Read& read, const mvcc::Operation& operation, env::RecordPage page);
+  /// Applies the size limit of a reply, after a page was added to it. True if the reply is complete.
+  [[nodiscard]] bool limit_reply(Read& read, bool is_last_page);
   void keep_view(Read& read);
+  void expire_later(std::uint64_t view);
+  [[nodiscard]] std::size_t count_views(bool are_sliced) const;
   void read_next_page(std::uint64_t number, Read& read);
   void read_queued_pages();
   void on_page(std::uint64_t number, Result<env::RecordPage> page);
   void measure_next_page(std::uint64_t number);
   void on_measured_page(std::uint64_t number, Result<env::RecordPage> page);
-  void end_view(std::uint64_t view) { views_.erase(view); }
 
   env::RecordStore& records_;
   const env::Clock& clock_;

@@ -192,8 +192,8 @@ TEST(RangeReader, ComputesChecksumsAndLimitsReplies) {
   world.apply(kLeft, put_of("1234", "56789"));
   EXPECT_EQ(world.read(kLeft, Checksum{}).checksum.crc, 0x995DC9BBDF1939FAULL);  // the check value of CRC-64/XZ
   world.apply(kLeft, put_of("big", std::string(1U << 20, 'v')));
-  EXPECT_EQ(world.read(kLeft, Get{std::vector(63, bytes_of("big"))}).pairs.size(), 63U);
-  EXPECT_EQ(world.read(kLeft, Get{std::vector(65, bytes_of("big"))}).code, ReplyCode::invalid);
+  EXPECT_EQ(world.read(kLeft, Get{std::vector(15, bytes_of("big"))}).pairs.size(), 15U);
+  EXPECT_TRUE(world.read(kLeft, Get{std::vector(17, bytes_of("big"))}).needs_slices);
 }
 
 TEST(RangeReader, TheLoopReadsABoundedAmountInOneIteration) {

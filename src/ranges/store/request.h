@@ -22,7 +22,9 @@ namespace quorate::ranges {
 
 inline constexpr std::size_t kMaxKeyBytes = 8U << 10;
 inline constexpr std::size_t kMaxWriteBytes = 8U << 20;   ///< keys and values of one request together
-inline constexpr std::size_t kMaxReplyBytes = 64U << 20;  ///< keys and values of one reply together
+inline constexpr std::size_t kMaxReplyBytes = 64U << 20;  ///< keys and values of one reply to a write together
+/// Keys and values of one reply to a read together. A larger result must be read in slices: see ReadOptions.
+inline constexpr std::size_t kMaxUnslicedBytes = 16U << 20;
 /// The maximum number of keys per request. It is limited because a request is applied without yielding.
 inline constexpr std::size_t kMaxKeys = 65'536;
 
@@ -155,10 +157,28 @@ struct Release {
 using Operation = std::variant<Get, Scan, Checksum, Dump, Export, Put, Erase, EraseRange, CompareAndSwap, Split,
                                Measured, Reserve, Seal, Absorb, Release, mvcc::Operation>;
 
+/// Which replica may serve a get or a scan.
+enum class ReadFrom : std::uint8_t {
+  leader,
+  any_replica,  ///< a replica read: a follower serves it after a ReadIndex round
+  /// A stale read: the replica serves it from its applied state. Transactions::submit() makes it a replica read if that
+  /// could change the result.
+  applied_state,
+};
+
+/// How the node that receives a get or a scan from a client serves it. Not encoded.
+struct ReadOptions {
+  ReadFrom from = ReadFrom::leader;
+  /// If true, the reply has no data. Instead Reply::view and the following number are two cursors over the same result,
+  /// for KeySpace::read_slice(). The keys of a Get are then in ascending order and without duplicates.
+  bool is_sliced = false;
+};
+
 struct Request {
   RangeId range{};
   std::uint64_t version = 0;
   Operation operation{};
+  ReadOptions read{};
 
   /// True for a read; false for a write, which goes through the log.
   [[nodiscard]] bool is_read() const;
@@ -201,12 +221,13 @@ struct Reply {
   NodeId leader{};
   Digest checksum{};
   /// For a Dump: the view id with which to request the next page, or 0 after the last page. `ranges` has the descriptor
-  /// as of the dump's view.
+  /// as of the dump's view. A sliced read uses it in the same way.
   std::uint64_t view = 0;
   Buffer records{};
   Buffer next{};  ///< for an Export: the first key of the next page; empty after the last page
   std::string reason{};
   std::shared_ptr<const mvcc::Reply> txn_reply{};  ///< may be null; read it with transactional()
+  bool needs_slices = false;  ///< with ReplyCode::invalid: the result exceeds kMaxUnslicedBytes. Not encoded
 
   /// The reply to an mvcc::Operation. Empty if the reply consists only of its code.
   [[nodiscard]] const mvcc::Reply& transactional() const;

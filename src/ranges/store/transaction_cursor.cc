@@ -53,6 +53,11 @@ class RowCursor : public env::RecordCursor {
     row_.append(bytes);
     return Step::row;
   }
+  /// Omits the secondary keys of an async commit, which can be megabytes. A page of locks then always fits in a reply.
+  [[nodiscard]] Step show_lock(mvcc::Head head) {
+    head.secondaries.clear();
+    return show(kLockedRow, mvcc::encode_head(head));
+  }
   [[nodiscard]] Step damaged() {
     is_damaged_ = true;
     return Step::end;
@@ -110,7 +115,7 @@ class VersionCursor final : public RowCursor {
     switch (visibility.kind) {
       case mvcc::Visibility::Kind::nothing: break;
       case mvcc::Visibility::Kind::version: return show_version(visibility.version);
-      case mvcc::Visibility::Kind::lock: return show(kLockedRow, record);
+      case mvcc::Visibility::Kind::lock: return show_lock(*head);
       case mvcc::Visibility::Kind::old_version: return look_up(mvcc::RecordKind::version, snapshot_.ts + 1);
     }
     return Step::pass;
@@ -159,7 +164,7 @@ class LockCursor final : public RowCursor {
 
   Step on_looked_up(ByteView record) override {
     const std::optional<mvcc::Head> head = mvcc::decode_head(record);
-    return head && head->lock ? show(kLockedRow, record) : damaged();
+    return head && head->lock ? show_lock(*head) : damaged();
   }
 
   const mvcc::Timestamp max_ts_;

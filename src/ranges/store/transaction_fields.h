@@ -11,7 +11,9 @@ namespace quorate::ranges::fields {
 
 // ---- operations. The fields of each message are numbered from 1, so new ones go at the end.
 
-void describe(auto& field, Is<mvcc::Snapshot> auto& one) { in_order(field, one.ts, one.resolved, one.committed); }
+void describe(auto& field, Is<mvcc::Snapshot> auto& one) {
+  in_order(field, one.ts, one.resolved, one.committed, one.ignores_locks);
+}
 void describe(auto& field, Is<mvcc::Get> auto& one) { in_order(field, one.keys, one.snapshot); }
 void describe(auto& field, Is<mvcc::Scan> auto& one) {
   in_order(field, one.from, one.to, one.snapshot, one.limit, one.is_backward, one.keys_only, one.is_paged);
@@ -27,15 +29,16 @@ void describe(auto& field, Is<mvcc::Mutation> auto& one) {
 }
 void describe(auto& field, Is<mvcc::Prewrite> auto& one) {
   in_order(field, one.mutations, one.primary, one.start_ts, one.ttl_ms, one.txn_size, one.for_update_ts,
-           one.min_commit_ts, one.commit_ts, one.max_commit_ts);
+           one.min_commit_ts, one.commit_ts, one.max_commit_ts, one.async_commit_ts, one.secondaries);
 }
 void describe(auto& field, Is<mvcc::Commit> auto& one) { in_order(field, one.keys, one.start_ts, one.commit_ts); }
 void describe(auto& field, Is<mvcc::Rollback> auto& one) { in_order(field, one.keys, one.start_ts); }
 void describe(auto& field, Is<mvcc::Cleanup> auto& one) { in_order(field, one.key, one.start_ts, one.current_ts); }
 void describe(auto& field, Is<mvcc::CheckTxnStatus> auto& one) {
   in_order(field, one.primary, one.start_ts, one.caller_start_ts, one.current_ts, one.rolls_back_if_missing,
-           one.is_for_pessimistic_lock, one.verifies_primary);
+           one.is_for_pessimistic_lock, one.verifies_primary, one.forces_sync_commit, one.resolves_async_commit);
 }
+void describe(auto& field, Is<mvcc::CheckSecondaryLocks> auto& one) { in_order(field, one.keys, one.start_ts); }
 void describe(auto& field, Is<mvcc::TxnHeartbeat> auto& one) {
   in_order(field, one.primary, one.start_ts, one.ttl_ms, one.min_commit_ts);
 }
@@ -59,7 +62,7 @@ void describe(auto& field, Is<mvcc::RemoveGarbage> auto& one) {
 
 void describe(auto& field, Is<mvcc::Lock> auto& one) {
   in_order(field, one.kind, one.key, one.primary, one.start_ts, one.ttl_ms, one.txn_size, one.for_update_ts,
-           one.min_commit_ts);
+           one.min_commit_ts, one.is_async_commit, one.secondaries);
 }
 void describe(auto& field, Is<mvcc::Locked> auto& one) { in_order(field, one.lock); }
 void describe(auto& field, Is<mvcc::WriteConflict> auto& one) {
@@ -97,6 +100,7 @@ inline void describe(Decoder& field, mvcc::Row& row) {
 void describe(auto& field, Is<mvcc::Reply> auto& one) {
   in_order(field, one.errors, one.rows, one.locks, one.commit_ts, one.ttl_ms, one.action, one.next, one.removal);
   describe_gc_state(field, one.gc_state, 9);
+  field(16, one.min_commit_ts);
 }
 
 }  // namespace quorate::ranges::fields

@@ -142,6 +142,26 @@ TEST_F(TransactionalRange, APushedTransactionCommitsAfterItsReader) {
   EXPECT_EQ(write(mvcc::Commit{{a_}, 5, 21}).commit_ts, 21U);
 }
 
+TEST_F(TransactionalRange, ReadCommittedIgnoresLocks) {
+  write(put(a_, 2, 3, "old"));
+  write(put(a_, 5, 0, "new"));
+  EXPECT_TRUE(read(mvcc::Get{{a_}, {.ts = 20}}).rows.at(0).is_locked);
+  EXPECT_EQ(read(mvcc::Get{{a_}, {.ts = 20, .ignores_locks = true}}).rows.at(0).value.view(), "old");
+}
+
+TEST_F(TransactionalRange, APageOfLocksFitsInAReplyDespiteTheirSecondaryKeys) {
+  for (const char* key : {"a", "b", "c"}) {
+    mvcc::Prewrite prewrite = put(bytes_of(key), 5, 0);
+    prewrite.primary = bytes_of(key);
+    prewrite.async_commit_ts = 6;
+    prewrite.secondaries.assign(1000, bytes_of(std::string(7000, 's')));
+    write(prewrite);
+  }
+  const mvcc::Reply page = read(mvcc::ScanLocks{.max_ts = 5});
+  ASSERT_EQ(page.locks.size(), 3U);
+  EXPECT_TRUE(page.locks[0].is_async_commit);
+}
+
 TEST_F(TransactionalRange, APassKeepsWhatIsWrittenMeanwhile) {
   write(mvcc::Rollback{{a_}, 5});
   write(mvcc::RaiseSafePoints{10, 10});

@@ -21,10 +21,13 @@ class Ranges {
   virtual ~Ranges() = default;
 
   virtual Ticket submit(Request request, Instant deadline, ReplyCallback to, Duration lock_wait) = 0;
+  virtual Ticket read_slice(std::uint64_t view, Instant deadline, ReplyCallback to) = 0;
+  virtual void end_view(std::uint64_t view) = 0;
   virtual Ticket route(Request request, Instant deadline, ReplyCallback to) = 0;
   virtual Ticket split(SplitCommand command, Instant deadline, Callback<const Status&> to) = 0;
   virtual void abandon(Ticket ticket) = 0;
 
+  [[nodiscard]] virtual const KeySpaceOptions& options() const = 0;
   [[nodiscard]] virtual const RangeTable& range_table() const = 0;
   [[nodiscard]] virtual RangeView view_of(const RangeEntry& entry) const = 0;
   [[nodiscard]] virtual std::optional<RangeView> locate(ByteView key) const = 0;
@@ -33,8 +36,10 @@ class Ranges {
   // ---- only in a transactional key space
   virtual Ticket timestamps(std::uint32_t count, Instant deadline, TimestampTo to) = 0;
   virtual Ticket raise_safe_point(mvcc::Timestamp at, Instant deadline, TimestampTo to) = 0;
+  virtual Ticket raise_txn_safe_point(mvcc::Timestamp at, Instant deadline, TimestampTo to) = 0;
   virtual Ticket set_service_safe_point(std::string name, mvcc::Timestamp at, Duration ttl, Instant deadline,
                                         TimestampTo to) = 0;
+  [[nodiscard]] virtual mvcc::Timestamp safe_timestamp() = 0;
   [[nodiscard]] virtual const TransactionState& transaction_state() const = 0;
   [[nodiscard]] virtual NodeId timestamp_leader() const = 0;
 };
@@ -52,6 +57,8 @@ struct Context {
   bool is_stopping = false;
 };
 
+/// The version of TiKV and PD that this server reports. Clients enable features based on it.
+inline constexpr std::string_view kTikvVersion = "8.5.0";
 inline constexpr std::string_view kStopping = "quorate: this node is stopping";
 inline constexpr std::string_view kNotRead = "quorate: the client has not read its earlier responses";
 

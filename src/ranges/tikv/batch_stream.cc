@@ -28,6 +28,14 @@ constexpr std::size_t kFullResponse = 1U << 20;
 
 constexpr std::uint32_t bytes_tag(std::uint32_t field) { return field << 3 | 2U; }
 
+/// Appends the bytes of a BatchCommandsResponse that precede a command's response of `size` bytes.
+void append_head(std::string& out, std::uint32_t kind, std::size_t size) {
+  codec::append_varint(out, bytes_tag(1));
+  codec::append_varint(out, codec::varint_size(bytes_tag(kind)) + codec::varint_size(size) + size);
+  codec::append_varint(out, bytes_tag(kind));
+  codec::append_varint(out, size);
+}
+
 std::string_view unsupported_reason(std::uint32_t kind) {
   switch (kind) {
     case kGc: return kNoGcCommand;
@@ -77,7 +85,7 @@ class BatchStreams::BatchStream final : public rpc::CallOwner, public CommandDis
         start(*id++, message, field.bytes());
       }
     }
-    if (pending() >= kMaxPending) {
+    if (pending() >= kMaxPending || (is_sending_slices_ && parts_bytes_ + small_.size() >= kFullResponse)) {
       is_paused_ = true;
       call_.pause_messages();
     }
@@ -87,6 +95,22 @@ class BatchStreams::BatchStream final : public rpc::CallOwner, public CommandDis
 
   void on_response(std::uint64_t id, const Command& command, std::string response) override {
     add(id, command.batch_field, std::move(response));
+  }
+  bool begin_sliced(std::uint64_t id, const Command& command, std::size_t size) override {
+    if (is_sending_slices_) {
+      return false;
+    }
+    send();
+    is_sending_slices_ = true;
+    std::string head = codec::FieldWriter().number(2, id).take();
+    append_head(head, command.batch_field, size);
+    call_.begin_message(head.size() + size);
+    call_.add_part(Buffer::adopt(std::move(head)));
+    return true;
+  }
+  void end_sliced() override {
+    is_sending_slices_ = false;
+    request_flush();
   }
   void on_broken(rpc::Code code, std::string_view text) override {
     end_after_responses(code, {});
@@ -113,7 +137,7 @@ class BatchStreams::BatchStream final : public rpc::CallOwner, public CommandDis
       call_.finish(code_, text_);
       return false;
     }
-    if (!is_ending_ && pending() <= kMaxPending / 2 && std::exchange(is_paused_, false)) {
+    if (!is_ending_ && !is_sending_slices_ && pending() <= kMaxPending / 2 && std::exchange(is_paused_, false)) {
       call_.resume_messages();
     }
     return true;
@@ -146,10 +170,7 @@ class BatchStreams::BatchStream final : public rpc::CallOwner, public CommandDis
   void add(std::uint64_t id, std::uint32_t kind, std::string response) {
     const std::size_t size = response.size();
     codec::append_varint(ids_, id);
-    codec::append_varint(small_, bytes_tag(1));
-    codec::append_varint(small_, codec::varint_size(bytes_tag(kind)) + codec::varint_size(size) + size);
-    codec::append_varint(small_, bytes_tag(kind));
-    codec::append_varint(small_, size);
+    append_head(small_, kind, size);
     if (size < UnreadResponses::kLargeBytes) {
       small_ += response;
     } else {
@@ -169,7 +190,7 @@ class BatchStreams::BatchStream final : public rpc::CallOwner, public CommandDis
   }
 
   void send() {
-    if (ids_.empty()) {
+    if (ids_.empty() || is_sending_slices_) {
       return;
     }
     codec::append_varint(small_, bytes_tag(2));
@@ -205,6 +226,7 @@ class BatchStreams::BatchStream final : public rpc::CallOwner, public CommandDis
 
   bool is_flush_requested_ = false;
   bool is_paused_ = false;
+  bool is_sending_slices_ = false;
   bool is_broken_ = false;  ///< the stream ends without waiting for responses
   bool is_ending_ = false;  ///< the stream ends with `code_` and `text_` once all commands complete
   rpc::Code code_ = rpc::Code::ok;

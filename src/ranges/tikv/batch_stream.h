@@ -5,7 +5,8 @@
 //   1. Responses are sent as they become ready, batched into one message per loop iteration.
 //   2. A command that fails does not end the stream, because the client would then retry all other commands in
 //      progress. The exception is a commit with an unknown outcome.
-//   3. A stream reads no message while it has kMaxPending commands in progress.
+//   3. A stream reads no message while it has kMaxPending commands in progress, or many responses wait behind a sliced
+//   one.
 // Owned by the Api, on the loop.
 
 #include <cstddef>

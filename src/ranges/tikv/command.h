@@ -38,6 +38,7 @@ enum class TxnCommand : std::uint8_t {
   rollback,
   cleanup,
   check_status,
+  check_secondaries,
   heartbeat,
   resolve,
   scan_locks,
@@ -83,19 +84,28 @@ inline constexpr Command kCommands[] = {
     {TxnCommand::unlock, "KVPessimisticRollback", 24},
     {TxnCommand::check_status, "KvCheckTxnStatus", 25},
     {TxnCommand::heartbeat, "KvTxnHeartBeat", 26},
+    {TxnCommand::check_secondaries, "KvCheckSecondaryLocks", 33},
 };
 inline constexpr std::size_t kCommandCount = std::size(kCommands);
 [[nodiscard]] constexpr std::size_t index_of(const Command& command) {
   return static_cast<std::size_t>(&command - kCommands);
 }
 
+/// The properties of a transactional request that affect its response.
+struct ResponseOptions {
+  bool can_commit = false;       ///< the command may be the commit point of its transaction
+  bool is_one_phase = false;     ///< the command is a prewrite that requests a one-phase commit
+  bool has_assertions = false;   ///< the command is a prewrite whose client wants its assertions checked
+  bool needs_commit_ts = false;  ///< the command is a get that requests the commit timestamps of its values
+};
+
 struct DecodedCommand {
   Request request{};
   NodeId store{};             ///< the node that the client addressed; none if unspecified
   std::size_t keys = 0;       ///< total number of entries in the request's repeated fields
   Duration lock_wait{};       ///< how long a pessimistic lock request may wait for another transaction's lock
-  bool can_commit = false;    ///< the command may be the commit point of its transaction
   bool does_nothing = false;  ///< the command is a no-op, and succeeds without being sent to a range
+  ResponseOptions response{};
 };
 
 /// The error text for a client that connected to the port of the other key space.

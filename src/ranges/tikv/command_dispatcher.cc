@@ -11,7 +11,6 @@
 #include "base/text.h"
 #include "ranges/tikv/raw_messages.h"
 #include "ranges/tikv/txn_requests.h"
-#include "ranges/tikv/txn_responses.h"
 
 namespace quorate::ranges::tikv {
 namespace {
@@ -27,6 +26,12 @@ constexpr std::size_t kMaxFreeSlots = 4096;
 // align with a client's repeating pattern of commands.
 constexpr std::uint32_t kCommandsOfSample = 31;
 constexpr std::size_t kFewCommands = 4;
+
+std::string encode_reply(const Command& command, const Reply& reply, ResponseOptions options) {
+  const TxnCommand* const txn = std::get_if<TxnCommand>(&command.kind);
+  return txn != nullptr ? encode_result(*txn, reply.transactional(), options)
+                        : encode_result(std::get<RawCommand>(command.kind), reply);
+}
 
 }  // namespace
 
@@ -53,7 +58,7 @@ void CommandDispatcher::start(const Command& command, Buffer message, rpc::Call&
   if (slot.timed_for != 0) {
     slot.began = context_.clock.now();
   }
-  slot.can_commit = false;
+  slot.response = {};
   if (stream == nullptr) {
     call.owner = &slot;
   }
@@ -67,10 +72,9 @@ Result<DecodedCommand> CommandDispatcher::decode(const Slot& slot) const {
   if (const RawCommand* const raw = std::get_if<RawCommand>(&slot.command->kind)) {
     return decode_command(*raw, slot.message);
   }
-  const bool is_unary = slot.stream == nullptr;
   return decode_command(
       std::get<TxnCommand>(slot.command->kind), slot.message,
-      {.is_unary = is_unary, .is_client_go = !is_unary || slot.call->metadata("user-agent").contains("grpc-go")});
+      {.is_client_go = slot.stream != nullptr || slot.call->metadata("user-agent").contains("grpc-go")});
 }
 
 void CommandDispatcher::submit(Slot& slot) {
@@ -81,7 +85,8 @@ void CommandDispatcher::submit(Slot& slot) {
   }
   slot.range = decoded->request.range;
   slot.is_read = decoded->request.is_read();
-  slot.can_commit = decoded->can_commit;
+  slot.response = decoded->response;
+  decoded->request.read.is_sliced = slot.is_sliced;
   const std::size_t weight = 1 + decoded->keys / kKeysLikeCommand;
   weight_ += weight - std::exchange(slot.weight, weight);
   if (decoded->does_nothing) {
@@ -90,10 +95,21 @@ void CommandDispatcher::submit(Slot& slot) {
     redirect(slot, store_not_match(decoded->store, context_.self));
   } else if (weight_ > kMaxCommands || context_.requests.bytes() > kMaxRequestBytes) {
     redirect(slot, not_ready(slot.range, "quorate: this node has too many requests in progress"));
-  } else if (!unavailable_.contains(slot.range) || !refuse_without_majority(slot)) {
+  } else if (slot.is_sliced && !admit_sliced(slot)) {
+    pause(slot, not_ready(slot.range, "quorate: too many large responses are being sent"));
+  } else if (!unavailable_.contains(slot.range) || decoded->request.read.from == ReadFrom::applied_state ||
+             !refuse_without_majority(slot)) {
     slot.ticket = context_.ranges.submit(std::move(decoded->request), slot.call->deadline(),
                                          ReplyCallback::to<&Slot::on_reply>(&slot), decoded->lock_wait);
   }
+}
+
+bool CommandDispatcher::admit_sliced(Slot& slot) {
+  const auto shares_connection = [&slot](const Slot* other) { return other->call->remote() == slot.call->remote(); };
+  if (sliced_.size() < kMaxSliced && std::ranges::count_if(sliced_, shares_connection) < kMaxSlicedOfConnection) {
+    sliced_.insert(&slot);
+  }
+  return sliced_.contains(&slot);
 }
 
 void CommandDispatcher::handle_reply(Slot& slot, const Reply& reply) {
@@ -112,7 +128,14 @@ void CommandDispatcher::handle_reply(Slot& slot, const Reply& reply) {
     case ReplyCode::no_replica: redirect(slot, region_not_found(slot.range)); break;
     case ReplyCode::sealed: pause(slot, merging(slot.range)); break;
     case ReplyCode::busy: pause(slot, not_ready(slot.range, "quorate: the range is busy")); break;
-    case ReplyCode::invalid: fail(slot, rpc::Code::invalid_argument, "quorate: " + reply.reason); break;
+    case ReplyCode::invalid:
+      if (reply.needs_slices && slot.is_read && !slot.is_sliced) {
+        slot.is_sliced = true;
+        submit(slot);
+      } else {
+        fail(slot, rpc::Code::invalid_argument, "quorate: " + reply.reason);
+      }
+      break;
     case ReplyCode::unavailable:
       if (context_.is_stopping || !refuse_without_majority(slot)) {
         redirect(slot, not_leader(slot.range, NodeId(), "quorate: " + reply.reason));
@@ -129,12 +152,47 @@ void CommandDispatcher::handle_result(Slot& slot, const Reply& reply) {
   const TxnCommand* const txn = std::get_if<TxnCommand>(&slot.command->kind);
   const bool can_repeat =
       slot.is_read || reply.code == ReplyCode::mismatch || (txn != nullptr && *txn == TxnCommand::lock_keys);
-  if (can_repeat && reply.size_bytes() >= UnreadResponses::kLargeBytes && context_.responses.is_full(*slot.call)) {
+  if (slot.is_sliced && reply.view != 0) {
+    send_slices(slot, reply.view);
+  } else if (can_repeat && reply.size_bytes() >= UnreadResponses::kLargeBytes &&
+             context_.responses.is_full(*slot.call)) {
     pause(slot, not_ready(slot.range, kNotRead));
-  } else if (txn != nullptr) {
-    respond(slot, encode_result(*txn, reply.transactional(), slot.can_commit));
   } else {
-    respond(slot, encode_result(std::get<RawCommand>(slot.command->kind), reply));
+    respond(slot, encode_reply(*slot.command, reply, slot.response));
+  }
+}
+
+void CommandDispatcher::send_slices(Slot& slot, std::uint64_t view) {
+  const auto begin = [&slot](std::size_t size) {
+    if (slot.stream == nullptr) {
+      slot.call->begin_message(size);
+    }
+    return slot.stream == nullptr || slot.stream->begin_sliced(slot.id, *slot.command, size);
+  };
+  SlicedResponse::Steps steps{
+      .encode = [&slot](const Reply& slice) { return encode_reply(*slot.command, slice, slot.response); },
+      .begin = begin,
+      .end = [this, &slot](SlicedResponse::End how, std::string_view reason) { on_slices_ended(slot, how, reason); }};
+  slot.sliced = std::make_unique<SlicedResponse>(context_, *slot.call, view, std::move(steps));
+}
+
+void CommandDispatcher::on_slices_ended(Slot& slot, SlicedResponse::End how, std::string_view reason) {
+  const std::string text = "quorate: " + std::string(reason);
+  switch (how) {
+    case SlicedResponse::End::failed: redirect(slot, not_ready(slot.range, text)); break;
+    case SlicedResponse::End::cut_off: end_call(slot, rpc::Code::unavailable, text); break;
+    case SlicedResponse::End::too_large:
+      fail(slot, rpc::Code::invalid_argument,
+           "quorate: the response has more than " + std::to_string(SlicedResponse::kMaxBytes) +
+               " bytes, which is the limit of a gRPC message; ask for fewer keys");
+      break;
+    case SlicedResponse::End::sent:
+      if (Stream* const stream = slot.stream; stream != nullptr) {
+        release(slot);
+        stream->end_sliced();
+      } else {
+        end_call(slot, rpc::Code::ok, {});
+      }
   }
 }
 
@@ -147,7 +205,7 @@ void CommandDispatcher::handle_unknown(Slot& slot) {
                            " has not confirmed the write in time; it may still take effect";
   if (context_.kind == KeySpaceKind::raw) {
     fail(slot, rpc::Code::unknown, text);
-  } else if (slot.can_commit) {
+  } else if (slot.response.can_commit) {
     ++counts_.failures;
     end_call(slot, rpc::Code::unavailable, text);
   } else {
@@ -233,7 +291,7 @@ void CommandDispatcher::fail(Slot& slot, rpc::Code code, std::string_view text) 
     response = encode_failure(*raw, text);
     // A KeyError tells the client that the command definitely failed. So a command that can commit a transaction gets
     // one only if the request is invalid; after any other failure, an earlier attempt may have committed.
-  } else if (!slot.can_commit || code == rpc::Code::invalid_argument) {
+  } else if (!slot.response.can_commit || code == rpc::Code::invalid_argument) {
     response = encode_failure(std::get<TxnCommand>(slot.command->kind), text);
   }
   if (response) {
@@ -277,6 +335,10 @@ void CommandDispatcher::release(Slot& slot) {
   --pending_;
   weight_ -= std::exchange(slot.weight, 0);
   slot.message = {};
+  if (std::exchange(slot.is_sliced, false)) {
+    slot.sliced.reset();
+    sliced_.erase(&slot);
+  }
   free_.splice(free_.begin(), slot.stream == nullptr ? unary_ : slot.stream->slots_, slot.self);
   if (free_.size() > kMaxFreeSlots) {
     free_.pop_back();

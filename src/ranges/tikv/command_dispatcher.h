@@ -16,6 +16,7 @@
 #include <cstdint>
 #include <list>
 #include <map>
+#include <memory>
 #include <set>
 #include <string>
 #include <string_view>
@@ -26,6 +27,8 @@
 #include "ranges/tikv/api_context.h"
 #include "ranges/tikv/command.h"
 #include "ranges/tikv/regions.h"
+#include "ranges/tikv/sliced_response.h"
+#include "ranges/tikv/txn_responses.h"
 
 namespace quorate::ranges::tikv {
 
@@ -45,6 +48,9 @@ class CommandDispatcher {
   static constexpr std::size_t kMaxCommands = 65'536;
   static constexpr std::size_t kKeysLikeCommand = 32;
   static constexpr std::size_t kMaxRequestBytes = 256U << 20;
+  /// The limits on sliced responses in progress. Further ones wait.
+  static constexpr std::size_t kMaxSliced = 32;
+  static constexpr int kMaxSlicedOfConnection = 4;
 
   /// Receives the responses to the commands of one stream.
   class Stream {
@@ -52,6 +58,10 @@ class CommandDispatcher {
     virtual ~Stream() = default;
     /// Delivers the response to a command, possibly before start() returns.
     virtual void on_response(std::uint64_t id, const Command& command, std::string response) = 0;
+    /// Begins a message with only this command's response, whose `size` bytes the dispatcher then adds to the call.
+    /// Other responses wait until end_sliced(). Returns false if another such message has not ended.
+    [[nodiscard]] virtual bool begin_sliced(std::uint64_t id, const Command& command, std::size_t size) = 0;
+    virtual void end_sliced() = 0;
     /// Called when a command's failure can only be reported as a gRPC error. The stream must end with this error in
     /// this loop iteration.
     virtual void on_broken(rpc::Code code, std::string_view text) = 0;
@@ -92,7 +102,9 @@ class CommandDispatcher {
     Buffer message;  ///< the encoded request, kept for retries
     RangeId range;
     bool is_read = false;
-    bool can_commit = false;
+    bool is_sliced = false;  ///< the result has turned out to be too large for one reply
+    std::unique_ptr<SlicedResponse> sliced;
+    ResponseOptions response;
     std::size_t weight = 0;
     int pauses = 0;
     std::uint32_t timed_for = 0;  ///< how many commands this latency sample stands for; 0: not timed
@@ -103,8 +115,11 @@ class CommandDispatcher {
 
   [[nodiscard]] Result<DecodedCommand> decode(const Slot& slot) const;
   void submit(Slot& slot);
+  [[nodiscard]] bool admit_sliced(Slot& slot);
   void handle_reply(Slot& slot, const Reply& reply);
   void handle_result(Slot& slot, const Reply& reply);
+  void send_slices(Slot& slot, std::uint64_t view);
+  void on_slices_ended(Slot& slot, SlicedResponse::End how, std::string_view reason);
   void handle_unknown(Slot& slot);
   /// Retries the command after a back-off. If no retries are left, the client gets the error `otherwise`.
   void pause(Slot& slot, const RegionError& otherwise);
@@ -125,6 +140,7 @@ class CommandDispatcher {
   Context& context_;
   std::list<Slot> unary_;
   std::list<Slot> free_;
+  std::set<const Slot*> sliced_;
   std::size_t pending_ = 0;
   std::size_t weight_ = 0;  ///< like pending_, but a command with many keys counts as several
   /// Ranges for which a command has timed out. While such a range lacks a majority, further commands for it are refused

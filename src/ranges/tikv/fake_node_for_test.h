@@ -56,6 +56,10 @@ struct FakeRanges final : Ranges {
     lock_wait = wait;
     return last_ticket;
   }
+  Ticket read_slice(std::uint64_t view, Instant deadline, ReplyCallback to) override {
+    return submit({.operation = Dump{.view = view}}, deadline, to, {});
+  }
+  void end_view(std::uint64_t view) override { ended_views.push_back(view); }
   Ticket route(Request request, Instant deadline, ReplyCallback to) override {
     return submit(std::move(request), deadline, to, {});
   }
@@ -66,6 +70,9 @@ struct FakeRanges final : Ranges {
   Ticket raise_safe_point(mvcc::Timestamp at, Instant /*deadline*/, TimestampTo to) override {
     numbers[++last_ticket] = {at, to};
     return last_ticket;
+  }
+  Ticket raise_txn_safe_point(mvcc::Timestamp at, Instant deadline, TimestampTo to) override {
+    return raise_safe_point(at, deadline, to);
   }
   Ticket set_service_safe_point(std::string /*name*/, mvcc::Timestamp at, Duration /*ttl*/, Instant deadline,
                                 TimestampTo to) override {
@@ -79,6 +86,8 @@ struct FakeRanges final : Ranges {
     const std::size_t erased = requested.erase(ticket) + splits.erase(ticket) + numbers.erase(ticket);
     QUORATE_ASSERT(erased == 1, "only an open request is abandoned", ticket);
   }
+  const KeySpaceOptions& options() const override { return settings; }
+  mvcc::Timestamp safe_timestamp() override { return state.safe_point; }
   const RangeTable& range_table() const override { return table; }
   RangeView view_of(const RangeEntry& entry) const override {
     return {.descriptor = &entry.descriptor, .leader = leader};
@@ -92,7 +101,9 @@ struct FakeRanges final : Ranges {
   NodeId timestamp_leader() const override { return leader; }
 
   const KeySpaceKind kind;
+  KeySpaceOptions settings;
   RangeTable table;
+  std::vector<std::uint64_t> ended_views;
   std::vector<NodeView> members;
   NodeId leader;
   TransactionState state;
@@ -110,16 +121,24 @@ struct FakeCall final : rpc::Call {
   std::string_view metadata(std::string_view /*key*/) const override { return {}; }
   Instant deadline() const override { return Instant::max(); }
   void send(std::span<const Buffer> parts) override {
-    QUORATE_ASSERT(!code, "a finished call sends nothing");
+    QUORATE_ASSERT(!code && missing_bytes == 0, "a finished call sends nothing, and messages do not mix");
     unread.insert(unread.end(), parts.begin(), parts.end());
     std::string& message = messages.emplace_back();
     for (const Buffer& part : parts) {
       message += part.view();
     }
   }
-  void begin_message(std::size_t /*size*/) override {}
-  void add_part(Buffer /*bytes*/) override {}
-  std::size_t unsent_bytes() const override { return 0; }
+  void begin_message(std::size_t size) override {
+    QUORATE_ASSERT(missing_bytes == 0, "the previous message is complete");
+    missing_bytes = size;
+    messages.emplace_back();
+  }
+  void add_part(Buffer bytes) override {
+    QUORATE_ASSERT(bytes.size() <= missing_bytes, "a message has its announced size");
+    missing_bytes -= bytes.size();
+    messages.back() += bytes.view();
+  }
+  std::size_t unsent_bytes() const override { return unsent; }
   void pause_messages() override { is_paused = true; }
   void resume_messages() override { is_paused = false; }
   void finish(rpc::Code with, std::string_view reason) override {
@@ -130,7 +149,9 @@ struct FakeCall final : rpc::Call {
 
   const rpc::Method& own_method;
   std::vector<std::string> messages;
-  std::vector<Buffer> unread;  ///< responses that the client has not read yet
+  std::vector<Buffer> unread;     ///< responses that the client has not read yet
+  std::size_t missing_bytes = 0;  ///< of the last message
+  std::size_t unsent = 0;
   bool is_paused = false;
   std::optional<rpc::Code> code;
   std::string text;

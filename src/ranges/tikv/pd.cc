@@ -18,13 +18,9 @@ namespace {
 constexpr Duration kWaitForRangeTable = std::chrono::seconds(1);
 constexpr Duration kRetryAfter = std::chrono::milliseconds(5);
 constexpr Duration kSplitTimeout = std::chrono::seconds(60);
-constexpr std::int64_t kMaxServiceSafePointTtlS = 100LL * 365 * 24 * 3600;  // capped, since TiDB asks for 2^63 - 1
 
-bool is_split(PdCall kind) { return kind == PdCall::split_regions || kind == PdCall::store_split; }
-
-void finish_with(rpc::Call& call, const Error& error) {
-  call.finish(error.code == ErrorCode::invalid ? rpc::Code::invalid_argument : rpc::Code::unavailable,
-              "quorate: " + error.text);
+bool is_split(PdCall kind) {
+  return kind == PdCall::split_regions || kind == PdCall::split_and_scatter || kind == PdCall::store_split;
 }
 
 }  // namespace
@@ -42,8 +38,6 @@ void Pd::serve(PdCall kind, rpc::Call& call, Buffer message) {
     call.finish(refusal->code, refusal->text);
   } else if (is_split(kind)) {
     split(kind, call, std::move(message));
-  } else if (kind == PdCall::update_safe_point || kind == PdCall::update_service_safe_point) {
-    update(kind, call, std::move(message));
   } else if (!try_respond(kind, call, message.view(),
                           waiting_.size() >= kMaxWaiting || message.size() > kMaxRequestBytes)) {
     retry_later(keep(kind, call, std::move(message)));
@@ -51,13 +45,7 @@ void Pd::serve(PdCall kind, rpc::Call& call, Buffer message) {
 }
 
 std::optional<Refusal> Pd::check(PdCall kind, ByteView message) const {
-  if (kind == PdCall::saved_safe_point) {
-    ByteView key, end;
-    if (!codec::read_fields<1, 2>(message, key, end) || key != kSavedSafePointKey || !end.empty()) {
-      return Refusal{rpc::Code::unimplemented, "quorate: this port has only etcd's key " +
-                                                   std::string(kSavedSafePointKey) +
-                                                   "; etcd's API is at the client URLs"};
-    }
+  if (kind == PdCall::etcd_members) {
     return std::nullopt;
   }
   if (kind == PdCall::store_split) {
@@ -76,7 +64,7 @@ std::optional<Refusal> Pd::check(PdCall kind, ByteView message) const {
 }
 
 bool Pd::try_respond(PdCall kind, rpc::Call& call, ByteView message, bool is_last) {
-  if (kind == PdCall::scan_regions && context_.responses.is_full(call)) {
+  if ((kind == PdCall::scan_regions || kind == PdCall::batch_scan_regions) && context_.responses.is_full(call)) {
     call.finish(rpc::Code::resource_exhausted, kNotRead);
     return true;
   }
@@ -116,28 +104,6 @@ void Pd::split(PdCall kind, rpc::Call& call, Buffer message) {
                             Callback<const Status&>::to<&Waiting::on_split>(&waiting));
 }
 
-void Pd::update(PdCall kind, rpc::Call& call, Buffer message) {
-  if (message.size() > kMaxRequestBytes || waiting_.size() >= kMaxWaiting) {
-    call.finish(rpc::Code::resource_exhausted, "quorate: " + std::to_string(kMaxWaiting) +
-                                                   " calls of PD may wait on a node, each of at most " +
-                                                   std::to_string(kMaxRequestBytes) + " bytes");
-    return;
-  }
-  Waiting& waiting = keep(kind, call, std::move(message));
-  const auto to = TimestampTo::to<&Waiting::on_updated>(&waiting);
-  mvcc::Timestamp at = 0;
-  if (kind == PdCall::update_safe_point) {
-    static_cast<void>(codec::read_fields<2>(waiting.message.view(), at));
-    waiting.ticket = context_.ranges.raise_safe_point(at, call.deadline(), to);
-    return;
-  }
-  ByteView service;
-  std::int64_t ttl_s = 0;
-  static_cast<void>(codec::read_fields<2, 3, 4>(waiting.message.view(), service, ttl_s, at));
-  const std::chrono::seconds ttl(std::clamp<std::int64_t>(ttl_s, 0, kMaxServiceSafePointTtlS));
-  waiting.ticket = context_.ranges.set_service_safe_point(std::string(service), at, ttl, call.deadline(), to);
-}
-
 Pd::Waiting& Pd::keep(PdCall kind, rpc::Call& call, Buffer message) {
   Waiting& waiting = waiting_.emplace_back(*this);
   waiting.self = std::prev(waiting_.end());
@@ -166,16 +132,6 @@ void Pd::Waiting::on_split(std::uint64_t, const Status& status) {
     pd->try_respond(kind, *call, message.view(), true);
   } else {
     finish_with(*call, status.error());
-  }
-  end();
-}
-
-void Pd::Waiting::on_updated(std::uint64_t, const Result<mvcc::Timestamp>& response) {
-  ticket = 0;
-  if (response) {
-    pd->context_.responses.finish(*call, pd->responses_.respond_to_update(kind, message.view(), *response));
-  } else {
-    finish_with(*call, response.error());
   }
   end();
 }

@@ -1,5 +1,5 @@
 #pragma once
-// The calls of PD, TiKV's placement driver: region and store lookups, splits, and the safe point.
+// The calls of PD, TiKV's placement driver: region and store lookups, and splits.
 //
 // A call waits briefly if the range table is not up to date yet, for example after a split.
 // Owned by the Api, on the loop.
@@ -33,13 +33,13 @@ class Pd {
 
   /// Serves the call, and completes it either immediately or asynchronously.
   void serve(PdCall kind, rpc::Call& call, Buffer message);
+  [[nodiscard]] const PdResponses& responses() const { return responses_; }
 
  private:
   struct Waiting final : rpc::CallOwner {
     explicit Waiting(Pd& all) : pd(&all), timer(all.context_.loop, Callback<>::to<&Waiting::on_timer>(this)) {}
     void on_timer(std::uint64_t);
     void on_split(std::uint64_t, const Status& status);
-    void on_updated(std::uint64_t, const Result<mvcc::Timestamp>& response);
     void on_call_gone(rpc::Call& call) override;
     /// Destroys this object.
     void end();
@@ -61,7 +61,6 @@ class Pd {
   Waiting& keep(PdCall kind, rpc::Call& call, Buffer message);
   void retry_later(Waiting& waiting);
   void split(PdCall kind, rpc::Call& call, Buffer message);
-  void update(PdCall kind, rpc::Call& call, Buffer message);
 
   Context& context_;
   const PdResponses responses_;

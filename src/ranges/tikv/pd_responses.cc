@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <set>
 #include <utility>
 
 #include "codec/field_writer.h"
@@ -9,29 +10,57 @@
 #include "ranges/mvcc/key_encoding.h"
 #include "ranges/tikv/command.h"
 #include "ranges/tikv/regions.h"
+#include "ranges/tikv/request_reader.h"
 
 namespace quorate::ranges::tikv {
 namespace {
 
 using codec::FieldWriter;
 
-/// Clients enable features based on this version.
-constexpr std::string_view kTikvVersion = "8.5.0";
+constexpr std::uint64_t kAllDone = 100;  // percent
 
 bool is_up(const std::vector<NodeView>& nodes, NodeId id) {
   const auto node = std::ranges::lower_bound(nodes, id, {}, &NodeView::id);
   return node != nodes.end() && node->id == id && node->health == NodeView::Health::up;
 }
 
-/// Encodes the range's leader, or any live voter if there is no live leader. That voter holds the client's request
-/// until the election has ended.
-std::string encode_leader(const RangeView& view, const std::vector<NodeView>& nodes) {
-  const std::vector<NodeId>& voters = view.descriptor->voters;
-  if (view.descriptor->has_voter(view.leader) && is_up(nodes, view.leader)) {
-    return encode_peer(view.leader);
+/// The first two fields of pdpb.Region and pdpb.RegionResponse.
+std::string encode_with_leader(const RangeView& view, const std::vector<NodeView>& nodes) {
+  return FieldWriter()
+      .bytes(1, encode_region(*view.descriptor))
+      .bytes(2, encode_peer(reported_leader_of(view, nodes)))
+      .take();
+}
+
+std::string encode_member(const PdMemberUrl& member) {
+  return FieldWriter()
+      .bytes(1, member.name)
+      .number(2, member.id.value())
+      .bytes(3, member.url)
+      .bytes(4, member.url)
+      .take();
+}
+
+struct Scanned {
+  std::vector<std::pair<ByteView, ByteView>> intervals;  ///< an empty end means unbounded
+  std::int32_t limit = 0;
+};
+
+Scanned scanned_by(PdCall kind, ByteView message) {
+  Scanned scanned;
+  if (kind == PdCall::scan_regions) {
+    auto& [start, end] = scanned.intervals.emplace_back();
+    static_cast<void>(codec::read_fields<2, 3, 4>(message, start, scanned.limit, end));
+    return scanned;
   }
-  const auto up = std::ranges::find_if(voters, [&](NodeId voter) { return is_up(nodes, voter); });
-  return encode_peer(up != voters.end() ? *up : voters.empty() ? NodeId() : voters.front());
+  static_cast<void>(codec::read_fields<4>(message, scanned.limit));
+  for (codec::FieldReader field(message); scanned.intervals.size() < PdResponses::kMaxLookups && field.next();) {
+    if (field.is_bytes(3)) {
+      auto& [start, end] = scanned.intervals.emplace_back();
+      static_cast<void>(codec::read_fields<1, 2>(field.bytes(), start, end));
+    }
+  }
+  return scanned;
 }
 
 std::string encode_store(const NodeEntry& node) {
@@ -48,6 +77,20 @@ std::string encode_store(const NodeEntry& node) {
 
 }  // namespace
 
+NodeId reported_leader_of(const RangeView& view, const std::vector<NodeView>& nodes) {
+  const std::vector<NodeId>& voters = view.descriptor->voters;
+  if (view.descriptor->has_voter(view.leader) && is_up(nodes, view.leader)) {
+    return view.leader;
+  }
+  const auto up = std::ranges::find_if(voters, [&](NodeId voter) { return is_up(nodes, voter); });
+  return up != voters.end() ? *up : voters.empty() ? NodeId() : voters.front();
+}
+
+void finish_with(rpc::Call& call, const Error& error) {
+  call.finish(error.code == ErrorCode::invalid ? rpc::Code::invalid_argument : rpc::Code::unavailable,
+              "quorate: " + error.text);
+}
+
 std::optional<Refusal> check_pd_request(ByteView message, ClusterId cluster) {
   ByteView header;
   std::uint64_t requested = 0;
@@ -59,6 +102,12 @@ std::optional<Refusal> check_pd_request(ByteView message, ClusterId cluster) {
                                                        " but got " + std::to_string(requested)};
   }
   return std::nullopt;
+}
+
+std::string pd_error(ClusterId cluster, std::string_view text) {
+  constexpr std::uint64_t kUnknownError = 1;
+  const std::string error = FieldWriter().number(1, kUnknownError).bytes(2, text).take();
+  return FieldWriter().bytes(1, FieldWriter().number(1, cluster.value()).bytes(2, error).take()).take();
 }
 
 std::string pd_header(ClusterId cluster) {
@@ -93,70 +142,59 @@ std::optional<std::string> PdResponses::respond(PdCall kind, ByteView message, b
     case PdCall::region: return region(context_.ranges.locate(key), is_last);
     case PdCall::previous_region: return previous_region(key, is_last);
     case PdCall::region_by_id: return region_by_id(RangeId(id), is_last);
-    case PdCall::scan_regions: return scan_regions(message, is_last);
+    case PdCall::query_regions: return query_regions(message);
+    case PdCall::scan_regions:
+    case PdCall::batch_scan_regions: return scan_regions(kind, message, is_last);
     case PdCall::store: return store(NodeId(id), is_last);
     case PdCall::all_stores: return all_stores();
-    case PdCall::split_regions: return split_result(message);
+    case PdCall::split_regions:
+    case PdCall::split_and_scatter: return split_result(kind, message);
     case PdCall::store_split: return store_split_result(message);
-    case PdCall::safe_point: {
-      const TransactionState& state = context_.ranges.transaction_state();
-      return header_ + FieldWriter().number(2, std::max(state.safe_point, state.wanted)).take();
-    }
-    case PdCall::saved_safe_point: return saved_safe_point();
-    case PdCall::update_safe_point:
-    case PdCall::update_service_safe_point: break;
+    // Placement spreads new ranges by itself, so scattering is always reported as finished.
+    case PdCall::scatter: return header_ + FieldWriter().number(2, kAllDone).take();
+    case PdCall::get_operator: return header_ + FieldWriter().number(2, id).bytes(3, "scatter-region").take();
+    case PdCall::get_metadata: break;  // no keys: they would name PD's microservices, or resource groups
+    case PdCall::etcd_members: return etcd_members();
   }
   return header_;
 }
 
-/// Builds the response to a safe point update. For a service safe point, it carries the lowest one. If that is above
-/// the requested one, the client knows that its request was refused.
-std::string PdResponses::respond_to_update(PdCall kind, ByteView message, mvcc::Timestamp response) const {
-  if (kind == PdCall::update_safe_point) {
-    return header_ + FieldWriter().number(2, response).take();
-  }
-  mvcc::Timestamp requested = 0;
-  static_cast<void>(codec::read_fields<4>(message, requested));
-  const TransactionState& state = context_.ranges.transaction_state();
-  if (response > requested || state.service_safe_points.empty()) {
-    return header_ + FieldWriter().number(4, std::max(response, state.txn_safe_point)).take();
-  }
-  const ServiceSafePoint& lowest = state.service_safe_points.front();
-  const std::uint64_t ttl_s = (lowest.expires_ms - std::min(lowest.expires_ms, state.timestamp_window.time_ms)) / 1000;
-  return header_ + FieldWriter().bytes(2, lowest.name).number(3, ttl_s).number(4, lowest.at).take();
-}
-
-/// Returns the GC safe point encoded as an etcd RangeResponse. client-go fetches it, and refuses reads at older
-/// timestamps. PD's response header can be reused here, because it starts with the same field as etcd's.
-std::string PdResponses::saved_safe_point() const {
-  const std::string value = std::to_string(context_.ranges.transaction_state().safe_point);
-  const std::string pair = FieldWriter().bytes(1, kSavedSafePointKey).bytes(5, value).take();
-  return header_ + FieldWriter().bytes(2, pair).number(4, 1).take();
-}
-
-/// Lists all members, so that clients can fail over to another node.
-/// For raw keys, each node names itself as PD's leader. For transactions, all nodes must name the same leader:
-/// otherwise client-go cancels its timestamp requests and fails to start. If a response names no leader, client-go asks
-/// the next node.
-std::optional<std::string> PdResponses::members(bool is_last) const {
-  const bool is_raw = context_.kind == KeySpaceKind::raw;
-  const NodeId leader = is_raw ? context_.self : context_.ranges.timestamp_leader();
-  const auto encode = [this](NodeId id, const std::string& name, const std::string& address) {
-    const std::string url = (self_.has_tls ? "https://" : "http://") + address;
-    return FieldWriter().bytes(1, name).number(2, id.value()).bytes(3, url).bytes(4, url).take();
-  };
-  const std::string self = encode(context_.self, self_.name, self_.address);
-  FieldWriter response;
-  response.bytes(2, self);
-  std::string named = leader == context_.self ? self : std::string();
+std::vector<PdMemberUrl> PdResponses::member_urls() const {
+  const std::string scheme = self_.has_tls ? "https://" : "http://";
+  std::vector<PdMemberUrl> members{{context_.self, self_.name, scheme + self_.address}};
   for (const NodeEntry* node : member_entries()) {
     if (node->id != context_.self) {
-      const std::string member = encode(node->id, node->name, node->address);
-      response.bytes(2, member);
-      if (node->id == leader) {
-        named = member;
-      }
+      members.push_back({node->id, node->name, scheme + node->address});
     }
+  }
+  return members;
+}
+
+/// For raw keys, each node names itself. For transactions, all nodes must name the same leader: otherwise client-go
+/// cancels its timestamp requests and fails to start.
+NodeId PdResponses::leader() const {
+  return context_.kind == KeySpaceKind::raw ? context_.self : context_.ranges.timestamp_leader();
+}
+
+/// Clients replace their endpoints with these URLs, and would skip a learner. PD's response header starts with the same
+/// field as etcd's.
+std::string PdResponses::etcd_members() const {
+  FieldWriter response;
+  for (const PdMemberUrl& one : member_urls()) {
+    response.bytes(
+        2, FieldWriter().number(1, one.id.value()).bytes(2, one.name).bytes(3, one.url).bytes(4, one.url).take());
+  }
+  return header_ + response.take();
+}
+
+/// Lists all members, so that clients can fail over to another node. If a response names no leader, client-go asks the
+/// next node.
+std::optional<std::string> PdResponses::members(bool is_last) const {
+  FieldWriter response;
+  std::string named;
+  for (const PdMemberUrl& member : member_urls()) {
+    response.bytes(2, encode_member(member));
+    named = member.id == leader() ? encode_member(member) : named;
   }
   if (named.empty() && !is_last) {
     return std::nullopt;
@@ -171,29 +209,65 @@ std::optional<std::string> PdResponses::region(const std::optional<RangeView>& v
     return is_last ? std::optional(header_) : std::nullopt;
   }
   FieldWriter response;
-  response.bytes(2, encode_region(*view->descriptor)).bytes(3, encode_leader(*view, context_.ranges.nodes()));
+  response.bytes(2, encode_region(*view->descriptor))
+      .bytes(3, encode_peer(reported_leader_of(*view, context_.ranges.nodes())));
   return header_ + response.take();
+}
+
+/// `range` must not be the first.
+std::optional<RangeView> PdResponses::range_before(const RangeView& range) const {
+  const std::string& start = range.descriptor->start;
+  const auto& entries = context_.ranges.range_table().ranges;
+  const auto after = entries.lower_bound(start);
+  // Start at the preceding entry of the range table, and walk forward: local replicas may know that its range has
+  // split, although the table does not show that yet.
+  std::optional<RangeView> view =
+      after == entries.begin() ? std::nullopt : context_.ranges.locate(std::prev(after)->first);
+  while (view && !view->descriptor->end.empty() && view->descriptor->end < start) {
+    view = context_.ranges.locate(view->descriptor->end);
+  }
+  return view;
 }
 
 /// The region before the one that contains `key`.
 std::optional<std::string> PdResponses::previous_region(ByteView key, bool is_last) const {
-  std::optional<RangeView> view = context_.ranges.locate(key);
-  if (!view) {
-    return region(view, is_last);
+  const std::optional<RangeView> view = context_.ranges.locate(key);
+  return view && view->descriptor->start.empty() ? header_ : region(view ? range_before(*view) : view, is_last);
+}
+
+/// Responds to a batch of lookups. A region that is not known has the id 0, which makes the client retry. So has one
+/// that does not fit into the response.
+std::string PdResponses::query_regions(ByteView message) const {
+  const std::vector<NodeView> nodes = context_.ranges.nodes();
+  std::set<RangeId> listed;
+  std::string response = header_;
+  const auto list = [&](const std::optional<RangeView>& view) -> std::uint64_t {
+    if (view && response.size() < kMaxScanBytes && listed.insert(view->descriptor->id).second) {
+      FieldWriter entry;
+      entry.number(1, view->descriptor->id.value()).bytes(2, encode_with_leader(*view, nodes));
+      response += FieldWriter().bytes(4, entry.take()).take();
+    }
+    return view && listed.contains(view->descriptor->id) ? view->descriptor->id.value() : 0;
+  };
+  std::size_t lookups = 0;
+  FieldWriter ids;
+  for (codec::FieldReader field(message); lookups <= kMaxLookups && field.next();) {
+    if (field.is_bytes(4) || field.is_bytes(5)) {
+      ++lookups;
+      const std::optional<RangeView> view = context_.ranges.locate(field.bytes());
+      field.is_bytes(4) ? ids.number(2, list(view)) : ids.number(3, list(view ? range_before(*view) : view));
+    }
   }
-  const std::string& start = view->descriptor->start;
-  const auto& entries = context_.ranges.range_table().ranges;
-  const auto after = entries.lower_bound(start);
-  if (after == entries.begin()) {
-    return header_;
-  }
-  // Start at the preceding entry of the range table, and walk forward: local replicas may know that its range has
-  // split, although the table does not show that yet.
-  view = context_.ranges.locate(std::prev(after)->first);
-  while (view && !view->descriptor->end.empty() && view->descriptor->end < start) {
-    view = context_.ranges.locate(view->descriptor->end);
-  }
-  return region(view, is_last);
+  const bool is_valid = for_each_number(message, 3, [&](std::uint64_t id) {
+    if (const RangeEntry* const entry = context_.ranges.range_table().find(RangeId(id)); entry != nullptr) {
+      list(context_.ranges.view_of(*entry));
+    }
+    return ++lookups <= kMaxLookups;
+  });
+  return is_valid && lookups <= kMaxLookups
+             ? response + ids.take()
+             : pd_error(context_.cluster,
+                        "quorate: QueryRegion takes at most " + std::to_string(kMaxLookups) + " keys and ids");
 }
 
 std::optional<std::string> PdResponses::region_by_id(RangeId id, bool is_last) const {
@@ -203,25 +277,30 @@ std::optional<std::string> PdResponses::region_by_id(RangeId id, bool is_last) c
                 is_last || range_table.gone.contains(id));
 }
 
-/// Responds to ScanRegions with contiguous regions. If the list is truncated, the client continues from its end.
-std::optional<std::string> PdResponses::scan_regions(ByteView message, bool is_last) const {
-  ByteView key, end;
-  std::int32_t limit = 0;
-  static_cast<void>(codec::read_fields<2, 3, 4>(message, key, limit, end));
+/// Lists the regions that cover the intervals, without gaps. If the list is truncated, the client continues from its
+/// end.
+std::optional<std::string> PdResponses::scan_regions(PdCall kind, ByteView message, bool is_last) const {
+  const auto [intervals, limit] = scanned_by(kind, message);
   const std::vector<NodeView> nodes = context_.ranges.nodes();
   std::string response = header_;
-  for (std::int32_t count = 0; (limit <= 0 || count < limit) && response.size() < kMaxScanBytes; ++count) {
-    const std::optional<RangeView> view = context_.ranges.locate(key);
-    if (!view) {
-      return is_last ? std::optional(std::move(response)) : std::nullopt;
-    }
-    const std::string meta = encode_region(*view->descriptor);
-    const std::string leader = encode_leader(*view, nodes);
-    const std::string both = FieldWriter().bytes(1, meta).bytes(2, leader).take();
-    response += FieldWriter().bytes(2, meta).bytes(3, leader).bytes(4, both).take();  // old clients: fields 2, 3
-    key = view->descriptor->end;
-    if (key.empty() || (!end.empty() && key >= end)) {
-      break;
+  std::int32_t count = 0;
+  ByteView key;  // the keys before it are covered
+  for (const auto& [start, end] : intervals) {
+    key = std::max(key, start);
+    while (key == start || end.empty() || key < end) {
+      const std::optional<RangeView> view = context_.ranges.locate(key);
+      if (!view) {
+        return is_last ? std::optional(std::move(response)) : std::nullopt;
+      }
+      FieldWriter region;
+      if (kind == PdCall::scan_regions) {  // for old clients
+        region.bytes(2, encode_region(*view->descriptor)).bytes(3, encode_peer(reported_leader_of(*view, nodes)));
+      }
+      response += region.bytes(kind == PdCall::scan_regions ? 4 : 2, encode_with_leader(*view, nodes)).take();
+      key = view->descriptor->end;
+      if (key.empty() || ++count == limit || response.size() >= kMaxScanBytes) {
+        return response;
+      }
     }
   }
   return response;
@@ -236,10 +315,7 @@ std::optional<std::string> PdResponses::store(NodeId id, bool is_last) const {
     return std::nullopt;
   }
   // Clients recognize a permanently removed store by PD's error text.
-  constexpr std::uint64_t kUnknownError = 1;
-  const std::string text = "invalid store ID " + std::to_string(id.value()) + ", not found";
-  const std::string error = FieldWriter().number(1, kUnknownError).bytes(2, text).take();
-  return FieldWriter().bytes(1, FieldWriter().number(1, context_.cluster.value()).bytes(2, error).take()).take();
+  return pd_error(context_.cluster, "invalid store ID " + std::to_string(id.value()) + ", not found");
 }
 
 std::string PdResponses::all_stores() const {
@@ -260,13 +336,13 @@ std::vector<const NodeEntry*> PdResponses::member_entries() const {
   return entries;
 }
 
-std::string PdResponses::split_result(ByteView message) const {
-  constexpr std::uint64_t kAllDone = 100;  // percent
+std::string PdResponses::split_result(PdCall kind, ByteView message) const {
+  const bool scatters = kind == PdCall::split_and_scatter;
   FieldWriter response;
-  response.number(2, kAllDone);
+  response.number(2, kAllDone).number_if_set(3, scatters ? kAllDone : 0);
   for (const std::string& key : split_keys_of(PdCall::split_regions, message, context_.kind)) {
     if (const RangeEntry* const entry = context_.ranges.range_table().find(key)) {
-      response.number(3, entry->descriptor.id.value());
+      response.number(scatters ? 4 : 3, entry->descriptor.id.value());
     }
   }
   return header_ + response.take();

@@ -25,18 +25,19 @@ enum class PdCall : std::uint8_t {
   region,
   previous_region,
   region_by_id,
+  query_regions,
   scan_regions,
+  batch_scan_regions,
   store,
   all_stores,
   split_regions,
+  split_and_scatter,
   store_split,  ///< Tikv.SplitRegion: not a PD call, but served like one because any node can handle it
-  safe_point,
-  update_safe_point,
-  update_service_safe_point,
-  saved_safe_point,  ///< etcd's KV.Range, which clients send to the etcd server embedded in PD
+  scatter,
+  get_operator,
+  get_metadata,  ///< MetaStorage.Get
+  etcd_members,  ///< etcd's Cluster.MemberList, which clients send to the etcd server embedded in PD
 };
-
-inline constexpr std::string_view kSavedSafePointKey = "/tidb/store/gcworker/saved_safe_point";
 
 /// This node as a member of TiKV's placement driver (PD). Used until the node is registered in the range table.
 struct PdMember {
@@ -45,13 +46,23 @@ struct PdMember {
   bool has_tls = false;
 };
 
+struct PdMemberUrl {
+  NodeId id;
+  std::string name;
+  std::string url;
+};
+
 struct Refusal {
   rpc::Code code;
   std::string text;
 };
 
+/// Ends the call with the gRPC status for an error of the key space.
+void finish_with(rpc::Call& call, const Error& error);
 /// Refuses a request to PD that is malformed, or for another cluster.
 [[nodiscard]] std::optional<Refusal> check_pd_request(ByteView message, ClusterId cluster);
+/// A PD response with only an error in its header.
+[[nodiscard]] std::string pd_error(ClusterId cluster, std::string_view text);
 /// The encoded ResponseHeader, which is the first field of every PD response.
 [[nodiscard]] std::string pd_header(ClusterId cluster);
 
@@ -59,30 +70,39 @@ struct Refusal {
 /// space, a request to PD carries keys that are already encoded, while a request to a store carries plain user keys.
 [[nodiscard]] std::vector<std::string> split_keys_of(PdCall kind, ByteView message, KeySpaceKind key_space);
 
+/// The range's leader, or any live voter if there is no live leader. That voter holds the client's request until the
+/// election has ended.
+[[nodiscard]] NodeId reported_leader_of(const RangeView& view, const std::vector<NodeView>& nodes);
+
 class PdResponses {
  public:
   static constexpr std::size_t kMaxScanBytes = 3U << 20;  ///< most clients accept messages up to 4 MiB
+  static constexpr std::size_t kMaxLookups = 16'384;      ///< keys and ids in one QueryRegion request
 
   PdResponses(const Context& context, PdMember self);
 
   /// Builds the response to `message`, which must be well-formed. Returns nullopt if the caller should retry, because
   /// something such as the range or the leader is not known yet. With `is_last`, it responds with what is known.
   [[nodiscard]] std::optional<std::string> respond(PdCall kind, ByteView message, bool is_last) const;
-  /// Builds the response to an update of the GC safe point or a service safe point from the key space's result.
-  [[nodiscard]] std::string respond_to_update(PdCall kind, ByteView message, mvcc::Timestamp response) const;
+  /// All members, this node first.
+  [[nodiscard]] std::vector<PdMemberUrl> member_urls() const;
+  /// The node that this node reports as PD's leader; none if unknown.
+  [[nodiscard]] NodeId leader() const;
 
  private:
   [[nodiscard]] std::optional<std::string> members(bool is_last) const;
   [[nodiscard]] std::optional<std::string> region(const std::optional<RangeView>& view, bool is_last) const;
+  [[nodiscard]] std::optional<RangeView> range_before(const RangeView& range) const;
   [[nodiscard]] std::optional<std::string> previous_region(ByteView key, bool is_last) const;
   [[nodiscard]] std::optional<std::string> region_by_id(RangeId id, bool is_last) const;
-  [[nodiscard]] std::optional<std::string> scan_regions(ByteView message, bool is_last) const;
+  [[nodiscard]] std::string query_regions(ByteView message) const;
+  [[nodiscard]] std::optional<std::string> scan_regions(PdCall kind, ByteView message, bool is_last) const;
   [[nodiscard]] std::optional<std::string> store(NodeId id, bool is_last) const;
   [[nodiscard]] std::string all_stores() const;
   [[nodiscard]] std::vector<const NodeEntry*> member_entries() const;
-  [[nodiscard]] std::string split_result(ByteView message) const;
+  [[nodiscard]] std::string split_result(PdCall kind, ByteView message) const;
   [[nodiscard]] std::string store_split_result(ByteView message) const;
-  [[nodiscard]] std::string saved_safe_point() const;
+  [[nodiscard]] std::string etcd_members() const;
 
   const Context& context_;
   const PdMember self_;

@@ -1,6 +1,7 @@
 #include "ranges/tikv/request_reader.h"
 
 #include <utility>
+#include <variant>
 
 namespace quorate::ranges::tikv {
 
@@ -39,7 +40,8 @@ Result<DecodedCommand> RequestReader::finish(Operation operation) {
   constexpr std::uint64_t kApiV2 = 2;
   std::uint64_t range = 0, api = 0, store = 0;
   ByteView epoch, peer;
-  read_in<1, 2, 3, 21>(context_, range, epoch, peer, api);
+  bool is_replica_read = false, is_stale_read = false;
+  read_in<1, 2, 3, 12, 17, 21>(context_, range, epoch, peer, is_replica_read, is_stale_read, api);
   read_in<2>(epoch, decoded_.request.version);
   read_in<2>(peer, store);
   refuse_if(api >= kApiV2, kNoApiV2);
@@ -48,6 +50,11 @@ Result<DecodedCommand> RequestReader::finish(Operation operation) {
   }
   decoded_.request.range = RangeId(range);
   decoded_.request.operation = std::move(operation);
+  if ((is_replica_read || is_stale_read) && decoded_.request.is_read()) {
+    // Raw keys have no timestamps, and so no stale reads.
+    const bool has_timestamp = std::holds_alternative<mvcc::Operation>(decoded_.request.operation);
+    decoded_.request.read.from = is_stale_read && has_timestamp ? ReadFrom::applied_state : ReadFrom::any_replica;
+  }
   decoded_.store = NodeId(store);
   return std::move(decoded_);
 }

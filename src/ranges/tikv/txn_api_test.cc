@@ -83,6 +83,9 @@ TEST_F(TikvTxnApiTest, RequestsKeepTheirMeaning) {
   EXPECT_EQ(newest<mvcc::Scan>().from.view(), "h");
   EXPECT_EQ(newest<mvcc::Scan>().snapshot.resolved.size(), 2U);
   EXPECT_EQ(newest<mvcc::Scan>().snapshot.committed.at(0), 9U);
+  EXPECT_FALSE(newest<mvcc::Scan>().snapshot.ignores_locks);
+  store("KvScan", FieldWriter().bytes(1, FieldWriter().number(7, 1).take()).take());
+  EXPECT_TRUE(newest<mvcc::Scan>().snapshot.ignores_locks);
 
   const auto wait_of = [&](std::int64_t ms) {
     store("KvPessimisticLock", to_range().bytes(2, mutation_of(5, "k")).number_if_set(8, ms).take());
@@ -94,8 +97,113 @@ TEST_F(TikvTxnApiTest, RequestsKeepTheirMeaning) {
   EXPECT_EQ(wait_of(INT64_MAX), wait_of(0));
 }
 
+TEST_F(TikvTxnApiTest, OnlyThePrimaryOfAnAsyncCommitGetsTheSecondaryKeys) {
+  const std::string checked = mutation_of(6, "m");
+  store("KvPrewrite", prewrite_request().bytes(2, checked).flag(11, true).bytes(12, "m").bytes(12, "z").take());
+  EXPECT_EQ(newest<mvcc::Prewrite>().secondaries.size(), 2U);
+  EXPECT_EQ(newest<mvcc::Prewrite>().mutations.at(1).kind, mvcc::Mutation::Kind::lock);
+  ranges.reply(reply_of({.commit_ts = 12, .min_commit_ts = 12}));
+  EXPECT_EQ(calls.back().messages.at(0), FieldWriter().number(3, 12).take());
+
+  store("KvPrewrite", to_range().bytes(2, mutation_of(0, "m")).bytes(3, "k").flag(11, true).bytes(12, "m").take());
+  EXPECT_TRUE(newest<mvcc::Prewrite>().secondaries.empty());
+  ranges.reply({.code = ReplyCode::unknown});
+  EXPECT_EQ(calls.back().code, rpc::Code::unavailable);
+}
+
+TEST_F(TikvTxnApiTest, AKeyThatMustBeAbsentHasTheSameErrorInAnAsyncCommit) {
+  const Reply failed = reply_of({.errors = {mvcc::AssertionFailed{.key = Buffer::copy_of("m")}}});
+  const std::string request = prewrite_request().bytes(2, mutation_of(6, "m")).flag(11, true).take();
+  EXPECT_EQ(at(unary("KvPrewrite", request, failed), {2, 5, 1}), Texts{"m"});
+}
+
+TEST_F(TikvTxnApiTest, ACommitTimestampIsReturnedOnlyOnRequest) {
+  const Reply found = reply_of({.rows = {{.key = Buffer::copy_of("k"), .commit_ts = 15}}});
+  EXPECT_EQ(at(unary("KvGet", to_range().bytes(2, "k").flag(4, true).take(), found), {7}), Texts{"15"});
+  EXPECT_EQ(at(unary("KvGet", to_range().bytes(2, "k").take(), found), {7}), Texts{});
+  EXPECT_EQ(at(unary("KvBatchGet", to_range().bytes(2, "k").take(), found), {2, 4}), Texts{});
+}
+
+TEST_F(TikvTxnApiTest, AFailedCheckOfSecondaryLocksDoesNotLookLikeARollback) {
+  constexpr std::uint32_t kInBatchSecondaries = 33;
+  const std::string request = to_range().bytes(2, "k").number(3, 10).take();
+  for (const Reply& reply : {failure_with(mvcc::BelowSafePoint{10, 20}), Reply{.code = ReplyCode::invalid}}) {
+    EXPECT_EQ(at(streamed(kInBatchSecondaries, request, reply).messages.at(0), {1, kInBatchSecondaries, 1}).size(), 1U);
+  }
+}
+
+TEST_F(TikvTxnApiTest, ALargeResponseIsSentInSlicesWhileOthersWait) {
+  constexpr std::uint32_t kInBatchScan = 2;
+  const auto slice = [](const std::string& key, std::uint64_t next) {
+    Reply reply = reply_of({.rows = {{Buffer::copy_of(key), Buffer::copy_of("value")}}});
+    reply.view = next;
+    return reply;
+  };
+  FakeCall& stream = streamed(kInBatchScan, to_range().take(), {.code = ReplyCode::invalid, .needs_slices = true});
+  EXPECT_TRUE(ranges.requested.begin()->second.first.read.is_sliced);
+  for (const Reply& reply : {Reply{.view = 7}, slice("h", 9), slice("i", 0)}) {
+    ranges.reply(reply);
+  }
+  stream.unsent = SlicedResponse::kMaxUnsentBytes;
+  ranges.reply(slice("h", 10));
+  EXPECT_TRUE(ranges.requested.empty());
+
+  api.on_message(stream, Buffer::copy_of(in_batch(2, kInBatchGet, to_range().bytes(2, "k").take())));
+  ranges.reply(reply_of({}));
+  loop.end_iteration();
+  stream.unsent = 0;
+  loop.pass(std::chrono::milliseconds(10));
+  ranges.reply(slice("i", 0));
+  loop.end_iteration();
+  ASSERT_EQ(stream.messages.size(), 2U);
+  EXPECT_EQ(at(stream.messages[0], {1, kInBatchScan, 2, 2}), (Texts{"h", "i"}));
+  EXPECT_EQ(at(stream.messages[0], {2}), Texts{"1"});
+}
+
+TEST_F(TikvTxnApiTest, ASlicedResponseEndsWithItsClient) {
+  FakeCall& scan = store("KvScan", to_range().take());
+  ranges.reply({.code = ReplyCode::invalid, .needs_slices = true});
+  ranges.reply({.view = 7});
+  api.on_call_gone(scan);
+  EXPECT_TRUE(ranges.requested.empty());
+  EXPECT_EQ(ranges.ended_views, (std::vector<std::uint64_t>{7, 8}));
+}
+
+TEST_F(TikvTxnApiTest, AConnectionGetsFewSlicedResponsesAtOnce) {
+  std::vector<FakeCall*> scans;
+  for (int count = 0; count <= CommandDispatcher::kMaxSlicedOfConnection; ++count) {
+    scans.push_back(&store("KvScan", to_range().take()));
+  }
+  for (std::size_t count = 0; count < scans.size(); ++count) {
+    ranges.reply({.code = ReplyCode::invalid, .needs_slices = true});
+  }
+  EXPECT_EQ(ranges.requested.size(), scans.size() - 1);
+  api.on_call_gone(*scans.front());
+  loop.pass(std::chrono::milliseconds(10));
+  EXPECT_EQ(ranges.requested.size(), scans.size() - 1);
+}
+
+TEST_F(TikvTxnApiTest, RegionsAreLookedUpInBatches) {
+  const auto key = [](const char* plain) { return mvcc::encode_key(plain); };
+  const std::string found =
+      pd("QueryRegion", FieldWriter().bytes(4, key("z")).bytes(4, "").bytes(5, key("h")).bytes(5, "").number(3, 2));
+  EXPECT_EQ(at(found, {2}), (Texts{"3", "1"}));
+  EXPECT_EQ(at(found, {3}), (Texts{"1", "0"}));
+  EXPECT_EQ(at(found, {4, 2, 1, 1}), (Texts{"3", "1", "2"}));
+
+  const auto scan = [&](std::initializer_list<std::pair<const char*, const char*>> intervals, std::uint64_t limit) {
+    FieldWriter request;
+    for (const auto& [from, to] : intervals) {
+      request.bytes(3, FieldWriter().bytes(1, mvcc::encode_bound(from)).bytes(2, mvcc::encode_bound(to)).take());
+    }
+    return at(pd("BatchScanRegions", request.number(4, limit)), {2, 1, 1});
+  };
+  EXPECT_EQ(scan({{"a", "b"}, {"c", "g"}, {"q", ""}}, 0), (Texts{"1", "3"}));
+  EXPECT_EQ(scan({{"a", "b"}, {"g", "h"}}, 0), (Texts{"1", "2"}));
+  EXPECT_EQ(scan({{"", ""}}, 2), (Texts{"1", "2"}));
+}
+
 TEST_F(TikvTxnApiTest, WhatCannotBeHonouredIsRefused) {
-  EXPECT_TRUE(refusal_of("KvPrewrite", prewrite_request().flag(11, true).flag(13, true)).contains("async commit"));
   EXPECT_TRUE(refusal_of("KvPrewrite", prewrite_request().bytes(2, mutation_of(7, "m"))).contains("takes only"));
   EXPECT_TRUE(refusal_of("KvPrewrite", prewrite_request().number(9, 13)).contains("pessimistic_actions"));
   EXPECT_TRUE(refusal_of("KvPrewrite", prewrite_request().bytes(100, "\x01")).contains("files"));
@@ -206,7 +314,7 @@ TEST_F(TikvTxnApiTest, ClientsLearnTheSafePointAndWhetherTheirServiceSafePointCo
   EXPECT_EQ(lowest_after(50, 50), Texts{"40"});
   EXPECT_EQ(lowest_after(25, 30), Texts{"30"});
   const std::string range = "/etcdserverpb.KV/Range";
-  EXPECT_EQ(at(call(range, FieldWriter().bytes(1, kSavedSafePointKey).take()).messages.at(0), {2, 5}), Texts{"20"});
+  EXPECT_EQ(at(call(range, FieldWriter().bytes(1, kSafePointKey).take()).messages.at(0), {2, 5}), Texts{"30"});
   EXPECT_EQ(call(range, FieldWriter().bytes(1, "other").take()).code, rpc::Code::unimplemented);
 }
 

@@ -58,6 +58,7 @@ class TxnReader : RequestReader {
       case TxnCommand::rollback: return rollback();
       case TxnCommand::cleanup: return cleanup();
       case TxnCommand::check_status: return check_status();
+      case TxnCommand::check_secondaries: return check_secondaries();
       case TxnCommand::heartbeat: return heartbeat();
       case TxnCommand::resolve: return resolve();
       case TxnCommand::erase_range: return erase_range();
@@ -69,23 +70,23 @@ class TxnReader : RequestReader {
 
   // ---- reads
 
-  /// Serves every supported isolation level as a snapshot read, which is at least as strong as "read committed". A
-  /// request for a stale read needs no special handling either, because only leaders serve reads.
   mvcc::Snapshot snapshot(mvcc::Timestamp ts) {
     constexpr std::uint64_t kReadCommitted = 1;
     std::uint64_t isolation = 0;
     read_in<7>(context_, isolation);
     refuse_if(isolation > kReadCommitted, "quorate: the isolation level RCCheckTS is not implemented");
-    return {.ts = ts, .resolved = all_numbers(context_, 13), .committed = all_numbers(context_, 22)};
+    return {.ts = ts,
+            .resolved = all_numbers(context_, 13),
+            .committed = all_numbers(context_, 22),
+            .ignores_locks = isolation == kReadCommitted};
   }
 
   mvcc::Get get(std::vector<Buffer> keys) {
     mvcc::Timestamp ts = 0;
-    bool needs_commit_ts = false;
-    read<3, 4>(ts, needs_commit_ts);
+    read<3, 4>(ts, decoded_.response.needs_commit_ts);
     mvcc::Get wanted{.keys = std::move(keys), .snapshot = snapshot(ts)};
     // A value taken from the lock of a committed transaction has no commit timestamp, so disable that shortcut.
-    if (needs_commit_ts) {
+    if (decoded_.response.needs_commit_ts) {
       wanted.snapshot.committed.clear();
     }
     return wanted;
@@ -116,24 +117,41 @@ class TxnReader : RequestReader {
 
   // ---- the two phases
 
-  /// Decodes a prewrite. Async commit is not supported, so the response omits min_commit_ts, and client-go falls back
-  /// to two-phase commit. The Rust client would report success and commit nothing, so its async commits are rejected.
   mvcc::Prewrite prewrite() {
     ByteView primary;
     bool is_async = false;
     std::uint64_t assertion_level = 0;
     mvcc::Prewrite wanted;
     read<3, 4, 5, 8, 9, 10, 11, 13, 14, 15>(primary, wanted.start_ts, wanted.ttl_ms, wanted.txn_size,
-                                            wanted.for_update_ts, wanted.min_commit_ts, is_async, decoded_.can_commit,
-                                            wanted.max_commit_ts, assertion_level);
-    refuse_if(is_async && caller_.is_unary, "quorate: async commit is not implemented; disable it in the client");
+                                            wanted.for_update_ts, wanted.min_commit_ts, is_async,
+                                            decoded_.response.is_one_phase, wanted.max_commit_ts, assertion_level);
+    decoded_.response.can_commit = decoded_.response.is_one_phase || is_async;
+    decoded_.response.has_assertions = assertion_level != 0;
     wanted.primary = shared(primary);
-    wanted.commit_ts = decoded_.can_commit ? 1 : 0;
+    wanted.commit_ts = decoded_.response.is_one_phase ? 1 : 0;
     for_each(2, [&](ByteView one) { wanted.mutations.push_back(mutation(one, assertion_level != 0)); });
     if (wanted.for_update_ts != 0) {
       read_pessimistic_checks(wanted.mutations);
     }
+    if (is_async && !decoded_.response.is_one_phase) {
+      read_async_commit(wanted);
+    }
     return wanted;
+  }
+
+  /// The Rust client sends the secondary keys to every range, and lists keys that it only checks. A resolver would miss
+  /// their locks, and roll back a committed transaction. So such a key is locked too.
+  void read_async_commit(mvcc::Prewrite& prewrite) {
+    prewrite.async_commit_ts = 1;
+    for (mvcc::Mutation& one : prewrite.mutations) {
+      if (one.key == prewrite.primary && prewrite.secondaries.empty()) {
+        prewrite.secondaries = all_keys(12);
+      }
+      if (one.kind == mvcc::Mutation::Kind::check_absent && !caller_.is_client_go) {
+        one.kind = mvcc::Mutation::Kind::lock;
+        one.assertion = mvcc::Assertion::does_not_exist;
+      }
+    }
   }
 
   mvcc::Mutation mutation(ByteView message, bool has_assertions) {
@@ -184,7 +202,7 @@ class TxnReader : RequestReader {
   mvcc::Commit commit() {
     mvcc::Commit wanted{.keys = all_keys(3)};
     read<2, 4>(wanted.start_ts, wanted.commit_ts);
-    decoded_.can_commit = true;
+    decoded_.response.can_commit = true;
     return wanted;
   }
 
@@ -213,12 +231,20 @@ class TxnReader : RequestReader {
     constexpr std::uint64_t kUsualTtlMs = 3000;
     ByteView primary;
     mvcc::CheckTxnStatus wanted;
-    read<2, 3, 4, 5, 6, 8, 9>(primary, wanted.start_ts, wanted.caller_start_ts, wanted.current_ts,
-                              wanted.rolls_back_if_missing, wanted.is_for_pessimistic_lock, wanted.verifies_primary);
+    read<2, 3, 4, 5, 6, 7, 8, 9>(primary, wanted.start_ts, wanted.caller_start_ts, wanted.current_ts,
+                                 wanted.rolls_back_if_missing, wanted.forces_sync_commit,
+                                 wanted.is_for_pessimistic_lock, wanted.verifies_primary);
     wanted.primary = shared(primary);
     wanted.is_for_pessimistic_lock = wanted.is_for_pessimistic_lock && caller_.is_client_go;
     const bool is_old = mvcc::physical_ms_of(wanted.current_ts) > mvcc::physical_ms_of(wanted.start_ts) + kUsualTtlMs;
     wanted.rolls_back_if_missing = wanted.rolls_back_if_missing || (is_old && !caller_.is_client_go);
+    wanted.resolves_async_commit = !caller_.is_client_go;
+    return wanted;
+  }
+
+  mvcc::CheckSecondaryLocks check_secondaries() {
+    mvcc::CheckSecondaryLocks wanted{.keys = all_keys(2)};
+    read<3>(wanted.start_ts);
     return wanted;
   }
 

@@ -11,7 +11,6 @@ namespace quorate::ranges::tikv {
 
 /// Describes which kind of client sent the request, because client libraries interpret the same response differently.
 struct Caller {
-  bool is_unary = false;
   bool is_client_go = true;
 };
 

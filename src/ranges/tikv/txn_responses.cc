@@ -21,7 +21,11 @@ std::string encode_lock(const mvcc::Lock& lock) {
   FieldWriter info;
   info.bytes(1, lock.primary.view()).number(2, lock.start_ts).bytes(3, lock.key.view()).number(4, lock.ttl_ms);
   info.number(5, lock.txn_size).number(6, is_pessimistic ? kPessimisticOp : static_cast<std::uint64_t>(lock.kind));
-  return info.number(7, lock.for_update_ts).number(9, lock.min_commit_ts).take();
+  info.number(7, lock.for_update_ts).number_if_set(8, lock.is_async_commit).number(9, lock.min_commit_ts);
+  for (const Buffer& key : lock.secondaries) {
+    info.bytes(10, key.view());
+  }
+  return info.take();
 }
 
 std::string key_error(std::uint32_t field, ByteView content) { return FieldWriter().bytes(field, content).take(); }
@@ -89,12 +93,13 @@ std::string with_key_error(TxnCommand command, ByteView error) {
   return FieldWriter().bytes(2, pair).bytes(command == TxnCommand::scan ? 3 : 5, error).take();
 }
 
-std::string encode_errors(TxnCommand command, const mvcc::Reply& reply, bool can_commit) {
+std::string encode_errors(TxnCommand command, const mvcc::Reply& reply, ResponseOptions options) {
   const mvcc::KeyError& first = reply.errors.front();
   if (command == TxnCommand::erase_range) {
     return FieldWriter().bytes(2, "quorate: " + mvcc::text_of(first)).take();
   }
-  if (can_commit && std::holds_alternative<mvcc::BelowSafePoint>(first)) {
+  if ((options.can_commit || command == TxnCommand::check_secondaries) &&
+      std::holds_alternative<mvcc::BelowSafePoint>(first)) {
     return encode_region_error(fatal_error(KeyErrorWriter::text("BelowSafePoint", first)));
   }
   if (command != TxnCommand::prewrite) {
@@ -102,7 +107,9 @@ std::string encode_errors(TxnCommand command, const mvcc::Reply& reply, bool can
   }
   FieldWriter out;
   for (const mvcc::KeyError& error : reply.errors) {
-    out.bytes(2, encode_key_error(error));
+    // An assertion that the client has not requested stands for CheckNotExists: see read_async_commit().
+    const auto* failed = options.has_assertions ? nullptr : std::get_if<mvcc::AssertionFailed>(&error);
+    out.bytes(2, encode_key_error(failed == nullptr ? error : mvcc::AlreadyExists{failed->key}));
   }
   return out.take();
 }
@@ -143,10 +150,10 @@ void write_locks(FieldWriter& out, std::uint32_t field, const mvcc::Reply& reply
 
 }  // namespace
 
-std::string encode_result(TxnCommand command, const mvcc::Reply& reply, bool can_commit) {
+std::string encode_result(TxnCommand command, const mvcc::Reply& reply, ResponseOptions options) {
   const bool has_pairs = (command == TxnCommand::scan || command == TxnCommand::batch_get) && !reply.rows.empty();
   if (!reply.errors.empty() && !has_pairs) {
-    return encode_errors(command, reply, can_commit);
+    return encode_errors(command, reply, options);
   }
   FieldWriter out;
   switch (command) {
@@ -155,20 +162,27 @@ std::string encode_result(TxnCommand command, const mvcc::Reply& reply, bool can
     case TxnCommand::erase_range:
     case TxnCommand::unlock: break;
     case TxnCommand::batch_get:
-    case TxnCommand::scan: return encode_rows(reply, command == TxnCommand::batch_get);
+    case TxnCommand::scan: return encode_rows(reply, options.needs_commit_ts);
     case TxnCommand::get:
-      reply.rows.empty() ? out.flag(4, true)
-                         : out.number_if_set(7, reply.rows.front().commit_ts).bytes(3, reply.rows.front().value.view());
+      if (reply.rows.empty()) {
+        out.flag(4, true);
+      } else {
+        const mvcc::Row& row = reply.rows.front();
+        out.number_if_set(7, options.needs_commit_ts ? row.commit_ts : 0).bytes(3, row.value.view());
+      }
       break;
     // Set one_pc_commit_ts only if this request asked for a one-phase commit, because client-go otherwise aborts its
     // process. `reply.commit_ts` can be set regardless, if an earlier request has committed the keys.
-    case TxnCommand::prewrite: out.number_if_set(4, can_commit ? reply.commit_ts : 0); break;
+    case TxnCommand::prewrite:
+      out.number_if_set(3, reply.min_commit_ts).number_if_set(4, options.is_one_phase ? reply.commit_ts : 0);
+      break;
     case TxnCommand::commit:
     case TxnCommand::cleanup: out.number_if_set(3, reply.commit_ts); break;
     case TxnCommand::check_status:
       out.number_if_set(3, reply.ttl_ms).number_if_set(4, reply.commit_ts).number_if_set(5, reply.action);
       write_locks(out, 6, reply);
       break;
+    case TxnCommand::check_secondaries: write_locks(out.number_if_set(4, reply.commit_ts), 3, reply); break;
     case TxnCommand::heartbeat: out.number(3, reply.ttl_ms); break;
     case TxnCommand::scan_locks: write_locks(out, 3, reply); break;
     case TxnCommand::lock_keys: write_locked_rows(out, reply); break;
@@ -176,7 +190,10 @@ std::string encode_result(TxnCommand command, const mvcc::Reply& reply, bool can
   return out.take();
 }
 
-std::string encode_failure(TxnCommand command, std::string_view text) {
+std::optional<std::string> encode_failure(TxnCommand command, std::string_view text) {
+  if (command == TxnCommand::check_secondaries) {
+    return std::nullopt;
+  }
   return command == TxnCommand::erase_range ? FieldWriter().bytes(2, text).take()
                                             : with_key_error(command, abort_error(text));
 }

@@ -36,6 +36,14 @@ void Latches::release(Id id) {
   }
 }
 
+mvcc::Timestamp Latches::lowest_commit_ts() const {
+  mvcc::Timestamp lowest = 0;
+  for (const auto& [id, latch] : latches_) {
+    lowest = mvcc::earlier_of(lowest, latch.commit_ts);
+  }
+  return lowest;
+}
+
 Latches::Id Latches::blocker_of(RangeId range, const ReadSet& read, Id last) const {
   const auto first_from = [&](ByteView from, auto is_read) {
     for (auto one = by_key_.lower_bound({range, from, 0}); one != by_key_.end(); ++one) {

@@ -1,6 +1,7 @@
 #pragma once
-// Orders reads and one-phase commits of the same keys. The log alone is not enough, because a read does not see a
-// commit that is still being replicated. Tracks the highest read timestamp of each key, and the commits in progress.
+// Orders reads and one-phase or async commits of the same keys. The log alone is not enough, because a read does not
+// see a commit that is still being replicated. Tracks the highest read timestamp of each key, and the commits in
+// progress.
 //
 // Invariants:
 //   1. read_ts() is at least the timestamp of every recorded read of the key. Keys share hash slots, so it may be
@@ -34,6 +35,8 @@ class Latches {
   void set_commit_ts(Id id, mvcc::Timestamp commit_ts) { latches_.at(id).commit_ts = commit_ts; }
   void release(Id id);
   [[nodiscard]] Id last() const { return last_; }
+  /// The lowest timestamp that was set for a latch; 0 if there is none.
+  [[nodiscard]] mvcc::Timestamp lowest_commit_ts() const;
 
   /// Returns a latch that the read must wait for, or 0. `last` is the value of last() when the read was recorded. Later
   /// latches do not block the read, because their commits get a higher timestamp.

@@ -6,6 +6,7 @@
 
 #include "base/injected_bug.h"
 #include "ranges/mvcc/key_encoding.h"
+#include "ranges/mvcc/lock_expiry.h"
 
 namespace quorate::ranges {
 namespace {
@@ -59,11 +60,14 @@ void LockResolver::proceed(Calls::Call& call) {
     calls_.finish(call, !call.has_left_some);
     return;
   }
+  if (call.secondaries && call.secondaries->unchecked.empty()) {
+    call.commit_ts = std::exchange(call.secondaries, std::nullopt)->min_commit_ts;
+  }
   const mvcc::Lock& lock = call.locks.back();
   const bool needs_status = !is_pessimistic(lock) || call.now != mvcc::kLatest;
   const bool asks = !call.commit_ts && needs_status && !QUORATE_INJECTED_BUG(old_lock_rolled_back_unchecked);
-  const std::optional<RangeView> view =
-      shared_.key_space.locate(mvcc::encode_key((asks ? lock.primary : lock.key).view()));
+  const Buffer& key = call.secondaries ? call.secondaries->unchecked.back() : asks ? lock.primary : lock.key;
+  const std::optional<RangeView> view = shared_.key_space.locate(mvcc::encode_key(key.view()));
   call.is_paused = !view;
   if (!view) {
     call.reason = "the range of a key is not in the range table";
@@ -71,13 +75,17 @@ void LockResolver::proceed(Calls::Call& call) {
   }
   const Descriptor& range = *view->descriptor;
   call.reason = "range " + std::to_string(range.id.value()) + " does not respond";
-  if (asks) {
+  if (call.secondaries) {
+    shared_.key_space.route({range.id, range.version, next_secondaries(call, range)}, call.deadline,
+                            ReplyCallback::to<&LockResolver::on_secondaries>(this, call.ticket));
+  } else if (asks) {
     const mvcc::CheckTxnStatus check{.primary = lock.primary,
                                      .start_ts = lock.start_ts,
                                      .current_ts = call.now,
                                      .rolls_back_if_missing = call.now == mvcc::kLatest || has_expired(lock, call.now),
                                      .is_for_pessimistic_lock = is_pessimistic(lock),
-                                     .verifies_primary = is_pessimistic(lock)};
+                                     .verifies_primary = is_pessimistic(lock),
+                                     .forces_sync_commit = call.fallen_back == lock.start_ts};
     shared_.key_space.route({range.id, range.version, mvcc::Operation(check)}, call.deadline,
                             ReplyCallback::to<&LockResolver::on_status>(this, call.ticket));
   } else {
@@ -104,6 +112,18 @@ mvcc::Operation LockResolver::write_for(Resolving& call, const Descriptor& range
   return mvcc::ResolveLock{std::move(keys), {{last.start_ts, call.commit_ts.value_or(0)}}};
 }
 
+mvcc::Operation LockResolver::next_secondaries(Resolving& call, const Descriptor& range) const {
+  const std::vector<Buffer>& unchecked = call.secondaries->unchecked;
+  mvcc::CheckSecondaryLocks check{.start_ts = call.locks.back().start_ts};
+  for (auto key = unchecked.rbegin(); key != unchecked.rend() && check.keys.size() < shared_.locks_per_page() &&
+                                      range.contains(mvcc::encode_key(key->view()));
+       ++key) {
+    check.keys.push_back(*key);
+  }
+  call.sent = check.keys.size();
+  return check;
+}
+
 void LockResolver::on_status(std::uint64_t ticket, const Reply& reply) {
   Calls::Call* call = calls_.find(ticket);
   if (call == nullptr) {
@@ -111,7 +131,12 @@ void LockResolver::on_status(std::uint64_t ticket, const Reply& reply) {
   }
   const mvcc::Reply& status = reply.transactional();
   const mvcc::KeyError* error = status.errors.empty() ? nullptr : &status.errors.front();
-  if (std::get_if<mvcc::BelowSafePoint>(error) != nullptr) {
+  const mvcc::Lock* primary = status.locks.empty() ? nullptr : &status.locks.front();
+  if (primary != nullptr && primary->is_async_commit && mvcc::is_expired(*primary, call->now)) {
+    shared_.context.trace("transactions.async_commit_resolved", RangeId(), primary->start_ts);
+    call->secondaries = Secondaries{primary->secondaries, primary->min_commit_ts};
+    std::ranges::sort(call->secondaries->unchecked, {}, &Buffer::view);
+  } else if (std::get_if<mvcc::BelowSafePoint>(error) != nullptr) {
     // Roll the lock back. Either another node has already resolved it, or unsafe recovery has restored an old lock
     // whose transaction's outcome has been garbage collected.
     shared_.context.trace("transactions.lock_below_safe_point", RangeId(), call->locks.back().start_ts);
@@ -126,6 +151,34 @@ void LockResolver::on_status(std::uint64_t ticket, const Reply& reply) {
   } else {
     call->is_paused = true;
     return;
+  }
+  proceed(*call);
+}
+
+void LockResolver::on_secondaries(std::uint64_t ticket, const Reply& reply) {
+  Calls::Call* call = calls_.find(ticket);
+  if (call == nullptr) {
+    return;
+  }
+  const mvcc::Reply& found = reply.transactional();
+  if (reply.code != ReplyCode::done && found.errors.empty()) {
+    call->is_paused = true;
+    return;
+  }
+  if (found.locks.empty()) {  // also below the safe point: see on_status()
+    call->commit_ts = found.commit_ts;
+    call->secondaries.reset();
+  } else if (!std::ranges::all_of(found.locks, &mvcc::Lock::is_async_commit) &&
+             !QUORATE_INJECTED_BUG(resolver_ignores_fallback)) {
+    call->fallen_back = call->locks.back().start_ts;
+    call->secondaries.reset();
+  } else {
+    Secondaries& secondaries = *call->secondaries;
+    secondaries.unchecked.resize(secondaries.unchecked.size() - call->sent);
+    if (!QUORATE_INJECTED_BUG(resolver_commits_at_primary_timestamp)) {
+      const mvcc::Lock& latest = *std::ranges::max_element(found.locks, {}, &mvcc::Lock::min_commit_ts);
+      secondaries.min_commit_ts = std::max(secondaries.min_commit_ts, latest.min_commit_ts);
+    }
   }
   proceed(*call);
 }

@@ -26,12 +26,12 @@ Ticket LockWaitManager::submit(Request request, Instant deadline, ReplyCallback 
     watched.request = request;
     watched.until = context_.now() + std::min(lock_wait, shared_.options.lock_wait);
   } else if (watched.released.empty()) {
-    return one_phase_.submit(std::move(request), deadline, to);
+    return next_.submit(std::move(request), deadline, to);
   }
   const auto [ticket, call] = calls_.add(std::move(watched), deadline, to, request.size_bytes());
   if (call != nullptr) {
     call->stage = Stage::submitted;
-    one_phase_.submit(std::move(request), deadline, ReplyCallback::to<&LockWaitManager::on_reply>(this, ticket));
+    next_.submit(std::move(request), deadline, ReplyCallback::to<&LockWaitManager::on_reply>(this, ticket));
   }
   return ticket;
 }
@@ -133,7 +133,7 @@ void LockWaitManager::dequeue(Calls::Call& call) {
 
 void LockWaitManager::wake(Calls::Call& call) {
   dequeue(call);
-  one_phase_.submit(call.request, call.deadline, ReplyCallback::to<&LockWaitManager::on_reply>(this, call.ticket));
+  next_.submit(call.request, call.deadline, ReplyCallback::to<&LockWaitManager::on_reply>(this, call.ticket));
 }
 
 void LockWaitManager::on_released(RangeId range, ByteView key) {

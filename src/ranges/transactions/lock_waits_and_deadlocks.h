@@ -20,15 +20,15 @@
 #include <utility>
 #include <vector>
 
-#include "ranges/transactions/one_phase_committer.h"
+#include "ranges/transactions/concurrency_manager.h"
 #include "ranges/transactions/wait_for_graph.h"
 
 namespace quorate::ranges {
 
 class LockWaitManager {
  public:
-  LockWaitManager(TransactionContext& shared, const TimestampOracle& oracle, OnePhaseCommitter& one_phase)
-      : shared_(shared), context_(shared.context), oracle_(oracle), one_phase_(one_phase) {}
+  LockWaitManager(TransactionContext& shared, const TimestampOracle& oracle, ConcurrencyManager& next)
+      : shared_(shared), context_(shared.context), oracle_(oracle), next_(next) {}
 
   /// Submits a request that may wait for a lock; see Transactions::submit(). The request must hold an mvcc::Operation.
   Ticket submit(Request request, Instant deadline, ReplyCallback to, Duration lock_wait = {});
@@ -73,7 +73,7 @@ class LockWaitManager {
   TransactionContext& shared_;
   Context& context_;
   const TimestampOracle& oracle_;
-  OnePhaseCommitter& one_phase_;
+  ConcurrencyManager& next_;
   Calls calls_{shared_.call_options(), Calls::OnSweep::to<&LockWaitManager::on_sweep>(this),
                Calls::OnAbandon::to<&LockWaitManager::on_abandon>(this)};
   std::set<Place> queues_;

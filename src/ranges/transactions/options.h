@@ -24,6 +24,9 @@ struct TransactionOptions {
   Duration lock_wait = std::chrono::seconds(1);
   /// When a lock is released, the oldest waiting transaction has this much time to take it before the others try.
   Duration wake_delay = std::chrono::milliseconds(20);
+  /// After the last stale read, or request for its safe timestamp, a node keeps advancing its safe timestamps this
+  /// long.
+  Duration safe_timestamps_last = std::chrono::minutes(10);
   Duration old_lock_after = std::chrono::minutes(1);  ///< locks older than this are reported to operators
   std::uint32_t locks_per_page = 256;                 ///< how many old locks are read and resolved in one batch
 };

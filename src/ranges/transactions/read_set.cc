@@ -36,6 +36,12 @@ ReadSet read_set_of(const mvcc::Operation& operation) {
   return read;
 }
 
+mvcc::Timestamp snapshot_of(const Request& request) {
+  const auto* get = request.transactional<mvcc::Get>();
+  const auto* scan = request.transactional<mvcc::Scan>();
+  return get != nullptr ? get->snapshot.ts : scan != nullptr ? scan->snapshot.ts : 0;
+}
+
 mvcc::Timestamp highest_timestamp_of(const mvcc::Operation& operation) {
   const auto of_locks = [](const auto& one) {
     return std::max({one.start_ts, one.for_update_ts, one_before(one.min_commit_ts)});
@@ -48,6 +54,7 @@ mvcc::Timestamp highest_timestamp_of(const mvcc::Operation& operation) {
             [](const mvcc::Commit& one) { return one_before(one.commit_ts); },
             [](const mvcc::Rollback& one) { return one.start_ts; },
             [](const mvcc::Cleanup& one) { return one.start_ts; },
+            [](const mvcc::CheckSecondaryLocks& one) { return one.start_ts; },
             [](const mvcc::CheckTxnStatus& one) { return std::max(one.start_ts, unless_latest(one.caller_start_ts)); },
             [](const mvcc::TxnHeartbeat& one) { return one_before(one.min_commit_ts); },
             [](const mvcc::ResolveLock& one) {
@@ -64,6 +71,7 @@ std::vector<Buffer> released_keys_of(const mvcc::Operation& operation) {
       Match{[&](const mvcc::Commit& one) { keys = one.keys; }, [&](const mvcc::Rollback& one) { keys = one.keys; },
             [&](const mvcc::ResolveLock& one) { keys = one.keys; },
             [&](const mvcc::PessimisticRollback& one) { keys = one.keys; },
+            [&](const mvcc::CheckSecondaryLocks& one) { keys = one.keys; },
             [&](const mvcc::Cleanup& one) { keys.push_back(one.key); },
             [&](const mvcc::CheckTxnStatus& one) { keys.push_back(one.primary); },
             [&](const mvcc::Prewrite& one) {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "ranges/mvcc/operations.h"
+#include "ranges/store/request.h"
 
 namespace quorate::ranges {
 
@@ -23,6 +23,9 @@ struct ReadSet {
   std::optional<Interval> interval{};
 };
 [[nodiscard]] ReadSet read_set_of(const mvcc::Operation& operation);
+
+/// The timestamp of a get or a scan; 0 for other requests.
+[[nodiscard]] mvcc::Timestamp snapshot_of(const Request& request);
 
 /// The highest timestamp that the operation reads at or may store. A commit timestamp T counts as T - 1.
 [[nodiscard]] mvcc::Timestamp highest_timestamp_of(const mvcc::Operation& operation);

@@ -111,7 +111,7 @@ bool ResolveLocksRound::accept(std::uint64_t id, const Reply& reply) {
   if (reply.code == ReplyCode::done) {
     return true;
   }
-  if (reply.code == ReplyCode::unavailable || reply.code == ReplyCode::unknown) {
+  if (reply.code == ReplyCode::unavailable || reply.code == ReplyCode::unknown || reply.code == ReplyCode::invalid) {
     obstacle_ = reply.reason;
   }
   shared_.context.trace("transactions.txn_safe_point_not_taken", visits_.at(id).range, std::to_underlying(reply.code));

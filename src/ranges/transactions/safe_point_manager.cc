@@ -28,11 +28,11 @@ std::string likely_obstacle(const KeySpace& key_space) {
 // ---- client requests ----------------------------------------------------------------------------------------
 
 Ticket SafePointManager::raise(mvcc::Timestamp safe_point, Instant deadline, TimestampTo to) {
-  const auto [ticket, call] = calls_.add({.at = safe_point}, deadline, to);
-  if (call != nullptr) {
-    begin(*call);
-  }
-  return ticket;
+  return add({.at = safe_point}, deadline, to);
+}
+
+Ticket SafePointManager::raise_txn_safe_point(mvcc::Timestamp txn_safe_point, Instant deadline, TimestampTo to) {
+  return add({.at = txn_safe_point, .is_txn_safe_point = true}, deadline, to);
 }
 
 Ticket SafePointManager::set_service_safe_point(std::string name, mvcc::Timestamp at, Duration ttl, Instant deadline,
@@ -42,7 +42,11 @@ Ticket SafePointManager::set_service_safe_point(std::string name, mvcc::Timestam
         to, fail(ErrorCode::invalid, "the name of a service safe point has " + std::to_string(name.size()) +
                                          " bytes; it must have 1 to " + std::to_string(kMaxServiceIdBytes)));
   }
-  const auto [ticket, call] = calls_.add({.at = at, .service_safe_point = std::move(name), .ttl = ttl}, deadline, to);
+  return add({.at = at, .service_safe_point = std::move(name), .ttl = ttl}, deadline, to);
+}
+
+Ticket SafePointManager::add(Update update, Instant deadline, TimestampTo to) {
+  const auto [ticket, call] = calls_.add(std::move(update), deadline, to);
   if (call != nullptr) {
     begin(*call);
   }
@@ -60,17 +64,20 @@ void SafePointManager::on_timestamp(std::uint64_t ticket, const Result<mvcc::Tim
     calls_.pass(ticket, now);
     return;
   }
-  if (!update->service_safe_point && update->at > *now) {
+  // The oracle issues no timestamp below the transaction safe point, so that may be anywhere in this millisecond.
+  const std::uint64_t time_ms = mvcc::physical_ms_of(*now);
+  const bool is_in_future = update->is_txn_safe_point ? mvcc::physical_ms_of(update->at) > time_ms : update->at > *now;
+  if (!update->service_safe_point && is_in_future) {
     calls_.pass(ticket, fail(ErrorCode::invalid, "the safe point " + std::to_string(update->at) +
                                                      " is in the future; the cluster is at " + std::to_string(*now)));
     return;
   }
-  const std::uint64_t time_ms = mvcc::physical_ms_of(*now);
   const TransactionCommand command =
       update->service_safe_point
           ? TransactionCommand(SetServiceSafePoint{
                 {*update->service_safe_point, update->at, time_ms + whole_ms(update->ttl)}, time_ms})
-          : TransactionCommand(RequestSafePoint{update->at, time_ms});
+      : update->is_txn_safe_point ? TransactionCommand(RaiseTxnSafePoint{update->at, time_ms})
+                                  : TransactionCommand(RequestSafePoint{update->at, time_ms});
   shared_.range_table.propose(command,
                               service::ResponseCallback::to<&SafePointManager::on_update_written>(this, ticket));
 }
@@ -86,7 +93,7 @@ void SafePointManager::on_update_written(std::uint64_t ticket, const service::Re
 Result<mvcc::Timestamp> SafePointManager::result_of(const Update& update) const {
   const TransactionState& state = shared_.state();
   if (!update.service_safe_point) {
-    return std::max(state.wanted, state.safe_point);
+    return update.is_txn_safe_point ? state.txn_safe_point : std::max(state.wanted, state.safe_point);
   }
   const auto is_it = [&update](const ServiceSafePoint& service_safe_point) {
     return service_safe_point.name == *update.service_safe_point && service_safe_point.at == update.at;
@@ -115,8 +122,9 @@ void SafePointManager::on_sweep(std::uint64_t, Calls::Call& call, CallStatus sta
 // ---- the range table's leader-------------------------------------------------------------------------------
 
 void SafePointManager::on_range_table_changed() {
-  if (std::exchange(seen_txn_safe_point_, shared_.state().txn_safe_point) != shared_.state().txn_safe_point) {
-    txn_safe_point_seen_at_ = context_.now();
+  const mvcc::Timestamp planned = plan_safe_point(shared_.state(), shared_.options, oracle_.time_ms()).safe_point;
+  if (std::exchange(planned_safe_point_, planned) != planned) {
+    planned_at_ = context_.now();
   }
   if (shared_.range_table.is_leader() || round_ != nullptr) {
     tick_soon(0);
@@ -137,18 +145,19 @@ void SafePointManager::tick(std::uint64_t) {
   if (is_writing_) {
     return;
   }
+  const std::uint64_t time_ms = oracle_.time_ms();
+  const SafePointPlan plan = plan_safe_point(state, shared_.options, time_ms);
   if (round_ != nullptr) {
     if (round_->is_done()) {
       write(RaiseSafePoint{round_->txn_safe_point()});
     }
-  } else if (state.txn_safe_point > state.safe_point) {
-    round_ = std::make_unique<ResolveLocksRound>(shared_, resolver_, state.txn_safe_point,
+  } else if (plan.safe_point != 0) {
+    round_ = std::make_unique<ResolveLocksRound>(shared_, resolver_, plan.safe_point,
                                                  Callback<>::to<&SafePointManager::tick_soon>(this));
   } else if (oracle_.knows_other_clocks() || QUORATE_INJECTED_BUG(safe_point_follows_one_clock)) {
     // A clock that is far ahead would expire all service safe points.
-    const std::uint64_t time_ms = oracle_.time_ms();
-    if (const mvcc::Timestamp to = plan_safe_point(state, shared_.options, time_ms).txn_safe_point; to != 0) {
-      write(RaiseTxnSafePoint{to, time_ms});
+    if (plan.txn_safe_point != 0) {
+      write(RaiseTxnSafePoint{plan.txn_safe_point, time_ms});
     }
   }
 }
@@ -172,10 +181,10 @@ SafePointStatus SafePointManager::status() const {
   }
   const SafePointPlan plan = plan_safe_point(state, shared_.options, oracle_.time_ms());
   const Duration step = safe_point_step_of(shared_.options);
-  const Duration resolving_for = context_.now() - txn_safe_point_seen_at_;
+  const Duration resolving_for = plan.safe_point == planned_safe_point_ ? context_.now() - planned_at_ : Duration();
   const std::string obstacle = round_ != nullptr ? round_->obstacle() : std::string();
   SafePointStatus status{.now = mvcc::timestamp_at(oracle_.time_ms())};
-  if (state.txn_safe_point > state.safe_point && (resolving_for > step || !obstacle.empty())) {
+  if (plan.safe_point != 0 && (resolving_for > step || !obstacle.empty())) {
     status.gc_blocker = GcBlocker::range;
     status.overdue = resolving_for - step;
     status.reason = obstacle.empty() ? likely_obstacle(shared_.key_space) : obstacle;

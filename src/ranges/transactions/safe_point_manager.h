@@ -23,20 +23,23 @@ class SafePointManager {
 
   // ---- see Transactions
   Ticket raise(mvcc::Timestamp safe_point, Instant deadline, TimestampTo to);
+  Ticket raise_txn_safe_point(mvcc::Timestamp txn_safe_point, Instant deadline, TimestampTo to);
   Ticket set_service_safe_point(std::string name, mvcc::Timestamp at, Duration ttl, Instant deadline, TimestampTo to);
   [[nodiscard]] SafePointStatus status() const;
-  /// Notes when the transaction safe point last changed, and schedules any work that the change may allow.
+  /// Notes when the planned GC safe point last changed, and schedules any work that the change may allow.
   void on_range_table_changed();
 
  private:
   struct Update {
     mvcc::Timestamp at = 0;
-    std::optional<std::string> service_safe_point{};  ///< the service id; unset for a GC safe point
+    std::optional<std::string> service_safe_point{};  ///< the service id; unset for the other safe points
     Duration ttl{};
+    bool is_txn_safe_point = false;
     bool is_paused = false;
   };
   using Calls = service::PendingCalls<Update, Result<mvcc::Timestamp>>;
 
+  Ticket add(Update update, Instant deadline, TimestampTo to);
   void begin(Calls::Call& call);
   void on_timestamp(std::uint64_t ticket, const Result<mvcc::Timestamp>& now);
   void on_update_written(std::uint64_t ticket, const service::Response& response);
@@ -55,8 +58,8 @@ class SafePointManager {
   Calls calls_{shared_.call_options(), Calls::OnSweep::to<&SafePointManager::on_sweep>(this)};
   std::unique_ptr<ResolveLocksRound> round_;
   bool is_writing_ = false;
-  mvcc::Timestamp seen_txn_safe_point_ = 0;
-  Instant txn_safe_point_seen_at_;
+  mvcc::Timestamp planned_safe_point_ = 0;  ///< SafePointPlan::safe_point when the range table last changed
+  Instant planned_at_;
   env::Timer timer_{context_.loop, Callback<>::to<&SafePointManager::tick>(this)};
 };
 

@@ -32,6 +32,8 @@ SafePointPlan plan_safe_point(const TransactionState& state, const TransactionOp
       state.wanted > state.txn_safe_point || to == mvcc::timestamp_at(state.timestamp_window.end_ms) ||
       mvcc::physical_ms_of(to) >= mvcc::physical_ms_of(state.txn_safe_point) + whole_ms(safe_point_step_of(options));
   plan.txn_safe_point = to > state.txn_safe_point && is_worth_a_round ? to : 0;
+  const mvcc::Timestamp collectable = plan.target >= state.txn_safe_point ? state.txn_safe_point : state.wanted;
+  plan.safe_point = collectable > state.safe_point ? collectable : 0;
   return plan;
 }
 

@@ -18,6 +18,9 @@ struct SafePointPlan {
   /// The lowest service safe point, if it holds back `target`; otherwise null.
   const ServiceSafePoint* service_safe_point = nullptr;
   mvcc::Timestamp txn_safe_point = 0;  ///< the new transaction safe point; 0: no change
+  /// The new GC safe point, once the locks below it are resolved; 0: no change. It stays below a transaction safe point
+  /// that a client has raised, because that client may still be resolving locks, and needs their outcomes.
+  mvcc::Timestamp safe_point = 0;
   bool is_left_to_client = false;
 };
 

@@ -23,13 +23,6 @@ bool is_for_whole_range(Request& request) {
   return keys != nullptr && keys->empty();
 }
 
-/// The timestamp of a snapshot read; 0 for other requests.
-mvcc::Timestamp snapshot_of(const Request& request) {
-  const auto* get = request.transactional<mvcc::Get>();
-  const auto* scan = request.transactional<mvcc::Scan>();
-  return get != nullptr ? get->snapshot.ts : scan != nullptr ? scan->snapshot.ts : 0;
-}
-
 /// The start timestamp of a request that takes locks; 0 for other requests.
 mvcc::Timestamp locker_of(const Request& request) {
   const auto* prewrite = request.transactional<mvcc::Prewrite>();

@@ -1,5 +1,5 @@
 #pragma once
-// The first stage of each request. It rejects timestamps in the future and below the safe point. For a ResolveLock or a
+// A stage of each request. It rejects timestamps in the future and below the safe point. For a ResolveLock or a
 // PessimisticRollback that lists no keys, it scans the locks page by page, and issues a write for each page's keys.
 //
 // The range table stores the window of timestamps that the oracle has reserved. A timestamp in that window is accepted
@@ -9,13 +9,13 @@
 
 #include <cstdint>
 
-#include "ranges/transactions/lock_waits_and_deadlocks.h"
+#include "ranges/transactions/replica_reads.h"
 
 namespace quorate::ranges {
 
 class TimestampCheck {
  public:
-  TimestampCheck(TransactionContext& shared, TimestampOracle& oracle, LockWaitManager& next)
+  TimestampCheck(TransactionContext& shared, TimestampOracle& oracle, ReplicaReads& next)
       : shared_(shared), oracle_(oracle), next_(next) {}
 
   /// Checks the request's timestamps, and passes it to the next stage. For the arguments, see Transactions::submit().
@@ -45,7 +45,7 @@ class TimestampCheck {
 
   TransactionContext& shared_;
   TimestampOracle& oracle_;
-  LockWaitManager& next_;
+  ReplicaReads& next_;
   Calls calls_{shared_.call_options(), Calls::OnSweep::to<&TimestampCheck::on_sweep>(this),
                Calls::OnAbandon::to<&TimestampCheck::on_abandon>(this)};
 };

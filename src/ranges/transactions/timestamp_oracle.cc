@@ -51,7 +51,7 @@ void TimestampOracle::on_request(NodeId from, const TimestampRequest& message) {
 
 void TimestampOracle::on_response(const TimestampResponse& give) {
   if (give.call.incarnation == context_.incarnation) {
-    highest_ = std::max(highest_, give.last);
+    observe(give.last);
     if (Calls::Call* call = calls_.find(give.call.ticket); call != nullptr) {
       calls_.finish(*call, give.last);
     }

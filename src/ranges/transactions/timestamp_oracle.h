@@ -10,6 +10,7 @@
 // So no other node has issued a higher timestamp before the call arrived, regardless of clock skew.
 // Owned by Transactions, on the loop.
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <map>
@@ -38,6 +39,8 @@ class TimestampOracle {
   [[nodiscard]] Duration lead() const;
   /// The highest timestamp that this node has issued or received. Any timestamp requested from now on is higher.
   [[nodiscard]] mvcc::Timestamp highest() const { return highest_; }
+  /// Raises highest() to a timestamp that another node has received.
+  void observe(mvcc::Timestamp issued) { highest_ = std::max(highest_, issued); }
 
   void on_request(NodeId from, const TimestampRequest& request_timestamps);
   void on_response(const TimestampResponse& give);

@@ -4,10 +4,10 @@
 
 #include "base/assert.h"
 #include "base/match.h"
+#include "ranges/transactions/async_commit_recovery.h"
 #include "ranges/transactions/gc_worker.h"
 #include "ranges/transactions/old_lock_monitor.h"
 #include "ranges/transactions/safe_point_manager.h"
-#include "ranges/transactions/timestamp_check.h"
 
 namespace quorate::ranges {
 
@@ -24,7 +24,7 @@ struct Transactions::Parts final : KeySpaceExtension {
         request.transactional<mvcc::PessimisticLock>() != nullptr) {
       old_lock_monitor.watch(request.range);
     }
-    return timestamp_check.submit(std::move(request), deadline, to, lock_wait);
+    return async_recovery.submit(std::move(request), deadline, to, lock_wait);
   }
 
   // KeySpaceExtension
@@ -32,12 +32,16 @@ struct Transactions::Parts final : KeySpaceExtension {
     return submit(std::move(request), deadline, to, Duration());
   }
   void on_message(NodeId from, const Buffer& bytes) override {
-    if (std::optional<TransactionMessage> message = decode_transaction_message(bytes.view())) {
+    if (std::optional<TransactionMessage> message = decode_transaction_message(bytes)) {
       std::visit(Match{[&](TimestampRequest& one) { oracle.on_request(from, one); },
                        [&](TimestampResponse& one) { oracle.on_response(one); },
                        [&](BeginWait& one) { lock_waits.on_begin(from, std::move(one)); },
                        [&](EndWait& one) { lock_waits.on_end(from, one); },
-                       [&](DeadlockDetected& one) { lock_waits.on_deadlock(std::move(one)); }},
+                       [&](DeadlockDetected& one) { lock_waits.on_deadlock(std::move(one)); },
+                       [&](ReplicaReadRequest& one) { replica_reads.on_request(from, one); },
+                       [&](ReplicaReadResponse& one) { replica_reads.on_response(one); },
+                       [&](SafeTimestampRequest& one) { safe_timestamps.on_request(from, one); },
+                       [&](SafeTimestampResponse& one) { safe_timestamps.on_response(from, one); }},
                  *message);
     }
   }
@@ -51,8 +55,10 @@ struct Transactions::Parts final : KeySpaceExtension {
     safe_point.on_range_table_changed();
     gc_worker.on_range_table_changed();
   }
+  void on_proposed(const LocalRange& range) override { safe_timestamps.on_proposed(range); }
   void on_range_changed(const LocalRange& range) override {
-    one_phase.on_range_changed(range);
+    concurrency.on_range_changed(range);
+    safe_timestamps.on_range_changed(range);
     lock_waits.on_range_changed(range);
     gc_worker.on_range_changed(range);
     old_lock_monitor.watch(range.id);
@@ -60,10 +66,13 @@ struct Transactions::Parts final : KeySpaceExtension {
 
   TransactionContext shared;
   TimestampOracle oracle{shared};
-  OnePhaseCommitter one_phase{shared, oracle};
-  LockWaitManager lock_waits{shared, oracle, one_phase};
-  TimestampCheck timestamp_check{shared, oracle, lock_waits};
+  ConcurrencyManager concurrency{shared, oracle};
+  LockWaitManager lock_waits{shared, oracle, concurrency};
+  SafeTimestamps safe_timestamps{shared, oracle, concurrency};
+  ReplicaReads replica_reads{shared, safe_timestamps, concurrency, lock_waits};
+  TimestampCheck timestamp_check{shared, oracle, replica_reads};
   LockResolver resolver{shared, oracle};
+  AsyncCommitRecovery async_recovery{shared, resolver, timestamp_check};
   SafePointManager safe_point{shared, oracle, resolver};
   GcWorker gc_worker{shared};
   OldLockMonitor old_lock_monitor{shared, oracle};
@@ -96,9 +105,18 @@ Ticket Transactions::raise_safe_point(mvcc::Timestamp safe_point, Instant deadli
   return parts_->safe_point.raise(safe_point, deadline, to);
 }
 
+Ticket Transactions::raise_txn_safe_point(mvcc::Timestamp txn_safe_point, Instant deadline, TimestampTo to) {
+  return parts_->safe_point.raise_txn_safe_point(txn_safe_point, deadline, to);
+}
+
 Ticket Transactions::set_service_safe_point(std::string name, mvcc::Timestamp at, Duration ttl, Instant deadline,
                                             TimestampTo to) {
   return parts_->safe_point.set_service_safe_point(std::move(name), at, ttl, deadline, to);
+}
+
+mvcc::Timestamp Transactions::safe_timestamp() {
+  parts_->safe_timestamps.keep_advancing();
+  return parts_->safe_timestamps.lowest();
 }
 
 KeySpace& Transactions::key_space() const { return parts_->shared.key_space; }

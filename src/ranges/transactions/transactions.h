@@ -5,7 +5,7 @@
 // Invariants:
 //   1. Every call completes exactly once, by its deadline at the latest, and never inside the call.
 //   2. A timestamp is greater than every timestamp that any node issued before it was requested.
-//   3. A one-phase commit never changes what a read of any timestamp has returned.
+//   3. A one-phase or async commit never changes what a read of any timestamp has returned.
 //   4. No lock remains below the safe point, and the safe point never passes a service safe point.
 // Pure: the server and the simulator run the same object. Owned by the node::Service that owns the key space.
 
@@ -57,9 +57,13 @@ struct TransactionCounts {
   std::uint64_t timestamp_rounds = 0;  ///< ReadIndex rounds for timestamps
   std::uint64_t windows = 0;           ///< timestamp windows reserved
   std::uint64_t one_phase_commits = 0;
-  std::uint64_t one_phase_rounds = 0;     ///< one-phase commits that had to request a timestamp from the oracle
+  std::uint64_t one_phase_rounds = 0;     ///< one-phase commits and async prewrites that had to ask the oracle
   std::uint64_t one_phase_fallbacks = 0;  ///< one-phase commits that fell back to an ordinary prewrite
-  std::uint64_t lock_waiters = 0;         ///< gauge: requests that are now waiting for a lock
+  std::uint64_t async_prewrites = 0;
+  std::uint64_t async_fallbacks = 0;  ///< prewrites of async commits that took ordinary locks
+  std::uint64_t replica_reads = 0;    ///< reads that this node began as a follower, with a ReadIndex round
+  std::uint64_t stale_reads = 0;      ///< reads that this node served without another node
+  std::uint64_t lock_waiters = 0;     ///< gauge: requests that are now waiting for a lock
   std::uint64_t lock_waits = 0;
   std::uint64_t lock_wait_timeouts = 0;
   std::uint64_t deadlocks = 0;       ///< reported to clients of this node
@@ -87,7 +91,10 @@ class Transactions {
   /// Submits a request. Use this instead of KeySpace::submit() (KeySpace::route() needs no such wrapper). It adds these
   /// rules:
   ///   - A request with a timestamp that the cluster has not reached yet is ReplyCode::invalid.
-  ///   - A Prewrite with a nonzero `commit_ts` commits in one phase. This call chooses the timestamp.
+  ///   - For a Prewrite with a nonzero `commit_ts` or `async_commit_ts`, this call chooses that timestamp. Async commit
+  ///     needs cluster version 3. Before that it falls back to two phases if `max_commit_ts` is set, and fails if not.
+  ///   - A follower may serve a Get or a Scan, if Request::read allows it. The result is the same as on the leader.
+  ///   - A Cleanup, or a CheckTxnStatus with `resolves_async_commit`, resolves an expired async commit.
   ///   - A ResolveLock or PessimisticRollback without keys covers the whole range. It is not atomic.
   ///   - PessimisticLock waits for another transaction's lock, for at most the lesser of `lock_wait` and
   ///     TransactionOptions::lock_wait. Then it fails with Locked. It may also fail with Deadlock.
@@ -100,11 +107,17 @@ class Transactions {
   /// as far as the service safe points allow. The result is the highest safe point requested or reached. Fails with
   /// ErrorCode::invalid if `safe_point` is in the future.
   Ticket raise_safe_point(mvcc::Timestamp safe_point, Instant deadline, TimestampTo to);
+  /// Implements PD's AdvanceTxnSafePoint; works on any node. Raises the transaction safe point, as far as the service
+  /// safe points allow, and returns it. The GC safe point does not follow by itself. Fails like raise_safe_point().
+  Ticket raise_txn_safe_point(mvcc::Timestamp txn_safe_point, Instant deadline, TimestampTo to);
   /// PD's UpdateServiceGCSafePoint; works on any node. Keeps the GC safe point at or below `at` for the duration `ttl`,
   /// so that reads at `at` succeed. Replaces the service safe point with the same name; a `ttl` of 0 removes it. The
   /// result is `at`, or the transaction safe point if that is greater, in which case nothing has changed. state() then
   /// reflects the result.
   Ticket set_service_safe_point(std::string name, mvcc::Timestamp at, Duration ttl, Instant deadline, TimestampTo to);
+  /// A timestamp at which this node's followers usually serve stale reads by themselves. It is 0 at first, and advances
+  /// for TransactionOptions::safe_timestamps_last after each call.
+  [[nodiscard]] mvcc::Timestamp safe_timestamp();
 
   // ---- this node's view
   [[nodiscard]] KeySpace& key_space() const;

@@ -16,7 +16,7 @@ struct TestGraph {
     const mvcc::Wait wait{waiter, holder, Buffer::adopt(">" + std::to_string(holder))};
     const DeadlockDetected deadlock{.cycle = graph.add(id_of(ticket), wait, now, now + std::chrono::seconds(1))};
     std::string text;
-    if (const auto reported = decode_transaction_message(encode_transaction_message(deadlock).view())) {
+    if (const auto reported = decode_transaction_message(encode_transaction_message(deadlock))) {
       for (const mvcc::Wait& one : std::get<DeadlockDetected>(*reported).cycle) {
         text += std::to_string(one.start_ts) + std::string(one.key.view()) + " ";
       }

@@ -24,9 +24,10 @@ class BankOperator(Operator):
 def judge(bank):
     counts = figures_of(bank.finish())
     print("  {snapshots:.0f} snapshots have the same sum, and no transfer is lost: {acknowledged:.0f} acknowledged ({pessimistic:.0f} "
-          "pessimistic, {one_phase:.0f} in one phase), {unknown:.0f} unknown; {deadlocks:.0f} deadlocks, {failures:.0f} other failures"
+          "pessimistic, {one_phase:.0f} in one phase, {async:.0f} by async commit), "
+          "{unknown:.0f} unknown; {deadlocks:.0f} deadlocks, {failures:.0f} other failures"
           .format(**counts), flush=True)
-    assert min(counts["snapshots"], counts["pessimistic"], counts["one_phase"]) >= 3, "too few to prove anything"
+    assert min(counts["snapshots"], counts["pessimistic"], counts["one_phase"], counts["async"]) >= 3, "too few to prove anything"
 
 
 def check_restored(directory, backup):
@@ -41,7 +42,7 @@ def check_restored(directory, backup):
 
 
 def check_bank(directory, options):
-    """client-go: optimistic, pessimistic and one-phase transfers over 100 ranges, and a restored backup of them."""
+    """client-go: transfers with all kinds of commit over 100 ranges, and a restored backup of them."""
     backup = directory / "bank.backup"
     with Faults(directory, 4 if options.quick else 5, FLAGS, options.seed, TxnNode) as faults:
         cluster = faults.cluster.start()

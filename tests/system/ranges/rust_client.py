@@ -12,7 +12,7 @@ TARGET = ROOT / "build" / "peers" / "tikv" / "rust"
 
 
 def check_rust(directory, options):
-    """crates.io's tikv-client: transfers in its pessimistic, optimistic and one-phase modes. Async commit must end in an error."""
+    """crates.io's tikv-client: pessimistic and optimistic transfers, with all kinds of commit."""
     assert shutil.which("cargo"), "this part needs Rust: https://rustup.rs"
     subprocess.run(["cargo", "build", "--quiet", "--locked", "--target-dir", TARGET], cwd=pathlib.Path(__file__).with_name("rust"), check=True)
     cluster = RangeCluster(directory, 3, node_type=TxnNode)

@@ -11,6 +11,7 @@ namespace quorate::ranges::simulated {
 namespace {
 
 constexpr Duration kClientLatency = std::chrono::milliseconds(1);
+constexpr const char* kReadPrefixes[] = {"", "on any replica: ", "stale: "};  // by ReadFrom
 
 }  // namespace
 
@@ -42,12 +43,18 @@ NodeId Channel::timestamp_server() {
 
 // ---- calls ----------------------------------------------------------------------------------------------
 
-void Channel::submit(const Route& route, mvcc::Operation operation, bool is_routed, OnReply then) {
-  const bool knows_leader = !is_routed && !route.leader.is_none() && cluster_.server(route.leader).is_running();
-  const NodeId server = knows_leader ? route.leader : any_server();
+void Channel::submit(const Route& route, mvcc::Operation operation, Via via, OnReply then) {
+  const std::vector<NodeId>& voters = route.range.voters;
+  const bool is_routed = via.is_routed;
+  const NodeId wanted = via.from == ReadFrom::leader ? route.leader
+                        : via.replica.is_none()      ? voters[random_.between(0, voters.size() - 1)]
+                                                     : via.replica;
+  const NodeId server = !is_routed && !wanted.is_none() && cluster_.server(wanted).is_running() ? wanted : any_server();
   const Duration lock_wait = random_.chance(1, 8) ? up_to(cluster_.election_timeout() / 10) : Duration::max();
-  Request request{route.range.id, route.range.version, operation};
-  Call call{.server = server, .text = cluster_.is_verbose() ? text_of(request) : "a request"};
+  Request request{route.range.id, route.range.version, operation, {via.from}};
+  Call call{
+      .server = server,
+      .text = cluster_.is_verbose() ? kReadPrefixes[std::to_underlying(via.from)] + text_of(request) : "a request"};
   call.send = [=, this, request = std::move(request)](Transactions& to, Instant deadline, std::uint64_t number) {
     return is_routed ? to.key_space().route(request, deadline, callback_for<Reply>(number))
                      : to.submit(request, deadline, callback_for<Reply>(number), lock_wait);
@@ -56,14 +63,26 @@ void Channel::submit(const Route& route, mvcc::Operation operation, bool is_rout
     const Reply* const reply = std::get_if<Reply>(&response);
     reply != nullptr ? then(server, *reply) : then(server, {.code = ReplyCode::unknown});
   };
-  call.check_response = [this, range = route.range, operation = std::move(operation)](
-                            const HistoryRecorder::Before& before, const Response& response) {
+  call.check_response = [this, via, range = route.range, operation = std::move(operation)](
+                            HistoryRecorder::Before before, const Response& response) {
+    // Destroying an interval has no timestamp, so a stale read may still see its keys.
+    before.commits = via.from == ReadFrom::applied_state && read_ts_of(operation) != mvcc::kLatest ? 0 : before.commits;
     const auto& reply = std::get<Reply>(response);
     cluster_.result().acknowledged += reply.code == ReplyCode::done || reply.code == ReplyCode::mismatch ? 1 : 0;
     cluster_.result().unknown += reply.code == ReplyCode::unknown ? 1 : 0;
     recorder_.on_completed(before, range, operation, reply);
   };
   begin(std::move(call));
+}
+
+std::pair<NodeId, Timestamp> Channel::safe_timestamp() {
+  const Server& server = cluster_.server(any_server());
+  if (!server.is_running() || cluster_.is_paused(server)) {
+    return {};
+  }
+  const Timestamp ts = transactions_of(server).safe_timestamp();
+  checker_.on_safe_timestamp(ts);
+  return {server.id(), ts};
 }
 
 Channel::OnResponse Channel::with_timestamp(OnTimestamp then) {
@@ -111,6 +130,16 @@ void Channel::raise_safe_point(Timestamp safe_point, OnTimestamp then) {
       .server = any_server(), .text = "safe point " + time_text(safe_point), .then = with_timestamp(std::move(then))};
   call.send = [=, this](Transactions& to, Instant deadline, std::uint64_t number) {
     return to.raise_safe_point(safe_point, deadline, callback_for<Result<Timestamp>>(number));
+  };
+  begin(std::move(call));
+}
+
+void Channel::raise_txn_safe_point(Timestamp txn_safe_point, OnTimestamp then) {
+  Call call{.server = any_server(),
+            .text = "transaction safe point " + time_text(txn_safe_point),
+            .then = with_timestamp(std::move(then))};
+  call.send = [=, this](Transactions& to, Instant deadline, std::uint64_t number) {
+    return to.raise_txn_safe_point(txn_safe_point, deadline, callback_for<Result<Timestamp>>(number));
   };
   begin(std::move(call));
 }

@@ -11,6 +11,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -20,6 +21,13 @@
 namespace quorate::ranges::simulated {
 
 using Action = std::function<void()>;
+
+/// Where a request goes.
+struct Via {
+  bool is_routed = false;            ///< to any server, which forwards it (KeySpace::route())
+  ReadFrom from = ReadFrom::leader;  ///< for a get or a scan
+  NodeId replica{};                  ///< the server for a replica read or a stale read; none: any voter
+};
 
 class Channel {
  public:
@@ -34,14 +42,17 @@ class Channel {
   void after(Duration delay, Action action);
 
   // ---- calls to a server's Transactions object.
-  /// Sends the request to the route's leader, or to any server if that leader is unknown or down. With `is_routed`, it
-  /// always goes to any server, which forwards it (KeySpace::route()). A lost response gives ReplyCode::unknown.
-  void submit(const Route& route, mvcc::Operation operation, bool is_routed, OnReply then);
+  /// By default, sends the request to the route's leader, or to any server if that leader is unknown or down. A lost
+  /// response gives ReplyCode::unknown.
+  void submit(const Route& route, mvcc::Operation operation, Via via, OnReply then);
+  /// Asks a server for its safe timestamp, without any delay. The server is none if all are down or paused.
+  [[nodiscard]] std::pair<NodeId, Timestamp> safe_timestamp();
   /// A timestamp request usually goes to the range table's leader. The other calls go to any server.
   /// The timestamp is above `floor`, even if that is in the future.
   void timestamp(OnTimestamp then, Timestamp floor = 0);
   void set_service_safe_point(std::string name, Timestamp at, Duration ttl, OnTimestamp then);
   void raise_safe_point(Timestamp safe_point, OnTimestamp then);
+  void raise_txn_safe_point(Timestamp txn_safe_point, OnTimestamp then);
   void resolve(std::vector<mvcc::Lock> locks, Action then);
 
   void on_process_ended(const Server& server);

@@ -82,6 +82,17 @@ bool TransactionChecker::is_committed(Timestamp start_ts) const {
   return transactions_.contains(start_ts) && transactions_.at(start_ts).outcome.value_or(0) != 0;
 }
 
+Timestamp TransactionChecker::on_async_locks(Timestamp start_ts, std::span<const ByteView> keys,
+                                             Timestamp min_commit_ts) {
+  Transaction& transaction = transactions_[start_ts];
+  for (const ByteView key : keys) {
+    transaction.async_locks.emplace(key, min_commit_ts);
+  }
+  return transaction.async_locks.size() < transaction.writes.size()
+             ? 0
+             : std::ranges::max(std::views::values(transaction.async_locks));
+}
+
 std::string TransactionChecker::on_commit(Timestamp start_ts, Timestamp commit_ts) {
   Transaction& transaction = transactions_[start_ts];
   if (transaction.outcome) {

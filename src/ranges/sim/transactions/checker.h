@@ -1,8 +1,9 @@
 #pragma once
 // Checks the history of transactions: their timestamps, reads, commits and outcomes. It knows no locks and no records.
 //
-// A transaction takes effect when the first replica applies its commit. Each read is compared with the commits so far,
-// and each commit with the reads so far. So no search is needed, and a violation shows when it happens. The rules:
+// A transaction takes effect when the first replica applies its commit, or the last lock of an async commit. Each read
+// is compared with the commits so far, and each commit with the reads so far. So no search is needed, and a violation
+// shows when it happens. The rules:
 //   TX-1 a timestamp is unique. It is above all that were issued before it was requested, and not below an
 //        earlier commit or safe point. So transactions keep their order in real time.
 //   TX-2 a read shows exactly the commits up to its timestamp. A read of the latest version is linearizable.
@@ -14,6 +15,7 @@
 //   TX-7 destroying an interval removes all versions of its keys, and of no other key.
 // Each function returns the violation, or an empty text. Owned by the clients.
 
+#include <algorithm>
 #include <cstddef>
 #include <map>
 #include <optional>
@@ -59,6 +61,8 @@ class TransactionChecker {
   [[nodiscard]] bool exists(const std::string& key) const;
 
   [[nodiscard]] std::string on_timestamps(const Before& before, Timestamp first, Timestamp last);
+  /// A server has reported a safe timestamp, which must have been issued.
+  void on_safe_timestamp(Timestamp ts) { now_.floor = std::max(now_.floor, ts); }
   [[nodiscard]] std::string on_read(const Before& before, const mvcc::Snapshot& snapshot, const Seen& seen);
 
   // ---- writes
@@ -66,6 +70,9 @@ class TransactionChecker {
   void on_prepared(Timestamp start_ts, std::vector<Write> writes, Timestamp min_commit_ts);
   /// Called when a replica applies a commit of the transaction. The transaction takes effect at the first such call.
   [[nodiscard]] std::string on_commit(Timestamp start_ts, Timestamp commit_ts);
+  /// Called when a replica applies a prewrite after which `keys` have async commit locks. Returns the commit timestamp
+  /// if all keys of the transaction now have one; otherwise 0.
+  [[nodiscard]] Timestamp on_async_locks(Timestamp start_ts, std::span<const ByteView> keys, Timestamp min_commit_ts);
   /// A client or server has learned or decided the transaction's outcome.
   [[nodiscard]] std::string on_outcome(mvcc::Outcome outcome);
   [[nodiscard]] bool is_committed(Timestamp start_ts) const;
@@ -109,7 +116,8 @@ class TransactionChecker {
   struct Transaction {
     std::vector<Write> writes{};
     Timestamp min_commit_ts = 0;
-    std::optional<Timestamp> outcome{};  ///< the commit timestamp, or 0 for a rollback
+    std::map<std::string, Timestamp> async_locks{};  ///< an upper bound on each lock's min_commit_ts
+    std::optional<Timestamp> outcome{};              ///< the commit timestamp, or 0 for a rollback
     /// Its key was destroyed, with its lock and outcome. Replies may now disagree, and a late request may commit again.
     bool is_destroyed = false;
   };

@@ -64,6 +64,8 @@ void TransactionClients::change_mix(std::uint64_t) {
   mix_.keys = all.subspan(static_cast<std::size_t>(random.between(0, all.size() - count)), count);
   mix_.percent_erasing = random.chance(1, 4) ? 80 : 15;
   mix_.percent_pessimistic = random.chance(1, 4) ? 90 : 15;
+  mix_.percent_async = random.chance(1, 3) ? 90 : 25;
+  mix_.percent_follower_reads = random.chance(1, 3) ? 90 : 25;
   if (side_.cluster.now() < end_) {
     side_.cluster.schedule(static_cast<int>(random.between(2, 6)) * side_.cluster.election_timeout(),
                            Callback<>::to<&TransactionClients::change_mix>(this));

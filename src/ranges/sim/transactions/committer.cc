@@ -26,9 +26,8 @@ Committer::Committer(Session& session, Prepared prepared) : session_(session), w
 
 void Committer::begin() {
   session_.enter(Session::Stage::prewrite, [this] {
-    session_.send(keys_,
-                  {std::bind_front(&Committer::prewrite_of, this), std::bind_front(&Committer::on_prewritten, this),
-                   [this] { session_.timestamp(std::bind_front(&Committer::commit_primary, this)); }});
+    session_.send(keys_, {std::bind_front(&Committer::prewrite_of, this),
+                          std::bind_front(&Committer::on_prewritten, this), [this] { on_all_prewritten(); }});
   });
 }
 
@@ -40,6 +39,9 @@ mvcc::Operation Committer::prewrite_of(const Keys& batch) {
   mvcc::Prewrite part = whole_;
   std::erase_if(part.mutations,
                 [&](const mvcc::Mutation& one) { return std::ranges::count(batch, one.key.view()) == 0; });
+  if (part.async_commit_ts != 0 && batch.front() == keys_.front()) {
+    part.secondaries = buffers_of({locked_keys_.begin() + 1, locked_keys_.end()});
+  }
   return part;
 }
 
@@ -57,6 +59,11 @@ void Committer::on_prewritten(const Keys& batch, const mvcc::Reply& reply, const
     if (whole_.commit_ts != 0 || reply.commit_ts != 0) {
       cluster.trace({reply.commit_ts == 0 ? "sim.one_phase_fallback" : "sim.commit_repeated"});
     }
+    if (whole_.async_commit_ts != 0 && reply.min_commit_ts == 0) {
+      cluster.trace({"sim.async_commit_fallback"});
+      whole_.async_commit_ts = 0;
+    }
+    async_commit_ts_ = std::max(async_commit_ts_, reply.min_commit_ts);
     whole_.commit_ts = 0;
     next.done();
     return;
@@ -74,7 +81,18 @@ void Committer::on_prewritten(const Keys& batch, const mvcc::Reply& reply, const
   // Real clients report a write conflict or an existing key to the application as a definite failure, even if an
   // earlier attempt got no response.
   const bool is_final = is_conflict || std::holds_alternative<mvcc::AlreadyExists>(reply.errors.front());
-  give_up(!has_tried_one_phase_ || !session_.is_in_doubt() || (is_final && batch.size() == keys_.size()));
+  const bool is_ruled_out = is_final && (batch.size() == keys_.size() || !has_tried_one_phase_);
+  give_up(!(has_tried_one_phase_ || has_tried_async_commit_) || !session_.is_in_doubt() || is_ruled_out);
+}
+
+void Committer::on_all_prewritten() {
+  if (whole_.async_commit_ts == 0) {
+    session_.timestamp(std::bind_front(&Committer::commit_primary, this));
+    return;
+  }
+  on_committed();
+  session_.side().cluster.check(session_.side().checker.on_outcome({whole_.start_ts, async_commit_ts_}));
+  commit_secondaries({}, async_commit_ts_);
 }
 
 // ---- the second phase -----------------------------------------------------------------------------------

@@ -29,7 +29,8 @@ std::string snapshot_text(const mvcc::Snapshot& snapshot) {
 
 std::string lock_text(const mvcc::Lock& lock) {
   return " (" + plain(lock.key) + " " + std::string(kLockKindNames[std::to_underlying(lock.kind)]) +
-         named("of", lock.start_ts) + " primary " + plain(lock.primary) + " ttl " + std::to_string(lock.ttl_ms) + ")";
+         named("of", lock.start_ts) + " primary " + plain(lock.primary) + " ttl " + std::to_string(lock.ttl_ms) +
+         named("async", lock.is_async_commit ? lock.min_commit_ts : 0) + ")";
 }
 
 std::string prewrite_text(const mvcc::Prewrite& prewrite) {
@@ -40,7 +41,7 @@ std::string prewrite_text(const mvcc::Prewrite& prewrite) {
   return "prewrite {" + join(prewrite.mutations, ", ", mutation_text) + "}" + named("of", prewrite.start_ts) +
          " primary " + plain(prewrite.primary) + named("for update", prewrite.for_update_ts) +
          named("min", prewrite.min_commit_ts) + named("in one phase", prewrite.commit_ts) +
-         named("max", prewrite.max_commit_ts);
+         named("async", prewrite.async_commit_ts) + named("max", prewrite.max_commit_ts);
 }
 
 }  // namespace
@@ -62,37 +63,39 @@ std::string operation_text(const mvcc::Operation& operation) {
   const auto interval = [](const auto& one) { return "[" + plain(one.from) + "," + plain(one.to) + ")"; };
   const auto ended = [](const mvcc::Outcome& one) { return named("of", one.start_ts) + named("at", one.commit_ts); };
   return std::visit(
-      Match{[&](const mvcc::Get& one) { return "get " + keys + snapshot_text(one.snapshot); },
-            [&](const mvcc::Scan& one) {
-              return (one.is_backward ? "scan backward " : "scan ") + interval(one) + snapshot_text(one.snapshot) +
-                     " limit " + std::to_string(one.limit);
-            },
-            [&](const mvcc::ScanLocks& one) { return "scan locks " + interval(one) + named("up to", one.max_ts); },
-            [&](const mvcc::FindGarbage& one) { return "find garbage" + named("at", one.safe_point); },
-            [&](const mvcc::Prewrite& one) { return prewrite_text(one); },
-            [&](const mvcc::Commit& one) { return "commit " + keys + ended({one.start_ts, one.commit_ts}); },
-            [&](const mvcc::Rollback& one) { return "roll back " + keys + named("of", one.start_ts); },
-            [&](const mvcc::Cleanup& one) { return "clean up " + keys + named("of", one.start_ts); },
-            [&](const mvcc::CheckTxnStatus& one) {
-              return "check " + keys + named("of", one.start_ts) + named("for", one.caller_start_ts) +
-                     named("now", one.current_ts);
-            },
-            [&](const mvcc::TxnHeartbeat& one) { return "heartbeat " + keys + named("of", one.start_ts); },
-            [&](const mvcc::ResolveLock& one) { return "resolve " + keys + join(one.outcomes, ",", ended); },
-            [&](const mvcc::PessimisticLock& one) {
-              return "lock " + keys + named("of", one.start_ts) + named("for update", one.for_update_ts) + " primary " +
-                     plain(one.primary);
-            },
-            [&](const mvcc::PessimisticRollback& one) {
-              return "unlock " + keys + named("of", one.start_ts) + named("for update", one.for_update_ts);
-            },
-            [&](const mvcc::EraseRange& one) { return "erase " + interval(one); },
-            [&](const mvcc::RaiseSafePoints& one) {
-              return "raise" + named("fence", one.txn_safe_point) + named("safe point", one.safe_point);
-            },
-            [&](const mvcc::RemoveGarbage& one) {
-              return "remove " + std::to_string(one.records.size()) + " records" + named("at", one.safe_point);
-            }},
+      Match{
+          [&](const mvcc::Get& one) { return "get " + keys + snapshot_text(one.snapshot); },
+          [&](const mvcc::Scan& one) {
+            return (one.is_backward ? "scan backward " : "scan ") + interval(one) + snapshot_text(one.snapshot) +
+                   " limit " + std::to_string(one.limit);
+          },
+          [&](const mvcc::ScanLocks& one) { return "scan locks " + interval(one) + named("up to", one.max_ts); },
+          [&](const mvcc::FindGarbage& one) { return "find garbage" + named("at", one.safe_point); },
+          [&](const mvcc::Prewrite& one) { return prewrite_text(one); },
+          [&](const mvcc::Commit& one) { return "commit " + keys + ended({one.start_ts, one.commit_ts}); },
+          [&](const mvcc::Rollback& one) { return "roll back " + keys + named("of", one.start_ts); },
+          [&](const mvcc::Cleanup& one) { return "clean up " + keys + named("of", one.start_ts); },
+          [&](const mvcc::CheckTxnStatus& one) {
+            return "check " + keys + named("of", one.start_ts) + named("for", one.caller_start_ts) +
+                   named("now", one.current_ts);
+          },
+          [&](const mvcc::CheckSecondaryLocks& one) { return "check secondaries " + keys + named("of", one.start_ts); },
+          [&](const mvcc::TxnHeartbeat& one) { return "heartbeat " + keys + named("of", one.start_ts); },
+          [&](const mvcc::ResolveLock& one) { return "resolve " + keys + join(one.outcomes, ",", ended); },
+          [&](const mvcc::PessimisticLock& one) {
+            return "lock " + keys + named("of", one.start_ts) + named("for update", one.for_update_ts) + " primary " +
+                   plain(one.primary);
+          },
+          [&](const mvcc::PessimisticRollback& one) {
+            return "unlock " + keys + named("of", one.start_ts) + named("for update", one.for_update_ts);
+          },
+          [&](const mvcc::EraseRange& one) { return "erase " + interval(one); },
+          [&](const mvcc::RaiseSafePoints& one) {
+            return "raise" + named("fence", one.txn_safe_point) + named("safe point", one.safe_point);
+          },
+          [&](const mvcc::RemoveGarbage& one) {
+            return "remove " + std::to_string(one.records.size()) + " records" + named("at", one.safe_point);
+          }},
       operation);
 }
 
@@ -105,7 +108,8 @@ std::string reply_text(const mvcc::Reply& reply) {
     return locked != nullptr ? lock_text(locked->lock) : " (" + mvcc::text_of(error) + ")";
   };
   return join(reply.rows, "", row_text) + join(reply.errors, "", error_text) + join(reply.locks, "", lock_text) +
-         named("committed", reply.commit_ts) + std::string(kActionNames[std::to_underlying(reply.action)]);
+         named("committed", reply.commit_ts) + named("async", reply.min_commit_ts) +
+         std::string(kActionNames[std::to_underlying(reply.action)]);
 }
 
 }  // namespace quorate::ranges::simulated

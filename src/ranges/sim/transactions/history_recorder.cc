@@ -13,13 +13,6 @@
 namespace quorate::ranges::simulated {
 namespace {
 
-/// The timestamp of a snapshot read; 0 for other operations.
-Timestamp read_ts_of(const mvcc::Operation& operation) {
-  const auto* get = std::get_if<mvcc::Get>(&operation);
-  const auto* scan = std::get_if<mvcc::Scan>(&operation);
-  return get != nullptr ? get->snapshot.ts : scan != nullptr ? scan->snapshot.ts : 0;
-}
-
 /// The keys of the transactions and of the tables, ascending.
 const Keys& all_keys() {
   static const Keys kAll = [] {
@@ -34,6 +27,12 @@ const Keys& all_keys() {
 }
 
 }  // namespace
+
+Timestamp read_ts_of(const mvcc::Operation& operation) {
+  const auto* get = std::get_if<mvcc::Get>(&operation);
+  const auto* scan = std::get_if<mvcc::Scan>(&operation);
+  return get != nullptr ? get->snapshot.ts : scan != nullptr ? scan->snapshot.ts : 0;
+}
 
 const Keys& transaction_keys() {
   static const Keys kAll = [] {
@@ -74,6 +73,12 @@ void HistoryRecorder::on_command_applied(const mvcc::Operation& operation, const
       Match{[&](const mvcc::Prewrite& prewrite) {
               if (prewrite.commit_ts != 0 && result.commit_ts != 0) {
                 take_commit(prewrite.start_ts, result.commit_ts, "sim.one_phase_commit");
+              } else if (result.min_commit_ts != 0 && !checker_.is_committed(prewrite.start_ts)) {
+                const Timestamp commit_ts =
+                    checker_.on_async_locks(prewrite.start_ts, mvcc::keys_of(operation), result.min_commit_ts);
+                if (commit_ts != 0) {
+                  take_commit(prewrite.start_ts, commit_ts, "sim.async_commit");
+                }
               }
             },
             [&](const mvcc::Commit& commit) { take_commit(commit.start_ts, result.commit_ts, "sim.two_phase_commit"); },
@@ -117,6 +122,11 @@ void HistoryRecorder::take_outcomes(const Before& before, const mvcc::Operation&
                    [&](const mvcc::CheckTxnStatus& one) {
                      if (reply.ttl_ms == 0 && reply.action != mvcc::Action::expired_unlocked &&
                          reply.action != mvcc::Action::missing_ignored) {
+                       ends(one.start_ts, reply.commit_ts);
+                     }
+                   },
+                   [&](const mvcc::CheckSecondaryLocks& one) {
+                     if (reply.locks.empty()) {
                        ends(one.start_ts, reply.commit_ts);
                      }
                    },

@@ -15,6 +15,9 @@ namespace quorate::ranges::simulated {
 
 using Keys = std::vector<std::string>;
 
+/// The timestamp of a snapshot read; 0 for other operations.
+[[nodiscard]] Timestamp read_ts_of(const mvcc::Operation& operation);
+
 /// The keys that transactions use, ascending.
 [[nodiscard]] const Keys& transaction_keys();
 

@@ -1,6 +1,7 @@
 #pragma once
 // Resolves a lock that blocks a client. Like client-go's LockResolver, it checks the primary, and then commits the
-// lock, rolls it back, pushes its commit timestamp, or waits.
+// lock, rolls it back, pushes its commit timestamp, or waits. For an expired async commit, it checks the secondary keys
+// first, or leaves that to the server.
 
 #include "ranges/sim/transactions/session.h"
 

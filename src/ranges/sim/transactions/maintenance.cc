@@ -78,7 +78,18 @@ ClientGc::ClientGc(ClientContext& side, Instant end, bool is_last)
       request_future_safe_point(ts);
     }
     safe_point_ = is_last ? ts : before(ts, 40);
-    is_last || chance(1, 2) ? raise() : resolve_from({});
+    is_last || chance(1, 2) ? raise() : chance(1, 2) ? resolve_from({}) : raise_txn_safe_point();
+  });
+}
+
+void ClientGc::raise_txn_safe_point() {
+  side().channel.raise_txn_safe_point(safe_point_, [this](std::optional<Timestamp> reached) {
+    if (!reached) {
+      back_off([this] { raise_txn_safe_point(); });
+      return;
+    }
+    safe_point_ = std::min(safe_point_, *reached);
+    resolve_from({});
   });
 }
 

@@ -31,6 +31,7 @@ class ClientBackup final : public Session {
 };
 
 /// A simulated client that advances the GC safe point. It often resolves the older locks first, as client-go does.
+/// Like its newer versions, it may raise the transaction safe point before that.
 class ClientGc final : public Session {
  public:
   /// If `is_last`, this is the final GC of the run: no client faults are injected, the servers resolve all locks, and
@@ -38,6 +39,7 @@ class ClientGc final : public Session {
   ClientGc(ClientContext& side, Instant end, bool is_last);
 
  private:
+  void raise_txn_safe_point();
   void resolve_from(const std::string& from);
   void raise();
   void request_future_safe_point(Timestamp now);

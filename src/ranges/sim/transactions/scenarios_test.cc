@@ -81,14 +81,36 @@ class TransactionScenario : public Scenario {
     EXPECT_GT(committed, start);
     return committed;
   }
+  /// Prewrites one key of an async commit of `keys`, whose first is the primary.
+  Pending<Reply>& send_async(Timestamp start, const std::string& key, const std::vector<std::string>& keys,
+                             Timestamp max_commit_ts = 0) {
+    mvcc::Prewrite request = prewriting(start, key, "new", keys.front());
+    request.async_commit_ts = 1;
+    request.max_commit_ts = max_commit_ts;
+    for (std::size_t i = 1; i < keys.size() && key == keys.front(); ++i) {
+      request.secondaries.push_back(bytes(keys[i]));
+    }
+    return send(key, request);
+  }
+  /// Like send_async(), but returns the reply's min_commit_ts.
+  Timestamp prewrite_async(Timestamp start, const std::string& key, const std::vector<std::string>& keys,
+                           Timestamp max_commit_ts = 0) {
+    return result_of(send_async(start, key, keys, max_commit_ts)).transactional().min_commit_ts;
+  }
   Pending<Reply>& send_lock(Timestamp start, const std::string& key) {
     return send(key, mvcc::PessimisticLock{{{bytes(key)}}, bytes(key), start, start, kLockTtlMs});
   }
 
   // ---- reads
   /// The value, "none", "locked" or "too old".
-  std::string read(Timestamp at, const std::string& key) {
-    const Reply reply = call(key, mvcc::Get{{bytes(key)}, {at}});
+  std::string read(Timestamp at, const std::string& key) { return read_on(leader(key), ReadFrom::leader, at, key); }
+  Pending<Reply>& send_read(Number number, ReadFrom from, Timestamp at, const std::string& key) {
+    return send_to(number, {range(key).id, range(key).version, mvcc::Get{{bytes(key)}, {at}}, {from}});
+  }
+  std::string read_on(Number number, ReadFrom from, Timestamp at, const std::string& key) {
+    return value_in(result_of(send_read(number, from, at, key)));
+  }
+  static std::string value_in(const Reply& reply) {
     const std::vector<mvcc::Row>& rows = reply.transactional().rows;
     if (reply.code != ReplyCode::done) {
       return has<mvcc::BelowSafePoint>(reply) ? "too old" : text_of(reply);
@@ -103,6 +125,12 @@ class TransactionScenario : public Scenario {
     const Result<bool> resolved = result_of(pending);
     EXPECT_TRUE(resolved.has_value());
     return resolved.value_or(false);
+  }
+  /// Waits until the server's safe timestamp is above all that were issued so far, and returns it.
+  Timestamp await_safe_timestamp(Number number) {
+    const Timestamp now = timestamp();
+    await("the safe timestamp", [&] { return on(number).safe_timestamp() > now; });
+    return on(number).safe_timestamp();
   }
   void let_locks_expire() { cluster.run_for(std::chrono::milliseconds(kLockTtlMs + 100)); }
   template <class Error>
@@ -236,6 +264,152 @@ TEST_F(TransactionScenario, AReadWaitsForAOnePhaseCommitWithAnEarlierTimestamp) 
 
   EXPECT_EQ(read(reader, "a"), "new");
   EXPECT_LE(result_of(committing).transactional().commit_ts, reader);
+}
+
+// ---- async commit -------------------------------------------------------------------------------------------
+
+TEST_F(TransactionScenario, AnAsyncCommitIsCommittedAtTheHighestTimestampOfItsLocks) {
+  split("m");
+  const Timestamp start = timestamp();
+  const Timestamp first = prewrite_async(start, "a", {"a", "z"});
+  EXPECT_EQ(read(mvcc::kLatest, "a"), "locked");
+  const Timestamp reader = timestamp();
+  EXPECT_EQ(read(reader, "z"), "none");
+  const Timestamp second = prewrite_async(start, "z", {"a", "z"});
+  EXPECT_GT(second, std::max(first, reader));
+  EXPECT_EQ(read(timestamp(), "a"), "locked");
+  EXPECT_EQ(prewrite_async(start, "a", {"a", "z"}), first);
+  require("a", mvcc::TxnHeartbeat{bytes("a"), start, kLockTtlMs, timestamp()});
+
+  EXPECT_FALSE(resolve("a"));
+  let_locks_expire();
+  EXPECT_TRUE(resolve("a"));
+  EXPECT_EQ(read(second - 1, "a"), "none");
+  EXPECT_EQ(read(second, "a"), "new");
+}
+
+TEST_F(TransactionScenario, AnAsyncCommitThatLacksALockIsRolledBackForGood) {
+  const Timestamp start = timestamp();
+  prewrite_async(start, "a", {"a", "z"});
+  let_locks_expire();
+  EXPECT_TRUE(resolve("a"));
+  EXPECT_EQ(read(timestamp(), "a"), "none");
+  EXPECT_TRUE(has<mvcc::WriteConflict>(result_of(send_async(start, "z", {"a", "z"}))));
+}
+
+TEST_F(TransactionScenario, AnAsyncCommitThatFellBackToTwoPhasesIsRolledBack) {
+  const Timestamp start = timestamp();
+  EXPECT_GT(prewrite_async(start, "a", {"a", "z"}), start);
+  EXPECT_EQ(prewrite_async(start, "z", {"a", "z"}, /*max_commit_ts=*/start), 0U);
+  let_locks_expire();
+  EXPECT_TRUE(resolve("z"));
+  EXPECT_EQ(read(timestamp(), "z"), "none");
+  EXPECT_TRUE(has<mvcc::LockNotFound>(commit(start, "a")));
+}
+
+TEST_F(TransactionScenario, TheServerResolvesAnAsyncCommitForClientsThatCannot) {
+  for (const bool uses_cleanup : {false, true}) {
+    const Timestamp start = timestamp();
+    const Timestamp first = prewrite_async(start, "a", {"a", "z"});
+    const Timestamp committed = std::max(first, prewrite_async(start, "z", {"a", "z"}));
+    mvcc::CheckTxnStatus check{.primary = bytes("a"), .start_ts = start, .current_ts = mvcc::kLatest};
+    EXPECT_EQ(require("a", check).transactional().locks.at(0).secondaries.size(), 1U);
+
+    check.resolves_async_commit = true;
+    const Reply reply = uses_cleanup ? require("a", mvcc::Cleanup{bytes("a"), start}) : require("a", check);
+    EXPECT_EQ(reply.transactional().commit_ts, committed);
+    EXPECT_TRUE(resolve("z"));
+  }
+}
+
+// ---- reads on followers -------------------------------------------------------------------------------------
+
+TEST_F(TransactionScenario, ACommitComesAfterTheReadsThatAFollowerHasServed) {
+  write(timestamp(), "a", "old");
+  const Timestamp start = timestamp();
+  const Timestamp reader = timestamp();
+  EXPECT_EQ(read_on(2, ReadFrom::any_replica, reader, "a"), "old");
+  EXPECT_EQ(on(2).counts().replica_reads, 1U);
+  EXPECT_GT(write(start, "a", "new"), reader);
+}
+
+TEST_F(TransactionScenario, AReplicaReadWaitsForACommitWithAnEarlierTimestamp) {
+  write(timestamp(), "a", "old");
+  const Timestamp start = timestamp();
+  hang_disk(2, 0.4);
+  hang_disk(3, 0.4);
+  const Pending<Reply>& committing = send_one_phase(start, "a", "new");
+  wait(0.1);
+  const Timestamp reader = timestamp();
+  ASSERT_FALSE(committing.result);
+  EXPECT_EQ(read_on(2, ReadFrom::any_replica, reader, "a"), "new");
+}
+
+TEST_F(TransactionScenario, AReplicaReadThatADeposedLeaderHasRecordedIsRefused) {
+  write(timestamp(), "a", "old");
+  const Timestamp start = timestamp();
+  const Timestamp reader = timestamp();
+  // Stands for a read that server 1 has recorded just before it lost its leadership.
+  const Term recorded = status(1, "a").term;
+  transfer_leadership(group_of(range("a").id), 1, 3);
+  write(start, "b", "other");
+  const Request get{range("a").id, range("a").version, mvcc::Get{{bytes("a")}, {reader}}, {ReadFrom::any_replica}};
+  auto& pending = new_call<Reply>();
+  key_space_on(2).submit(get, Instant::max(), pending.callback(), recorded);
+  EXPECT_EQ(result_of(pending).code, ReplyCode::not_leader);
+}
+
+TEST_F(TransactionScenario, AStaleReadNeedsNoOtherServerAndWakesNoRange) {
+  write(timestamp(), "a", "old");
+  await("quiescence", [&] { return status(1, "a").is_quiesced && status(2, "a").is_quiesced; });
+  const Timestamp safe = await_safe_timestamp(2);
+  EXPECT_EQ(read_on(2, ReadFrom::applied_state, safe, "a"), "old");
+  EXPECT_TRUE(status(1, "a").is_quiesced && status(2, "a").is_quiesced);
+
+  isolate(2);
+  wait(5);
+  EXPECT_EQ(read_on(2, ReadFrom::applied_state, safe, "a"), "old");
+  EXPECT_EQ(on(2).counts().stale_reads, 2U);
+}
+
+TEST_F(TransactionScenario, ACommitComesAfterTheSafeTimestamp) {
+  write(timestamp(), "a", "old");
+  const Timestamp start = timestamp();
+  const Timestamp safe = await_safe_timestamp(2);
+  EXPECT_GT(write(start, "a", "new"), safe);
+}
+
+TEST_F(TransactionScenario, AFollowerThatIsBehindServesNoStaleRead) {
+  write(timestamp(), "a", "old");
+  await_safe_timestamp(2);
+  const Timestamp start = timestamp();
+  hang_disk(2, 4);
+  hang_disk(3, 4);
+  send_one_phase(start, "a", "new");
+  const Timestamp reader = timestamp();
+  wait(1.5);
+  const std::string seen = read_on(2, ReadFrom::applied_state, reader, "a");
+  EXPECT_NE(seen, "old");
+}
+
+TEST_F(TransactionScenario, ASafeTimestampStopsWhenTheLeaderHasChangedUnnoticed) {
+  write(timestamp(), "a", "old");
+  await_safe_timestamp(2);
+  await_safe_timestamp(2);
+  cut(2, 3);
+  transfer_leadership(group_of(range("a").id), 1, 3);
+  write(timestamp(), "a", "new");
+  const Timestamp safe = await_safe_timestamp(2);
+  EXPECT_NE(read_on(2, ReadFrom::applied_state, safe, "a"), "old");
+}
+
+TEST_F(TransactionScenario, TheGcSafePointDoesNotFollowATransactionSafePointThatAClientHasRaised) {
+  const Timestamp at = timestamp();
+  EXPECT_EQ(ask(kAdmin, &Transactions::raise_txn_safe_point, at), at);
+  wait(5);
+  EXPECT_EQ(safe_point(), 0U);
+  request_safe_point(at - 1);
+  await_safe_point(at - 1);
 }
 
 // ---- pessimistic locks --------------------------------------------------------------------------------------

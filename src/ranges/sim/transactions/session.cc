@@ -159,10 +159,12 @@ void Session::attempt(const Route& route, mvcc::Operation operation, bool is_rou
       end();
     } else {
       side_.routes.on_refused(client_, range, server, reply);
+      read_via_ = {};
       back_off(again);
     }
   };
-  side_.channel.submit(route, std::move(operation), is_routed, on_reply);
+  const Via via = is_routed || read_ts_of(operation) == 0 ? Via{is_routed} : read_via_;
+  side_.channel.submit(route, std::move(operation), via, on_reply);
 }
 
 }  // namespace quorate::ranges::simulated

@@ -78,6 +78,8 @@ class Session {
   /// requests of the stage are sent.
   void enter(Stage stage, Action proceed);
 
+  /// Chooses where the following gets and scans go. After a refusal they go to the leader again, as with client-go.
+  void read_from(ReadFrom from, NodeId replica = {}) { read_via_ = {.from = from, .replica = replica}; }
   void timestamp(const std::function<void(Timestamp)>& then, Timestamp floor = 0);
   void send(Keys keys, Batches batches);
   /// Sends one request to the range that contains the encoded key `bound`. With `is_routed`, the request goes to a
@@ -99,6 +101,7 @@ class Session {
   const std::size_t client_;
   const ClientFaults faults_;
   Instant end_;
+  Via read_via_;
   std::uint32_t back_offs_ = 0;
   /// Set when the simulated client is about to crash: how many more requests it sends before that.
   std::optional<std::uint64_t> last_requests_;

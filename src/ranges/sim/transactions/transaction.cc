@@ -63,6 +63,18 @@ Timestamp ClientTransaction::draw_read_ts() const {
   }
 }
 
+Timestamp ClientTransaction::choose_replica(Timestamp ts) {
+  if (!chance(mix_.percent_follower_reads, 100)) {
+    read_from(ReadFrom::leader);
+  } else if (chance(1, 2)) {
+    read_from(chance(1, 4) ? ReadFrom::applied_state : ReadFrom::any_replica);
+  } else if (const auto [server, safe_ts] = side().channel.safe_timestamp(); safe_ts != 0) {
+    read_from(ReadFrom::applied_state, server);
+    return safe_ts;
+  }
+  return ts;
+}
+
 void ClientTransaction::read() {
   if (reads_left_-- == 0) {
     if (chance(1, 8)) {
@@ -75,7 +87,7 @@ void ClientTransaction::read() {
     }
     return;
   }
-  const Timestamp ts = draw_read_ts();
+  const Timestamp ts = choose_replica(draw_read_ts());
   SnapshotReader& reader = readers_.emplace_back(*this, ts);
   if (ts == mvcc::kLatest || chance(3, 5)) {
     reader.get(draw_keys(ts == mvcc::kLatest ? 1 : 4), [this] { read(); });
@@ -97,6 +109,7 @@ void ClientTransaction::read() {
 /// tests that the new leader, which has not seen that read, still chooses a commit timestamp above it.
 void ClientTransaction::be_overtaken(const std::string& key) {
   timestamp([=, this](Timestamp later) {
+    read_from(chance(mix_.percent_follower_reads, 100) ? ReadFrom::any_replica : ReadFrom::leader);
     readers_.emplace_back(*this, later).get({key}, [=, this] {
       commit_after_change(key, home_of(key), kPollsForAChange);
     });
@@ -114,7 +127,7 @@ ClientTransaction::Home ClientTransaction::home_of(const std::string& key) const
 void ClientTransaction::commit_after_change(const std::string& key, Home home, int polls_left) {
   if (const Home now = home_of(key); now != home && !now.second.is_none()) {
     Prepared prepared = prepare_keys({key});
-    prepared.prewrite.commit_ts = 1;
+    (chance(mix_.percent_async, 100) ? prepared.prewrite.async_commit_ts : prepared.prewrite.commit_ts) = 1;
     committer_.emplace(*this, std::move(prepared)).begin();
   } else if (polls_left == 0) {
     end();
@@ -250,6 +263,12 @@ void ClientTransaction::prepare() {
   if (chance(1, 2)) {
     prewrite.commit_ts = 1;
     prewrite.max_commit_ts = chance(1, 6) ? latest + 1 : 0;
+  }
+  // A key that is only checked has no lock. If that check fails, a resolver may still commit the other keys.
+  if (chance(mix_.percent_async, 100) &&
+      std::ranges::count(prepared.writes, mvcc::Mutation::Kind::check_absent, &Write::kind) == 0) {
+    prewrite.async_commit_ts = 1;
+    prewrite.max_commit_ts = chance(1, 4) ? latest + 1 : chance(1, 2) ? latest + mvcc::timestamp_at(2000) : 0;
   }
   if (for_update_ts_ == 0 && chance(1, 4)) {
     beat();

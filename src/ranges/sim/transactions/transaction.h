@@ -22,6 +22,8 @@ struct TransactionMix {
   std::span<const std::string> keys{};  ///< a subset of transaction_keys()
   std::uint64_t percent_erasing = 0;
   std::uint64_t percent_pessimistic = 0;
+  std::uint64_t percent_async = 0;
+  std::uint64_t percent_follower_reads = 0;  ///< replica reads and stale reads
 };
 
 class ClientTransaction final : public Session {
@@ -40,6 +42,8 @@ class ClientTransaction final : public Session {
   [[nodiscard]] Timestamp draw_read_ts() const;
   [[nodiscard]] std::uint64_t lock_ttl_ms() const;
   void read();
+  /// Chooses the replicas that serve the next read at `ts`. Returns the timestamp to use instead, for a stale read.
+  [[nodiscard]] Timestamp choose_replica(Timestamp ts);
   void be_overtaken(const std::string& key);
   [[nodiscard]] Home home_of(const std::string& key) const;
   void commit_after_change(const std::string& key, Home home, int polls_left);

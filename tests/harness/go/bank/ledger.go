@@ -14,11 +14,12 @@ import (
 )
 
 type transfer struct {
-	start, commit             uint64 // commit is 0 unless it was acknowledged
-	accounts                  [2]int
-	previous                  [2]uint64 // the writers that it read
-	isPessimistic, isOnePhase bool
-	err                       error
+	start, commit uint64 // commit is 0 unless it was acknowledged
+	accounts      [2]int
+	previous      [2]uint64 // the writers that it read
+	isPessimistic bool
+	mode          string // of an acknowledged commit
+	err           error
 }
 
 func (t *transfer) isUnknown() bool { return tikverr.IsErrorUndetermined(t.err) }
@@ -140,7 +141,8 @@ func (l *ledger) counts() string {
 		}
 		return sum
 	}
-	return fmt.Sprintf("snapshots=%d acknowledged=%d pessimistic=%d one_phase=%d unknown=%d", len(l.snapshots),
+	return fmt.Sprintf("snapshots=%d acknowledged=%d pessimistic=%d one_phase=%d async=%d unknown=%d", len(l.snapshots),
 		count(func(t *transfer) bool { return t.err == nil }), count(func(t *transfer) bool { return t.err == nil && t.isPessimistic }),
-		count(func(t *transfer) bool { return t.isOnePhase }), count((*transfer).isUnknown))
+		count(func(t *transfer) bool { return t.mode == "1pc" }), count(func(t *transfer) bool { return t.mode == "async_commit" }),
+		count((*transfer).isUnknown))
 }

@@ -1,5 +1,5 @@
-// Command bank moves money between accounts until its input is closed, with optimistic, pessimistic and one-phase
-// transactions. Every snapshot must have the same sum. At the end it checks all that it saw (ledger.go), and prints its counts.
+// Command bank moves money between accounts until its input is closed, with optimistic and pessimistic transactions
+// and all kinds of commit. Every snapshot must have the same sum. At the end it checks all that it saw (ledger.go), and prints its counts.
 //
 //	bank -pd HOST:PORT,... [-accounts N] [-clients N]
 //	bank -pd HOST:PORT,... [-accounts N] -audit        only checks the sum
@@ -93,13 +93,19 @@ func timestamp() (uint64, error) {
 	return fresh, err
 }
 
+func anyReplica() kv.ReplicaReadType {
+	return []kv.ReplicaReadType{kv.ReplicaReadLeader, kv.ReplicaReadFollower}[rand.N(2)]
+}
+
 // audit scans all accounts, in a random direction.
 func audit() (seen snapshot, err error) {
 	if seen.at, err = timestamp(); err != nil {
 		return seen, err
 	}
 	var iterator tikv.Iterator
-	if view := client.GetSnapshot(seen.at); rand.N(2) == 0 {
+	view := client.GetSnapshot(seen.at)
+	view.SetReplicaRead(anyReplica())
+	if rand.N(2) == 0 {
 		iterator, err = view.Iter(key(0), key(*accounts))
 	} else {
 		iterator, err = view.IterReverse(key(*accounts), key(0))
@@ -168,10 +174,11 @@ func move(worker int) error {
 	defer txn.Rollback()
 	one := &transfer{start: start, isPessimistic: rand.N(3) == 0}
 	one.accounts[0], one.accounts[1] = choose(worker)
+	txn.GetSnapshot().SetReplicaRead(anyReplica())
 	txn.SetPessimistic(one.isPessimistic)
 	txn.SetEnable1PC(rand.N(3) > 0)
 	txn.SetEnableAsyncCommit(rand.N(2) == 0)
-	txn.SetCausalConsistency(rand.N(2) == 0) // then the server alone chooses the timestamp of a one-phase commit
+	txn.SetCausalConsistency(rand.N(2) == 0) // then the server alone chooses the timestamp of a one-phase or async commit
 	amount := 1 + rand.N(100)
 	for side, change := range []int{-amount, amount} {
 		before, err := read(txn, one.accounts[side])
@@ -184,7 +191,7 @@ func move(worker int) error {
 	var info transaction.TxnInfo
 	txn.SetCommitCallback(func(text string, _ error) { must.Succeed(json.Unmarshal([]byte(text), &info)) })
 	if one.err = txn.Commit(ctx); one.err == nil {
-		one.commit, one.isOnePhase = info.CommitTS, info.TxnCommitMode == "1pc"
+		one.commit, one.mode = info.CommitTS, info.TxnCommitMode
 	}
 	book.addTransfer(one)
 	return one.err

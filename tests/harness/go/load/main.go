@@ -25,7 +25,7 @@ import (
 
 var (
 	addresses = flag.String("pd", "127.0.0.1:2479", "comma-separated host:port")
-	kind      = flag.String("operation", "put", "put is raw. Transactions: one-phase, two-phase, two-halves (two writes), get, scan")
+	kind      = flag.String("operation", "put", "put is raw. Transactions: one-phase, two-phase, two-halves and async-halves (two writes), get, scan, leader-get, replica-get, stale-get")
 	first     = flag.Uint64("first", 0, "the lowest key")
 	keys      = flag.Uint64("keys", math.MaxUint64, "how many keys there are")
 	clients   = flag.Int("clients", 1, "concurrent clients")

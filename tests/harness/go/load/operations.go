@@ -6,6 +6,8 @@ import (
 	"log"
 	"time"
 
+	"github.com/tikv/client-go/v2/kv"
+	"github.com/tikv/client-go/v2/oracle"
 	"github.com/tikv/client-go/v2/tikv"
 	"github.com/tikv/client-go/v2/txnkv"
 	"github.com/tikv/client-go/v2/util"
@@ -34,8 +36,9 @@ func operationNamed(name string) operation {
 		return inTransaction(func(_ context.Context, txn *txnkv.KVTxn, key uint64, value []byte) error {
 			return txn.Set(encode(key), value)
 		})
-	case "two-halves":
+	case "two-halves", "async-halves":
 		return inTransaction(func(_ context.Context, txn *txnkv.KVTxn, key uint64, value []byte) error {
+			txn.SetEnableAsyncCommit(name == "async-halves")
 			txn.Set(encode(key), value)
 			return txn.Set(encode(key^1<<63), value)
 		})
@@ -44,6 +47,8 @@ func operationNamed(name string) operation {
 			_, err := txn.Get(ctx, encode(key))
 			return err
 		})
+	case "leader-get", "replica-get", "stale-get":
+		return snapshotGet(name)
 	case "scan":
 		return inTransaction(func(_ context.Context, txn *txnkv.KVTxn, key uint64, _ []byte) error {
 			_, err := txn.Iter(encode(key), encode(key+1))
@@ -52,6 +57,20 @@ func operationNamed(name string) operation {
 	}
 	log.Fatalf("there is no operation %q", name)
 	return nil
+}
+
+// snapshotGet reads at a timestamp from ten seconds ago, so that it asks no node for a new one.
+func snapshotGet(name string) operation {
+	client := connect.Txn(*addresses)
+	return func(ctx context.Context, key uint64, _ []byte) (time.Duration, error) {
+		snapshot := client.GetSnapshot(oracle.GoTimeToTS(time.Now().Add(-10 * time.Second)))
+		if name != "leader-get" {
+			snapshot.SetReplicaRead(kv.ReplicaReadMixed)
+		}
+		snapshot.SetIsStalenessReadOnly(name == "stale-get")
+		_, err := snapshot.Get(ctx, encode(key))
+		return 0, err
+	}
 }
 
 func inTransaction(body func(context.Context, *txnkv.KVTxn, uint64, []byte) error) operation {

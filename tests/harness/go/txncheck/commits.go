@@ -4,6 +4,7 @@ package main
 
 import (
 	"maps"
+	"math"
 	"slices"
 	"time"
 
@@ -99,13 +100,44 @@ func checkAsyncCommit() {
 	txn := begin(pairs{"a": "1", "z": "1"})
 	txn.SetEnableAsyncCommit(true)
 	info := commit(txn)
-	must.Equal("the client falls back", []any{info.TxnCommitMode, info.AsyncCommitFallback}, []any{"2pc", true})
+	must.Equal("in two ranges", info.TxnCommitMode, "async_commit")
 	expectAt(info.CommitTS-1, "before its timestamp", pairs{"a": "", "z": ""})
 	expectAt(info.CommitTS, "at its timestamp", pairs{"a": "1", "z": "1"})
+
+	txn = begin(pairs{"a": "2", "z": "2"})
+	txn.SetEnableAsyncCommit(true)
+	txn.SetCausalConsistency(true)
+	read := now()
+	expectAt(read, "a read before the commit", pairs{"z": "1"})
+	client.GetSnapshot(now()<<1).Get(ctx, key("a")) // decades ahead; it may be refused
+	expectAt(math.MaxUint64, "a read of the latest version", pairs{"a": "1"})
+	info = commit(txn)
+	must.Equal("the commit is after the read, and not in the future", read < info.CommitTS && info.CommitTS <= now(), true)
 
 	txn = inOnePhase(pairs{"b": "1"})
 	txn.SetEnableAsyncCommit(true)
 	must.Equal("both are asked for, as JuiceFS does", commit(txn).TxnCommitMode, "1pc")
+}
+
+// prewriteAsync makes the prewrites of an async commit of "a" and "z", but only for the keys `names`.
+func prewriteAsync(value string, names ...string) transaction.CommitterProbe {
+	committer := must.Get(transaction.TxnProbe{KVTxn: begin(pairs{"a": value, "z": value})}.NewCommitter(1))
+	committer.SetPrimaryKey(key("a"))
+	committer.SetUseAsyncCommit()
+	committer.SetLockTTL(300)
+	for _, name := range names {
+		must.Succeed(committer.PrewriteMutations(ctx, committer.MutationsOfKeys([][]byte{key(name)})))
+	}
+	return committer
+}
+
+func checkDeadAsyncClient() {
+	prewriteAsync("committed", "a", "z")
+	expect("it died after all prewrites", pairs{"a": "committed", "z": "committed"})
+
+	dead := prewriteAsync("dead", "a")
+	expect("it died before one prewrite", pairs{"a": "committed", "z": "committed"})
+	must.Fail(dead.PrewriteMutations(ctx, dead.MutationsOfKeys([][]byte{key("z")})), "")
 }
 
 func checkDeadClient() {

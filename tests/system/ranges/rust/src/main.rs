@@ -46,11 +46,13 @@ async fn work(client: TransactionClient, seed: usize) -> Result<Vec<(usize, usiz
     let mut done = Vec::new();
     for turn in 0..TRANSFERS {
         let from = turn * 5 + seed;
-        let (options, to) = match (turn / 8 + seed) % 4 {
+        let (options, to) = match (turn / 8 + seed) % 6 {
             0 => (TransactionOptions::default(), from + 1 + turn % 7),
             1 => (TransactionOptions::new_optimistic(), from + 1 + turn % 7),
             2 => (TransactionOptions::default().try_one_pc(), from ^ 1),
-            _ => (TransactionOptions::new_optimistic().try_one_pc(), from ^ 1),
+            3 => (TransactionOptions::new_optimistic().try_one_pc(), from ^ 1),
+            4 => (TransactionOptions::default().use_async_commit(), from + 1 + turn % 7),
+            _ => (TransactionOptions::new_optimistic().use_async_commit().try_one_pc(), from + 1 + turn % 7), // SurrealDB's default
         };
         let mut txn = begin(&client, options).await?;
         match transfer(&mut txn, account(from), account(to)).await {
@@ -91,17 +93,18 @@ async fn check_transfers(client: &TransactionClient) -> Result<()> {
     Ok(())
 }
 
-/// This client cannot fall back: after a plain refusal it would report a commit at timestamp 0.
+/// This client lists a key that it only checks as a secondary key. The commit must not be lost for lack of its lock.
 async fn check_async_commit(client: &TransactionClient) -> Result<()> {
-    let before = audit(client).await?;
-    for options in [TransactionOptions::new_optimistic(), TransactionOptions::new_pessimistic()] {
-        let mut txn = begin(client, options.use_async_commit()).await?;
-        let error = transfer(&mut txn, 500, 600).await.expect_err("async commit is refused");
-        assert!(format!("{error:?}").contains("async commit"), "{error:?}");
-        txn.rollback().await?;
-    }
-    assert_eq!(audit(client).await?, before);
-    println!("  async commit ends in an error, and changes nothing");
+    let mut wanted = audit(client).await?;
+    let mut txn = begin(client, TransactionOptions::new_optimistic().use_async_commit()).await?;
+    txn.put("async", "committed").await?;
+    txn.insert("bank/0500-checked", "").await?;
+    txn.delete("bank/0500-checked".to_owned()).await?;
+    transfer(&mut txn, 500, 600).await?;
+    wanted[500] -= 1;
+    wanted[600] += 1;
+    assert_eq!(audit(client).await?, wanted);
+    println!("  an async commit with a key that is only checked is visible at once");
     Ok(())
 }
 

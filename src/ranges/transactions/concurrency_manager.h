@@ -1,5 +1,6 @@
 #pragma once
-// Chooses the timestamps of one-phase commits, and keeps reads from overtaking them. All requests pass through it.
+// Chooses the timestamps of one-phase commits and of the prewrites of async commits, and keeps reads from overtaking
+// them. Both are called commits here. All requests to a range's leader pass through it.
 //
 // Invariants:
 //   1. A commit's timestamp is above that of every read of its keys that any leader has begun. This node does not know
@@ -21,13 +22,18 @@
 
 namespace quorate::ranges {
 
-class OnePhaseCommitter {
+class ConcurrencyManager {
  public:
-  OnePhaseCommitter(TransactionContext& shared, TimestampOracle& oracle)
+  ConcurrencyManager(TransactionContext& shared, TimestampOracle& oracle)
       : shared_(shared), context_(shared.context), oracle_(oracle) {}
 
   /// Like KeySpace::submit(). The request must hold an mvcc::Operation.
   Ticket submit(Request request, Instant deadline, ReplyCallback to);
+  /// Records a get or a scan that a follower will serve. Returns true if no commit in progress blocks it. Otherwise
+  /// calls `to` later, with ReplyCode::done once those commits are applied.
+  [[nodiscard]] bool admit_replica_read(Request request, ReplyCallback to);
+  /// The lowest timestamp of a commit in progress; 0 if there is none. Later commits are above the oracle's highest().
+  [[nodiscard]] mvcc::Timestamp lowest_commit_ts() const { return latches_.lowest_commit_ts(); }
   /// Called when a replica has a new leader or descriptor, or is being removed.
   void on_range_changed(const LocalRange& range);
 
@@ -38,9 +44,10 @@ class OnePhaseCommitter {
     Latches::Id last = 0;
     Latches::Id blocker = 0;  ///< the latch that the request is waiting for
     bool is_submitted = false;
+    bool is_replica_read = false;  ///< another node serves it
   };
   using Calls = service::PendingCalls<Held, Reply>;
-  /// The state kept for a range that this node leads. Created at the range's first one-phase commit.
+  /// The state kept for a range that this node leads. Created at the range's first commit.
   struct LedRange {
     Term term{};
     std::uint64_t version = 0;
@@ -49,15 +56,20 @@ class OnePhaseCommitter {
     bool knows_all_reads = false;
     mvcc::Timestamp scan_ts = 0;  ///< the highest read timestamp of any scan of the range
   };
-  /// A one-phase commit in progress, which holds a latch on its keys. The client's request may end before it does.
+  /// A commit in progress, which holds a latch on its keys. The client's request may end before it does.
   struct Committing {
     Ticket ticket = 0;
     RangeId range{};
     Term term{};
     std::uint64_t version = 0;
+    bool is_async = false;
   };
 
-  void note(RangeId range, const ReadSet& read);
+  /// Turns an async commit into an ordinary prewrite if it cannot be used. False if the request must be refused.
+  [[nodiscard]] bool adapt_to_cluster_version(mvcc::Operation& operation) const;
+  /// Records what the request reads. Returns true if a commit in progress blocks that read.
+  [[nodiscard]] bool note(const Request& request);
+  Ticket hold(Held held, Instant deadline, ReplyCallback to);
   void proceed(Calls::Call& call);
   void begin_commit(Calls::Call& call);
   void on_probed(std::uint64_t ticket, const Reply& reply);
@@ -72,8 +84,8 @@ class OnePhaseCommitter {
   TransactionContext& shared_;
   Context& context_;
   TimestampOracle& oracle_;
-  Calls calls_{shared_.call_options(), Calls::OnSweep::to<&OnePhaseCommitter::on_sweep>(this),
-               Calls::OnAbandon::to<&OnePhaseCommitter::on_abandon>(this)};
+  Calls calls_{shared_.call_options(), Calls::OnSweep::to<&ConcurrencyManager::on_sweep>(this),
+               Calls::OnAbandon::to<&ConcurrencyManager::on_abandon>(this)};
   Latches latches_;
   std::map<Latches::Id, Committing> committing_;
   std::set<std::pair<Latches::Id, Ticket>> blocked_;
