@@ -312,7 +312,7 @@ bool Cluster::is_reachable(const NodePlan& node) const {
 }
 
 bool Cluster::is_ready(const NodePlan& node, int timeout_ms) const {
-  const auto checks = http_get({"127.0.0.1", node.client_port}, "/readyz", timeout_ms);
+  const auto checks = http_get({"127.0.0.1", node.client_port}, "/readyz?exclude=non_learner", timeout_ms);
   return checks && checks->status == 200;
 }
 

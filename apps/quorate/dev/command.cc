@@ -93,7 +93,7 @@ void undo_start(Cluster& cluster, const std::vector<NodePlan>& started) {
   }
 }
 
-/// Starts every stopped node, and waits until each serves linearizable reads. If one fails, stops the others. Returns
+/// Starts every stopped node, and waits until each is ready. If one fails, stops the others. Returns
 /// 0, or the exit code after reporting the failure.
 int start_all(Cluster& cluster, bool dies_with_parent) {
   const auto began = std::chrono::steady_clock::now();
