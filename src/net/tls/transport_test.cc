@@ -116,7 +116,7 @@ TEST_F(TlsTransportTest, KeepalivesComeBetweenWholeSends) {
     busy.stream->set_keepalive({Buffer::copy_of("k"), std::chrono::microseconds(20), std::chrono::hours(1)});
     std::size_t keepalives = 0;
     std::size_t content = 0;
-    ASSERT_TRUE(run_until([&] {
+    const auto exchange_bytes = [&] {
       for (const char byte : std::exchange(busy.received, {})) {
         ++(byte == 'k' ? keepalives : content);
         EXPECT_TRUE(byte == 'm' || content % message.size() == 0);
@@ -124,8 +124,14 @@ TEST_F(TlsTransportTest, KeepalivesComeBetweenWholeSends) {
       if (!busy.closed && busy.stream->unsent_bytes() < message.size()) {
         busy.send(message);
       }
-      return keepalives > 100 || busy.closed;
-    }));
+    };
+    // Many messages can pass between two keepalives, so the time limit is for each of them.
+    while (keepalives <= 100 && !busy.closed) {
+      ASSERT_TRUE(run_until([&, before = keepalives] {
+        exchange_bytes();
+        return keepalives > before || busy.closed;
+      }));
+    }
     EXPECT_FALSE(busy.closed) << busy.detail << "; rejected: " << rejected;
   }
 }
