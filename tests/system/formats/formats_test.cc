@@ -46,6 +46,9 @@
 #include "net/peer/handshake.h"
 #include "net/peer/heartbeat.h"
 #include "node/member_state_machine.h"
+#include "ranges/mvcc/records.h"
+#include "ranges/store/request.h"
+#include "ranges/transactions/messages.h"
 #include "service/members/change_request.h"
 #include "service/service_message.h"
 #include "testing/fakes/loop.h"
@@ -617,10 +620,42 @@ void add_znodes(std::vector<Format>& formats) {
   add_znode_node(formats, "node", node, acl);
 }
 
+// ---- async commit and reads on followers ----------------------------------------------------------------
+
+void add_transactions(std::vector<Format>& formats) {
+  using namespace ranges;
+  const Buffer key = Buffer::copy_of("key");
+  const auto add_operation = [&](const std::string& name, const mvcc::Operation& operation) {
+    formats.push_back({"txn." + name, text(encode_request({RangeId(1'000'000'001), 3, operation})),
+                       again(decode_request, [](const Request& one) { return text(encode_request(one)); })});
+  };
+  add_operation("async_prewrite", mvcc::Prewrite{.mutations = {{.key = key}},
+                                                 .primary = key,
+                                                 .start_ts = 5,
+                                                 .async_commit_ts = 300,
+                                                 .secondaries = {Buffer::copy_of("other")}});
+  add_operation("check_secondary_locks", mvcc::CheckSecondaryLocks{{key}, 5});
+
+  const mvcc::Lock lock{.start_ts = 5, .min_commit_ts = 300, .is_async_commit = true};
+  formats.push_back({"txn.async_head", mvcc::encode_head({.lock = lock, .primary = "key", .secondaries = {"other"}}),
+                     again([](const Buffer& bytes) { return mvcc::decode_head(bytes.view()); }, mvcc::encode_head)});
+
+  const auto encode = [](const TransactionMessage& message) { return text(encode_transaction_message(message)); };
+  const auto add_message = [&](const std::string& name, const TransactionMessage& message) {
+    formats.push_back({"txn." + name, encode(message), again(decode_transaction_message, encode)});
+  };
+  const CallId call{Incarnation(7), 300};
+  add_message("replica_read_request", ReplicaReadRequest{call, {{9, key}}});
+  add_message("replica_read_response", ReplicaReadResponse{call, {{9, Term(2)}}});
+  add_message("safe_timestamp_request", SafeTimestampRequest{call, 400, call});
+  add_message("safe_timestamp_response",
+              SafeTimestampResponse{call, 400, call, true, {{RangeId(4), Term(2), LogIndex(6)}}});
+}
+
 std::vector<Format> all_formats() {
   std::vector<Format> formats;
   for (auto* add : {add_raft, add_multipaxos, add_zab, add_paxos, add_memberships, add_groups, add_peers, add_services,
-                    add_log, add_store, add_member_table, add_znodes}) {
+                    add_log, add_store, add_member_table, add_znodes, add_transactions}) {
     add(formats);
   }
   return formats;
