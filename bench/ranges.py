@@ -220,7 +220,7 @@ def row_transaction(directory, options):
 def row_reads(directory, options):
     """the CPU of the busiest of three nodes for a get in one hot range, in microseconds"""
     with RangeCluster(directory, extra_flags=FIXED_RANGES, node_type=TxnNode) as cluster:
-        put(cluster.start(), operation="one-phase", keys=100, total=2000, clients=10)
+        put(cluster.start(), operation="one-phase", keys=100, total=2000, clients=1)
         time.sleep(10)  # the age of the reads' timestamps
         busiest = {}
         for kind in ("leader", "replica", "stale"):
