@@ -97,8 +97,8 @@ async fn check_transfers(client: &TransactionClient) -> Result<()> {
 async fn check_async_commit(client: &TransactionClient) -> Result<()> {
     let mut wanted = audit(client).await?;
     let mut txn = begin(client, TransactionOptions::new_optimistic().use_async_commit()).await?;
-    txn.put("async", "committed").await?;
-    txn.insert("bank/0500-checked", "").await?;
+    txn.put("async".to_owned(), "committed").await?;
+    txn.insert("bank/0500-checked".to_owned(), "").await?;
     txn.delete("bank/0500-checked".to_owned()).await?;
     transfer(&mut txn, 500, 600).await?;
     wanted[500] -= 1;
