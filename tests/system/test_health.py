@@ -58,8 +58,9 @@ def test_a_tree_at_its_limit_and_without_its_majority(tmp_path):
             node.extra_flags = []
             node.start()
         wait_for(lambda: first.get("/readyz/zookeeper")[0] == 503 and first.healthy(), 60, "only the tree is down")
-        said = says("doctor", first.endpoint, "[now] zookeeper has no majority and no leader: 1 of 3 members run it")
-        assert "start n2 and n3 with --zookeeper-listen" in said
+        # Until n3 has reported, the majority is lost too, but n3 counts as unreachable.
+        said = says("doctor", first.endpoint, "start n2 and n3 with --zookeeper-listen")
+        assert "[now] zookeeper has no majority and no leader: 1 of 3 members run it" in said
         code, said = run("status", others[0].endpoint)
         assert code == 1 and "zookeeper has no majority" in said
         assert first.get("/readyz", timeout=20)[0] == 503
