@@ -45,6 +45,10 @@ bool Reads::take_round(RequestId request_id, std::vector<Ticket>& requests) {
 }
 
 bool Reads::on_ready(RequestId request_id) {
+  if (const auto round = std::ranges::lower_bound(rounds_, request_id, {}, &Round::request_id);
+      backoff_ > Duration() && round != rounds_.end() && round->request_id == request_id) {
+    backoff_ = context_.clock.now() - round->began < context_.config.election_timeout / 4 ? Duration() : backoff_;
+  }
   std::vector<Ticket> requests;
   if (!take_round(request_id, requests)) {
     return false;
@@ -76,7 +80,11 @@ void Reads::retry() {
     std::erase_if(dropped_, [this](Ticket number) { return context_.requests.find(number) == nullptr; });
     return;
   }
-  const Instant old = context_.clock.now() - context_.config.election_timeout / 2;
+  const Duration usual = context_.config.election_timeout / 2;
+  const Instant old = context_.clock.now() - usual - backoff_;
+  if (!rounds_.empty() && rounds_.front().began <= old) {
+    backoff_ = std::min(backoff_ + usual, 3 * usual);
+  }
   while (!rounds_.empty() && rounds_.front().began <= old) {
     context_.trace(TracePoint::round_without_response, rounds_.front().requests.size());
     dropped_.insert(dropped_.end(), rounds_.front().requests.begin(), rounds_.front().requests.end());

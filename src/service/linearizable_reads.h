@@ -50,6 +50,9 @@ class Reads {
   std::vector<Ticket> next_;     ///< reads for the round that begins at the end of this loop iteration
   std::deque<Round> rounds_;     ///< rounds in progress, oldest first
   std::vector<Ticket> dropped_;  ///< reads whose ReadIndex request the core dropped; they wait for retry()
+  /// How much longer than usual a round may take. It grows when rounds are given up: over slow links, each response
+  /// would otherwise come too late. A fast round resets it.
+  Duration backoff_{};
   bool is_scheduled_ = false;
 };
 
