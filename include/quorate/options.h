@@ -78,6 +78,15 @@ struct Options {
   /// Enable this only if every state machine function returns within microseconds: a slow function delays all groups
   /// and can trigger an election.
   bool apply_on_loop = false;
+  /// If set, a leader that is much slower than another voter transfers its leadership, and among healthy voters one
+  /// with the highest priority leads. A member without a priority counts as 1.
+  std::optional<std::uint32_t> leader_priority{};
+  /// The disk space that the node keeps free; 0 means none. The default is a quarter of the disk, and at most 2 GiB.
+  /// While no majority has more free space than this, commands fail with ErrorCode::not_done.
+  std::optional<std::uint64_t> disk_reserve_bytes{};
+  /// Returns true for a command that must work while the disks are full, such as a deletion. Called only then, on the
+  /// consensus thread, so it must be fast. An exception counts as false.
+  std::function<bool(GroupNumber group, std::string_view command)> frees_space{};
 
   /// Receives each log line, without a trailing newline. The library itself never prints anything. Called on one of the
   /// node's threads.

@@ -42,6 +42,11 @@ class File {
 
 enum class OpenMode : std::uint8_t { existing, create_new };
 
+struct DiskSpace {
+  std::uint64_t free_bytes = 0;   ///< available to this process
+  std::uint64_t total_bytes = 0;  ///< 0: unknown
+};
+
 class FileSystem {
  public:
   virtual ~FileSystem() = default;
@@ -54,6 +59,10 @@ class FileSystem {
   [[nodiscard]] virtual Status remove(std::string_view path) = 0;
   /// Makes the creations, renames and removals in `directory` durable.
   [[nodiscard]] virtual Status sync_directory(std::string_view directory) = 0;
+
+  /// The space of the file system that holds `directory`, or the data directory if that does not exist. Does no disk
+  /// I/O.
+  [[nodiscard]] virtual DiskSpace space(std::string_view /*directory*/) { return {}; }
 
   /// On another thread, creates `path` with `size` zero bytes, and makes the file and its name durable. Then calls
   /// `done` on the loop. Later writes to the file change no metadata.

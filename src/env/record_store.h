@@ -153,6 +153,8 @@ class RecordStore {
   /// Calls `done` on the loop once the callbacks of all earlier calls have run, except that of verify(). The owners of
   /// those callbacks may then be destroyed. A store that always completes synchronously has nothing to wait for.
   virtual void drain(Callback<> done) { done(); }
+  /// Starts to free the disk space of erased records, in the background. Cheap if none were erased since the last call.
+  virtual void reclaim_space() {}
   /// True while the engine cannot keep up: callers delay new proposals.
   [[nodiscard]] virtual bool stalled() const = 0;
   /// Estimated size on disk, for quotas and status.

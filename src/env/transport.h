@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "base/bytes.h"
+#include "base/ids.h"
 #include "base/result.h"
 #include "base/time.h"
 
@@ -67,6 +68,8 @@ class Stream {
   /// True if the stream enforces a timeout on each step of opening (DNS lookup, connect, TLS handshake). The caller
   /// then needs no timeout.
   [[nodiscard]] virtual bool limits_opening() const { return false; }
+  /// The member that relays this stream (net/peer/detours.h); none for a direct connection.
+  [[nodiscard]] virtual NodeId relay() const { return {}; }
 };
 
 /// Receives accepted streams, on the loop.
@@ -87,6 +90,16 @@ class Transport {
   [[nodiscard]] virtual std::unique_ptr<Stream> connect(std::string_view address, StreamEvents& events) = 0;
   /// Accepts streams on "host:port" until the transport is destroyed.
   [[nodiscard]] virtual Status listen(std::string_view address, AcceptEvents& events) = 0;
+
+  /// Like connect() and listen(), but `carrier` takes the place of the network. A transport that adds TLS adds it here
+  /// too, so a transport that wraps another must pass these calls on. `carrier` is used only during the call.
+  [[nodiscard]] virtual std::unique_ptr<Stream> connect_through(Transport& carrier, std::string_view address,
+                                                                StreamEvents& events) {
+    return carrier.connect(address, events);
+  }
+  [[nodiscard]] virtual Status listen_through(Transport& carrier, std::string_view address, AcceptEvents& events) {
+    return carrier.listen(address, events);
+  }
 };
 
 }  // namespace quorate::env

@@ -26,6 +26,7 @@
 
 namespace quorate::group {
 
+class ConditionMonitor;
 class EngineWriter;
 class ReplicaImpl;
 class ApplyTimeBudget;
@@ -52,6 +53,8 @@ class ReplicaOwner {
   [[nodiscard]] virtual bool is_log_full() const = 0;
   /// True if `node` has been disconnected for longer than a restart normally takes.
   [[nodiscard]] virtual bool is_away(NodeId node) const = 0;
+  /// See Replica::note_chosen_leader().
+  virtual void on_leader_chosen(GroupId /*group*/, NodeId /*node*/) {}
 };
 
 /// The buffers in which an outbox builds a message. Empty between messages.
@@ -73,11 +76,12 @@ struct HostContext {
   Version version = kNewestVersion;  ///< the version that this node runs
   Version cluster_version = 0;
   peer::Mesh* mesh = nullptr;
-  std::size_t proposed_bytes = 0;        ///< total size of all replicas' proposals that are not applied yet
-  std::uint64_t postponed_appliers = 0;  ///< number of appliers that continue in the next loop iteration
-  std::vector<wal::LogOp> log_ops;       ///< scratch space that all replicas share; empty between writes
-  MessageBuffers message;                ///< scratch space that all replicas share; empty between messages
-  EngineWriter* engine = nullptr;        ///< lets several replicas share one flush of the storage engine
+  std::size_t proposed_bytes = 0;          ///< total size of all replicas' proposals that are not applied yet
+  std::uint64_t postponed_appliers = 0;    ///< number of appliers that continue in the next loop iteration
+  std::vector<wal::LogOp> log_ops;         ///< scratch space that all replicas share; empty between writes
+  MessageBuffers message;                  ///< scratch space that all replicas share; empty between messages
+  EngineWriter* engine = nullptr;          ///< lets several replicas share one flush of the storage engine
+  ConditionMonitor* conditions = nullptr;  ///< null only in tests of a single replica
 
   // Shared by the ranges (range_groups.h).
   std::vector<std::vector<consensus::Effect>> spare_effects;  ///< pool of empty vectors, each lent for one core step

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/injected_bug.h"
+#include "group/conditions/condition_monitor.h"
 #include "group/range_groups.h"
 #include "node/node.h"
 
@@ -80,11 +81,17 @@ void HealthMonitor::announce(const health::ConditionEvent& event) {
 }
 
 health::NodeReport HealthMonitor::report() {
+  const group::NodeCondition& own = node_.host().conditions().own();
   health::NodeReport report{.self = context_.self,
                             .name = node_.options().published.name,
                             .cluster = node_.identity().cluster,
                             .process = node_.options().host.mesh.instance.start,
-                            .disk = owner_.disk_space()};
+                            .disk = {.free_bytes = own.disk.free_bytes,
+                                     .total_bytes = own.disk.total_bytes,
+                                     .is_slow = own.has_slow_disk,
+                                     .reserve_bytes = own.disk.reserve_bytes,
+                                     .is_below_reserve = own.disk.pressure != group::DiskPressure::none},
+                            .responds_slowly = own.is_slow};
   for (const auto& service : node_.services()) {
     if (const std::vector<GroupId> groups = node_.groups_of(*service); !groups.empty()) {
       report.services.push_back(describe(*service, groups));
@@ -101,6 +108,8 @@ health::NodeReport HealthMonitor::report() {
   add_peers(report);
   if (report.services.front().is_in_repair) {
     report.not_ready = "its log is damaged; waiting for log repair from its peers";
+  } else if (node_.host().conditions().drops_data()) {
+    report.not_ready = "its disk is full, so it takes no entries; it needs more space to catch up";
   } else if (node_.is_stopping()) {
     report.not_ready = "it is stopping";
   } else if (!node_.is_ready()) {
@@ -160,7 +169,8 @@ void HealthMonitor::add_peers(health::NodeReport& report) const {
                             .link_error = link.last_error,
                             .clock_offset = link.clock_offset,
                             .timeout = link.timeout,
-                            .incarnation = link.instance.incarnation});
+                            .incarnation = link.instance.incarnation,
+                            .relay = link.relay});
   }
 }
 

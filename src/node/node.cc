@@ -343,6 +343,12 @@ void Node::on_link_event(NodeId peer, peer::LinkEvent event) {
   events_.on_link_event(peer, event);
 }
 
+void Node::on_leader_moved(GroupId group, NodeId to, std::string_view reason) {
+  context_.notify({Severity::info,
+                   "transferring leadership to a better member",
+                   {{"group", name_of(group)}, {"to", name_of(to)}, {"why", std::string(reason)}}});
+}
+
 group::JoinResponse Node::on_join_request(std::string_view question) {
   if (is_stopping_ && options_.auto_join) {
     // Make the joining server wait; a member that is not stopping will add it.

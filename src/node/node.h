@@ -80,7 +80,6 @@ class NodeEvents {
   /// NodeOptions::auto_join.
   virtual group::JoinResponse on_join_request(std::string_view /*urls*/) { return {}; }
 
-  [[nodiscard]] virtual health::DiskReport disk_space() const { return {}; }
   /// Statistics of the log's fsyncs. Called once a second; the node adds the other measurements.
   [[nodiscard]] virtual history::Reading read_syncs() { return {}; }
   /// Describes a group whose data is on this node but whose service is not running: gives the service's name and how to
@@ -202,6 +201,7 @@ class Node final : private group::HostEvents {
   void on_stopped(const Error& reason) override { events_.on_failed(reason); }
   void on_peer_rejected(NodeId peer, std::string_view reason) override;
   void on_link_event(NodeId peer, peer::LinkEvent event) override;
+  void on_leader_moved(GroupId group, NodeId to, std::string_view reason) override;
   void on_removed(std::string_view reason) override;
   [[nodiscard]] std::vector<peer::MemberNames> member_names() override;
 

@@ -34,13 +34,15 @@ std::string listed_address(const ListedServer& server) { return group::address_o
 
 }  // namespace
 
-std::unique_ptr<env::Stream> ServerListTransport::connect(std::string_view address, env::StreamEvents& events) {
+std::unique_ptr<env::Stream> ServerListTransport::connect_listed(env::Transport* carrier, std::string_view address,
+                                                                 env::StreamEvents& events) {
   const std::vector<std::string> candidates = candidates_for(address);
   if (candidates.empty()) {
     return std::make_unique<UnlistedStream>(node_.context(), events);
   }
   const std::size_t attempt = candidates.size() == 1 ? 0 : attempts_[std::string(address)]++;
-  return inner_.connect(candidates[attempt % candidates.size()], events);
+  const std::string& listed = candidates[attempt % candidates.size()];
+  return carrier == nullptr ? inner_.connect(listed, events) : inner_.connect_through(*carrier, listed, events);
 }
 
 std::vector<std::string> ServerListTransport::candidates_for(std::string_view address) {

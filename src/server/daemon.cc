@@ -6,9 +6,9 @@
 
 #include "base/text.h"
 #include "env/rocksdb/store.h"
+#include "group/conditions/disk_reserve.h"
 #include "server/config/consensus_protocol.h"
 #include "server/config/node_config.h"
-#include "server/data/disk_space.h"
 #include "server/data/unused_directory.h"
 #include "server/listen/tls_setup.h"
 #include "server/members/can_stop.h"
@@ -197,7 +197,12 @@ Status Daemon::open_records() {
     records_ = std::make_unique<env::MemoryRecordStore>(memory_records_, loop_, loop_, entropy_);
     return {};
   }
-  const env::EngineOptions engine{.has_scattered_writes = options_.replication.has_scattered_writes};
+  env::EngineOptions engine{.has_scattered_writes = options_.replication.has_scattered_writes};
+  if (options_.replication.disk_reserve_bytes != 0) {
+    engine.guards_space = true;
+    engine.memtable_bytes =
+        std::min<std::size_t>(engine.memtable_bytes, group::max_file_bytes(resources_.files->space("")));
+  }
   env::EngineHooks hooks;
   hooks.post = [task_runner = loop_.shared_task_runner()](std::function<void()> work) {
     task_runner->post(std::move(work));
@@ -367,8 +372,6 @@ void Daemon::on_removed(std::string_view reason) {
     next_action_ = NextAction::wait_until_added;
   }
 }
-
-health::DiskReport Daemon::disk_space() const { return disk_space_of(options_.member.data_dir); }
 
 history::Reading Daemon::read_syncs() {
   const posix::FileStats& files = resources_.files->stats();

@@ -62,7 +62,6 @@ class Daemon final : private node::NodeEvents, private TraceSink {
   void on_failed(const Error& reason) override;
   void on_removed(std::string_view reason) override;
   void on_link_event(NodeId peer, peer::LinkEvent update) override;
-  [[nodiscard]] health::DiskReport disk_space() const override;
   [[nodiscard]] history::Reading read_syncs() override;
   [[nodiscard]] health::ServiceReport describe_absent(GroupId group) const override;
   // TraceSink

@@ -12,6 +12,7 @@ Ticket LeadershipTransfer::submit(NodeId to, Instant deadline, ResponseCallback 
   if (!context_.replica->status().membership.is_voter(to)) {
     return context_.respond(to_whom, {.outcome = Outcome::bad_transferee});
   }
+  context_.replica->note_chosen_leader(to);
   if (to == context_.self) {
     return context_.respond(to_whom, {});
   }

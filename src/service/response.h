@@ -26,7 +26,7 @@ enum class Outcome : std::uint8_t {
   timed_out_connection = 6,  ///< like timed_out; no connection to the leader
   too_many_requests = 7,
   request_too_large = 8,
-  no_space = 9,             ///< the service's quota is used up
+  no_space = 9,             ///< the service's quota is used up, or the disks are full
   corrupt = 10,             ///< a member's state differs from the others', so the service is read-only
   not_leader = 11,          ///< only the leader can transfer leadership
   bad_transferee = 12,      ///< the transfer's target has no vote

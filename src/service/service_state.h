@@ -45,6 +45,9 @@ class ServiceState {
   [[nodiscard]] virtual FailureCode members_too_old() const { return {}; }
   /// `ok`, or the reason why a client's write must not be appended now, such as a quota.
   [[nodiscard]] virtual Outcome check_write(std::uint8_t /*kind*/, ByteView /*request*/) { return Outcome::ok; }
+  /// About how many bytes a client's write adds to the state; 0 if it adds none. While the disks are full, only writes
+  /// with 0 are appended.
+  [[nodiscard]] virtual std::size_t growth_of(std::uint8_t /*kind*/, ByteView /*request*/) const { return 0; }
   /// True if the service throttles its clients while the applied index is far behind the commit index.
   /// If false, RequestEngine refuses writes in that state (ServiceConfig::max_unapplied_entries).
   [[nodiscard]] virtual bool slows_clients() const { return false; }

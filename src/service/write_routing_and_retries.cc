@@ -62,6 +62,14 @@ bool WriteRouter::is_too_early(const Request& request) const {
          !context_.knows_command(request.operation, request.bytes.view(), context_.replica->cluster_version());
 }
 
+bool WriteRouter::lacks_space(std::uint8_t kind, ByteView request) const {
+  if (!context_.replica->has_disk_pressure()) {
+    return false;
+  }
+  const std::size_t bytes = context_.state.growth_of(kind, request);
+  return bytes > 0 && !context_.replica->admit_growth(bytes);
+}
+
 // ---- to a leader --------------------------------------------------------------------------------------------
 
 void WriteRouter::route(Request& request) {
@@ -73,6 +81,8 @@ void WriteRouter::route(Request& request) {
   if (is_too_early(request)) {
     context_.trace(TracePoint::write_waits, leader.value());
     wait(request);
+  } else if (!request.is_internal && lacks_space(request.operation, request.bytes.view())) {
+    context_.finish(request, Outcome::no_space);
   } else if (context_.leadership.is_leader()) {
     propose(request);
   } else if (!leader.is_none() && leader != context_.self && transport_.can_send(leader)) {
@@ -239,6 +249,10 @@ void WriteRouter::on_forwarded(NodeId from, Incarnation incarnation, const Item&
   if (!context_.knows_command(item.detail, item.bytes, context_.replica->version())) {
     refuse(from, incarnation, item,
            Refusal::busy);  // the sender runs a newer version; it retries until a leader knows the command
+    return;
+  }
+  if (lacks_space(item.detail, item.bytes)) {
+    refuse(from, incarnation, item, Refusal::busy);  // the sender refuses it at its next attempt, unless it is older
     return;
   }
   const group::CommandHeader header{.kind = item.detail,

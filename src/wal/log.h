@@ -123,6 +123,7 @@ struct LogOptions {
 /// Counters for metrics and tests.
 struct LogStats {
   std::uint64_t syncs = 0;
+  Duration write_time{};  ///< the total time of the `syncs`, as the loop sees it
   std::uint64_t frames = 0;
   std::uint64_t bytes_written = 0;
   std::uint64_t live_segments = 0;

@@ -208,6 +208,7 @@ void WriteAheadLog::start_write(LogBatch batch, FrameKind end_kind) {
   if (QUORATE_INJECTED_BUG(ack_before_sync_in_log)) {
     confirm(*writing_);
   }
+  write_began_ = clock_.now();
   active.file->write_durably(writing_->start(), writing_->parts(),
                              Callback<Status>::to<&WriteAheadLog::on_written>(this));
 }
@@ -222,6 +223,7 @@ void WriteAheadLog::on_written(std::uint64_t, Status status) {
   }
   const std::unique_ptr<LogBatch> batch = std::move(writing_);
   ++stats_.syncs;
+  stats_.write_time += clock_.now() - write_began_;
   stats_.bytes_written += batch->written_bytes();
   for (const LogBatch::FrameRef& frame : batch->frames()) {
     unsynced_bytes_ -= frame.size;

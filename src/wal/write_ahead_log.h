@@ -116,7 +116,8 @@ class WriteAheadLog final : public Log {
 
   std::deque<LogBatch> queue_;         ///< batches that wait to be written; the last one takes new frames
   std::unique_ptr<LogBatch> writing_;  ///< the batch that is being written
-  std::vector<LogBatch> unused_;       ///< written batches, whose memory is reused
+  Instant write_began_;
+  std::vector<LogBatch> unused_;  ///< written batches, whose memory is reused
   /// Must be declared after `writing_`, because a file's destructor waits for a write that still reads that batch.
   SegmentFiles segments_;
   bool scheduled_ = false;

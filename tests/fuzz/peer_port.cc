@@ -12,6 +12,7 @@
 
 #include "net/peer/frame.h"
 #include "net/peer/handshake.h"
+#include "net/peer/heartbeat.h"
 #include "net/peer/known_incarnations.h"
 #include "net/peer/mesh.h"
 #include "target.h"
@@ -41,7 +42,7 @@ struct World : env::Loop, env::Clock, env::Entropy, env::Transport, MeshEvents, 
     return {};
   }
   void on_message(NodeId from, Channel, GroupId, Buffer message) override {
-    QUORATE_ASSERT(from == NodeId(1), "only the peer that shook hands is heard", from);
+    QUORATE_ASSERT(from == NodeId(1) || from == NodeId(3), "only a peer is heard", from);
     QUORATE_ASSERT(message.size() <= 4096, "the limit holds", message.size());
     delivered += message.size();
   }
@@ -72,7 +73,7 @@ std::string framed(FrameType type, std::uint8_t channel, std::string_view body) 
   Frame frame;
   frame.type = type;
   frame.channel = channel;
-  frame.group = GroupId(1);
+  frame.group = GroupId(3);  // for a packet of a detour: the other peer
   frame.sender = Incarnation(3);
   const Buffer part = Buffer::copy_of(body);
   batch.add(frame, {&part, 1});
@@ -100,7 +101,8 @@ void run(ByteView input) {
   config.self = NodeId(2);
   config.instance.incarnation = Incarnation(1);
   config.listen_addresses = {"here:1"};
-  config.peers = {{NodeId(1), "there:1"}};
+  config.peers = {{NodeId(1), "there:1"}, {NodeId(3), "beyond:1"}};
+  config.gossips = config.uses_detours = true;
   config.max_frame_bytes = 4096;
   KnownIncarnations known;
   const auto mesh = Mesh::start(config, world, world, world, world, known, world, world).value();
@@ -117,7 +119,7 @@ void run(ByteView input) {
   };
   if ((choice & 1) != 0) {
     feed(good_hello());
-    feed(framed(FrameType::heartbeat, 0, std::string(32, '\0')));
+    feed(framed(FrameType::heartbeat, 0, encode_heartbeat({.gossip = encode_gossip({.uses_detours = true})}).view()));
     QUORATE_ASSERT(mesh->is_up(NodeId(1)), "a good hello is accepted");
   }
   const std::size_t piece = 1 + (choice >> 2);
@@ -126,7 +128,7 @@ void run(ByteView input) {
     input.remove_prefix(part.size());
     if ((choice & 2) != 0) {
       const auto kind = static_cast<unsigned char>(part.front());
-      feed(framed(static_cast<FrameType>(kind & 7), kind >> 3 & 3, part.substr(1)));
+      feed(framed(static_cast<FrameType>(kind & 15), kind >> 4 & 3, part.substr(1)));
     } else {
       feed(std::string(part));
     }
@@ -135,7 +137,11 @@ void run(ByteView input) {
 
 Seeds seeds() {
   const std::string message = framed(FrameType::message, 1, "message");
-  return {tagged(0xFC, good_hello() + message), tagged(0xFD, message + message), tagged(0x23, std::string(64, '\3'))};
+  std::string packet(64, '\0');  // opens a detour to incarnation 1
+  packet[0] = static_cast<char>(FrameType::relayed);
+  packet[9] = 1;
+  return {tagged(0xFF, packet), tagged(0xFC, good_hello() + message), tagged(0xFD, message + message),
+          tagged(0x23, std::string(64, '\3'))};
 }
 
 const Target kTarget("peer_port", seeds, run);

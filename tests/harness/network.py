@@ -111,7 +111,12 @@ class Network:
             listener.bind(("127.0.0.1", 0))
             listener.listen(128)
             node.client_port = listener.getsockname()[1]
-            self._relays.append(Relay(node.prefix, listener, ("127.0.0.1", node.client_port)))
+            self.relay(node, listener, ("127.0.0.1", node.client_port))
+
+    def relay(self, node, listener, target):
+        """A Relay in the node's namespace. It ends with the network."""
+        self._relays.append(Relay(node.prefix, listener, target))
+        return self._relays[-1]
 
     def drop(self, source, target, percent=100):
         """Drops packets from `source` to `target`: all of them, or the given share."""
@@ -125,6 +130,12 @@ class Network:
             if other != name:
                 self.drop(other, name)
                 self.drop(name, other)
+
+    def accept_only(self, target, sources):
+        """Replaces the rules of `target` in one step: of the other nodes, only `sources` reach it."""
+        others = ", ".join(self.address(name) for name in self.names if name != target and name not in sources)
+        rule = f"; add rule inet cut arriving ip saddr {{ {others} }} drop" if others else ""
+        run(*self.inside(target), "nft", "flush chain inet cut arriving" + rule)
 
     def heal(self):
         for name in self.names:

@@ -2,6 +2,7 @@
 or HOST:PORT to listen at. Lines on its standard input control the faults.
 
     delay SECONDS   each piece waits so long, in order
+    delay SECONDS IP  the same, only in the connections from that address
     jitter SECONDS  each piece waits up to so much longer, still in order
     corrupt CHANCE  flips one bit of a piece with this probability (after TCP's checksum, so it arrives)
     clear           ends all
@@ -18,6 +19,7 @@ import sys
 class Faults:
     def __init__(self):
         self.delay = 0.0
+        self.delays_by_source = {}
         self.jitter = 0.0
         self.corrupt = 0.0
         self.random = random.Random(1)
@@ -26,6 +28,9 @@ class Faults:
         word, *rest = line.split()
         if word == "clear":
             self.delay = self.jitter = self.corrupt = 0.0
+            self.delays_by_source.clear()
+        elif word == "delay" and len(rest) > 1:
+            self.delays_by_source[rest[1]] = float(rest[0])
         elif word == "delay":
             self.delay = float(rest[0])
         elif word == "jitter":
@@ -41,14 +46,14 @@ class Faults:
         return bytes(damaged)
 
 
-async def carry(faults, reader, writer):
+async def carry(faults, source, reader, writer):
     """One direction. Each piece has its own delay, so the relay adds latency but does not limit the rate."""
     pieces = asyncio.Queue(maxsize=1024)
     loop = asyncio.get_running_loop()
 
     async def receive():
         while piece := await reader.read(65536):
-            await pieces.put((loop.time() + faults.delay + random.uniform(0, faults.jitter), piece))
+            await pieces.put((loop.time() + faults.delays_by_source.get(source, faults.delay) + random.uniform(0, faults.jitter), piece))
         await pieces.put((0, b""))
 
     receiver = asyncio.create_task(receive())
@@ -71,8 +76,9 @@ async def serve(faults, host, port, reader, writer):
     try:
         onward_reader, onward = await asyncio.open_connection(host, port)
         writers.append(onward)
-        tasks = [asyncio.create_task(carry(faults, reader, onward)),
-                 asyncio.create_task(carry(faults, onward_reader, writer))]
+        source = (writer.get_extra_info("peername") or [None])[0]
+        tasks = [asyncio.create_task(carry(faults, source, reader, onward)),
+                 asyncio.create_task(carry(faults, source, onward_reader, writer))]
         await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
         for task in tasks:
             task.cancel()

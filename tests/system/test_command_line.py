@@ -228,14 +228,15 @@ def test_data_directory_of_something_else(tmp_path):
 
 def test_disk_full_at_start(small_disk):
     directory = small_disk("1m") / "data"
+    (directory.parent / "ballast").write_bytes(bytes(900_000))
     result = serve(*local_flags(directory, *free_ports(2)))
     assert result.returncode == 1
     assert "No space left on device" in last_line(result) and str(directory) in last_line(result)
 
 
-def test_disk_full_while_serving_stops_the_node_and_loses_nothing(tmp_path, small_disk):  # F-D9, C-09
+def test_without_a_reserve_a_full_disk_stops_the_node_and_loses_nothing(tmp_path, small_disk):  # F-D9, C-09
     disk = small_disk("48m")
-    with Cluster(tmp_path / "c", size=1, data_dirs=[disk / "data"]) as cluster:
+    with Cluster(tmp_path / "c", size=1, data_dirs=[disk / "data"], extra_flags=["--disk-reserve-bytes=0"]) as cluster:
         node = cluster.start().nodes[0]
         client = Client(node.endpoint)
         written = 0

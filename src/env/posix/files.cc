@@ -10,6 +10,7 @@
 #include <dirent.h>
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
@@ -396,6 +397,18 @@ Status PosixFiles::remove(std::string_view path) {
 
 Status PosixFiles::sync_directory(std::string_view directory) {
   return sync_names(root_.get(), std::string(directory));
+}
+
+env::DiskSpace PosixFiles::space(std::string_view directory) {
+  const std::string path = directory.empty() ? "." : std::string(directory);
+  const Descriptor opened(::openat(root_.get(), path.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
+  // The process may be out of descriptors. The data directory's is always open, and usually on the same disk.
+  struct statvfs found{};
+  if (::fstatvfs(opened.is_open() ? opened.get() : root_.get(), &found) != 0) {
+    return {};
+  }
+  return {.free_bytes = std::uint64_t{found.f_bavail} * found.f_frsize,
+          .total_bytes = std::uint64_t{found.f_blocks} * found.f_frsize};
 }
 
 void PosixFiles::prepare_async(std::string path, std::uint64_t size, Callback<Status> done) {

@@ -73,6 +73,7 @@ class PosixFiles final : public env::FileSystem {
   [[nodiscard]] Status rename(std::string_view from, std::string_view to) override;
   [[nodiscard]] Status remove(std::string_view path) override;
   [[nodiscard]] Status sync_directory(std::string_view directory) override;
+  [[nodiscard]] env::DiskSpace space(std::string_view directory) override;
   void prepare_async(std::string path, std::uint64_t size, Callback<Status> done) override;
 
   [[nodiscard]] const FileStats& stats() const { return *stats_; }

@@ -41,6 +41,7 @@ rocksdb::Options make_rocksdb_options(const EngineOptions& options) {
   out.atomic_flush = true;
   out.avoid_flush_during_shutdown = options.lose_unflushed_on_close;
   out.max_background_jobs = options.background_jobs;
+  out.manifest_preallocation_size = std::min(out.manifest_preallocation_size, options.memtable_bytes);
   out.max_open_files = -1;
 
   out.write_buffer_size = options.memtable_bytes;
@@ -56,6 +57,7 @@ rocksdb::Options make_rocksdb_options(const EngineOptions& options) {
   out.compaction_style = rocksdb::kCompactionStyleLevel;
   out.level_compaction_dynamic_level_bytes = true;
   out.target_file_size_base = options.memtable_bytes;
+  out.max_compaction_bytes = 12 * options.memtable_bytes;  // its output must fit into the disk's reserve
   // Keep the base level small, because each compaction from level 0 rewrites all of it: every flushed file also holds
   // the meta record, so its key range spans the whole level.
   out.max_bytes_for_level_base = (options.has_scattered_writes ? 4 : 1) * options.memtable_bytes;

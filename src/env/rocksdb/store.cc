@@ -28,6 +28,7 @@
 #include "env/rocksdb/compaction_rate_limit.h"
 #include "env/rocksdb/cursors.h"
 #include "env/rocksdb/options.h"
+#include "env/rocksdb/space_guard.h"
 
 namespace quorate::env {
 namespace {
@@ -44,6 +45,8 @@ constexpr std::size_t kKeysOfAPrefetch = 16;
 /// memtable is flushed after this many range deletions.
 constexpr std::size_t kMaxErasedRanges = 256;
 constexpr std::size_t kMaxKeptBatchBytes = 4U << 20;
+/// reclaim_space() may rewrite the whole store, so it runs for at most one part in this many of the time.
+constexpr int kReclaimPeriod = 5;
 /// Pause between files during verification.
 constexpr auto kPauseBetweenFiles = std::chrono::milliseconds(500);
 constexpr auto kPauseSlice = std::chrono::milliseconds(50);
@@ -59,8 +62,12 @@ class Watcher final : public rocksdb::EventListener {
   void OnMemTableSealed(const rocksdb::MemTableInfo&) override { ++sealed_; }
   void OnFlushCompleted(rocksdb::DB* db, const rocksdb::FlushJobInfo&) override { look(db); }
   void OnCompactionCompleted(rocksdb::DB* db, const rocksdb::CompactionJobInfo&) override { look(db); }
-  void OnBackgroundError(rocksdb::BackgroundErrorReason, rocksdb::Status* status) override {
-    failed_(engine_error("continue", *status));
+  void OnBackgroundError(rocksdb::BackgroundErrorReason reason, rocksdb::Status* status) override {
+    if (reason == rocksdb::BackgroundErrorReason::kCompaction && status->IsNoSpace()) {
+      *status = rocksdb::Status::OK();  // nothing is lost: RocksDB deletes the output, and retries after a second
+    } else {
+      failed_(engine_error("continue", *status));
+    }
   }
 
   void look(rocksdb::DB* db) {
@@ -162,6 +169,7 @@ class RocksDbStore final : public RecordStore {
   ~RocksDbStore() override {
     *alive_ = false;
     is_closing_ = true;
+    compactor_.reset();
     verifier_.reset();
     flusher_.reset();
     scanner_.reset();
@@ -175,6 +183,10 @@ class RocksDbStore final : public RecordStore {
   [[nodiscard]] Status open(const std::string& directory, const EngineOptions& options) {
     QUORATE_TRY(make_directory(directory));
     rocksdb::Options settings = make_rocksdb_options(options);
+    if (options.guards_space) {
+      space_guard_ = make_space_guard((kBackpressureMemtables + 2) * options.memtable_bytes);
+      settings.env = space_guard_.get();
+    }
     watcher_ = std::make_shared<Watcher>([post = hooks_.post, failed = hooks_.failed, alive = alive_](Error error) {
       post([failed, alive, error = std::move(error)] {
         if (*alive && failed) {
@@ -212,6 +224,7 @@ class RocksDbStore final : public RecordStore {
   [[nodiscard]] Status write(RecordBatch batch) override;
   void flush(Callback<Status> done) override;
   void verify(Callback<Status> done) override;
+  void reclaim_space() override;
   void drain(Callback<> done) override;
   [[nodiscard]] bool stalled() const override { return watcher_->stalled(); }
   [[nodiscard]] std::uint64_t size_bytes() const override { return watcher_->file_bytes() + unflushed_bytes_; }
@@ -237,6 +250,7 @@ class RocksDbStore final : public RecordStore {
   rocksdb::ReadOptions cached_only_;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  ///< false after destruction; loop thread only
   std::shared_ptr<Watcher> watcher_;
+  std::unique_ptr<rocksdb::Env> space_guard_;  ///< may be null
   std::unique_ptr<rocksdb::DB> db_;
   std::map<std::string, Fetch, std::less<>> fetches_;
   std::uint64_t unflushed_bytes_ = 0;
@@ -250,7 +264,11 @@ class RocksDbStore final : public RecordStore {
   std::size_t erased_ranges_ = 0;  ///< range deletions since the last flush began
   std::unique_ptr<posix::WorkerThread> flusher_;
   std::unique_ptr<posix::WorkerThread> verifier_;
-  std::atomic<bool> is_closing_ = false;  ///< tells the verifier thread to stop before the next file
+  std::unique_ptr<posix::WorkerThread> compactor_;  ///< started lazily
+  bool has_erased_ = true;                          ///< records may have been erased since the last reclaim_space()
+  std::atomic<bool> is_compacting_ = false;
+  std::atomic<std::chrono::steady_clock::time_point> next_compaction_{};
+  std::atomic<bool> is_closing_ = false;  ///< tells the verifier and the compactor to stop
 };
 
 Lookup RocksDbStore::get(ByteView key, Callback<> ready) {
@@ -470,6 +488,7 @@ Status RocksDbStore::write(RecordBatch batch) {
     if (!status.ok()) {
       return std::unexpected(engine_error("build a write batch", status));
     }
+    has_erased_ = has_erased_ || op.kind != Kind::put;
     erased_ranges_ += op.kind == Kind::erase_range ? 1 : 0;
     if (!fetches_.empty()) {
       const std::string next_key = std::string(op.key.view()) + '\0';
@@ -505,6 +524,33 @@ void RocksDbStore::flush(Callback<Status> done) {
         }
       }
     });
+  });
+}
+
+void RocksDbStore::reclaim_space() {
+  if (is_compacting_ || std::chrono::steady_clock::now() < next_compaction_.load() ||
+      !std::exchange(has_erased_, false)) {
+    return;
+  }
+  if (compactor_ == nullptr) {
+    compactor_ = std::make_unique<posix::WorkerThread>("engine-compact");
+  }
+  is_compacting_ = true;
+  compactor_->add([this, alive = alive_] {
+    const auto began = std::chrono::steady_clock::now();
+    rocksdb::CompactRangeOptions options;
+    options.exclusive_manual_compaction = false;
+    options.allow_write_stall = true;
+    options.canceled = &is_closing_;
+    if (!db_->CompactRange(options, nullptr, nullptr).ok()) {
+      hooks_.post([this, alive] {
+        if (*alive) {
+          has_erased_ = true;  // so that the next call tries again
+        }
+      });
+    }
+    next_compaction_ = began + kReclaimPeriod * (std::chrono::steady_clock::now() - began);
+    is_compacting_ = false;
   });
 }
 

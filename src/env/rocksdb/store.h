@@ -26,6 +26,7 @@ struct EngineOptions {
   /// Set if many writes arrive in random key order. Compactions are then larger, which increases write amplification
   /// under light load.
   bool has_scattered_writes = false;
+  bool guards_space = false;  ///< compactions leave room for flushes; see space_guard.h
   /// For tests: closing the store loses everything that was not flushed, like a crash.
   bool lose_unflushed_on_close = false;
 };

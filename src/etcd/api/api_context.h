@@ -53,7 +53,8 @@ struct ApiConfig {
   std::size_t max_request_bytes = 1'572'864;
   std::int64_t quota_bytes = 2LL << 30;  ///< the storage quota that the Status call reports
   Duration election_timeout = std::chrono::milliseconds(1000);
-  std::uint32_t max_learners = 1;  ///< enforced by MemberAdd
+  std::uint32_t max_learners = 1;     ///< enforced by MemberAdd
+  bool learner_serves_reads = false;  ///< as a learner, serve linearizable reads and watches, which etcd does not
   std::size_t max_watchers_per_stream = 65'536;
   std::size_t max_waiting_keep_alives = 4096;  ///< maximum number of pending lease renewals per stream
   std::function<NodeReport()> report_node;     ///< builds the NodeReport; may be empty

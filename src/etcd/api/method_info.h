@@ -40,7 +40,12 @@ enum class AuthPolicy : std::uint8_t {
 };
 
 enum class CallKind : std::uint8_t { unary, server_stream, bidi_stream };
-enum class OnLearner : std::uint8_t { refused, served, if_serializable };
+enum class OnLearner : std::uint8_t {
+  refused,
+  served,
+  if_serializable,   ///< or if_serving_reads
+  if_serving_reads,  ///< with ApiConfig::learner_serves_reads
+};
 /// Selects the histogram in CallLatencies that records the method's latency.
 enum class Timing : std::uint8_t { none, range, txn, hash, hash_kv, backup };
 

@@ -18,6 +18,9 @@ server::Flags store_flags(EtcdOptions& options) {
   };
   return {
       server::flag("max-learners", "1", "maximum number of learners; 0 means no limit", options.max_learners),
+      server::flag("learner-serves-reads", "false",
+                   "while this member is a learner, serve linearizable reads and watches; Quorate only",
+                   options.learner_serves_reads),
       server::flag(
           "auto-compaction-mode", "periodic",
           "how to interpret --auto-compaction-retention: `periodic` (by time) or `revision` (by number of revisions)",

@@ -16,6 +16,7 @@ namespace quorate::etcd {
 
 struct EtcdOptions {
   std::uint32_t max_learners = 1;  ///< enforced by MemberAdd
+  bool learner_serves_reads = false;
   std::string auto_compaction_mode = "periodic";
   std::string auto_compaction_retention = "0";
   std::int64_t quota_backend_bytes = 0;  ///< 0 means 2 GiB; negative means no quota

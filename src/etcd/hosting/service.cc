@@ -179,6 +179,7 @@ Result<ApiConfig> EtcdService::api_config() {
   const std::size_t first_learners = identity.first_membership().learners.size();
   config.max_learners =
       options_.max_learners == 0 ? 0 : options_.max_learners + static_cast<std::uint32_t>(first_learners);
+  config.learner_serves_reads = options_.learner_serves_reads;
   config.client_memory = &context_.client_memory;
   config.report_node = [this] { return report_node(); };
   config.operator_calls = context_.operator_calls();

@@ -311,6 +311,11 @@ service::Outcome KvServiceImpl::check_write(std::uint8_t kind, ByteView request)
   return outcome == service::Outcome::ok ? quota_.check(caller, command, request, cost) : outcome;
 }
 
+std::size_t KvServiceImpl::growth_of(std::uint8_t kind, ByteView request) const {
+  unpack(kind, request);
+  return static_cast<std::size_t>(quota_cost(static_cast<CommandKind>(kind), request));
+}
+
 /// Returns the TTL for a lease grant, else 0. The leader picks it, because it depends on per-member flags.
 std::uint64_t KvServiceImpl::decide(std::uint8_t kind, ByteView request) const {
   unpack(kind, request);

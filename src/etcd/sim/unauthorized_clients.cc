@@ -96,6 +96,7 @@ bool has_passed_check(const service::Response& response) {
     case timed_out_leader_lost:
     case timed_out_connection:
     case too_many_requests:
+    case no_space:
     case stopped:
     case waits_for_leader:
     case catching_up: return false;

@@ -123,6 +123,21 @@ class EtcdWorkload final : public Workload, private StoreEvents {
            }) == service::Outcome::ok;
   }
 
+  AccessResult try_access(Server& member, Access access, bool /*is_connected*/) override {
+    const std::optional<service::Outcome> outcome = call_(member, [&](service::ResponseCallback to) {
+      etcd::KvService& store = kv_service_of(member);
+      const etcd::Client client = etcd::Client::node(Instant::max());
+      switch (access) {
+        case Access::write: store.put(put_request("lasting", "1"), client, to); break;
+        case Access::erase: store.delete_range(delete_request("lasting", "", false), client, to); break;
+        case Access::read: store.range(range_request("lasting", "", 0, false), client, to); break;
+      }
+    });
+    return outcome == service::Outcome::ok         ? AccessResult::served
+           : outcome == service::Outcome::no_space ? AccessResult::no_space
+                                                   : AccessResult::failed;
+  }
+
   void on_process_ended(Server& server) override {
     if (const auto disk = index_disks_.find(server.number()); disk != index_disks_.end()) {
       random_.chance(1, 2) ? disk->second.on_power_loss() : disk->second.on_process_crash();

@@ -207,6 +207,7 @@ void EngineWriter::on_records_flushed(std::uint64_t, Status flushed) {
 }
 
 void EngineWriter::on_flushed(std::uint64_t, Status flushed) {
+  log_bytes_flushed_ = log_bytes_at_flush_;
   flush_runs_ = false;
   if (stopped_) {
     return;

@@ -93,6 +93,8 @@ class EngineWriter {
   /// called, each client's WriteProgress is up to date. `done` is not called after a failure or stop().
   void flush_soon(Callback<Status> done);
   void stop();
+  /// The bytes that the log has written since the last completed flush began. The engine will store about as much.
+  [[nodiscard]] std::uint64_t unflushed_log_bytes() const { return log_.stats().bytes_written - log_bytes_flushed_; }
   /// The latencies of the engine's flushes.
   [[nodiscard]] const Histogram& flush_times() const { return flush_times_; }
 
@@ -132,6 +134,7 @@ class EngineWriter {
   Histogram flush_times_{kLatencyBounds};
   bool stopped_ = false;
   std::uint64_t log_bytes_at_flush_ = 0;
+  std::uint64_t log_bytes_flushed_ = 0;  ///< the value of `log_bytes_at_flush_` when a flush last completed
   std::uint64_t entries_since_flush_ = 0;
 };
 

@@ -12,6 +12,7 @@
 
 #include "base/assert.h"
 #include "base/injected_bug.h"
+#include "group/conditions/leader_mover.h"
 #include "group/host/engine_writer.h"
 #include "group/host/group_recovery.h"
 #include "group/host/group_removals.h"
@@ -87,6 +88,7 @@ class HostImpl final : public Host, private ReplicaOwner, private wal::LogEvents
   [[nodiscard]] bool has_known_incarnation(NodeId member) const override {
     return router_.has_known_incarnation(member);
   }
+  [[nodiscard]] const ConditionMonitor& conditions() const override { return conditions_; }
   [[nodiscard]] const wal::LogStats& log_stats() const override { return log_->stats(); }
   [[nodiscard]] const Histogram& flush_times() const override { return engine_.flush_times(); }
   [[nodiscard]] const wal::Recovery& recovery() const override { return logged().found(); }
@@ -127,6 +129,7 @@ class HostImpl final : public Host, private ReplicaOwner, private wal::LogEvents
            stats.live_records >= config_.log_catch_up_entries;
   }
   [[nodiscard]] bool is_away(NodeId node) const override { return router_.is_down_for(node, config_.away_after); }
+  void on_leader_chosen(GroupId group, NodeId node) override { leaders_.on_leader_chosen(group, node); }
 
   // wal::LogEvents
   void on_durable(GroupId group, WriteSeq write_seq) override;
@@ -138,6 +141,7 @@ class HostImpl final : public Host, private ReplicaOwner, private wal::LogEvents
   [[nodiscard]] Result<ReplicaStart> recover(const GroupConfig& config, StateMachine* state_machine);
   void add(GroupId group, HostedGroups::Hosted hosted);
   void share_limits();
+  void on_tick(std::uint64_t);
   [[nodiscard]] Status leave(GroupId group, Leaving how);
   void stop_leaving(std::uint64_t number);
   void on_flushed_for_removal(std::uint64_t number, Status) { stop_leaving(number); }
@@ -167,6 +171,10 @@ class HostImpl final : public Host, private ReplicaOwner, private wal::LogEvents
   MemberLinks members_;
   MessageRouter router_;
   GroupRecovery recovery_;
+  ConditionMonitor conditions_;
+  LeaderMover leaders_{config_, node_, groups_, conditions_, events_};
+  env::Timer tick_timer_{node_.loop, Callback<>::to<&HostImpl::on_tick>(this)};
+  std::uint64_t noted_log_bytes_ = 0;   ///< LogStats::bytes_written, as far as `conditions_` knows it
   std::map<GroupId, Leaving> leaving_;  ///< groups whose removal is requested but has not begun
   bool found_damaged_records_ = false;  ///< damaged records have stopped this host
 };
@@ -203,7 +211,9 @@ HostImpl::HostImpl(HostConfig config, Environment environment, HostEvents& event
       removals_(node_),
       members_(config_, node_, groups_, events),
       router_(std::move(incarnations), node_, groups_, members_, events),
-      recovery_(config_, std::move(recovery), node_, groups_, removals_, members_, router_) {
+      recovery_(config_, std::move(recovery), node_, groups_, removals_, members_, router_),
+      conditions_(config_, node_, environment.files) {
+  node_.conditions = &conditions_;
   log_->set_events(this);
 }
 
@@ -215,7 +225,18 @@ Status HostImpl::start() {
   recovery_.start_all(/*is_alone=*/mesh.peers.empty());
   scrubber_.start();
   recovery_.resume_removals();
+  if (mesh.gossips) {
+    on_tick(0);
+  }
   return {};
+}
+
+void HostImpl::on_tick(std::uint64_t) {
+  if (!groups_.is_stopped()) {
+    tick_timer_.arm(node_.clock.now() + config_.mesh.silence_limit);
+    conditions_.tick();
+    leaders_.tick();
+  }
 }
 
 const HostedGroups::Hosted& HostImpl::hosted(GroupId group) const {
@@ -373,6 +394,8 @@ void HostImpl::on_durable(GroupId group, WriteSeq write_seq) {
   if (groups_.is_stopped()) {
     return;
   }
+  const std::uint64_t log_bytes = log_->stats().bytes_written;
+  conditions_.note_written(log_bytes - std::exchange(noted_log_bytes_, log_bytes));
   if (const HostedGroups::Hosted* found = groups_.find(group)) {
     found->runtime->on_durable(write_seq);
   } else {
@@ -418,6 +441,7 @@ Result<std::unique_ptr<Host>> Host::open(HostConfig config, Environment environm
   if (config.mesh.self.is_none() || config.mesh.instance.incarnation.is_none()) {
     return fail(ErrorCode::invalid, "a node needs an id and an incarnation, neither of them 0");
   }
+  fit_to_disk(config, environment.files.space(config.log_directory));
   config.log.recovered_kind = static_cast<std::uint8_t>(consensus::EntryKind::configuration);
   wal::Recovery recovery;
   Result<std::unique_ptr<wal::Log>> log =

@@ -40,6 +40,8 @@
 
 namespace quorate::group {
 
+class ConditionMonitor;
+
 /// The external dependencies of a host. They outlive the host.
 struct Environment {
   env::Clock& clock;
@@ -104,6 +106,12 @@ struct HostConfig {
   Duration scrub_interval{};       ///< interval at which log and records are scrubbed; 0: never
   SnapshotLimits snapshots;
   std::uint64_t snapshot_bytes_per_second = 0;  ///< rate limit for all snapshots that the node sends; 0: no limit
+  /// The disk space that the node keeps free (conditions/disk_reserve.h); 0: none. If unset, it is a quarter of the
+  /// disk, and at most 2 GiB.
+  std::optional<std::uint64_t> disk_reserve_bytes{};
+  /// Among healthy voters, one with the highest priority leads (conditions/leader_policy.h). If unset, it is 1, and the
+  /// node does not give up leadership for being slow. Needs peer::MeshConfig::gossips.
+  std::optional<std::uint32_t> leader_priority{};
 };
 
 /// Progress of a snapshot transfer, for log lines: reported at its start, at its end, and at intervals in between.
@@ -152,6 +160,8 @@ class HostEvents {
   virtual void on_stopped(const Error& reason) = 0;
   virtual void on_peer_rejected(NodeId node, std::string_view reason) = 0;
   virtual void on_link_event(NodeId /*node*/, peer::LinkEvent /*event*/) {}
+  /// Called when the host begins to transfer a group's leadership on its own.
+  virtual void on_leader_moved(GroupId /*group*/, NodeId /*to*/, std::string_view /*reason*/) {}
   /// Called when this node has been removed from the cluster. It may keep running, but the members ignore it.
   virtual void on_removed(std::string_view reason) = 0;
   /// Called when a node without data asks to be added with these peer URLs, or asks for the URLs listed under this
@@ -212,6 +222,8 @@ class Host {
   [[nodiscard]] virtual consensus::CoreStatus status(GroupId group) const = 0;
   [[nodiscard]] virtual const PutLatencyStages& put_stages(GroupId group) const = 0;
   [[nodiscard]] virtual std::vector<peer::LinkStatus> links() const = 0;
+  /// The conditions of this node and its peers.
+  [[nodiscard]] virtual const ConditionMonitor& conditions() const = 0;
   [[nodiscard]] virtual const wal::LogStats& log_stats() const = 0;
   /// The latencies of the storage engine's flushes.
   [[nodiscard]] virtual const Histogram& flush_times() const = 0;

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/injected_bug.h"
+#include "group/conditions/condition_monitor.h"
 #include "group/range_groups.h"
 #include "group/snapshot/message.h"
 
@@ -99,7 +100,9 @@ void MessageRouter::on_message(NodeId from, peer::Channel channel, GroupId group
         return;
       }
       if (decode_message(message, received_, &unknown)) {
-        hosted->runtime->on_message(from, received_.core_bytes, received_.entries);
+        if (received_.entries.empty() || !drops_data(*hosted->runtime, message.size())) {
+          hosted->runtime->on_message(from, received_.core_bytes, received_.entries);
+        }
         received_.entries.clear();
         return;
       }
@@ -113,7 +116,11 @@ void MessageRouter::on_message(NodeId from, peer::Channel channel, GroupId group
       break;
     case peer::Channel::snapshot:
       if (const auto decoded = decode_snapshot_message(message, &unknown); decoded && hosted->replica != nullptr) {
-        hosted->replica->on_snapshot_message(from, *decoded);
+        const bool has_data =
+            std::holds_alternative<SnapshotOffer>(*decoded) || std::holds_alternative<SnapshotChunk>(*decoded);
+        if (!has_data || !drops_data(*hosted->runtime, message.size())) {
+          hosted->replica->on_snapshot_message(from, *decoded);
+        }
         return;
       }
       break;
@@ -131,6 +138,16 @@ void MessageRouter::on_message(NodeId from, peer::Channel channel, GroupId group
   }
 }
 
+/// Heartbeats and votes still arrive, and the leader sends the rest again later.
+bool MessageRouter::drops_data(const CoreDriver& replica, std::size_t bytes) const {
+  ConditionMonitor& conditions = *node_.conditions;
+  conditions.note_written(bytes);
+  return conditions.has_pressure() &&
+         !conditions.admit_data(replica.group(), replica.core().status().membership, bytes);
+}
+
+void MessageRouter::on_gossip(NodeId node) { node_.conditions->on_gossip(node); }
+
 void MessageRouter::on_peer_up(NodeId node, Incarnation incarnation) {
   Incarnation& latest = latest_[node];
   if (incarnation < latest) {
@@ -144,6 +161,7 @@ void MessageRouter::on_peer_up(NodeId node, Incarnation incarnation) {
 }
 
 void MessageRouter::on_peer_down(NodeId node, Incarnation incarnation, std::string_view /*reason*/) {
+  node_.conditions->on_peer_down(node);
   if (incarnation < latest_[node]) {
     node_.traces.trace({"group.peer_down_outdated", node.value(), incarnation.value()});
     return;

@@ -47,12 +47,15 @@ class MessageRouter final : private peer::MeshEvents {
   void on_peer_up(NodeId node, Incarnation incarnation) override;
   void on_peer_down(NodeId node, Incarnation incarnation, std::string_view reason) override;
   void on_peer_suspected(NodeId node) override;
+  void on_gossip(NodeId node) override;
   void on_peer_rejected(NodeId node, std::string_view reason) override { events_.on_peer_rejected(node, reason); }
   void on_link_event(NodeId node, peer::LinkEvent event) override { events_.on_link_event(node, event); }
   void on_removed(std::string_view reason) override { members_.on_removed(reason); }
   [[nodiscard]] Buffer describe_members(std::string_view joining) override { return members_.describe(joining); }
   [[nodiscard]] std::vector<peer::MemberNames> member_names() override { return events_.member_names(); }
 
+  /// True if the disk has no space for the entries or the snapshot that this replica has received.
+  [[nodiscard]] bool drops_data(const CoreDriver& replica, std::size_t bytes) const;
   void on_incarnation_recorded(std::uint64_t, NodeId node);
   void on_incarnations_failed(std::uint64_t, const Error& reason);
 

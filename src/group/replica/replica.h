@@ -41,8 +41,16 @@ class Replica {
   /// notifications to this replica.
   virtual void note_local_read() {}
 
-  /// Transfers leadership to `to` or, if that is none, to the reachable member with the longest log.
+  /// Transfers leadership to `to` or, if that is none, to the reachable member with the longest log. Does nothing if
+  /// `to` cannot write its log: writes would wait for a transfer that cannot finish.
   virtual void transfer_leadership(NodeId to) = 0;
+  /// Notes that an operator wants `node` to lead. Once it does, it does not give way to a preferred or nearer member.
+  virtual void note_chosen_leader(NodeId /*node*/) {}
+
+  /// True if some node is short of disk space. A service must then ask admit_growth() before each write that adds data.
+  [[nodiscard]] virtual bool has_disk_pressure() const { return false; }
+  /// False if the write must be refused, because no quorum has space for `bytes` more.
+  [[nodiscard]] virtual bool admit_growth(std::size_t /*bytes*/) { return true; }
 
   /// Leader only: requests a membership change at the end of this loop iteration. A change of several voters goes
   /// through a joint configuration. `member_urls`: the URLs of all members of `target`, or empty. The result is

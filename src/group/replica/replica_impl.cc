@@ -6,6 +6,7 @@
 
 #include "base/assert.h"
 #include "base/injected_bug.h"
+#include "group/conditions/condition_monitor.h"
 #include "group/range_groups.h"
 #include "group/repair/damage_assessment.h"
 
@@ -261,8 +262,30 @@ void ReplicaImpl::on_readers_timer(std::uint64_t) {
 }
 
 void ReplicaImpl::transfer_leadership(NodeId to) {
-  transfer_to_ = to;
-  schedule_iteration_end();
+  const auto cannot_lead = [this](NodeId node) {
+    const NodeCondition* const condition = node_.conditions == nullptr ? nullptr : node_.conditions->find(node);
+    return condition != nullptr && condition->cannot_lead();
+  };
+  std::vector<MemberProgress> members = to.is_none() ? progress() : std::vector<MemberProgress>();
+  if (std::erase_if(members, [&](const MemberProgress& member) { return cannot_lead(member.node); }) > 0) {
+    // The core might choose one of those nodes, so choose for it.
+    const Membership membership = status().membership;
+    std::erase_if(members, [&](const auto& one) { return !membership.is_voter(one.node) || !linked_since(one.node); });
+    if (members.empty()) {
+      return;
+    }
+    to = std::ranges::max(members, {}, &MemberProgress::match).node;
+  }
+  if (!cannot_lead(to)) {
+    transfer_to_ = to;
+    schedule_iteration_end();
+  }
+}
+
+bool ReplicaImpl::has_disk_pressure() const { return node_.conditions != nullptr && node_.conditions->has_pressure(); }
+
+bool ReplicaImpl::admit_growth(std::size_t bytes) {
+  return !has_disk_pressure() || node_.conditions->admit_growth(group_, status(), bytes);
 }
 
 void ReplicaImpl::reconfigure(RequestId request_id, Membership target, std::vector<MemberUrls> member_urls) {

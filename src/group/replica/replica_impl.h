@@ -85,6 +85,9 @@ class ReplicaImpl final : public CoreDriver,
   void read(RequestId request_id) override;
   void note_local_read() override;
   void transfer_leadership(NodeId to) override;
+  void note_chosen_leader(NodeId node) override { node_.owner.on_leader_chosen(group_, node); }
+  [[nodiscard]] bool has_disk_pressure() const override;
+  [[nodiscard]] bool admit_growth(std::size_t bytes) override;
   void reconfigure(RequestId request_id, consensus::Membership target,
                    std::vector<consensus::MemberUrls> member_urls) override;
   bool send_service_message(NodeId to, Buffer message) override {

@@ -6,6 +6,7 @@
 
 #include "base/assert.h"
 #include "base/injected_bug.h"
+#include "library/service/state_machine_exceptions.h"
 #include "library/state/group_number.h"
 
 namespace quorate::library {
@@ -37,6 +38,11 @@ void Calls::submit(const Operation& operation, Done<std::string> done) {
     done(no_room());
     return;
   }
+  if (lacks_space(operation)) {
+    done(v1::Error{v1::ErrorCode::not_done,
+                   "the disks of " + group_text(context_.group) + " are full; the call had no effect"});
+    return;
+  }
   const bool is_plain =
       operation.kind == Operation::Kind::command && !QUORATE_INJECTED_BUG(library_repeats_any_command);
   const Kind kind = is_plain ? Kind::plain : Kind::repeatable;
@@ -54,6 +60,19 @@ void Calls::query(std::unique_ptr<v1::detail::Query> query, bool is_linearizable
   } else {
     query->fail(no_room());
   }
+}
+
+bool Calls::lacks_space(const Operation& operation) const {
+  const bool is_command = operation.kind == Operation::Kind::command || operation.kind == Operation::Kind::command_once;
+  if (!is_command || !context_.replica->has_disk_pressure()) {
+    return false;
+  }
+  bool frees_space = false;
+  if (config_.frees_space != nullptr) {
+    (void)call_state_machine("frees_space",
+                             [&] { frees_space = config_.frees_space(number_of(context_.group), operation.command); });
+  }
+  return !frees_space && !context_.replica->admit_growth(operation.command.size());
 }
 
 bool Calls::has_room(std::size_t bytes) {

@@ -78,6 +78,7 @@ class Calls {
     Ticket batch = 0;
   };
 
+  [[nodiscard]] bool lacks_space(const Operation& operation) const;
   [[nodiscard]] bool has_room(std::size_t bytes);
   [[nodiscard]] v1::Error no_room() const;
   [[nodiscard]] Callers& open_batch(Kind kind, std::size_t bytes);

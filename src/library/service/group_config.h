@@ -4,6 +4,8 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
+#include <string_view>
 
 #include "base/time.h"
 #include "library/state/file_config.h"
@@ -21,6 +23,7 @@ struct GroupConfig {
   std::uint64_t save_after_bytes = 64U << 20;
   Duration commit_interval = std::chrono::seconds(1);  ///< how often an on-disk state machine commits
   bool applies_on_loop = false;
+  std::function<bool(std::uint32_t group, std::string_view command)> frees_space{};  ///< see v1::Options; may be null
 };
 
 }  // namespace quorate::library

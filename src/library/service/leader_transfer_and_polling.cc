@@ -84,6 +84,7 @@ void LeaderTasks::advance(std::uint64_t, Transfers::Call& transfer, service::Cal
     // The leader accepts no commands during a transfer attempt, which lasts one election timeout. So leave another
     // election timeout between attempts, in which commands can proceed.
     transfer.was_requested = true;
+    context_.replica->note_chosen_leader(transfer.target);
     transfer.next_attempt = now + 2 * context_.config.election_timeout;
     leader == context_.self ? context_.replica->transfer_leadership(transfer.target)
                             : send_query(leader, transfer.target);

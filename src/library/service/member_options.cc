@@ -195,11 +195,15 @@ MemberConfig member_config(const v1::Options& options, node::ClusterIdentity ide
                 .session_timeout = options.session_timeout,
                 .max_command_bytes = options.max_command_bytes,
                 .save_after_bytes = options.save_after_bytes,
-                .applies_on_loop = options.apply_on_loop}};
+                .applies_on_loop = options.apply_on_loop,
+                .frees_space = options.frees_space}};
   node::NodeOptions& node = config.node;
   node.advice_after_removal = "empty the directory, call Node::add_member, and open it with Options::join";
   node.core.campaigns_at_once = node.identity.bootstrapped && node.identity.members.front().id == node.identity.self;
   node.host.mesh.instance = instance;
+  node.host.mesh.gossips = node.host.mesh.uses_detours = true;
+  node.host.leader_priority = options.leader_priority;
+  node.host.disk_reserve_bytes = options.disk_reserve_bytes;
   node.host.mesh.cluster_version = 1;  // the library did not exist before version 1
   node.host.mesh.listen_addresses = {options.listen.empty() ? own_member(options).address : options.listen};
   set_times(options, node);

@@ -61,6 +61,9 @@ MemberConfig draw_config(const Plan& plan, const v1::Options& options, node::Clu
     node.host.away_after = {};
     node.host.log_catch_up_entries = random.between(0, 100);
   }
+  if (random.chance(1, 2)) {
+    node.host.leader_priority = static_cast<std::uint32_t>(random.between(0, 2));
+  }
   node.host.apply_slice_work = bytes(0, 11);
   node.host.snapshots.chunk_bytes = bytes(plan.min_block_bits, 15);
   node.host.snapshots.window_chunks = static_cast<std::uint32_t>(random.between(1, 6));

@@ -11,6 +11,7 @@
 
 #include "library/sim/clients.h"
 #include "library/sim/operator.h"
+#include "testing/sim/faults/lasting_fault.h"
 
 namespace quorate::library::simulated {
 namespace {
@@ -63,6 +64,9 @@ class ClusterRun {
     found(backup);
     work(timeout() * (backup == nullptr ? kTimeWithFaults : kTimeWithFaultsAfterRestore));
     recover();
+    if (const std::optional<std::uint64_t> choice = supervisor_.lasting_choice(); choice && !cluster_.has_failed()) {
+      sim::run_lasting_fault(cluster_, sim::Random(*choice), {std::bind_front(&ClusterRun::try_access, this)});
+    }
     cluster_.record_event_totals();
   }
   [[nodiscard]] const std::optional<Clients::Backup>& last_backup() const { return clients_.last_backup(); }
@@ -112,6 +116,21 @@ class ClusterRun {
           *server, "a read, and its vote", [&] { clients_.read(*server, true, /*compares=*/true); },
           [&] { return server->member()->status().is_ready; });
     }
+  }
+
+  /// A workload does not say which of its commands delete, so any command stands for a deletion, and may be refused.
+  sim::AccessResult try_access(sim::Server& member, sim::Access access, bool /*is_connected*/) {
+    auto& server = static_cast<Server&>(member);
+    if (!server.has_group()) {
+      return sim::AccessResult::failed;
+    }
+    limit_ = cluster_.now() + kTimeToRecover * timeout();
+    access == sim::Access::read ? clients_.read(server, true) : clients_.submit_new(server);
+    await_results();
+    if (clients_.has_last_call_lacked_space()) {
+      return access == sim::Access::erase ? sim::AccessResult::not_promised : sim::AccessResult::no_space;
+    }
+    return clients_.has_last_call_succeeded() ? sim::AccessResult::served : sim::AccessResult::failed;
   }
 
   void await_results() {

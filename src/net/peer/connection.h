@@ -48,6 +48,8 @@ class Connection final : public env::StreamEvents {
   explicit Connection(ConnectionOwner& owner) : owner_(&owner), reader_(kMaxHandshakeBytes) {}
 
   void connect(env::Transport& transport, std::string_view address) { stream_ = transport.connect(address, *this); }
+  /// Takes a stream that is still opening, and whose events go to this object.
+  void connect(std::unique_ptr<env::Stream> stream) { stream_ = std::move(stream); }
   void accept(std::unique_ptr<env::Stream> stream) {
     stream_ = std::move(stream);
     is_open_ = true;
@@ -62,6 +64,8 @@ class Connection final : public env::StreamEvents {
   void set_keepalive(const env::Keepalive& keepalive) { stream_->set_keepalive(keepalive); }
   [[nodiscard]] std::size_t unsent_bytes() const { return stream_ == nullptr ? 0 : stream_->unsent_bytes(); }
 
+  /// See env::Stream::relay().
+  [[nodiscard]] NodeId relay() const { return stream_->relay(); }
   /// The peer's certificate, or null if this connection has no certificate to check.
   [[nodiscard]] const env::MemberCertificate* certificate() const { return stream_->member_certificate(); }
 

@@ -29,6 +29,9 @@ enum class FrameType : std::uint8_t {
   message = 5,             ///< a message for one channel and group
   members_request = 6,     ///< sent instead of a hello by a joining node, to request the member list
   members = 7,             ///< the response to members_request; the last frame of its connection
+  relay = 8,               ///< a packet of a detour, to its relay; Frame::group is the id of the target
+  relayed = 9,             ///< a packet of a detour, from its relay; Frame::group is the id of the origin
+  probe = 10,              ///< tests a direct connection before its hello; the other side echoes it
 };
 
 struct Frame {

@@ -7,6 +7,7 @@ namespace quorate::peer {
 namespace {
 
 constexpr std::uint8_t kKeepaliveFlag = 1;
+constexpr std::uint8_t kGossipFlag = 2;
 
 }  // namespace
 
@@ -15,11 +16,15 @@ Buffer encode_heartbeat(const Heartbeat& heartbeat) {
   body.u64(heartbeat.sent_at);
   body.u64(heartbeat.echo);
   body.u64(heartbeat.held);
-  if (heartbeat.wall_ms || heartbeat.is_keepalive) {
+  const bool has_flags = heartbeat.is_keepalive || !heartbeat.gossip.empty();
+  if (heartbeat.wall_ms || has_flags) {
     body.u64(heartbeat.wall_ms.value_or(0));
   }
-  if (heartbeat.is_keepalive) {
-    body.u8(kKeepaliveFlag);
+  if (has_flags) {
+    body.u8((heartbeat.is_keepalive ? kKeepaliveFlag : 0) | (heartbeat.gossip.empty() ? 0 : kGossipFlag));
+  }
+  if (!heartbeat.gossip.empty()) {
+    body.sized_bytes(heartbeat.gossip);
   }
   return body.take_buffer();
 }
@@ -35,6 +40,7 @@ std::optional<Heartbeat> decode_heartbeat(ByteView body) {
   }
   const std::uint8_t flags = reader.u8();
   heartbeat.is_keepalive = reader.ok() && (flags & kKeepaliveFlag) != 0;
+  heartbeat.gossip = (flags & kGossipFlag) != 0 ? reader.sized_bytes() : ByteView();
   return heartbeat;
 }
 

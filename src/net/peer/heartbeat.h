@@ -14,10 +14,11 @@ struct Heartbeat {
   std::uint64_t held = 0;     ///< nanoseconds from receiving the echoed frame to sending this frame
   std::optional<std::uint64_t> wall_ms{};  ///< the sender's wall clock; older versions do not send it
   bool is_keepalive = false;               ///< true if sent for a busy event loop; the other fields are then 0
+  ByteView gossip{};                       ///< see gossip.h; empty in most heartbeats
 };
 
 [[nodiscard]] Buffer encode_heartbeat(const Heartbeat& heartbeat);
-/// Returns nullopt if the body is too short.
+/// Returns nullopt if the body is too short. The result points into `body`.
 [[nodiscard]] std::optional<Heartbeat> decode_heartbeat(ByteView body);
 
 }  // namespace quorate::peer

@@ -67,6 +67,11 @@ LinkStatus Link::status() const {
   return status;
 }
 
+bool Link::can_relay() const {
+  return gossip_ && gossip_->uses_detours && context_.config.uses_detours &&
+         (relay_.is_none() || QUORATE_INJECTED_BUG(detour_over_detour));
+}
+
 Duration Link::busy_for() const {
   const Instant until = last_heard_ + kHeartbeatsPerKeepalive * context_.config.heartbeat_interval;
   return is_up() && is_busy_ ? std::max(until - context_.clock.now(), Duration()) : Duration();
@@ -106,13 +111,44 @@ Hello Link::own_hello() const {
 
 // Connecting and handshake.
 
+/// Takes only a detour that was already up when the direct connection failed. A newer one means that the peer has just
+/// started, and a direct connection will probably work now.
 void Link::connect(std::uint64_t /*token*/) {
   ++attempt_;
   state_ = State::connecting;
   accepted_ = false;
   connection_ = std::make_unique<Connection>(*this);
-  connection_->connect(context_.transport, peer_.address);
+  const std::optional<Instant> failed_at = std::exchange(direct_failed_at_, std::nullopt);
+  const std::vector<Detours::Route> routes = failed_at && !QUORATE_INJECTED_BUG(no_detour)
+                                                 ? context_.detours->routes_to(peer_.node, *failed_at)
+                                                 : std::vector<Detours::Route>();
+  if (routes.empty()) {
+    relay_ = NodeId();
+    connection_->connect(context_.transport, peer_.address);
+  } else {
+    const Detours::Route& route = routes[failed_detours_++ % routes.size()];
+    relay_ = route.relay;
+    connection_->connect(context_.detours->connect(route, peer_.address, *connection_));
+  }
   arm(context_.clock.now() + context_.config.silence_limit);
+}
+
+void Link::note_unreachable() {
+  if (relay_.is_none()) {
+    direct_failed_at_ = context_.clock.now();
+  }
+}
+
+void Link::switch_to_direct(std::uint64_t /*token*/) {
+  std::unique_ptr<Connection> direct = probe_.take_connection();
+  trace("peer.detour_ended");
+  go_down("the direct connection works again", false);
+  ++attempt_;
+  accepted_ = false;
+  relay_ = NodeId();
+  connection_ = std::move(direct);
+  connection_->set_owner(*this);
+  on_connected(*connection_);
 }
 
 void Link::on_connected(Connection& /*connection*/) {
@@ -256,6 +292,7 @@ void Link::adopt(std::unique_ptr<Connection> connection, const Hello& hello) {
   }
   connection_ = std::move(connection);
   connection_->set_owner(*this);
+  relay_ = connection_->relay();
   ++attempt_;
   accepted_ = true;
   arm(context_.clock.now() + context_.config.silence_limit);
@@ -318,7 +355,18 @@ void Link::come_up() {
   up_since_ = last_heard_ = now;
   is_suspected_ = is_busy_ = false;
   timeout_.on_link_up(now);
-  start_keepalive();
+  status_.relay = relay_;
+  direct_failed_at_.reset();
+  failed_detours_ = 0;
+  round_trips_ = heartbeat_delays_ = {};
+  if (relay_.is_none()) {
+    start_keepalive();
+  } else {
+    trace("peer.detour_up", relay_.value());
+    probe_.start();
+  }
+  next_gossip_ = now;
+  context_.gossip_changed();
   echo_ = 0;
   last_acknowledged_ = Instant::min();
   refused_crossing_ = false;
@@ -353,6 +401,9 @@ void Link::go_down(std::string reason, bool backs_off) {
   state_ = State::waiting;
   has_tried_address_ = true;
   status_.up = false;
+  status_.relay = NodeId();
+  gossip_.reset();
+  probe_.stop();
   status_.last_error = reason;
   timer_.cancel();
   if (was_up && context_.clock.now() - up_since_ >= context_.config.reconnect_max) {
@@ -361,6 +412,7 @@ void Link::go_down(std::string reason, bool backs_off) {
   schedule_connect(backs_off);
   end_challenge();
   if (was_up) {
+    context_.gossip_changed();
     ++status_.losses;
     down_since_ = context_.clock.now();
     trace("peer.link_down", peer_instance_.incarnation.value());
@@ -392,6 +444,9 @@ void Link::on_lost(Connection& /*connection*/, const Loss& loss) {
     // Connection refused: the host is reachable, so the peer's process is starting or was just killed. Retries are
     // cheap, so keep the backoff short.
     back_off_ = std::min(back_off_, std::max(min_back_off(), context_.config.reconnect_max / 8));
+  }
+  if (!is_up()) {
+    note_unreachable();
   }
   go_down(words(loss), false);
 }
@@ -447,7 +502,10 @@ void Link::handle_established(Frame& frame) {
     case FrameType::message: deliver(frame); return;
     case FrameType::heartbeat:
     case FrameType::heartbeat_response: handle_heartbeat(frame); return;
-    case FrameType::hello:  // a duplicate
+    case FrameType::relay:
+    case FrameType::relayed: context_.detours->on_frame(*this, frame); return;
+    case FrameType::probe: return;  // a late echo
+    case FrameType::hello:          // a duplicate
       trace("peer.repeated_hello");
       return;
     case FrameType::refusal:  // the peer has accepted a newer connection
@@ -483,6 +541,7 @@ void Link::handle_heartbeat(const Frame& frame) {
     }
     status_.round_trip = Duration(static_cast<Duration::rep>(elapsed - heartbeat->held));
     status_.round_trips.add(status_.round_trip);
+    round_trips_.add(status_.round_trip);
     timeout_.on_delay(now, status_.round_trip);
     if (heartbeat->wall_ms) {
       const auto ahead =
@@ -498,14 +557,45 @@ void Link::handle_heartbeat(const Frame& frame) {
   if (frame.type == FrameType::heartbeat && !is_full) {
     send_heartbeat(FrameType::heartbeat_response, now);
   }
+  if (!heartbeat->gossip.empty() && context_.config.gossips) {
+    handle_gossip(heartbeat->gossip, heartbeat->sent_at);
+  }
+}
+
+void Link::handle_gossip(ByteView bytes, std::uint64_t sent_at) {
+  std::optional<Gossip> gossip = decode_gossip(bytes);
+  if (!gossip || (gossip_ && sent_at < gossip_sent_at_)) {
+    return;
+  }
+  if (!gossip_) {
+    context_.gossip_changed();  // can_relay() may have become true
+  }
+  gossip_ = std::move(gossip);
+  gossip_sent_at_ = sent_at;
+  gossip_received_at_ = context_.clock.now();
+  context_.events.on_gossip(peer_.node);
+  context_.detours->check_routes();  // last, because it may end this link too
+}
+
+void Link::send_gossip() {
+  if (is_up() && has_room(Channel::service, kSmallMessage)) {
+    next_gossip_ = context_.clock.now();
+    send_heartbeat(FrameType::heartbeat, next_gossip_);
+  }
 }
 
 /// Sends a heartbeat or a response to one. `sent_at` uses this node's monotonic clock; the peer only echoes the value.
 void Link::send_heartbeat(FrameType type, Instant now) {
+  std::string gossip;
+  if (context_.config.gossips && now >= next_gossip_) {
+    gossip = encode_gossip(context_.mesh->own_gossip());
+    next_gossip_ = now + context_.config.silence_limit;
+  }
   const Buffer part = encode_heartbeat({.sent_at = stamp(now),
                                         .echo = echo_,
                                         .held = echo_ == 0 ? 0 : stamp(now) - stamp(echo_since_),
-                                        .wall_ms = static_cast<std::uint64_t>(context_.clock.wall().unix_ms)});
+                                        .wall_ms = static_cast<std::uint64_t>(context_.clock.wall().unix_ms),
+                                        .gossip = gossip});
   batch_.add(Frame{.type = type, .sender = context_.config.instance.incarnation}, {&part, 1});
   request_flush();
 }
@@ -541,6 +631,19 @@ bool Link::send(Channel channel, GroupId group, std::span<const Buffer> parts) {
   return true;
 }
 
+/// The packets of other members may use only half of the queue.
+bool Link::send_packet(FrameType type, NodeId node, std::span<const Buffer> parts) {
+  const std::size_t limit = context_.config.max_queue_bytes / (type == FrameType::relayed ? 2 : 1);
+  if (!is_up() || batch_.bytes() + connection_->unsent_bytes() > limit) {
+    ++status_.dropped_frames;
+    return false;
+  }
+  batch_.add(Frame{.type = type, .group = GroupId(node.value()), .sender = context_.config.instance.incarnation},
+             parts);
+  request_flush();
+  return true;
+}
+
 void Link::request_flush() {
   if (!flush_requested_) {
     flush_requested_ = true;
@@ -566,6 +669,7 @@ void Link::on_timer(std::uint64_t /*token*/) {
     return;
   }
   if (state_ != State::up) {
+    note_unreachable();
     go_down(state_ == State::connecting ? "timed out" : "connected, but does not respond", false);
     return;
   }
@@ -573,12 +677,14 @@ void Link::on_timer(std::uint64_t /*token*/) {
   // Measure the silence up to the timer's deadline, not up to `now`. All frames that arrived by the deadline have been
   // read, but later ones may still be waiting in the socket if the loop was busy.
   if (timer_.deadline() - last_heard_ >= context_.config.silence_limit) {
+    note_unreachable();
     go_down("silent for " + milliseconds_text(now - last_heard_), false);
     return;
   }
   timeout_.on_delay(now, now - timer_.deadline());
   if (now >= next_heartbeat_) {
     status_.late_heartbeats += now - next_heartbeat_ > context_.config.heartbeat_interval ? 1 : 0;
+    heartbeat_delays_.add(now - next_heartbeat_);
     send_heartbeat(FrameType::heartbeat, now);
     next_heartbeat_ = now + context_.config.heartbeat_interval;
   }

@@ -10,6 +10,7 @@
 //
 // While there is no link, both nodes connect, because one of them may have a stale address. They back off with jitter.
 // The node with the greater id waits longer, and the other node breaks the tie if two connections cross.
+// After a direct connection has failed, the next attempt takes a detour if there is one. The states are the same.
 //
 // Invariants:
 // 1. Messages are delivered only while the link is up, and only from the instance that did the handshake.
@@ -28,9 +29,12 @@
 #include "env/timer.h"
 #include "net/peer/adaptive_timeout.h"
 #include "net/peer/connection.h"
+#include "net/peer/detours.h"
+#include "net/peer/direct_probe.h"
 #include "net/peer/frame.h"
 #include "net/peer/handshake.h"
 #include "net/peer/mesh.h"
+#include "net/peer/recent_median.h"
 
 namespace quorate::peer {
 
@@ -59,6 +63,9 @@ struct MeshContext {
   Instant last_heard{};                            ///< when any link last received bytes
   RecentMaximum wrong_suspicions{AdaptiveTimeout::kMistakeWindow * config.silence_limit};
   Callback<> revalidate_held{};  ///< resumes the handshakes that wait for the outcome of a Link::challenge()
+  Callback<> gossip_changed{};   ///< sends this node's gossip to all peers at the end of the loop iteration
+  const Mesh* mesh = nullptr;
+  Detours* detours = nullptr;
 
   /// Keeps a closed connection, which may still be running its own callback, until the end of the loop iteration.
   void destroy_later(std::unique_ptr<Connection> connection);
@@ -75,6 +82,10 @@ class Link final : public ConnectionOwner {
   /// Closes the link permanently. The object stays alive at least until the end of the loop iteration.
   void close();
   bool send(Channel channel, GroupId group, std::span<const Buffer> parts);
+
+  /// Sends a packet of a detour in a frame of type `relay` or `relayed`. `node` is its target or its origin.
+  bool send_packet(FrameType type, NodeId node, std::span<const Buffer> parts);
+  void send_gossip();
 
   /// The hello that this node sends to the peer.
   [[nodiscard]] Hello own_hello() const;
@@ -106,6 +117,14 @@ class Link final : public ConnectionOwner {
   [[nodiscard]] const Peer& peer() const { return peer_; }
   [[nodiscard]] bool is_up() const { return state_ == State::up; }
   [[nodiscard]] Instant up_since() const { return up_since_; }
+  [[nodiscard]] Incarnation incarnation() const { return peer_instance_.incarnation; }
+  /// See LinkSummary::round_trip.
+  [[nodiscard]] Duration round_trip() const { return round_trips_.get() + heartbeat_delays_.get(); }
+  /// See LinkSummary::can_relay. It implies that gossip() is not null.
+  [[nodiscard]] bool can_relay() const;
+  /// See Mesh::gossip_of().
+  [[nodiscard]] const Gossip* gossip() const { return gossip_ ? &*gossip_ : nullptr; }
+  [[nodiscard]] Instant gossip_received_at() const { return gossip_received_at_; }
   /// See Mesh::busy_for().
   [[nodiscard]] Duration busy_for() const;
   [[nodiscard]] LinkStatus status() const;
@@ -122,6 +141,9 @@ class Link final : public ConnectionOwner {
   [[nodiscard]] bool connects_first() const { return context_.config.self < peer_.node; }
   [[nodiscard]] Duration min_back_off() const;
   void connect(std::uint64_t token);
+  /// Notes that the peer did not respond, or could not be reached. If that was direct, a detour is tried next.
+  void note_unreachable();
+  void switch_to_direct(std::uint64_t token);
   void handle_handshake(const Frame& frame);
   void handle_refusal(const Frame& frame);
   /// Refuses a peer whose incarnation is older than the last one that this node recorded for it, or whose version is
@@ -133,6 +155,7 @@ class Link final : public ConnectionOwner {
   void handle_established(Frame& frame);
   void deliver(Frame& frame);
   void handle_heartbeat(const Frame& frame);
+  void handle_gossip(ByteView bytes, std::uint64_t sent_at);
   void send_heartbeat(FrameType type, Instant now);
   void come_up();
   void start_keepalive();
@@ -181,6 +204,19 @@ class Link final : public ConnectionOwner {
   Instant next_heartbeat_;
   std::uint64_t echo_ = 0;  ///< the peer's timestamp, to echo in the next heartbeat; 0: none
   Instant echo_since_;      ///< when that timestamp arrived
+  RecentMedian round_trips_;
+  /// How late this node sends its heartbeats. If it is starved of CPU, the round trips alone do not show that.
+  RecentMedian heartbeat_delays_;
+
+  std::optional<Gossip> gossip_;      ///< the peer's; set only while the link is up
+  std::uint64_t gossip_sent_at_ = 0;  ///< on the peer's clock
+  Instant gossip_received_at_;
+  Instant next_gossip_;
+
+  NodeId relay_;                             ///< of the current connection; none if that is direct
+  std::optional<Instant> direct_failed_at_;  ///< set if the next attempt may take a detour
+  std::size_t failed_detours_ = 0;           ///< since the link was last up; selects the next relay
+  DirectProbe probe_{context_, *this, Callback<>::to<&Link::switch_to_direct>(this)};
 };
 
 }  // namespace quorate::peer

@@ -16,6 +16,8 @@ constexpr std::size_t kMaxArrivals = 64;
 constexpr Duration kArrivalLimit = std::chrono::seconds(5);  ///< timeout for the hello
 constexpr Duration kRefusedLimit = std::chrono::seconds(1);  ///< time for the peer to read the refusal and close
 constexpr std::size_t kRememberedRejections = 16;
+constexpr std::size_t kMaxUnsentEchoBytes = 64U << 10;
+constexpr Version kFirstVersionWithGossip = 3;
 
 Status check_config(const MeshConfig& config) {
   if (config.self.is_none() || config.instance.incarnation.is_none() || config.cluster.is_none()) {
@@ -39,6 +41,9 @@ class NodeMesh final : public Mesh, private env::AcceptEvents, private Connectio
         removed_(context_.config.removed) {
     context_.cluster_version = context_.config.cluster_version;
     context_.revalidate_held = Callback<>::to<&NodeMesh::revalidate_held>(this);
+    context_.gossip_changed = Callback<>::to<&NodeMesh::schedule_gossip>(this);
+    context_.mesh = this;
+    context_.detours = &detours_;
     for (const NodeId node : removed_) {
       known_incarnations.forget(node);
     }
@@ -47,6 +52,7 @@ class NodeMesh final : public Mesh, private env::AcceptEvents, private Connectio
     }
   }
   ~NodeMesh() override {
+    detours_.stop();
     clear_in_order(closed_links_);
     for (Arrival& arrival : arrivals_) {
       arrival.connection.reset();
@@ -61,6 +67,7 @@ class NodeMesh final : public Mesh, private env::AcceptEvents, private Connectio
     for (const std::string& address : context_.config.listen_addresses) {
       QUORATE_TRY(context_.transport.listen(address, *this));
     }
+    QUORATE_TRY(detours_.listen(*this));
     for (const std::unique_ptr<Link>& link : links_) {
       link->start();
     }
@@ -101,6 +108,17 @@ class NodeMesh final : public Mesh, private env::AcceptEvents, private Connectio
     }
     return result;
   }
+  void set_condition(std::string condition, bool is_urgent) override {
+    condition_ = std::move(condition);
+    if (is_urgent) {
+      schedule_gossip(0);
+    }
+  }
+  [[nodiscard]] Gossip own_gossip() const override;
+  [[nodiscard]] const Gossip* gossip_of(NodeId node) const override {
+    const Link* link = find(node);
+    return link != nullptr ? link->gossip() : nullptr;
+  }
 
  private:
   /// An accepted connection before its hello, or after it was refused.
@@ -125,6 +143,9 @@ class NodeMesh final : public Mesh, private env::AcceptEvents, private Connectio
   /// Accepts the hello, refuses it, or postpones the decision. This may remove `arrival`.
   void handle_hello(Arrival& arrival, const Hello& hello);
   void revalidate_held(std::uint64_t token);
+  void echo_probe(Arrival& arrival, const Frame& frame);
+  void schedule_gossip(std::uint64_t token);
+  void send_gossip(std::uint64_t token);
   [[nodiscard]] std::optional<Refusal> validate(const Hello& hello);
   void respond_to_members_request(Arrival& arrival, std::string_view joining);
   /// Checks the sender's certificate against its first frame. Returns true if the sender was refused.
@@ -153,6 +174,9 @@ class NodeMesh final : public Mesh, private env::AcceptEvents, private Connectio
 
   MeshContext context_;
   std::vector<std::unique_ptr<Link>> links_;
+  Detours detours_{context_, links_};
+  std::string condition_;
+  bool is_gossip_scheduled_ = false;
   std::vector<Arrival> arrivals_;  ///< oldest first
   struct Leaving {
     NodeId node;
@@ -189,6 +213,10 @@ void NodeMesh::on_frame(Connection& connection, Frame& frame) {
     respond_to_members_request(*arrival, joining_urls(frame.body.view()));
     return;
   }
+  if (frame.type == FrameType::probe) {
+    echo_probe(*arrival, frame);
+    return;
+  }
   if (frame.type != FrameType::hello) {
     // Drop a frame that arrives before the hello. That is allowed, because links do not guarantee delivery.
     context_.traces.trace({.name = "peer.early_frame"});
@@ -201,6 +229,43 @@ void NodeMesh::on_frame(Connection& connection, Frame& frame) {
   }
   if (!arrival->held) {
     handle_hello(*arrival, *hello);
+  }
+}
+
+/// Echoes the probe of a peer whose link uses a detour (direct_probe.h).
+void NodeMesh::echo_probe(Arrival& arrival, const Frame& frame) {
+  const Hello hello = decode_hello(frame.body.view()).value_or(Hello());
+  const Link* const link = find(hello.from);
+  if (link != nullptr && link->is_up() && link->incarnation() == frame.sender && !arrival.held &&
+      hello.cluster == context_.config.cluster && hello.to == context_.config.self &&
+      arrival.connection->unsent_bytes() <= kMaxUnsentEchoBytes) {
+    arrival.connection->send(FrameType::probe, context_.config.instance.incarnation, std::string(frame.body.view()));
+    arrival.deadline = context_.clock.now() + std::max(kArrivalLimit, context_.config.silence_limit);
+  }
+}
+
+Gossip NodeMesh::own_gossip() const {
+  Gossip gossip{.uses_detours = context_.config.uses_detours, .condition = condition_};
+  for (const std::unique_ptr<Link>& link : links_) {
+    if (link->is_up()) {
+      gossip.links.push_back({link->peer().node, link->incarnation(), link->round_trip(),
+                              context_.clock.now() - link->up_since(), link->can_relay()});
+    }
+  }
+  return gossip;
+}
+
+void NodeMesh::schedule_gossip(std::uint64_t /*token*/) {
+  if (context_.config.gossips && !std::exchange(is_gossip_scheduled_, true)) {
+    context_.loop.defer(Callback<>::to<&NodeMesh::send_gossip>(this));
+  }
+}
+
+void NodeMesh::send_gossip(std::uint64_t /*token*/) {
+  is_gossip_scheduled_ = false;
+  detours_.check_routes();
+  for (const std::unique_ptr<Link>& link : links_) {
+    link->send_gossip();
   }
 }
 
@@ -430,6 +495,7 @@ Result<std::unique_ptr<Mesh>> Mesh::start(MeshConfig config, env::Loop& loop, co
                                           KnownIncarnations& known_incarnations, MeshEvents& events,
                                           TraceSink& traces) {
   QUORATE_TRY(check_config(config));
+  config.gossips = config.gossips && config.version >= kFirstVersionWithGossip;
   auto mesh = std::make_unique<NodeMesh>(std::move(config), loop, clock, entropy, transport, known_incarnations, events,
                                          traces);
   QUORATE_TRY(mesh->start());

@@ -8,7 +8,8 @@
 // 3. Each pair has one heartbeat. A peer is down after a reset, or after a silence longer than the limit.
 // 4. An instance older than one that this node has ever accepted is refused, even after this node restarts.
 // 5. All messages of a loop iteration are sent in one write per peer.
-// Either node of a pair may open the connection. Format: docs/internals/formats/peer.md.
+// Either node of a pair may open the connection, directly or through a third member (detours.h).
+// Format: docs/internals/formats/peer.md.
 // Owned by the node's host, on the loop.
 
 #include <cstdint>
@@ -29,6 +30,7 @@
 #include "env/entropy.h"
 #include "env/loop.h"
 #include "env/transport.h"
+#include "net/peer/gossip.h"
 #include "net/peer/known_incarnations.h"
 #include "net/peer/process_instance.h"
 
@@ -73,6 +75,8 @@ struct MeshConfig {
   /// If true, a peer is suspected as soon as its silence is unusually long for its link, even before the link goes down
   /// (adaptive_timeout.h).
   bool suspects_early = false;
+  bool gossips = false;       ///< tells the peers about this node's links and condition (gossip.h)
+  bool uses_detours = false;  ///< opens, accepts and relays detours; needs `gossips`
   Duration reconnect_min = std::chrono::milliseconds(10);
   Duration reconnect_max = std::chrono::milliseconds(1000);
   std::size_t max_frame_bytes = 16U << 20;
@@ -86,6 +90,7 @@ inline constexpr auto kRoundTripBounds = doubling_bounds<16>(100'000);
 struct LinkStatus {
   NodeId node;
   bool up = false;
+  NodeId relay{};            ///< the member through which the link runs; none if it is direct or down
   ProcessInstance instance;  ///< the peer's last accepted instance
   Version version = 0;       ///< the version that the peer announced in its handshake
   std::string last_error;    ///< why the link last failed: "refused", "timed out", "wrong cluster ..."
@@ -124,6 +129,8 @@ class MeshEvents {
   virtual void on_peer_down(NodeId node, Incarnation incarnation, std::string_view reason) = 0;
   /// Called once per period of silence when a peer is suspected of having failed. See MeshConfig::suspects_early.
   virtual void on_peer_suspected(NodeId /*node*/) {}
+  /// Called when Mesh::gossip_of(node) has been renewed.
+  virtual void on_gossip(NodeId /*node*/) {}
   /// One side refused the other for a reason that an operator must fix (wrong cluster, duplicate id).
   virtual void on_peer_rejected(NodeId node, std::string_view reason) = 0;
   /// Reports the outcome of each handshake, for logging.
@@ -169,6 +176,13 @@ class Mesh {
   [[nodiscard]] virtual Duration busy_for(NodeId /*node*/) const { return {}; }
   [[nodiscard]] virtual bool has_busy_peer() const { return false; }
   [[nodiscard]] virtual std::vector<LinkStatus> links() const = 0;
+
+  /// Sets Gossip::condition of this node. An urgent change is sent at once, any other within the silence limit.
+  virtual void set_condition(std::string /*condition*/, bool /*is_urgent*/) {}
+  [[nodiscard]] virtual Gossip own_gossip() const { return {}; }
+  /// The last gossip of a peer, valid until control returns to the loop. Null if the link is down, or the peer sends
+  /// none.
+  [[nodiscard]] virtual const Gossip* gossip_of(NodeId /*node*/) const { return nullptr; }
 };
 
 }  // namespace quorate::peer

@@ -78,6 +78,7 @@ class TlsStream final : public env::Stream, public env::StreamEvents, private Ha
     return session_ == nullptr ? nullptr : session_->member_certificate();
   }
   [[nodiscard]] bool limits_opening() const override { return inner_ != nullptr && inner_->limits_opening(); }
+  [[nodiscard]] NodeId relay() const override { return inner_ == nullptr ? NodeId() : inner_->relay(); }
   [[nodiscard]] bool is_encrypted() const override { return session_ != nullptr; }
 
   [[nodiscard]] const std::string& remote() const { return remote_; }

@@ -84,25 +84,23 @@ TlsTransport::TlsTransport(posix::EventLoop& loop, env::Transport& below, std::u
 
 TlsTransport::~TlsTransport() = default;
 
-std::unique_ptr<env::Stream> TlsTransport::connect(std::string_view address, env::StreamEvents& events) {
+std::unique_ptr<env::Stream> TlsTransport::connect_through(env::Transport& carrier, std::string_view address,
+                                                           env::StreamEvents& events) {
   if (address.starts_with(env::kTlsPrefix)) {
     address.remove_prefix(env::kTlsPrefix.size());
   } else if (!plain_addresses_.connects_with_tls) {
-    return inner_.connect(address, events);
+    return carrier.connect(address, events);
   }
-  return std::make_unique<TlsStream>(context_, events, inner_, address);
+  return std::make_unique<TlsStream>(context_, events, carrier, address);
 }
 
-Status TlsTransport::listen(std::string_view address, env::AcceptEvents& events) {
+Status TlsTransport::listen_through(env::Transport& carrier, std::string_view address, env::AcceptEvents& events) {
   const bool is_plain = !address.starts_with(env::kTlsPrefix);
   if (is_plain && !plain_addresses_.accepts_tls) {
-    return inner_.listen(address, events);
+    return carrier.listen(address, events);
   }
-  if (is_plain && plain_addresses_.accepts_plaintext) {
-    return listen_for_both(address, events);
-  }
-  listeners_.push_back(std::make_unique<Listener>(context_, events, false));
-  return inner_.listen(address.substr(is_plain ? 0 : env::kTlsPrefix.size()), *listeners_.back());
+  listeners_.push_back(std::make_unique<Listener>(context_, events, is_plain && plain_addresses_.accepts_plaintext));
+  return carrier.listen(address.substr(is_plain ? 0 : env::kTlsPrefix.size()), *listeners_.back());
 }
 
 Status TlsTransport::listen_for_both(std::string_view address, env::AcceptEvents& events) {

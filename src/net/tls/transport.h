@@ -33,8 +33,16 @@ class TlsTransport final : public env::Transport {
   /// Sets how addresses without env::kTlsPrefix are treated. Affects only later calls of connect() and listen().
   void treat_plain_addresses(const PlainAddresses& how) { plain_addresses_ = how; }
 
-  [[nodiscard]] std::unique_ptr<env::Stream> connect(std::string_view address, env::StreamEvents& events) override;
-  [[nodiscard]] Status listen(std::string_view address, env::AcceptEvents& events) override;
+  [[nodiscard]] std::unique_ptr<env::Stream> connect(std::string_view address, env::StreamEvents& events) override {
+    return connect_through(inner_, address, events);
+  }
+  [[nodiscard]] Status listen(std::string_view address, env::AcceptEvents& events) override {
+    return listen_through(inner_, address, events);
+  }
+  [[nodiscard]] std::unique_ptr<env::Stream> connect_through(env::Transport& carrier, std::string_view address,
+                                                             env::StreamEvents& events) override;
+  [[nodiscard]] Status listen_through(env::Transport& carrier, std::string_view address,
+                                      env::AcceptEvents& events) override;
   /// Accepts both TLS and plaintext on one address. `address` has no prefix.
   [[nodiscard]] Status listen_for_both(std::string_view address, env::AcceptEvents& events);
 

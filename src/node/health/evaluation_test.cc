@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "net/peer/handshake.h"
+#include "node/health/lag_skew_and_restarts.h"
 #include "node/health/reports_for_test.h"
 
 namespace quorate::health {
@@ -262,10 +263,29 @@ TEST_F(RulesTest, a_report_is_decoded_as_it_was_encoded_also_with_later_fields) 
   tree(1).membership.weights = {{1, NodeId(2), 3}};
   const std::string bytes = encode_report(node(1));
   EXPECT_EQ(decode_report(bytes), node(1));
-  EXPECT_EQ(decode_report(bytes + "\x78\x01"), node(1));
+  EXPECT_EQ(decode_report(bytes + "\xA0\x06\x01"), node(1));
   EXPECT_EQ(decode_report(bytes.substr(0, bytes.size() - 1)), std::nullopt);
   EXPECT_EQ(decode_report(bytes + "\x52\x01\x08"), std::nullopt) << "a peer whose first field has no value";
   EXPECT_EQ(decode_report(""), std::nullopt);
+}
+
+TEST_F(RulesTest, ADetourIsNamedOnce) {
+  node(1).peers[1].relay = node(3).peers[0].relay = NodeId(2);
+  ASSERT_EQ(kinds(), "link_detour");
+  EXPECT_EQ(evaluate(ClusterSummary(reports_)).front().headline, "members n1 and n3 reach each other only through n2");
+}
+
+TEST_F(RulesTest, ADiskThatFillsUpIsReportedWithItsTimeLeft) {
+  Trends trends(std::chrono::seconds(1));
+  for (std::uint64_t second = 0; second <= 100; ++second) {
+    node(1).disk = {
+        .free_bytes = (8000 - 10 * second) << 20, .total_bytes = 100ULL << 30, .reserve_bytes = 2000U << 20};
+    trends.complete(Instant(std::chrono::seconds(second)), node(1));
+  }
+  ASSERT_EQ(kinds(), "disk_nearly_full");
+  EXPECT_TRUE(evaluate(ClusterSummary(reports_)).front().headline.ends_with("at the present rate it is full in 8 min"));
+  node(1).disk.is_below_reserve = true;
+  EXPECT_EQ(kinds(), "disk_full");
 }
 
 }  // namespace

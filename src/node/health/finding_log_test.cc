@@ -155,8 +155,12 @@ TEST_F(ConditionsTest, a_full_disk_is_reported_at_the_lower_limit_and_ends_above
   EXPECT_EQ(run_until(100), "");
   report_.disk.free_bytes = 5ULL << 29;
   EXPECT_EQ(run_until(200), "101: disk_nearly_full of 1 over since 0");
+  EXPECT_EQ(run_until(600), "");
+}
+
+TEST_F(ConditionsTest, a_small_disk_has_a_lower_limit) {
   report_.disk = {.free_bytes = 1ULL << 30, .total_bytes = 10ULL << 30};
-  EXPECT_EQ(run_until(300), "");
+  EXPECT_EQ(run_until(100), "");
 }
 
 TEST_F(ConditionsTest, clocks_that_differ_are_reported) {

@@ -24,11 +24,34 @@ void Trends::complete(Instant now, NodeReport& report) {
   complete_progress(now, report);
   complete_clocks(now, report);
   complete_restarts(now, report);
+  complete_disk(now, report.disk);
+}
+
+void Trends::complete_disk(Instant now, DiskReport& disk) {
+  constexpr Duration kSampleInterval = std::chrono::seconds(10);
+  constexpr std::size_t kSamples = 30;
+  constexpr double kMaxSecondsLeft = 365.0 * 24 * 3600;
+  if (free_bytes_.empty() || now - free_bytes_.back().first >= kSampleInterval) {
+    free_bytes_.emplace_back(now, disk.free_bytes);
+  }
+  if (free_bytes_.size() > kSamples) {
+    free_bytes_.pop_front();
+  }
+  const auto [since, free_before] = free_bytes_.front();
+  if (now - since >= kSampleInterval && free_before > disk.free_bytes && disk.free_bytes > disk.reserve_bytes) {
+    const double seconds = std::chrono::duration<double>(now - since).count() *
+                           static_cast<double>(disk.free_bytes - disk.reserve_bytes) /
+                           static_cast<double>(free_before - disk.free_bytes);
+    disk.time_left = std::chrono::seconds(static_cast<std::int64_t>(std::min(seconds, kMaxSecondsLeft)));
+  }
   // The state "nearly full" ends only 25% above the limit. Otherwise it could change with each new log segment.
-  const std::uint64_t limit = disk_limit(report.disk.total_bytes);
-  is_nearly_full_ = report.disk.free_bytes < (is_nearly_full_ ? limit + limit / 4 : limit);
-  report.disk.is_nearly_full = is_nearly_full_;
-  report.disk.is_slow = slow_sync_ && now - *slow_sync_ < kSlowDiskMemory;
+  const std::uint64_t limit = std::max(disk_limit(disk.total_bytes), disk.reserve_bytes / 2 * 3);
+  is_nearly_full_ = disk.free_bytes < (is_nearly_full_ ? limit + limit / 4 : limit);
+  // A short burst of writes must not cause a warning, so the trend counts only after a minute.
+  const bool fills_up = disk.time_left && *disk.time_left < kDiskWarningTime &&
+                        disk.free_bytes < disk.total_bytes / 2 && now - since >= std::chrono::minutes(1);
+  disk.is_nearly_full = is_nearly_full_ || fills_up;
+  disk.is_slow = disk.is_slow || (slow_sync_ && now - *slow_sync_ < kSlowDiskMemory);
 }
 
 /// Marks the members that are behind. Lag is measured in time rather than in entries, which detects both a slow member

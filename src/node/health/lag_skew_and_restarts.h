@@ -5,6 +5,7 @@
 // Pure: the caller has the clock, and its time must not decrease. Owned by the node.
 
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <optional>
 #include <utility>
@@ -26,6 +27,8 @@ class Trends {
   static constexpr Duration kClockGracePeriod = std::chrono::seconds(3);
   static constexpr Duration kSlowDiskMemory = std::chrono::minutes(1);
   static constexpr Duration kRestartMemory = std::chrono::minutes(10);
+  /// A disk that is half full counts as nearly full if it will reach its reserve within this time.
+  static constexpr Duration kDiskWarningTime = std::chrono::minutes(10);
 
   explicit Trends(Duration election_timeout) : election_timeout_(election_timeout) {}
 
@@ -42,6 +45,7 @@ class Trends {
   };
 
   void complete_progress(Instant now, NodeReport& report);
+  void complete_disk(Instant now, DiskReport& disk);
   void complete_clocks(Instant now, NodeReport& report);
   void complete_restarts(Instant now, NodeReport& report);
 
@@ -51,6 +55,7 @@ class Trends {
   std::optional<Instant> slow_sync_;        ///< when the last slow sync happened
   /// When each incarnation of a peer was first seen. The first entry is the baseline for counting restarts.
   std::map<NodeId, std::map<Incarnation, Instant>> incarnations_;
+  std::deque<std::pair<Instant, std::uint64_t>> free_bytes_;  ///< samples of the last minutes, oldest first
   bool is_nearly_full_ = false;
 };
 

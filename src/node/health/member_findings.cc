@@ -19,7 +19,18 @@ std::string decimal_text(double value) {
   return std::to_string(tenths / 10) + "." + std::to_string(tenths % 10);
 }
 
-std::string gib_text(std::uint64_t bytes) { return decimal_text(static_cast<double>(bytes) / (1ULL << 30)) + " GiB"; }
+std::string size_text(std::uint64_t bytes) {
+  return bytes < (256U << 20) ? std::to_string(bytes >> 20) + " MiB"
+                              : decimal_text(static_cast<double>(bytes) / (1ULL << 30)) + " GiB";
+}
+
+std::string time_text(Duration span) {
+  const auto minutes = span / std::chrono::minutes(1);
+  return minutes < 2         ? std::to_string(span / std::chrono::seconds(1)) + " s"
+         : minutes < 120     ? std::to_string(minutes) + " min"
+         : minutes < 48 * 60 ? std::to_string(minutes / 60) + " h"
+                             : std::to_string(minutes / (24 * 60)) + " days";
+}
 
 /// The link's error as a suffix, such as ": refused". Empty if the error adds no information.
 std::string cause_of(const PeerReport* peer) {
@@ -129,6 +140,29 @@ void evaluate_links(const ClusterSummary& summary, std::vector<Finding>& finding
   }
 }
 
+/// Reports each link that runs through a third member. Clients notice nothing, but the fault must still be repaired.
+void evaluate_detours(const ClusterSummary& summary, std::vector<Finding>& findings) {
+  std::map<std::pair<NodeId, NodeId>, NodeId> relays;
+  for (const NodeReport& node : summary.reports()) {
+    for (const PeerReport& peer : node.peers) {
+      if (!peer.relay.is_none()) {
+        relays[std::minmax(node.self, peer.node)] = peer.relay;
+      }
+    }
+  }
+  for (const auto& [ends, relay] : relays) {
+    const std::string members = "members " + summary.names_of({ends.first, ends.second});
+    findings.push_back(
+        {.kind = "link_detour",
+         .headline = members + " reach each other only through " + summary.name_of(relay),
+         .impact = "both serve, but their messages take a detour, which ends if " + summary.name_of(relay) + " fails",
+         .advice =
+             "repair the network between them: routes, firewalls, switches. They reconnect directly by themselves",
+         .resolved_message = members + " no longer use a detour",
+         .member = ends.second});
+  }
+}
+
 /// Reports members whose clocks are off. A member with a wrong clock sees all others as off, so the view of the member
 /// that reports the fewest clock offsets (but at least one) is used.
 void evaluate_clocks(const ClusterSummary& summary, std::vector<Finding>& findings) {
@@ -197,6 +231,15 @@ void evaluate_node(const ClusterSummary& summary, const NodeReport& node, std::v
                         .resolved_message = member + ": the disk is fast again",
                         .member = node.self});
   }
+  if (node.responds_slowly) {
+    findings.push_back(
+        {.urgency = Urgency::later,
+         .kind = "member_slow",
+         .headline = member + " responds much later than the others",
+         .impact = "it does not lead, and its own clients wait longer",
+         .advice = "no action is needed if it is at a distant site. Otherwise check its CPU limit and its network",
+         .member = node.self});
+  }
   if (node.disk.is_nearly_full) {
     findings.push_back(full_disk_finding(member, node.disk));
     findings.back().member = node.self;
@@ -206,11 +249,22 @@ void evaluate_node(const ClusterSummary& summary, const NodeReport& node, std::v
 }  // namespace
 
 Finding full_disk_finding(const std::string& where, const DiskReport& disk) {
+  const std::string space = size_text(disk.free_bytes) + " of " + size_text(disk.total_bytes) + " free";
+  const std::string advice = "delete and compact data, free disk space, or move the data directory to a larger disk";
+  if (disk.is_below_reserve) {
+    return {
+        .urgency = Urgency::now,
+        .kind = "disk_full",
+        .headline = where + ": the disk is full: " + space + ", and the reserve is " + size_text(disk.reserve_bytes),
+        .impact = "writes that add data are refused, unless a majority has more space; reads and deletions work",
+        .advice = advice + ". Writes resume by themselves",
+        .resolved_message = where + ": the disk is above its reserve again"};
+  }
   return {.kind = "disk_nearly_full",
-          .headline = where + ": the disk is nearly full: " + gib_text(disk.free_bytes) + " of " +
-                      gib_text(disk.total_bytes) + " free",
-          .impact = "a member whose disk is full stops; nothing that it acknowledged is lost",
-          .advice = "free disk space, or move the data directory to a larger disk",
+          .headline = where + ": the disk is nearly full: " + space +
+                      (disk.time_left ? "; at the present rate it is full in " + time_text(*disk.time_left) : ""),
+          .impact = "when the disks of a majority are full, writes that add data are refused",
+          .advice = advice,
           .resolved_message = where + ": the disk has enough free space again"};
 }
 
@@ -222,6 +276,7 @@ void evaluate_members(const ClusterSummary& summary, std::vector<Finding>& findi
     evaluate_restarts(summary, member, findings);
   }
   evaluate_links(summary, findings);
+  evaluate_detours(summary, findings);
   for (const NodeReport& node : summary.reports()) {
     evaluate_node(summary, node, findings);
   }

@@ -25,6 +25,7 @@ void each_field(PeerReport& peer, const auto& visit) {
   visit(8, peer.timeout);
   visit(9, peer.restarts);
   visit(10, peer.incarnation);
+  visit(11, peer.relay);
 }
 
 void each_field(Progress& progress, const auto& visit) {
@@ -93,6 +94,10 @@ void each_field(NodeReport& node, const auto& visit) {
   visit(9, node.disk.is_slow);
   visit(10, node.peers);
   visit(11, node.services);
+  visit(12, node.disk.reserve_bytes);
+  visit(13, node.disk.is_below_reserve);
+  visit(14, node.disk.time_left);
+  visit(15, node.responds_slowly);
 }
 
 template <class T>

@@ -32,6 +32,7 @@ struct PeerReport {
   std::optional<Duration> timeout{};
   std::uint64_t restarts = 0;  ///< restarts within Trends::kRestartMemory; set by Trends
   Incarnation incarnation{};   ///< the peer's incarnation when it was last connected
+  NodeId relay{};              ///< the member through which the link runs; none if it is direct
 
   friend bool operator==(const PeerReport&, const PeerReport&) = default;
 };
@@ -90,6 +91,10 @@ struct DiskReport {
   std::uint64_t total_bytes = 0;  ///< 0: unknown
   bool is_nearly_full = false;    ///< this and is_slow are set by Trends
   bool is_slow = false;
+  std::uint64_t reserve_bytes = 0;  ///< 0: the node keeps no reserve, or runs an older version
+  bool is_below_reserve = false;
+  /// The time until the free space reaches the reserve, if it keeps shrinking as it has recently. Set by Trends.
+  std::optional<Duration> time_left{};
 
   friend bool operator==(const DiskReport&, const DiskReport&) = default;
 };
@@ -101,6 +106,7 @@ struct NodeReport {
   std::uint64_t process = 0;  ///< identifies the process: it differs for each start, also between copies of one member
   std::string not_ready{};    ///< why the node does not serve clients; empty if it is ready
   DiskReport disk{};
+  bool responds_slowly = false;  ///< it responds much later than its peers, so it does not lead
   std::vector<PeerReport> peers{};
   std::vector<ServiceReport> services{};  ///< the first one owns the cluster's membership
 

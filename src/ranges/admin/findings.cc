@@ -112,7 +112,7 @@ void diagnose_node(const NodeTotals& totals, bool has_room, std::vector<Finding>
   const std::string replicas = totals.replicas == 0 ? "it no longer has any replicas"
                                                     : "its replicas (" + std::to_string(totals.replicas) + ") " +
                                                           (is_stuck ? "cannot be moved" : "move to other nodes");
-  if (totals.node.health == NodeView::Health::dead) {
+  if (totals.node.health == NodeView::Health::dead && !totals.node.is_up_for_others) {
     findings.push_back({.kind = "node_dead",
                         .headline = "node " + name + " has been unreachable for so long that it is considered dead",
                         .impact = replicas,

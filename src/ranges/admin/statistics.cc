@@ -50,12 +50,16 @@ Condition condition_of(const RangeView& range, std::span<const NodeView> nodes, 
   bool lacks_copy = false;
   for (const NodeId voter : descriptor.voters) {
     const NodeView* node = find_node(nodes, voter);
-    const NodeView::Health health = node == nullptr ? NodeView::Health::dead : node->health;
+    // A voter that only this node cannot reach may well lead the range. The nodes that reach it judge that.
+    const bool is_hidden = node != nullptr && node->is_up_for_others;
+    const NodeView::Health health = node == nullptr ? NodeView::Health::dead
+                                    : is_hidden     ? NodeView::Health::up
+                                                    : node->health;
     up += health == NodeView::Health::up ? 1U : 0U;
     living += health != NodeView::Health::dead ? 1U : 0U;
     pending += health == NodeView::Health::up && range.is_pending(voter) ? 1U : 0U;
     lacks_copy = lacks_copy || node == nullptr || pending > 0;
-    has_leader = has_leader || (voter == range.leader && health == NodeView::Health::up);
+    has_leader = has_leader || is_hidden || (voter == range.leader && health == NodeView::Health::up);
   }
   // Do not count voters that wait for a snapshot: their heartbeat responses keep the leader in office, but they cannot
   // help to commit entries.

@@ -50,7 +50,9 @@ struct NodeTotals {
   std::uint64_t size_bytes = 0;  ///< total size of the node's replicas
   std::uint64_t load = 0;        ///< total load of the ranges that the node leads
 
-  [[nodiscard]] bool is_usable() const { return node.health != NodeView::Health::dead && !node.is_draining; }
+  [[nodiscard]] bool is_usable() const {
+    return node.health != NodeView::Health::dead && !node.is_draining && node.takes_replicas;
+  }
 };
 
 struct RangeStatistics {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -27,7 +28,7 @@ class LeaderBalance {
         transferable_(layout.nodes().size() * layout.nodes().size()) {
     for (Range& range : layout.ranges()) {
       for (const Node* voter : range.is_idle() ? range.voters : Nodes()) {
-        if (voter != range.leader) {
+        if (voter != range.leader && voter->view->leader_rank == range.leader->view->leader_rank) {
           between(*range.leader, *voter).push_back(&range);
         }
       }
@@ -166,13 +167,22 @@ class LeaderBalance {
 
 void drain_leaders(ProjectedCluster& layout) {
   for (Range& range : layout.ranges()) {
-    if (!range.is_idle() || !range.leader->view->is_draining || !layout.may_transfer()) {
+    if (!range.is_idle() || !layout.may_transfer()) {
       continue;
     }
-    const Node* const next = std::ranges::min(
-        range.voters, {}, [](const Node* node) { return std::pair(!node->is_usable(), node->leaders); });
-    if (next->is_usable()) {
-      layout.lead(range, *next, range.leader->name() + " is draining");
+    const auto can_lead = [&range](const Node* node) {
+      return node->is_up() && node->stays() && node->view->leader_rank > 0 && !range.view->is_pending(node->view->id);
+    };
+    const Node& next = *std::ranges::max(range.voters, {}, [&](const Node* node) {
+      return std::tuple(can_lead(node), node->view->leader_rank, -node->leaders);
+    });
+    const NodeView& leader = *range.leader->view;
+    if (can_lead(&next) && (leader.is_draining || leader.leader_rank < next.view->leader_rank)) {
+      layout.lead(range, next,
+                  leader.is_draining ? range.leader->name() + " is draining"
+                  : leader.leader_rank < NodeView::kHealthyRank
+                      ? range.leader->name() + " is slow, or has trouble with its disk"
+                      : next.name() + " has a higher leader priority");
     }
   }
 }

@@ -6,8 +6,8 @@
 
 namespace quorate::ranges::placement {
 
-/// Plans leadership transfers away from draining nodes. These are quick, so they finish long before the replicas have
-/// moved.
+/// Plans leadership transfers away from draining nodes, and to voters of a higher NodeView::leader_rank. These are
+/// quick, so they finish long before the replicas have moved.
 void drain_leaders(ProjectedCluster& layout);
 
 void balance_leaders(ProjectedCluster& layout);

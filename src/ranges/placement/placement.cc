@@ -15,6 +15,7 @@ std::vector<Step> plan(std::span<const NodeView> nodes, std::span<const RangeVie
   placement::ProjectedCluster layout(nodes, ranges, in_progress, options);
   const bool is_repaired = placement::repair(layout);
   placement::drain_leaders(layout);
+  placement::relieve_full_disks(layout);
   // Balancing would take snapshot slots and bandwidth from the replicas that are catching up.
   const auto waits_for_copy = [](const placement::Range& range) {
     return range.leader != nullptr && range.copies_up < range.voters_up;

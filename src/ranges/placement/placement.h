@@ -33,6 +33,8 @@ struct NodeView {
     down,  ///< briefly unreachable: gets no new replicas or leaders, but keeps its replicas
     dead,  ///< unreachable for so long that its replicas are replaced
   };
+  static constexpr std::uint64_t kHealthyRank = 3;
+
   NodeId id{};
   std::string name{};
   std::string zone{};  ///< empty if unknown, which counts as a unique zone
@@ -42,6 +44,13 @@ struct NodeView {
   bool has_uninitialized_replicas = false;  ///< the node is waiting for a snapshot of some range
   /// The node is draining because the cluster shrinks (node::Node::is_unlisted()). Ranges may then get fewer replicas.
   bool is_unlisted = false;
+  /// A range is led by one of its voters with the highest rank. 0: its disk is slow or exhausted; 1: its disk is below
+  /// the reserve; 2: it responds slowly. A healthy node has kHealthyRank plus its leader priority.
+  std::uint64_t leader_rank = kHealthyRank;
+  bool takes_replicas = true;  ///< false while its disk is slow or below its reserve, or transfers to it fail
+  std::int64_t room_bytes = INT64_MAX / 2;  ///< the disk space that balancing may fill; may be negative
+  std::int64_t excess_bytes = 0;            ///< if positive, replicas of this size should leave before the disk is full
+  bool is_up_for_others = false;            ///< the node that made this view has no link to it, but another node has
 };
 
 struct RangeView {

@@ -34,6 +34,38 @@ TEST(Placement, MovesManySmallRangesAtOnceButFewLargeOnes) {
   EXPECT_EQ(moves_of(PlacementOptions().range_max_bytes), 6U);
 }
 
+TEST(Placement, ASickNodeLosesItsLeadersAndGetsNoReplicas) {
+  ModelCluster cluster = cluster_on_first_three(4, 12);
+  cluster.node(1).leader_rank = cluster.node(4).leader_rank = 0;
+  cluster.node(1).takes_replicas = cluster.node(4).takes_replicas = false;
+  EXPECT_EQ(cluster.settle()[move], 0);
+  EXPECT_EQ(cluster.shares(&Share::leaders), (std::vector<std::int64_t>{0, 6, 6, 0}));
+}
+
+TEST(Placement, TheVotersOfTheHighestRankShareTheLeaders) {
+  ModelCluster cluster = cluster_on_first_three(3, 12);
+  cluster.node(2).leader_rank = cluster.node(3).leader_rank = 5;
+  cluster.settle();
+  EXPECT_EQ(cluster.shares(&Share::leaders), (std::vector<std::int64_t>{0, 6, 6}));
+}
+
+TEST(Placement, ReplicasLeaveADiskThatFillsUpForOneWithRoom) {
+  ModelCluster cluster(5);
+  for (int i = 0; i < 12; ++i) {
+    cluster.add_range(node_ids({1, 2, 3}), 1000);
+  }
+  cluster.options.balances = false;
+  cluster.node(3).excess_bytes = 2500;
+  cluster.node(4).room_bytes = 0;
+  const std::vector<Step> steps = cluster.plan();
+  ASSERT_EQ(steps.size(), 3U);
+  EXPECT_EQ(steps.back().voters, node_ids({1, 2, 5}));
+  cluster.node(3).excess_bytes = 0;
+  cluster.options = {.merge_max_bytes = 0};
+  cluster.settle();
+  EXPECT_EQ(cluster.shares(&Share::replicas), (std::vector<std::int64_t>{9, 9, 9, 0, 9}));
+}
+
 TEST(Placement, APendingVoterIsNoCopy) {
   ModelCluster cluster = cluster_on_first_three(4, 8);
   ASSERT_FALSE(cluster.plan().empty());

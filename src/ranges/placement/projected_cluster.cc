@@ -134,6 +134,7 @@ void ProjectedCluster::count(const Step& step, Range& range, Range* source) {
       ++moves_;
       for (Node* const voter : range.voters) {
         count_replica(*voter, range, -1);
+        voter->outgoing_bytes += std::ranges::binary_search(step.voters, voter->view->id) ? 0 : range.size_bytes();
       }
       for (const NodeId id : step.voters) {
         if (Node* const voter = find(id); voter != nullptr) {

@@ -29,11 +29,12 @@ struct Node {
   std::int64_t load = 0;              ///< total load of the ranges that this node leads
   std::size_t incoming_replicas = 0;  ///< replicas that are being moved to this node
   std::uint64_t incoming_bytes = 0;
+  std::int64_t outgoing_bytes = 0;
 
   [[nodiscard]] bool is_up() const { return view->health == NodeView::Health::up; }
   [[nodiscard]] bool is_dead() const { return view->health == NodeView::Health::dead; }
   /// True if the node may receive replicas and leaderships.
-  [[nodiscard]] bool is_usable() const { return is_up() && !view->is_draining; }
+  [[nodiscard]] bool is_usable() const { return is_up() && !view->is_draining && view->takes_replicas; }
   /// False if the node is dead or draining, so that its replicas must move to other nodes.
   [[nodiscard]] bool stays() const { return !is_dead() && !view->is_draining; }
   [[nodiscard]] std::string name() const;
@@ -98,6 +99,11 @@ class ProjectedCluster {
     constexpr std::uint64_t kFullRanges = 6;
     return node.incoming_replicas < options_.moves_per_node &&
            node.incoming_bytes / kFullRanges < options_.range_max_bytes;
+  }
+  /// True if the node's disk has room for the range, even if that grows by a full range's size.
+  [[nodiscard]] bool has_room(const Node& node, const Range& range) const {
+    const std::int64_t added = static_cast<std::int64_t>(node.incoming_bytes) + range.size_bytes();
+    return 2 * added + static_cast<std::int64_t>(options_.range_max_bytes) <= node.view->room_bytes;
   }
   [[nodiscard]] bool may_transfer() const { return transfers_ < options_.max_transfers; }
   [[nodiscard]] bool may_merge() const { return merges_ < options_.max_merges; }

@@ -29,6 +29,23 @@ int crowding_of(Nodes nodes) {
   return twice / 2;
 }
 
+/// Positive if the range's voters share more zones and hosts after `to` replaces `from`; negative if they share fewer.
+int change_of_crowding(const Range& range, const Node& from, const Node& to) {
+  return locality_overlap(to, range.voters, &from) - locality_overlap(from, range.voters);
+}
+
+/// The best node to take over the replica of `from`, whose disk is filling up; null if there is none.
+Node* find_relief(ProjectedCluster& layout, const Range& range, const Node& from) {
+  Node* best = nullptr;
+  for (Node* const to : layout.usable()) {
+    if (!range.has_voter(*to) && layout.may_receive(*to) && layout.has_room(*to, range) &&
+        change_of_crowding(range, from, *to) <= 0 && (best == nullptr || to->size_bytes < best->size_bytes)) {
+      best = to;
+    }
+  }
+  return best;
+}
+
 class ReplicaBalance {
  public:
   explicit ReplicaBalance(ProjectedCluster& layout)
@@ -87,13 +104,9 @@ class ReplicaBalance {
     return crowding_of(chosen);
   }
 
-  /// Positive if the range's voters share more zones and hosts after `to` replaces `from`; negative if they share
-  /// fewer.
-  static int change_of_crowding(const Range& range, const Node& from, const Node& to) {
-    return locality_overlap(to, range.voters, &from) - locality_overlap(from, range.voters);
-  }
-  static bool may_go(const Range& range, const Node& from, const Node& to) {
-    return range.is_free && !range.has_voter(to) && change_of_crowding(range, from, to) <= 0;
+  [[nodiscard]] bool may_go(const Range& range, const Node& from, const Node& to) const {
+    return range.is_free && !range.has_voter(to) && change_of_crowding(range, from, to) <= 0 &&
+           layout_.has_room(to, range);
   }
 
   /// False if zone isolation forbids moving any replica from `from` into `zone`. The caller can then skip all nodes of
@@ -114,7 +127,7 @@ class ReplicaBalance {
     const Node* best_from = nullptr;
     Node* best_to = nullptr;
     for (Node* const to : layout_.usable()) {
-      if (!layout_.may_receive(*to) || range.has_voter(*to)) {
+      if (!layout_.may_receive(*to) || range.has_voter(*to) || !layout_.has_room(*to, range)) {
         continue;
       }
       for (const Node* from : range.voters) {
@@ -215,6 +228,21 @@ class ReplicaBalance {
 };
 
 }  // namespace
+
+void relieve_full_disks(ProjectedCluster& layout) {
+  for (Range& range : layout.ranges()) {
+    const auto has_excess = [](const Node* node) {
+      return node->is_up() && node->view->excess_bytes > node->outgoing_bytes;
+    };
+    const auto from = std::ranges::find_if(range.voters, has_excess);
+    if (from != range.voters.end() && range.is_idle() && layout.may_move() &&
+        range.descriptor().voters.size() == range.voters.size()) {
+      if (Node* const to = find_relief(layout, range, **from)) {
+        layout.move(range, **from, *to, "the disk of " + (*from)->name() + " is nearly full");
+      }
+    }
+  }
+}
 
 void balance_replicas(ProjectedCluster& layout) {
   if (layout.usable().size() > layout.options().replicas) {

@@ -8,4 +8,8 @@ namespace quorate::ranges::placement {
 
 void balance_replicas(ProjectedCluster& layout);
 
+/// Moves replicas off the nodes that have NodeView::excess_bytes, to nodes with room. Never puts two replicas into one
+/// zone or on one host for that.
+void relieve_full_disks(ProjectedCluster& layout);
+
 }  // namespace quorate::ranges::placement

@@ -98,7 +98,7 @@ class VoterChoice {
   /// preferred, because it may already have the data.
   [[nodiscard]] Node* best_newcomer() const {
     const auto cost = [this](const Node& node) {
-      return std::tuple(locality_overlap(node, voters_), !layout_.may_receive(node),
+      return std::tuple(locality_overlap(node, voters_), !layout_.has_room(node, range_), !layout_.may_receive(node),
                         !range_.descriptor().has_member(node.view->id), node.replicas, node.size_bytes);
     };
     Node* best = nullptr;

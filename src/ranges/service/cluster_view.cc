@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/hash.h"
+#include "group/conditions/condition_monitor.h"
+
 namespace quorate::ranges {
 namespace {
 
@@ -69,6 +72,7 @@ void ClusterView::send_heartbeats(std::uint64_t) {
       context_.changes += std::exchange(peer.health, health) == health ? 0U : 1U;
     }
   }
+  note_conditions();
   unsent_.clear();
   are_steps_unsent_ = false;
   timer_.arm_no_later_than(context_.now() + context_.election_timeout);
@@ -199,9 +203,53 @@ std::vector<NodeView> ClusterView::nodes() const {
       const bool is_unlisted = context_.node.is_unlisted(id);
       nodes.push_back({id, node.name, node.zone, node.host, health_of(id), node.is_draining || is_unlisted,
                        has_uninitialized, is_unlisted});
+      add_condition(nodes.back());
     }
   }
   return nodes;
+}
+
+/// Balancing fills a disk until 1.75 times the reserve is free, and replicas leave at 1.25 times. The gap keeps them
+/// from moving back and forth.
+void ClusterView::add_condition(NodeView& view) const {
+  const group::ConditionMonitor& conditions = context_.node.host().conditions();
+  const group::NodeCondition* const found = conditions.find(view.id);
+  const group::NodeCondition condition = found != nullptr ? *found : group::NodeCondition();
+  view.is_up_for_others = conditions.is_reachable_only_for_others(view.id);
+  view.takes_replicas = !condition.has_disk_trouble();
+  view.leader_rank = condition.has_slow_disk || condition.cannot_lead() ? 0
+                     : condition.has_disk_trouble()                     ? 1
+                     : condition.is_slow                                ? 2
+                                         : NodeView::kHealthyRank + condition.leader_priority;
+  // A disk that hangs for good is as bad as a lost one. Its leaders move first, because a dead node gets no steps.
+  const auto is_led_there = [&view](const auto& range) { return range.second.leader == view.id; };
+  if (condition.has_slow_disk && condition.write_stall >= context_.options.dead_after &&
+      std::ranges::none_of(reported_, is_led_there)) {
+    view.health = NodeView::Health::dead;
+  }
+  if (condition.disk.reserve_bytes != 0) {
+    const auto free = static_cast<std::int64_t>(condition.disk.free_bytes);
+    const auto quarter = static_cast<std::int64_t>(condition.disk.reserve_bytes / 4);
+    view.room_bytes = free - 7 * quarter;
+    view.excess_bytes = 5 * quarter - free;
+  }
+}
+
+void ClusterView::note_conditions() {
+  // Free space changes all the time. It matters only when there is little, and then in steps of one range.
+  const auto step = static_cast<std::int64_t>(context_.options.placement.range_max_bytes) + 1;
+  Hasher hasher;
+  for (const auto& [id, node] : range_table_.table().nodes) {
+    NodeView view{.id = id};
+    add_condition(view);
+    for (const std::int64_t bytes : {view.room_bytes, view.excess_bytes}) {
+      hasher.add(static_cast<std::uint64_t>(bytes <= 0 ? 0 : 1 + std::min<std::int64_t>(bytes / step, 16)));
+    }
+    hasher.add(view.leader_rank);
+    hasher.add(std::uint64_t{std::to_underlying(view.health)} << 2 | (view.takes_replicas ? 2U : 0U) |
+               (view.is_up_for_others ? 1U : 0U));
+  }
+  context_.changes += std::exchange(conditions_hash_, hasher.value()) == hasher.value() ? 0U : 1U;
 }
 
 NodeId ClusterView::leader_of(RangeId range) const {

@@ -69,6 +69,10 @@ class ClusterView {
     NodeView::Health health = NodeView::Health::down;  ///< last computed health, to detect changes
   };
 
+  /// Fills in what the node's condition says about leaders, replicas and space.
+  void add_condition(NodeView& view) const;
+  /// Counts a change if any node's condition has changed in a way that matters for placement.
+  void note_conditions();
   void take(NodeId from, const RangeHeartbeat& range_heartbeat);
   void send_heartbeats(std::uint64_t);
   void send_to(NodeId node, Peer& peer);
@@ -86,6 +90,7 @@ class ClusterView {
   std::vector<Step> steps_;
   bool are_steps_unsent_ = false;
   bool is_serving_ = false;
+  std::uint64_t conditions_hash_ = 0;
   env::Timer timer_;
 };
 

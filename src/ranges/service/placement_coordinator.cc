@@ -21,6 +21,9 @@ constexpr int kUntilStepIsRepeated = 1;
 constexpr int kLongestTransfer = 3;
 constexpr int kLongestMerge = 5;
 constexpr int kLongestMove = 600;
+constexpr int kAvoidedAfterFailures = 30;
+
+constexpr int kMaxFailedTransfers = 3;  // in a row, to one node
 
 }  // namespace
 
@@ -102,8 +105,22 @@ void PlacementCoordinator::bootstrap_first_range() {
 void PlacementCoordinator::drop_ended_steps() {
   for (auto next = in_progress_.begin(); next != in_progress_.end();) {
     const bool is_over = has_ended(next->second);
+    if (const Step& step = next->second.step; is_over && step.kind == Step::Kind::lead) {
+      note_transfer(step);
+    }
     context_.changes += is_over ? 1U : 0U;
     next = is_over ? in_progress_.erase(next) : std::next(next);
+  }
+  context_.changes +=
+      std::erase_if(failed_transfers_, [this](const auto& one) { return one.second.until <= context_.now(); });
+}
+
+void PlacementCoordinator::note_transfer(const Step& ended) {
+  if (is_done(ended, range_table_.table(), cluster_)) {
+    failed_transfers_.erase(ended.leader);
+  } else if (cluster_.health_of(ended.leader) == NodeView::Health::up && !cluster_.leader_of(ended.range).is_none()) {
+    FailedTransfers& failed = failed_transfers_[ended.leader];
+    failed = {failed.count + 1, context_.now() + kAvoidedAfterFailures * context_.election_timeout};
   }
 }
 
@@ -134,7 +151,15 @@ void PlacementCoordinator::add_planned_steps() {
   for (const auto& [range, one] : in_progress_) {
     steps.push_back(one.step);
   }
-  for (Step& step : plan(cluster_.nodes(), ranges, steps, context_.options.placement)) {
+  std::vector<NodeView> nodes = cluster_.nodes();
+  for (NodeView& node : nodes) {
+    const auto failed = failed_transfers_.find(node.id);
+    if (failed != failed_transfers_.end() && failed->second.count >= kMaxFailedTransfers) {
+      node.leader_rank = 0;
+      node.takes_replicas = false;
+    }
+  }
+  for (Step& step : plan(nodes, ranges, steps, context_.options.placement)) {
     const RangeId range = step.range;
     context_.trace("ranges.step_planned", range, std::to_underlying(step.kind));
     in_progress_.try_emplace(range, ActiveStep{std::move(step), context_.now()});

@@ -36,6 +36,12 @@ class PlacementCoordinator {
     Instant sent_at{};
   };
 
+  struct FailedTransfers {
+    int count = 0;
+    Instant until;  ///< when they are forgotten
+  };
+
+  void note_transfer(const Step& ended);
   void tick(std::uint64_t);
   void bootstrap_first_range();
   void on_bootstrapped(std::uint64_t, const service::Response&) { is_bootstrapping_ = false; }
@@ -52,6 +58,7 @@ class PlacementCoordinator {
   std::uint64_t planned_changes_ = 0;  ///< the value of Context::changes when placement last ran
   Instant next_plan_;
   bool is_bootstrapping_ = false;
+  std::map<NodeId, FailedTransfers> failed_transfers_;  ///< by target
   env::Timer timer_;
 };
 

@@ -76,6 +76,10 @@ void RequestHandler::place(Waiting& waiting) {
     finish(waiting, {.code = ReplyCode::version_mismatch, .ranges = {range->descriptor()}});
   } else if (!waiting.term.is_none() && waiting.term != range->term) {
     finish(waiting, {.code = ReplyCode::not_leader, .leader = context_.self});
+  } else if (range->replica->has_disk_pressure() && request.adds_data() &&
+             !range->replica->admit_growth(request.size_bytes())) {
+    finish(waiting, {.code = ReplyCode::no_space,
+                     .reason = "the disks of range " + std::to_string(request.range.value()) + " are full"});
   } else if (!request.is_read()) {
     propose(waiting, *range);
   } else {

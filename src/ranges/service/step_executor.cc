@@ -1,9 +1,11 @@
 #include "ranges/service/step_executor.h"
 
+#include <algorithm>
 #include <utility>
 #include <variant>
 
 #include "base/match.h"
+#include "group/conditions/condition_monitor.h"
 #include "ranges/service/policy/move_stages.h"
 
 namespace quorate::ranges {
@@ -37,7 +39,9 @@ void StepExecutor::begin(const LocalRange& range, const Step& step) {
       moves_[range.id] = {step.voters, context_.now() + kElectionTimeoutsOfAStep * context_.election_timeout};
       break;
     case Step::Kind::lead:
-      if (step.leader != context_.self && range.descriptor().has_voter(step.leader)) {
+      // Writes wait during a transfer, so it begins only when the target is nearly caught up. The step is repeated.
+      if (range.descriptor().has_voter(step.leader) &&
+          std::ranges::count(move_facts_of(range, context_.self, range_table_.table()).ready, step.leader) != 0) {
         ++context_.counts.transfers;
         range.replica->transfer_leadership(step.leader);
       }
@@ -57,9 +61,15 @@ Instant StepExecutor::advance_move(const LocalRange& range) {
     moves_.erase(range.id);
     return Instant::max();
   }
+  Duration pause = context_.election_timeout / kMoveChecksPerElectionTimeout;
+  // A move needs the current range table, which a node without a working disk may not have. The planner does not
+  // transfer leadership while a move is in progress.
+  if (context_.node.host().conditions().own().cannot_lead()) {
+    range.replica->transfer_leadership(NodeId());
+    pause = context_.election_timeout;
+  }
   const std::vector<NodeId>& target = move->second.voters;
   const MoveFacts facts = move_facts_of(range, context_.self, range_table_.table());
-  Duration pause = context_.election_timeout / kMoveChecksPerElectionTimeout;
   MoveStage stage = next_stage(facts, target);
   std::visit(Match{[](MoveWaits) {}, [&](MoveIsDone) { moves_.erase(move); },
                    [&](consensus::Membership& next) {

@@ -160,6 +160,41 @@ class RangeWorkload final : public sim::Workload {
     }
   }
 
+  /// A range needs a majority of its own voters, and a node needs a link to the range's leader. So ranges promise
+  /// nothing unless all nodes reach each other.
+  sim::AccessResult try_access(Server& member, sim::Access access, bool is_connected) override {
+    KeySpace& key_space = *key_spaces_of(member).front();
+    const bool is_raw = key_space.options().kind == KeySpaceKind::raw;
+    if (!is_connected || key_space.options().placement.replicas < 3) {
+      return sim::AccessResult::not_promised;
+    }
+    const std::optional<RangeView> range = key_space.locate({});
+    if (!range) {
+      return sim::AccessResult::failed;
+    }
+    // No other client has these keys. A prewrite would need the history of a transaction, so none is sent.
+    const Buffer key = Buffer::copy_of("!" + std::to_string(++accesses_));
+    Request request{range->descriptor->id, range->descriptor->version};
+    if (access == sim::Access::read) {
+      request.operation = is_raw ? Operation(Get{{key}}) : mvcc::Get{{key}, {.ts = mvcc::kLatest}};
+    } else if (is_raw) {
+      request.operation = access == sim::Access::write ? Operation(Put{{{key, key}}}) : Erase{{key}};
+    } else if (access == sim::Access::erase) {
+      request.operation = mvcc::PessimisticRollback{{key}, 1, 1};
+    } else {
+      return sim::AccessResult::not_promised;
+    }
+    if (is_raw) {
+      (void)ranges_.checker().on_request(request);
+    }
+    reply_.reset();
+    key_space.route(std::move(request), Instant::max(), ReplyCallback::to<&RangeWorkload::on_access>(this, accesses_));
+    cluster_.run_until(kTimeForLeaders * timeout(), [this] { return reply_.has_value(); });
+    return reply_ == ReplyCode::done       ? sim::AccessResult::served
+           : reply_ == ReplyCode::no_space ? sim::AccessResult::no_space
+                                           : sim::AccessResult::failed;
+  }
+
   void on_process_ended(Server& server) override {
     for (const auto& clients : clients_) {
       clients->on_process_ended(server);
@@ -193,6 +228,10 @@ class RangeWorkload final : public sim::Workload {
  private:
   [[nodiscard]] Duration timeout() const { return cluster_.election_timeout(); }
 
+  void on_access(std::uint64_t number, const Reply& reply) {
+    reply_ = number == accesses_ ? std::optional(reply.code) : reply_;
+  }
+
   void audit_later(std::uint64_t) {
     if (Server* const server = cluster_.any_server(random_)) {
       ranges_.audit(*server);
@@ -223,6 +262,8 @@ class RangeWorkload final : public sim::Workload {
   std::vector<std::unique_ptr<KeySpaceClients>> clients_;
   Operator operator_;
   Instant end_;  ///< when the clients stop
+  std::uint64_t accesses_ = 0;
+  std::optional<ReplyCode> reply_;  ///< to the last try_access()
 };
 
 void adapt_to_ranges(sim::RunSettings& settings, sim::Random random) {

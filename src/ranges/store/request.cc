@@ -121,6 +121,15 @@ bool Request::is_read() const {
   return txn_op != nullptr ? mvcc::is_read(*txn_op) : holds_one_of<Get, Scan, Checksum, Dump, Export>(operation);
 }
 
+bool Request::adds_data() const {
+  const auto has_value = [](const mvcc::Mutation& mutation) {
+    return mutation.kind == mvcc::Mutation::Kind::put || mutation.kind == mvcc::Mutation::Kind::insert;
+  };
+  const auto* prewrite = transactional<mvcc::Prewrite>();
+  return prewrite != nullptr ? std::ranges::any_of(prewrite->mutations, has_value)
+                             : holds_one_of<Put, CompareAndSwap>(operation);
+}
+
 std::size_t Request::size_bytes() const {
   const auto of_put = [](const Put& put) {
     std::size_t bytes = 0;

@@ -182,6 +182,8 @@ struct Request {
 
   /// True for a read; false for a write, which goes through the log.
   [[nodiscard]] bool is_read() const;
+  /// True for a client's write that stores values. False for deletions, locks, commits, rollbacks and internal writes.
+  [[nodiscard]] bool adds_data() const;
   /// The total size of the request's keys and values.
   [[nodiscard]] std::size_t size_bytes() const;
   /// The transactional operation of type `Kind`, or null if the request is anything else.
@@ -205,6 +207,7 @@ enum class ReplyCode : std::uint8_t {
   no_replica = 8,        ///< this node has no replica of the range
   unavailable = 9,       ///< no leader or quorum before the deadline, or the node is stopping; see Reply::reason
   unknown = 10,          ///< a write was proposed, but not applied here before the deadline; it may still take effect
+  no_space = 11,         ///< the write adds data, and no majority of the range's voters has disk space for it
 };
 
 /// A checksum like TiKV's RawChecksum: CRC-64/XZ(key + value), XORed over all pairs.

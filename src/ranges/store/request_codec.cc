@@ -136,7 +136,7 @@ Buffer encode_reply(const Reply& reply) { return fields::encode(reply); }
 
 std::optional<Reply> decode_reply(const Buffer& bytes) {
   Reply reply;
-  if (!fields::decode(bytes, reply) || reply.code > ReplyCode::unknown) {
+  if (!fields::decode(bytes, reply) || reply.code > ReplyCode::no_space) {
     return std::nullopt;
   }
   return reply;

@@ -128,6 +128,7 @@ void CommandDispatcher::handle_reply(Slot& slot, const Reply& reply) {
     case ReplyCode::no_replica: redirect(slot, region_not_found(slot.range)); break;
     case ReplyCode::sealed: pause(slot, merging(slot.range)); break;
     case ReplyCode::busy: pause(slot, not_ready(slot.range, "quorate: the range is busy")); break;
+    case ReplyCode::no_space: redirect(slot, disk_full(context_.self, "quorate: " + reply.reason)); break;
     case ReplyCode::invalid:
       if (reply.needs_slices && slot.is_read && !slot.is_sliced) {
         slot.is_sliced = true;

@@ -64,6 +64,10 @@ RegionError not_ready(RangeId range, std::string_view reason) {
   return region_error("read_index_not_ready", 11, FieldWriter().bytes(1, reason).number(2, range.value()), reason);
 }
 
+RegionError disk_full(NodeId store, std::string_view reason) {
+  return region_error("disk_full", 15, FieldWriter().number(1, store.value()).bytes(2, reason), reason);
+}
+
 RegionError stale_command(std::string_view reason) {
   FieldWriter nothing;
   return region_error("stale_command", 7, nothing, reason);

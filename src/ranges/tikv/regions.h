@@ -32,6 +32,7 @@ struct RegionError {
 [[nodiscard]] RegionError store_not_match(NodeId requested, NodeId self);
 [[nodiscard]] RegionError merging(RangeId range);
 [[nodiscard]] RegionError not_ready(RangeId range, std::string_view reason);
+[[nodiscard]] RegionError disk_full(NodeId store, std::string_view reason);
 /// TiKV's StaleCommand error. Unlike after other region errors, the request may have had an effect, so use it only for
 /// an idempotent request that commits nothing.
 [[nodiscard]] RegionError stale_command(std::string_view reason);

@@ -41,6 +41,18 @@ class CellWorkload final : public Workload {
     check_histories();
   }
 
+  AccessResult try_access(Server& member, Access access, bool /*is_connected*/) override {
+    if (access == Access::erase) {
+      return AccessResult::not_promised;
+    }
+    CellClient& client = *clients_.front();
+    client.send_request(member.number(), node::kFirstGroup, "lasting" + std::to_string(++lasting_keys_),
+                        access == Access::write ? std::optional<std::string>("1") : std::nullopt);
+    cluster_.run_until(settings_.liveness_bound, [&] { return client.is_idle(); });
+    const bool is_served = client.last_outcome() == Outcome::decided || client.last_outcome() == Outcome::not_decided;
+    return is_served ? AccessResult::served : AccessResult::failed;
+  }
+
   void on_process_ended(Server& server) override {
     for (const auto& client : clients_) {
       client->on_process_ended(server.number());
@@ -154,6 +166,7 @@ class CellWorkload final : public Workload {
   const RunSettings& settings_;
   std::map<GroupId, SharedCells> fields_;
   std::vector<std::unique_ptr<CellClient>> clients_;
+  std::uint64_t lasting_keys_ = 0;
 };
 
 }  // namespace

@@ -58,6 +58,10 @@ node::NodeOptions node_options_of(const ServerOptions& server) {
   host.mesh.heartbeat_interval = core.heartbeat_interval;
   host.mesh.silence_limit = core.election_timeout;
   host.mesh.suspects_early = !options.is_election_timeout_given && options.pre_vote;
+  host.mesh.gossips = true;
+  host.mesh.uses_detours = options.uses_detours;
+  host.leader_priority = options.leader_priority;
+  host.disk_reserve_bytes = options.disk_reserve_bytes;
   for (const Url& url : server.peers.listen_urls) {
     host.mesh.listen_addresses.push_back(url.transport_address());
   }

@@ -107,6 +107,9 @@ struct ReplicationOptions {
   std::chrono::nanoseconds scrub_interval = std::chrono::hours(24);  ///< time between checksum scans; 0: never
   std::uint64_t snapshot_bytes_per_second = 0;  ///< total rate limit for outgoing snapshots; 0: no limit
   std::uint64_t log_segment_bytes = 64U << 20;
+  std::optional<std::uint64_t> disk_reserve_bytes;  ///< see group::HostConfig
+  std::uint32_t leader_priority = 1;
+  bool uses_detours = true;
   std::string engine = "rocksdb";  ///< or "memory", where only the log is durable; for tests
   /// Tunes the engine for many writes in random key order. Set by a server::Product, not by a flag.
   bool has_scattered_writes = false;

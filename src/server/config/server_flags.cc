@@ -148,6 +148,9 @@ Flags replication_flags(ReplicationOptions& options) {
     options.is_election_timeout_given = true;
     return read_value(name, value, options.election_ms);
   };
+  const auto set_reserve = [&options](std::string_view name, std::string_view value) {
+    return read_value(name, value, options.disk_reserve_bytes.emplace());
+  };
   return {
       flag("heartbeat-interval", "100", "interval between leader heartbeats, in milliseconds", options.heartbeat_ms)
           .common(),
@@ -177,6 +180,17 @@ Flags replication_flags(ReplicationOptions& options) {
       flag("log-segment-bytes", "67108864", "size of a WAL segment file, from 8 MiB to 1 GiB; Quorate only",
            options.log_segment_bytes)
           .require(is_segment_size, "must be 8388608 (8 MiB) to 1073741824 (1 GiB)"),
+      Flag{"disk-reserve-bytes", "a quarter of the disk, at most 2 GiB",
+           "free disk space below which writes that add data are refused; 0 disables the reserve; Quorate only",
+           set_reserve},
+      flag("leader-priority", "1",
+           "among healthy voters, one with the highest priority leads; with 0, this member transfers leadership as "
+           "soon as "
+           "it can; Quorate only",
+           options.leader_priority),
+      flag("peer-detours", "true",
+           "reach a member through another one if the direct connection fails, and relay for others; Quorate only",
+           options.uses_detours),
   };
 }
 

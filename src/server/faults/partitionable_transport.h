@@ -20,6 +20,15 @@ class PartitionableTransport final : public env::Transport {
   [[nodiscard]] std::unique_ptr<env::Stream> connect(std::string_view address, env::StreamEvents& events) override;
   /// `events` must not destroy a stream inside on_accepted().
   [[nodiscard]] Status listen(std::string_view address, env::AcceptEvents& events) override;
+  // A detour needs no faults of its own, because it runs over streams of this transport.
+  [[nodiscard]] std::unique_ptr<env::Stream> connect_through(env::Transport& carrier, std::string_view address,
+                                                             env::StreamEvents& events) override {
+    return below_.connect_through(carrier, address, events);
+  }
+  [[nodiscard]] Status listen_through(env::Transport& carrier, std::string_view address,
+                                      env::AcceptEvents& events) override {
+    return below_.listen_through(carrier, address, events);
+  }
 
   void set_partitioned(bool is_partitioned);
 

@@ -1,6 +1,7 @@
 #include "testing/runs/run.h"
 
 #include <algorithm>
+#include <functional>
 #include <string>
 
 #include "testing/runs/operators/copied_disks.h"
@@ -44,6 +45,13 @@ class Run {
     }
     safety_phase();
     std::ranges::for_each(workloads_, &Workload::finish);
+    if (const std::optional<std::uint64_t> choice = faults_.lasting_choice(); choice && !cluster_.has_failed()) {
+      std::vector<TryAccess> products;
+      for (const auto& workload : workloads_) {
+        products.emplace_back(std::bind_front(&Workload::try_access, workload.get()));
+      }
+      run_lasting_fault(cluster_, Random(*choice), products);
+    }
     if (const std::optional<std::uint64_t> choice = faults_.clone_choice(); choice && !set_operator_) {
       copy_disks(*choice);
     }

@@ -7,6 +7,7 @@
 #include <cstdint>
 
 #include "testing/sim/cluster.h"
+#include "testing/sim/faults/lasting_fault.h"
 
 namespace quorate::sim {
 
@@ -27,6 +28,8 @@ class Workload : public ClusterObserver {
   /// Blocking. Called after the faults have ended, or after a violation. Requires progress, checks the history, and
   /// adds the clients' totals to the result.
   virtual void finish() = 0;
+  /// Called after finish(), in runs with a lasting fault. See TryAccess.
+  [[nodiscard]] virtual AccessResult try_access(Server& member, Access access, bool is_connected) = 0;
 
   // ---- for the operators that change the servers
 

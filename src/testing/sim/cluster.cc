@@ -218,7 +218,10 @@ bool Cluster::run_until(Duration time, const std::function<bool()>& done) {
 
 void Cluster::handle_event(const Event& event) {
   if (event.owner.node != 0 && event.owner.node <= host_count()) {
-    const Server& owner = server(event.owner.node);
+    Server& owner = server(event.owner.node);
+    if (owner.starvation.pause > Duration() && now() > owner.paused_until + owner.starvation.run) {
+      owner.paused_until = now() + owner.starvation.pause;
+    }
     if (event.owner.incarnation != kAnyIncarnation && !owner.runs(event.owner.incarnation)) {
       return;
     }

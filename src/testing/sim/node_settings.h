@@ -81,6 +81,12 @@ struct NodeSettings {
   config.mesh.heartbeat_interval = settings.core.heartbeat_interval;
   config.mesh.silence_limit = settings.core.election_timeout;
   config.mesh.suspects_early = has_option(settings, "adaptive time-out", node);
+  if (std::optional<Random> random = random_of_option(settings, "gossip"); random && random->chance(15, 16)) {
+    config.mesh.gossips = true;
+    config.mesh.uses_detours = !random->chance(1, 10) || has_option(settings, "detours", node);
+    config.leader_priority = static_cast<std::uint32_t>(
+        random->chance(1, 6) ? random_of_option(settings, "priority", node)->between(0, 2) : 1);
+  }
   config.log = settings.log;
   config.engine_write_interval = settings.engine_write_interval;
   config.engine_flush_interval = settings.engine_flush_interval;

@@ -83,7 +83,12 @@ class Server : public node::NodeEvents, public TraceSink {
   void trace(const TraceEvent& event) override;
 
   ClockBehaviour clock;
-  Instant paused_until;           ///< the events of this host wait until then (F-P3)
+  Instant paused_until;  ///< the events of this host wait until then (F-P3)
+  /// If set, the host runs for `run`, then pauses for `pause`, and so on.
+  struct Starvation {
+    Duration pause{};
+    Duration run{};
+  } starvation;
   bool has_stopped = false;       ///< the node has stopped itself, and its process has not ended yet
   bool has_checked_cores = true;  ///< false while the process belongs to another cluster, whose ids may be ours too
   bool is_leaving = false;        ///< the operator has requested this server's removal

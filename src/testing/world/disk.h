@@ -41,6 +41,8 @@ struct DiskBehaviour {
   std::uint64_t fail_writes_per_million = 0;  ///< rate at which write_durably() fails with EIO
   std::uint64_t capacity_bytes = UINT64_MAX;  ///< ENOSPC if all files together would exceed this size
   bool writes_in_order = false;               ///< a power loss keeps no sector that was written after a lost one
+  /// If set, space() reports this much of a large disk as free. Other programs are assumed to use the rest.
+  std::optional<std::uint64_t> free_bytes{};
 };
 
 class Disk : public env::FileSystem {
@@ -58,6 +60,9 @@ class Disk : public env::FileSystem {
   [[nodiscard]] Status rename(std::string_view from, std::string_view to) override;
   [[nodiscard]] Status remove(std::string_view path) override;
   [[nodiscard]] Status sync_directory(std::string_view directory) override;
+  [[nodiscard]] env::DiskSpace space(std::string_view /*directory*/) override {
+    return behaviour.free_bytes ? env::DiskSpace{*behaviour.free_bytes, 1ULL << 40} : env::DiskSpace();
+  }
   void prepare_async(std::string path, std::uint64_t size, Callback<Status> done) override;
 
   /// Copies the content of `other` as durable content. This disk must be empty.

@@ -76,6 +76,7 @@ void Network::blackhole(std::uint32_t from, std::uint32_t to) { blackholed_.inse
 void Network::heal_all() {
   blocked_.clear();
   blackholed_.clear();
+  delayed_ = {0, Duration()};
 }
 void Network::heal(std::uint32_t node) {
   const auto touches = [node](const auto& way) { return way.first == node || way.second == node; };
@@ -140,7 +141,8 @@ void Network::send(std::uint64_t number, int from, std::span<const Buffer> chunk
     bytes = flip_one_bit(bytes, random_);
   }
   Side& side = link->sides[to];
-  Instant at = std::max(queue_.now() + draw_delay(), side.last_arrival);
+  const bool is_delayed = side.owner.node == delayed_.first || link->sides[from].owner.node == delayed_.first;
+  Instant at = std::max(queue_.now() + draw_delay() + (is_delayed ? delayed_.second : Duration()), side.last_arrival);
   if (random_.chance(behaviour.reorder_per_mille, 1000)) {
     ++counters.reordered;
     at = queue_.now() + kReorderDelayFactor * draw_delay();

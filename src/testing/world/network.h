@@ -56,6 +56,8 @@ class Network {
   void block(std::uint32_t from, std::uint32_t to);
   /// Like block(), but connections stay open, and new ones are accepted.
   void blackhole(std::uint32_t from, std::uint32_t to);
+  /// All traffic from and to `node` takes `extra` longer, until heal_all().
+  void delay(std::uint32_t node, Duration extra) { delayed_ = {node, extra}; }
   void heal_all();
   /// Removes all blocks to and from `node`.
   void heal(std::uint32_t node);
@@ -117,6 +119,7 @@ class Network {
   using Ways = std::set<std::pair<std::uint32_t, std::uint32_t>>;
   Ways blocked_;
   Ways blackholed_;
+  std::pair<std::uint32_t, Duration> delayed_;
   std::uint64_t next_link_ = 1;
   std::uint64_t next_flight_ = 1;
 };

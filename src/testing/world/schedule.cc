@@ -43,7 +43,9 @@ constexpr std::array<std::string_view, kFaultCount> kNames = {"crash",
                                                               "black_hole",
                                                               "hanging_disk",
                                                               "restart",
-                                                              "cloned_disk"};
+                                                              "cloned_disk",
+                                                              "low_disk_space",
+                                                              "lasting_fault"};
 constexpr std::int64_t kNanosecondsPerMillisecond = 1'000'000;
 constexpr std::size_t kDecimals = 6;
 
@@ -110,6 +112,7 @@ bool needs_log(Fault fault) {
     case Fault::change_membership:
     case Fault::damaged_records:
     case Fault::take_backup:
+    case Fault::low_disk_space:
     case Fault::scattered_damage: return true;
     default: return false;
   }
@@ -140,7 +143,8 @@ bool is_ambient(Fault fault) {
     case Fault::corrupting_network:
     case Fault::clock_drift:
     case Fault::slow_engine:
-    case Fault::cloned_disk: return true;
+    case Fault::cloned_disk:
+    case Fault::lasting_fault: return true;
     default: return false;
   }
 }

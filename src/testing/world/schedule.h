@@ -56,13 +56,16 @@ enum class Fault : std::uint8_t {
   hanging_disk,         // F-D10: calls do not complete for a while
   restart,              // an operator stops a node gracefully, and starts it again
   cloned_disk,          // F-P6: after the other faults, a copy of a running node's disk is started on another host
+  low_disk_space,       // F-D9: the free space of one disk, or of all, falls below the reserve
+  lasting_fault,        // after the other faults, one fault stays for long (testing/sim/faults/lasting_fault.h)
 };
-inline constexpr std::size_t kFaultCount = 37;
+inline constexpr std::size_t kFaultCount = 39;
 using FaultSet = std::bitset<kFaultCount>;  ///< indexed by Fault
 using FaultCounts = std::array<std::uint64_t, kFaultCount>;
 
 [[nodiscard]] std::string_view fault_name(Fault fault);
-/// True for faults that are chosen at the start of a run. All but `cloned_disk` last until the faults end.
+/// True for faults that are chosen at the start of a run. All but `cloned_disk` and `lasting_fault` last until the
+/// faults end.
 [[nodiscard]] bool is_ambient(Fault fault);
 /// True for faults that need a log, or a feature of log-based protocols: leaders, membership changes, records.
 [[nodiscard]] bool needs_log(Fault fault);

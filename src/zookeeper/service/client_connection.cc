@@ -111,6 +111,13 @@ void ClientConnection::submit(std::int32_t xid, std::int32_t operation, Buffer b
     request.kind = Kind::local;
     request.error = ErrorCode::invalid_acl;
   }
+  if (group::Replica& replica = *node_.tree.context().replica;
+      request.kind == Kind::write && replica.has_disk_pressure() &&
+      may_add_data(static_cast<Operation>(operation), request.body.view()) &&
+      !replica.admit_growth(request.body.size())) {
+    request.kind = Kind::local;
+    request.error = ErrorCode::quota_exceeded;  // ZooKeeper has no code for a full disk: its server exits
+  }
   if (request.kind == Kind::write) {
     if (operation == std::to_underlying(Operation::reconfigure)) {
       request.error = ErrorCode::reconfiguration_disabled;

@@ -8,6 +8,7 @@
 
 #include "zookeeper/sim/client.h"
 #include "zookeeper/sim/model_client.h"
+#include "zookeeper/sim/requests.h"
 #include "zookeeper/sim/tree_service.h"
 
 namespace quorate::sim {
@@ -15,6 +16,36 @@ namespace {
 
 constexpr Duration kZnodeSafetyPhase = std::chrono::seconds(5);
 constexpr int kZnodeBackups = 8;  ///< in each run that takes backups
+
+/// A client that opens a session, sends one request, and disconnects.
+class OneRequest final : public zookeeper::ZnodeClient {
+ public:
+  /// Blocking. Returns the response's error code; nullopt if the connection ended first.
+  std::optional<zookeeper::tree::ErrorCode> send(Cluster& cluster, Server& member, zookeeper::tree::Operation operation,
+                                                 const std::string& body) {
+    const Duration limit = 10 * cluster.election_timeout();
+    zookeeper::ZnodeConnection& connection = tree_of(member).connect({.timeout_ms = 1000, .password = {}}, {}, *this);
+    if (cluster.run_until(limit, [this] { return is_connected_ || is_closed_; }) && !is_closed_) {
+      connection.submit(1, std::to_underlying(operation), Buffer::copy_of(body));
+      cluster.run_until(limit, [this] { return error_ || is_closed_; });
+    }
+    if (!is_closed_) {
+      connection.close();
+    }
+    return error_;
+  }
+
+ private:
+  void on_connected(const zookeeper::ZnodeSession& /*session*/) override { is_connected_ = true; }
+  void on_response(const zookeeper::ZnodeResponse& response) override { error_ = response.error; }
+  [[nodiscard]] bool accepts_responses() const override { return true; }
+  void on_event(const zookeeper::ZnodeEvent& /*event*/) override {}
+  void on_closed(zookeeper::DisconnectReason /*reason*/) override { is_closed_ = true; }
+
+  bool is_connected_ = false;
+  bool is_closed_ = false;
+  std::optional<zookeeper::tree::ErrorCode> error_;
+};
 
 class ZnodeWorkload final : public Workload {
  public:
@@ -75,6 +106,19 @@ class ZnodeWorkload final : public Workload {
 
   /// Reads the server's mode, like `srvr`.
   bool probe(Server& member) override { return tree_of(member).stats().is_serving; }
+
+  /// Any answer of the tree counts, such as "no node". A sync stands for a linearizable read.
+  AccessResult try_access(Server& member, Access access, bool /*is_connected*/) override {
+    using zookeeper::tree::Operation;
+    const std::optional<zookeeper::tree::ErrorCode> error =
+        access == Access::write
+            ? OneRequest().send(cluster_, member, Operation::create, create_body("/lasting", kPersistent))
+        : access == Access::erase ? OneRequest().send(cluster_, member, Operation::erase, delete_body("/lasting"))
+                                  : OneRequest().send(cluster_, member, Operation::sync, path_body("/"));
+    return !error                                                ? AccessResult::failed
+           : error == zookeeper::tree::ErrorCode::quota_exceeded ? AccessResult::no_space
+                                                                 : AccessResult::served;
+  }
 
   void on_process_ended(Server& server) override {
     for (const auto& client : clients_) {
@@ -184,18 +228,20 @@ class ZnodeWorkload final : public Workload {
 }  // namespace
 
 Product zookeeper_product() {
-  return {.name = TreeService::kName,
-          .adapt =
-              [](RunSettings& settings, Random) {
-                if (settings.products.size() == 1) {
-                  settings.safety_phase = kZnodeSafetyPhase;
-                  settings.lane_group = TreeService::kGroup;
-                  settings.groups = 1;
-                  settings.watchers = 0;
-                }
-              },
-          .make_workload = [](Cluster& cluster, const RunSettings& settings,
-                              Random random) { return std::make_unique<ZnodeWorkload>(cluster, settings, random); }};
+  return {
+      .name = TreeService::kName,
+      .adapt =
+          [](RunSettings& settings, Random) {
+            settings.faults.exclude(Fault::low_disk_space);  // these clients' models expect every write to be executed
+            if (settings.products.size() == 1) {
+              settings.safety_phase = kZnodeSafetyPhase;
+              settings.lane_group = TreeService::kGroup;
+              settings.groups = 1;
+              settings.watchers = 0;
+            }
+          },
+      .make_workload = [](Cluster& cluster, const RunSettings& settings,
+                          Random random) { return std::make_unique<ZnodeWorkload>(cluster, settings, random); }};
 }
 
 }  // namespace quorate::sim

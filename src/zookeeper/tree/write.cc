@@ -412,6 +412,17 @@ bool has_invalid_acl(Operation operation, ByteView body, const Caller& caller) {
   return is_refused(read_write_request(operation, in));
 }
 
+bool may_add_data(Operation operation, ByteView body) {
+  const auto adds = [](const WriteRequest& request) {
+    return request.is_create() || request.operation == Operation::set_data || request.operation == Operation::set_acl;
+  };
+  if (operation != Operation::multi) {
+    return adds({.operation = operation, .path = {}});
+  }
+  const std::optional<std::vector<WriteRequest>> requests = read_multi(body);
+  return requests && std::ranges::any_of(*requests, adds);
+}
+
 ErrorCode apply_write(Tree& tree, Operation operation, ByteView body, const WriteContext& context, JuteWriter& result) {
   if (operation == Operation::multi) {
     return apply_multi(tree, body, context, result);

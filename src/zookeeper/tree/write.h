@@ -36,4 +36,7 @@ struct WriteContext {
 /// request is logged: apply_write() cannot reject such an ACL, because all Quorate versions must apply an entry alike.
 [[nodiscard]] bool has_invalid_acl(Operation operation, ByteView body, const Caller& caller);
 
+/// True if the request creates a node, or sets data or an ACL.
+[[nodiscard]] bool may_add_data(Operation operation, ByteView body);
+
 }  // namespace quorate::zookeeper::tree

@@ -160,7 +160,10 @@ RpcStatus Api::accept(const rpc::Call& call) {
 RpcStatus Api::check_member(const rpc::Call& call, ByteView message) const {
   if (group_.service->is_learner()) {
     const OnLearner rule = methods_.of(call).traits.on_learner;
-    if (rule == OnLearner::refused || (rule == OnLearner::if_serializable && !store::is_serializable_range(message))) {
+    const bool is_served = rule == OnLearner::served ||
+                           (rule != OnLearner::refused && context_.config.learner_serves_reads) ||
+                           (rule == OnLearner::if_serializable && store::is_serializable_range(message));
+    if (!is_served) {
       return kNotForLearners;
     }
   }

@@ -23,6 +23,8 @@ std::uint64_t percent_of(Fault fault) {
     case Fault::lost_directory:
     case Fault::old_copy:
     case Fault::failing_disk:
+    case Fault::low_disk_space:
+    case Fault::lasting_fault:
     case Fault::full_disk: return 25;
     case Fault::black_hole:  // these two are rare because no write is acknowledged while they last
     case Fault::hanging_disk: return 15;
@@ -193,6 +195,7 @@ void FaultInjector::start_ambient(const FaultEvent& event) {
     case Fault::replaying_network: network.replay_per_mille = detail(1, 40); break;
     case Fault::corrupting_network: network.corrupt_per_mille = detail(1, 4); break;
     case Fault::cloned_disk: clone_choice_ = detail(0, 999); break;
+    case Fault::lasting_fault: lasting_choice_ = detail(0, 999'999); break;
     case Fault::clock_drift:
       for (Server* server : cluster_.servers()) {
         server->clock.drift_per_million = static_cast<std::int64_t>(detail(0, 20'000)) - 10'000;
@@ -281,14 +284,27 @@ void FaultInjector::inject_disk_fault(Server& victim) {
         disks_.damage_records(victim);
       }
       break;
+    case Fault::low_disk_space: lower_disk_space(victim); break;
     case Fault::scattered_damage: scatter_damage(); break;
     default: damage_log(victim);
   }
 }
 
+/// Gives the victim, or each server, a random part of the reserve of 2 GiB as its free space.
+void FaultInjector::lower_disk_space(Server& victim) {
+  const bool hits_all = detail(0, 1) == 1;
+  count(&victim);
+  for (Server* server : hits_all ? cluster_.servers() : std::vector{&victim}) {
+    server->disk().behaviour.free_bytes = detail(1, 2048) << 20;
+    later<&FaultInjector::heal_disk>(duration(6), *server);
+  }
+}
+
 void FaultInjector::heal_disk(std::uint64_t host) {
   DiskBehaviour& disk = cluster_.server(host).disk().behaviour;
-  disk = {.writes_in_order = disk.writes_in_order};
+  if (!healed_) {  // it must not repair a lasting fault
+    disk = {.writes_in_order = disk.writes_in_order};
+  }
 }
 
 /// Damages the server's log. It then crashes, or keeps running until it or an operator notices the damage.
@@ -359,12 +375,14 @@ void FaultInjector::take_backup(Server& victim) {
 
 void FaultInjector::heal(std::uint64_t) {
   cluster_.log_event("all faults are repaired; the liveness phase begins");
+  for (const Server* server : cluster_.servers()) {
+    heal_disk(server->number());
+  }
   healed_ = true;
   cluster_.network().heal_all();
   cluster_.network().behaviour = {};
   for (Server* server : cluster_.servers()) {
     server->set_engine({});
-    heal_disk(server->number());
     if (disks_.has_hidden_damage(*server)) {
       cluster_.end(*server, false);
     }

@@ -49,6 +49,8 @@ class FaultInjector {
   void take_down(Server& server, bool loses_power, Duration time);
   /// A random number if this run has Fault::cloned_disk, which the run carries out after the other faults.
   [[nodiscard]] std::optional<std::uint64_t> clone_choice() const { return clone_choice_; }
+  /// Like clone_choice(), for Fault::lasting_fault.
+  [[nodiscard]] std::optional<std::uint64_t> lasting_choice() const { return lasting_choice_; }
 
  private:
   /// A copy of a server's directory, which an impostor will use.
@@ -66,6 +68,7 @@ class FaultInjector {
   void inject(FaultEvent event);
   void inject_at(Server& victim);
   void inject_disk_fault(Server& victim);
+  void lower_disk_space(Server& victim);
   void heal_disk(std::uint64_t host);
   void damage_log(Server& victim);
   void restart_if_damaged(std::uint64_t host);
@@ -132,6 +135,7 @@ class FaultInjector {
   Instant until_{};
   bool healed_ = false;
   std::optional<std::uint64_t> clone_choice_;
+  std::optional<std::uint64_t> lasting_choice_;
   std::map<std::uint32_t, Copy> copies_;  ///< by host
   MembershipOperator operator_{cluster_};
   DiskFaults disks_{cluster_};

@@ -48,6 +48,10 @@ void FaultInjector::reset_links(const Server& victim) {
   cluster_.network().reset_streams(victim.number(), other_than(victim).number());
 }
 
-void FaultInjector::heal_links(std::uint64_t host) { cluster_.network().heal(static_cast<std::uint32_t>(host)); }
+void FaultInjector::heal_links(std::uint64_t host) {
+  if (!healed_) {  // it must not repair a lasting fault
+    cluster_.network().heal(static_cast<std::uint32_t>(host));
+  }
+}
 
 }  // namespace quorate::sim

@@ -1,0 +1,261 @@
+#include "group/conditions/condition_monitor.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/injected_bug.h"
+#include "consensus/quorum/quorum.h"
+#include "group/conditions/leader_policy.h"
+#include "group/host/engine_writer.h"
+#include "group/range_groups.h"
+
+namespace quorate::group {
+namespace {
+
+constexpr int kSlowDiskFactor = 5;
+/// The free space is measured again after this part of the reserve was written. It is also a service's allowance.
+constexpr std::uint64_t kPartsOfTheReserve = 32;
+constexpr std::uint64_t kOverheadOfAWriteBytes = 256;
+constexpr std::size_t kSmallMessageBytes = 64U << 10;
+constexpr std::uint64_t kTicksOfAnAllowance = 60;
+
+/// A key that is the same for all ranges of a key space, and different for each other group.
+std::uint64_t service_of(GroupId group) { return is_range(group) ? group.value() >> 32 << 32 : group.value(); }
+
+}  // namespace
+
+ConditionMonitor::ConditionMonitor(const HostConfig& config, HostContext& node, env::FileSystem& files)
+    : config_(config), node_(node), files_(files) {
+  own_.leader_priority = config.leader_priority.value_or(own_.leader_priority);
+  if (config.mesh.gossips) {  // otherwise no tick follows, and a first measurement would hold forever
+    measure_space();
+  }
+}
+
+// ---- measuring ----------------------------------------------------------------------------------------------
+
+void ConditionMonitor::tick() {
+  const NodeCondition before = own_;
+  measure_space();
+  own_.has_slow_disk = slow_disk_.update(measure_writes()) && !QUORATE_INJECTED_BUG(hung_disk_unnoticed);
+  own_.is_slow = slow_responses_.update(config_.leader_priority && responds_slowly());
+  if (own_.has_slow_disk && !before.has_slow_disk) {
+    node_.traces.trace({"group.disk_slow"});
+  }
+  publish(own_.disk.pressure != before.disk.pressure || own_.has_slow_disk != before.has_slow_disk ||
+          own_.is_slow != before.is_slow || (own_.write_stall > Duration()) != (before.write_stall > Duration()));
+  // Deleted records take space until the engine compacts them, and without new writes it may never do that.
+  const std::uint64_t interval = own_.disk.pressure == DiskPressure::none ? 10 : 2;
+  if (++ticks_ % interval == 0 && own_.disk.free_bytes < own_.disk.reserve_bytes / 2 * 3) {
+    node_.records.reclaim_space();
+  }
+  // A service that writes little keeps going, as overwrites need no space. Ranges have no quota, so they stay stopped.
+  if (ticks_ % kTicksOfAnAllowance == 0) {
+    std::erase_if(added_bytes_,
+                  [this](const auto& one) { return !is_range(GroupId(one.first)) && one.second < allowance_bytes_; });
+  }
+}
+
+void ConditionMonitor::note_written(std::uint64_t bytes) {
+  unmeasured_bytes_ += bytes;
+  if (own_.disk.reserve_bytes != 0 && unmeasured_bytes_ > own_.disk.reserve_bytes / kPartsOfTheReserve) {
+    const DiskPressure before = own_.disk.pressure;
+    measure_space();
+    publish(own_.disk.pressure != before);
+  }
+}
+
+/// The log may be on a disk of its own. The one that is closer to its reserve counts.
+void ConditionMonitor::measure_space() {
+  // Entries that are on their way to the log and the engine count as written. The limit is for groups that rarely use
+  // the engine.
+  const std::uint64_t pending_bytes =
+      2 * node_.log.unsynced_bytes() + std::min(node_.engine->unflushed_log_bytes(), 8 * config_.log.segment_bytes);
+  const auto state_of = [&](std::string_view directory) {
+    env::DiskSpace space = files_.space(directory);
+    space.free_bytes -= std::min(space.free_bytes, pending_bytes);
+    return disk_state_of(space, config_.disk_reserve_bytes, own_.disk.pressure);
+  };
+  const auto urgency = [](const DiskState& disk) {
+    return std::pair(disk.pressure,
+                     static_cast<double>(disk.reserve_bytes + 1) / static_cast<double>(disk.free_bytes + 1));
+  };
+  const DiskState data = state_of("");
+  const DiskState log = state_of(config_.log_directory);
+  own_.disk = log.total_bytes != 0 && urgency(log) > urgency(data) ? log : data;
+  unmeasured_bytes_ = 0;
+  update_pressure();
+}
+
+/// Returns true if the log's writes since the last tick were much slower than those of at least half the peers.
+bool ConditionMonitor::measure_writes() {
+  const Instant now = node_.clock.now();
+  const wal::LogStats& log = node_.log.stats();
+  const std::uint64_t writes = log.syncs - log_at_tick_.syncs;
+  if (node_.log.durable_frames() == node_.log.added_frames()) {
+    waits_since_.reset();
+  } else if (writes > 0 || !waits_since_) {
+    waits_since_ = now;
+  }
+  own_.write_stall = now - waits_since_.value_or(now);
+  const Duration latency =
+      writes == 0 ? own_.write_stall : (log.write_time - log_at_tick_.write_time) / static_cast<Duration::rep>(writes);
+  log_at_tick_ = log;
+  own_.write_latency = writes == 0 ? std::max(own_.write_latency, latency) : latency;
+  const auto is_faster = [latency](const auto& peer) { return kSlowDiskFactor * peer.second.write_latency <= latency; };
+  const auto faster = static_cast<std::size_t>(std::ranges::count_if(peers_, is_faster));
+  return latency >= std::max(config_.mesh.silence_limit / 10, kMinLatencyGain) && faster > 0 &&
+         2 * faster >= peers_.size();
+}
+
+/// True if even this node's nearest peer is much further away than two other nodes are from each other.
+bool ConditionMonitor::responds_slowly() const {
+  const Duration limit = std::max(config_.mesh.silence_limit / 12, kMinLatencyGain);
+  const peer::Gossip own = node_.mesh->own_gossip();
+  Duration nearest = Duration::max();
+  for (const peer::LinkSummary& link : own.links) {
+    nearest = std::min(nearest, round_trip(own, config_.mesh.self, link.node).value_or(link.round_trip));
+  }
+  if (nearest < limit) {
+    return false;
+  }
+  return std::ranges::any_of(own.links, [&](const peer::LinkSummary& one) {
+    return std::ranges::any_of(own.links, [&](const peer::LinkSummary& other) {
+      const std::optional<Duration> between =
+          one.node < other.node ? round_trip(own, one.node, other.node) : std::nullopt;
+      return between && is_much_faster(*between, nearest);
+    });
+  });
+}
+
+void ConditionMonitor::set_leader_state(MovePause pause, std::vector<ChosenLeader> chosen_leaders) {
+  if (pause != own_.move_pause || chosen_leaders != own_.chosen_leaders) {
+    own_.move_pause = pause;
+    own_.chosen_leaders = std::move(chosen_leaders);
+    publish(/*is_urgent=*/true);
+  }
+}
+
+void ConditionMonitor::publish(bool is_urgent) {
+  if (node_.mesh != nullptr) {
+    node_.mesh->set_condition(encode_condition(own_), is_urgent);
+  }
+}
+
+// ---- the nodes ----------------------------------------------------------------------------------------------
+
+void ConditionMonitor::on_gossip(NodeId peer) {
+  if (std::optional<NodeCondition> condition = decode_condition(node_.mesh->gossip_of(peer)->condition)) {
+    peers_[peer] = std::move(*condition);
+    update_pressure();
+  }
+}
+
+void ConditionMonitor::on_peer_down(NodeId peer) {
+  peers_.erase(peer);
+  update_pressure();
+}
+
+const NodeCondition* ConditionMonitor::find(NodeId node) const {
+  const auto found = peers_.find(node);
+  return node == config_.mesh.self ? &own_ : found == peers_.end() ? nullptr : &found->second;
+}
+
+bool ConditionMonitor::is_reachable_only_for_others(NodeId node) const {
+  return node != config_.mesh.self && node_.mesh != nullptr && !node_.mesh->is_up(node) &&
+         std::ranges::any_of(peers_, [&](const auto& peer) {
+           const peer::Gossip* const gossip = node_.mesh->gossip_of(peer.first);
+           return gossip != nullptr && gossip->find(node) != nullptr;
+         });
+}
+
+/// Takes the longer of the times that the two ends report, because only one of them may notice a starved process.
+std::optional<Duration> ConditionMonitor::round_trip(const peer::Gossip& own, NodeId from, NodeId to) const {
+  std::optional<Duration> longer;
+  for (const auto& [one, other] : {std::pair(from, to), std::pair(to, from)}) {
+    if (const peer::Gossip* const gossip = one == config_.mesh.self ? &own : node_.mesh->gossip_of(one)) {
+      const peer::LinkSummary* const link = gossip->find(other);
+      if (link == nullptr) {
+        return std::nullopt;
+      }
+      longer = std::max(longer.value_or(Duration()), link->round_trip);
+    }
+  }
+  return longer;
+}
+
+// ---- disk space ---------------------------------------------------------------------------------------------
+
+void ConditionMonitor::update_pressure() {
+  std::uint64_t reserve_bytes = own_.disk.pressure == DiskPressure::none ? UINT64_MAX : own_.disk.reserve_bytes;
+  for (const auto& [peer, condition] : peers_) {
+    if (condition.disk.pressure != DiskPressure::none) {
+      reserve_bytes = std::min(reserve_bytes, condition.disk.reserve_bytes);
+    }
+  }
+  has_pressure_ = reserve_bytes != UINT64_MAX;
+  allowance_bytes_ = reserve_bytes / kPartsOfTheReserve;
+  if (!has_pressure_) {
+    added_bytes_.clear();
+  }
+  if (own_.disk.pressure != DiskPressure::exhausted) {
+    taken_bytes_.clear();
+    has_dropped_data_ = false;
+  }
+}
+
+bool ConditionMonitor::has_quorum_within(GroupId group, const consensus::Membership& members,
+                                         DiskPressure pressure) const {
+  const auto counts = [&](NodeId voter) {
+    const NodeCondition* const condition = find(voter);
+    return condition != nullptr ? condition->disk.pressure <= pressure
+                                : node_.mesh != nullptr && node_.mesh->is_up(voter);
+  };
+  return quorum::has_quorum({members.voters, members.outgoing_voters, members.weights}, counts) &&
+         (is_range(group) ||
+          std::cmp_greater_equal(std::ranges::count_if(members.voters, counts), config_.mesh.quorum_sizes.phase_2));
+}
+
+bool ConditionMonitor::admit_growth(GroupId group, const consensus::CoreStatus& status, std::size_t bytes) {
+  const consensus::Membership& members = status.membership;
+  // Without any quorum, the write waits and times out as usual.
+  if (!has_quorum_within(group, members, DiskPressure::exhausted) || QUORATE_INJECTED_BUG(full_disks_take_writes)) {
+    return true;
+  }
+  const NodeCondition* const leader = find(status.leader);
+  if (leader == nullptr || leader->disk.pressure != DiskPressure::exhausted) {
+    if (has_quorum_within(group, members, DiskPressure::none)) {
+      if (!is_range(group)) {
+        added_bytes_.erase(service_of(group));
+      }
+      return !QUORATE_INJECTED_BUG(full_follower_stops_writes);
+    }
+    std::uint64_t& added = added_bytes_[service_of(group)];
+    if (has_quorum_within(group, members, DiskPressure::almost_full) && added < allowance_bytes_) {
+      added += bytes + kOverheadOfAWriteBytes;
+      return true;
+    }
+  }
+  node_.traces.trace({"group.write_refused_for_space", group.value(), bytes});
+  return false;
+}
+
+/// If the others have no quorum without this node, then no write adds data, and deletions and elections must still be
+/// committed. Otherwise each service has an allowance. So a quiet one stays up to date, such as the range table that
+/// tells this node to delete replicas.
+bool ConditionMonitor::admit_data(GroupId group, const consensus::Membership& members, std::size_t bytes) {
+  if (own_.disk.pressure != DiskPressure::exhausted || QUORATE_INJECTED_BUG(exhausted_follower_takes_entries)) {
+    return true;
+  }
+  const bool has_space = own_.disk.free_bytes >= own_.disk.reserve_bytes / 8;
+  const bool is_taken = has_quorum_within(group, members, DiskPressure::full)
+                            ? has_space && (taken_bytes_[service_of(group)] += bytes) <= allowance_bytes_
+                            : has_space || bytes <= kSmallMessageBytes;
+  if (!is_taken) {
+    has_dropped_data_ = true;
+    node_.traces.trace({"group.data_dropped_for_space", group.value(), bytes});
+  }
+  return is_taken;
+}
+
+}  // namespace quorate::group

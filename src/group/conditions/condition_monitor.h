@@ -1,0 +1,111 @@
+#pragma once
+// Measures this node's condition, publishes it in the links' gossip, and keeps the conditions of its peers.
+//
+// Invariants:
+// 1. A node counts as slow only relative to its peers. If all are equally slow, none is.
+// 2. Conditions are hints. They decide who leads and which writes are refused, but safety never depends on them.
+// Owned by the host, on the node's loop.
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "consensus/contract/core.h"
+#include "group/conditions/node_condition.h"
+#include "group/host/host.h"
+#include "group/host_context.h"
+
+namespace quorate::group {
+
+/// A flag that follows a noisy signal with a delay in each direction.
+class Hysteresis {
+ public:
+  constexpr Hysteresis(int ticks_to_set, int ticks_to_clear) : to_set_(ticks_to_set), to_clear_(ticks_to_clear) {}
+
+  /// Takes the signal of one tick, and returns the flag.
+  bool update(bool signal) {
+    differing_ = signal == is_set_ ? 0 : differing_ + 1;
+    if (differing_ >= (is_set_ ? to_clear_ : to_set_)) {
+      is_set_ = signal;
+      differing_ = 0;
+    }
+    return is_set_;
+  }
+
+ private:
+  int to_set_;
+  int to_clear_;
+  int differing_ = 0;
+  bool is_set_ = false;
+};
+
+class ConditionMonitor {
+ public:
+  /// A node that was slow is trusted again after this many election timeouts without trouble.
+  static constexpr int kTicksToRecover = 30;
+
+  /// All arguments outlive this object.
+  ConditionMonitor(const HostConfig& config, HostContext& node, env::FileSystem& files);
+
+  // ---- measuring. The mesh must have started.
+  /// Call it once per election timeout.
+  void tick();
+  /// Call it when the disk is about to get this many bytes. A fast writer is thus noticed between two ticks.
+  void note_written(std::uint64_t bytes);
+  void set_leader_state(MovePause pause, std::vector<ChosenLeader> chosen_leaders);
+  void on_gossip(NodeId peer);
+  void on_peer_down(NodeId peer);
+
+  // ---- the nodes
+  [[nodiscard]] const NodeCondition& own() const { return own_; }
+  /// Null if there is no link to `node`, or it runs an older version. `node` may be this node.
+  [[nodiscard]] const NodeCondition* find(NodeId node) const;
+  [[nodiscard]] const std::map<NodeId, NodeCondition>& peers() const { return peers_; }
+  /// True if this node has no link to `node`, but one of its peers has.
+  [[nodiscard]] bool is_reachable_only_for_others(NodeId node) const;
+  /// The round-trip time between any two nodes, this one included; nullopt if they have no link. `own` is this node's
+  /// current gossip.
+  [[nodiscard]] std::optional<Duration> round_trip(const peer::Gossip& own, NodeId from, NodeId to) const;
+
+  // ---- disk space
+  /// True if any node has disk pressure. If not, the next two functions need not be called.
+  [[nodiscard]] bool has_pressure() const { return has_pressure_; }
+  /// True if a write may add `bytes` to `group`. The bytes then count against its service's allowance.
+  [[nodiscard]] bool admit_growth(GroupId group, const consensus::CoreStatus& status, std::size_t bytes);
+  /// False if this node must drop a message with `bytes` of entries or of a snapshot.
+  [[nodiscard]] bool admit_data(GroupId group, const consensus::Membership& members, std::size_t bytes);
+  /// True if this node has dropped such a message, and still has no space.
+  [[nodiscard]] bool drops_data() const { return has_dropped_data_; }
+
+ private:
+  void measure_space();
+  [[nodiscard]] bool measure_writes();
+  [[nodiscard]] bool responds_slowly() const;
+  /// True if a quorum of `members` is connected and has at most this pressure.
+  [[nodiscard]] bool has_quorum_within(GroupId group, const consensus::Membership& members,
+                                       DiskPressure pressure) const;
+  void update_pressure();
+  void publish(bool is_urgent);
+
+  const HostConfig& config_;
+  HostContext& node_;
+  env::FileSystem& files_;
+  NodeCondition own_;
+  std::map<NodeId, NodeCondition> peers_;
+  bool has_pressure_ = false;
+  std::uint64_t allowance_bytes_ = 0;
+  std::map<std::uint64_t, std::uint64_t> added_bytes_;  ///< by service, since its quorum became almost full
+  std::map<std::uint64_t, std::uint64_t> taken_bytes_;  ///< by service, since this node's disk became exhausted
+  bool has_dropped_data_ = false;
+  std::uint64_t unmeasured_bytes_ = 0;
+  std::uint64_t ticks_ = 0;
+
+  wal::LogStats log_at_tick_;
+  std::optional<Instant> waits_since_;  ///< the first tick that saw a log write which is still not durable
+  Hysteresis slow_disk_{3, kTicksToRecover};
+  Hysteresis slow_responses_{5, kTicksToRecover};
+};
+
+}  // namespace quorate::group

@@ -1,0 +1,50 @@
+#include "group/conditions/disk_reserve.h"
+
+#include <algorithm>
+
+#include "group/host/host.h"
+
+namespace quorate::group {
+namespace {
+
+constexpr std::uint64_t kMaxDefaultReserveBytes = 2ULL << 30;
+constexpr std::uint64_t kMinFileBytes = 256U << 10;
+
+DiskPressure pressure_at(std::uint64_t free_bytes, std::uint64_t reserve_bytes) {
+  return free_bytes >= reserve_bytes           ? DiskPressure::none
+         : free_bytes >= reserve_bytes / 3 * 2 ? DiskPressure::almost_full
+         : free_bytes >= reserve_bytes / 3     ? DiskPressure::full
+                                               : DiskPressure::exhausted;
+}
+
+}  // namespace
+
+DiskState disk_state_of(const env::DiskSpace& space, std::optional<std::uint64_t> configured, DiskPressure before) {
+  const std::uint64_t reserve =
+      space.total_bytes == 0 ? 0 : configured.value_or(std::min(space.total_bytes / 4, kMaxDefaultReserveBytes));
+  const std::uint64_t margin = std::min(space.free_bytes, reserve / 8);
+  return {.pressure = std::clamp(before, pressure_at(space.free_bytes, reserve),
+                                 pressure_at(space.free_bytes - margin, reserve)),
+          .free_bytes = space.free_bytes,
+          .total_bytes = space.total_bytes,
+          .reserve_bytes = reserve};
+}
+
+std::uint64_t max_file_bytes(const env::DiskSpace& space) {
+  return space.total_bytes == 0 ? UINT32_MAX
+                                : std::clamp<std::uint64_t>(space.total_bytes / 128, kMinFileBytes, UINT32_MAX);
+}
+
+void fit_to_disk(HostConfig& config, const env::DiskSpace& space) {
+  if (space.total_bytes == 0 || config.disk_reserve_bytes == 0) {
+    return;
+  }
+  const std::uint64_t file_bytes = max_file_bytes(space);
+  config.log.segment_bytes = std::min(config.log.segment_bytes, file_bytes);
+  config.log_tail_bytes = std::min(config.log_tail_bytes, 4 * file_bytes);
+  config.log_catch_up_bytes = std::min(config.log_catch_up_bytes, space.total_bytes / 8);
+  config.max_uncommitted_bytes =
+      static_cast<std::size_t>(std::min<std::uint64_t>(config.max_uncommitted_bytes, 2 * file_bytes));
+}
+
+}  // namespace quorate::group

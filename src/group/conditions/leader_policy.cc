@@ -1,0 +1,38 @@
+#include "group/conditions/leader_policy.h"
+
+#include <algorithm>
+#include <tuple>
+
+namespace quorate::group {
+
+std::string_view text_of(MoveReason reason) {
+  switch (reason) {
+    case MoveReason::disk: return "this member's disk is slow or nearly full";
+    case MoveReason::links: return "it reaches more members";
+    case MoveReason::slow: return "this member responds much later than the others";
+    case MoveReason::priority: return "it has a higher leader priority";
+    case MoveReason::latency: break;
+  }
+  return "it is much nearer to a quorum";
+}
+
+std::optional<LeaderMove> choose_leader(const Candidate& leader, std::span<const Candidate> others) {
+  const auto rank = [](const Candidate& one) {
+    return std::tuple(-one.disk_trouble, one.reached_members, !one.is_slow, one.priority, -one.cost);
+  };
+  const auto best = std::ranges::max_element(others, {}, rank);
+  if (best == others.end() || rank(*best) <= rank(leader)) {
+    return std::nullopt;
+  }
+  const MoveReason reason = best->disk_trouble != leader.disk_trouble         ? MoveReason::disk
+                            : best->reached_members != leader.reached_members ? MoveReason::links
+                            : best->is_slow != leader.is_slow                 ? MoveReason::slow
+                            : best->priority != leader.priority               ? MoveReason::priority
+                                                                              : MoveReason::latency;
+  if (reason == MoveReason::latency && !is_much_faster(best->cost, leader.cost)) {
+    return std::nullopt;
+  }
+  return LeaderMove{best->node, reason};
+}
+
+}  // namespace quorate::group

@@ -1,0 +1,63 @@
+#include "group/conditions/node_condition.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "codec/field_writer.h"
+#include "codec/proto_fields.h"
+
+namespace quorate::group {
+namespace {
+
+constexpr std::size_t kMaxChosenLeaders = 4096;
+constexpr std::uint64_t kMaxNumber = 1ULL << 56;  // for sizes and durations, so that their multiples cannot overflow
+
+Duration duration_of(std::uint64_t nanoseconds) {
+  return Duration(static_cast<Duration::rep>(std::min(nanoseconds, kMaxNumber)));
+}
+
+}  // namespace
+
+std::string encode_condition(const NodeCondition& condition) {
+  const DiskState& disk = condition.disk;
+  codec::FieldWriter out;
+  out.number_if_set(1, disk.pressure).number_if_set(2, disk.free_bytes).number_if_set(3, disk.total_bytes);
+  out.number_if_set(4, disk.reserve_bytes).number_if_set(5, condition.write_latency.count());
+  out.number_if_set(6, condition.write_stall.count()).number_if_set(7, condition.has_slow_disk);
+  out.number_if_set(8, condition.is_slow).number(9, condition.leader_priority);
+  out.number_if_set(10, condition.move_pause.ticks).number_if_set(11, condition.move_pause.is_active);
+  for (const ChosenLeader& chosen : condition.chosen_leaders) {
+    out.bytes(12, codec::FieldWriter().number(1, chosen.group.value()).number(2, chosen.node.value()).take());
+  }
+  return out.take();
+}
+
+std::optional<NodeCondition> decode_condition(ByteView bytes) {
+  NodeCondition condition;
+  DiskState& disk = condition.disk;
+  std::uint64_t pressure = 0;
+  std::uint64_t latency = 0;
+  std::uint64_t stall = 0;
+  if (!codec::read_fields<1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11>(
+          bytes, pressure, disk.free_bytes, disk.total_bytes, disk.reserve_bytes, latency, stall,
+          condition.has_slow_disk, condition.is_slow, condition.leader_priority, condition.move_pause.ticks,
+          condition.move_pause.is_active)) {
+    return std::nullopt;
+  }
+  disk.pressure =
+      static_cast<DiskPressure>(std::min<std::uint64_t>(pressure, std::to_underlying(DiskPressure::exhausted)));
+  disk.free_bytes = std::min(disk.free_bytes, kMaxNumber);
+  disk.reserve_bytes = std::min(disk.reserve_bytes, kMaxNumber);
+  condition.write_latency = duration_of(latency);
+  condition.write_stall = duration_of(stall);
+  for (codec::FieldReader field(bytes); field.next() && condition.chosen_leaders.size() < kMaxChosenLeaders;) {
+    std::uint64_t group = 0;
+    std::uint64_t node = 0;
+    if (field.is_bytes(12) && codec::read_fields<1, 2>(field.bytes(), group, node)) {
+      condition.chosen_leaders.push_back({GroupId(group), NodeId(node)});
+    }
+  }
+  return condition;
+}
+
+}  // namespace quorate::group

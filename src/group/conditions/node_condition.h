@@ -1,0 +1,54 @@
+#pragma once
+// A node reports its disk, its speed and its fitness to lead to its peers. docs/internals/formats/peer.md
+// describes the encoding. Value types.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/ids.h"
+#include "base/time.h"
+#include "group/conditions/disk_reserve.h"
+
+namespace quorate::group {
+
+/// An operator has asked the sender to make `node` the leader of `group`.
+struct ChosenLeader {
+  GroupId group;
+  NodeId node;
+  friend bool operator==(const ChosenLeader&, const ChosenLeader&) = default;
+};
+
+/// The state of the waiting time after a leadership transfer for speed. It applies to the whole cluster.
+struct MovePause {
+  std::uint32_t ticks = 0;  ///< its length in election timeouts; 0: there was no recent transfer
+  bool is_active = false;   ///< false after its end, while another transfer would still double it
+  friend bool operator==(const MovePause&, const MovePause&) = default;
+};
+
+struct NodeCondition {
+  DiskState disk{};
+  Duration write_latency{};    ///< the mean time of a log write, when there last were any
+  Duration write_stall{};      ///< how long the log has been waiting for a write that does not complete
+  bool has_slow_disk = false;  ///< the disk hangs or is much slower than the peers', or was so recently
+  bool is_slow = false;        ///< the node responds much later than its peers: it is starved of CPU, or far away
+  std::uint32_t leader_priority = 1;
+  MovePause move_pause{};
+  std::vector<ChosenLeader> chosen_leaders{};
+
+  [[nodiscard]] bool has_disk_trouble() const { return has_slow_disk || disk.pressure != DiskPressure::none; }
+  /// True if a leadership transfer to this node could not finish, because it may not write its log.
+  [[nodiscard]] bool cannot_lead() const {
+    return (has_slow_disk && write_stall > Duration()) || disk.pressure == DiskPressure::exhausted;
+  }
+
+  friend bool operator==(const NodeCondition&, const NodeCondition&) = default;
+};
+
+[[nodiscard]] std::string encode_condition(const NodeCondition& condition);
+/// Returns nullopt if the bytes are malformed. Fields of later versions are ignored.
+[[nodiscard]] std::optional<NodeCondition> decode_condition(ByteView bytes);
+
+}  // namespace quorate::group

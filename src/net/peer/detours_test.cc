@@ -1,0 +1,117 @@
+#include "net/peer/detours.h"
+
+#include <gtest/gtest.h>
+
+#include "net/peer/heartbeat.h"
+#include "net/peer/meshes_for_test.h"
+
+namespace quorate::peer::test {
+namespace {
+
+using std::chrono::seconds;
+
+/// Nodes in a line: each has the right addresses only for its neighbours.
+class DetourTest : public MeshTest {
+ protected:
+  void start_line(std::uint64_t count, std::uint64_t without_detours = 0) {
+    for (std::uint64_t self = 1; self <= count; ++self) {
+      MeshConfig with = config(NodeId(self), 11 * self, {});
+      with.gossips = true;
+      with.uses_detours = self != without_detours;
+      for (std::uint64_t other = 1; other <= count; ++other) {
+        if (other != self) {
+          with.peers.push_back(
+              {NodeId(other), other + 1 == self || other == self + 1 ? address_of(NodeId(other)) : "cut:1"});
+        }
+      }
+      nodes.push_back(start(with));
+    }
+    network.run(seconds(3));
+  }
+  Node& node(std::uint64_t id) { return *nodes.at(id - 1); }
+
+  std::vector<std::unique_ptr<Node>> nodes;
+};
+
+TEST_F(DetourTest, CarriesMessagesOfAnySizeInBothDirections) {
+  start_line(3);
+  ASSERT_EQ(node(1).link(NodeId(3)).relay, NodeId(2));
+  ASSERT_EQ(node(3).link(NodeId(1)).relay, NodeId(2));
+  const std::string large(MeshConfig().max_frame_bytes, 'x');
+  for (int i = 0; i < 3; ++i) {
+    ASSERT_TRUE(node(3).send(NodeId(1), large));
+    network.run(seconds(1));
+  }
+  ASSERT_TRUE(node(1).send(NodeId(3), "hello"));
+  network.deliver();
+  EXPECT_EQ(node(3).messages, std::vector<std::string>{"1 consensus 1: hello"});
+  EXPECT_TRUE(node(1).messages == std::vector(3, "3 consensus 1: " + large));
+  EXPECT_TRUE(node(2).messages.empty());
+  EXPECT_EQ(node(1).link(NodeId(3)).losses, 0U);
+}
+
+TEST_F(DetourTest, UnacknowledgedBytesCountAsQueued) {
+  start_line(3);
+  network.black_hole = true;
+  const std::string megabyte(1U << 20, 'x');
+  int sent = 0;
+  for (; sent < 100 && node(1).send(NodeId(3), megabyte); ++sent) {
+    network.deliver();
+  }
+  EXPECT_LE(sent, 17);
+}
+
+TEST_F(DetourTest, HasOnlyOneRelay) {
+  start_line(4);
+  network.run(seconds(10));
+  EXPECT_TRUE(node(1).mesh->is_up(NodeId(3)) && node(2).mesh->is_up(NodeId(4)));
+  EXPECT_FALSE(node(1).mesh->is_up(NodeId(4)));
+}
+
+TEST_F(DetourTest, NeedsTheConsentOfAllThreeNodes) {
+  for (const std::uint64_t refusing : {1U, 2U, 3U}) {
+    nodes.clear();
+    start_line(3, refusing);
+    EXPECT_FALSE(node(1).mesh->is_up(NodeId(3))) << refusing;
+  }
+}
+
+TEST_F(DetourTest, EndsAtOnceWhenTheTargetOrTheRelayIsKilled) {
+  for (const std::uint64_t killed : {3U, 2U}) {
+    nodes.clear();
+    start_line(3);
+    nodes[killed - 1].reset();
+    network.deliver();
+    EXPECT_FALSE(node(1).mesh->is_up(NodeId(3))) << killed;
+  }
+}
+
+TEST_F(DetourTest, OnlyASteadyDirectConnectionReplacesIt) {
+  start_line(3);
+  node(1).mesh->set_peer({NodeId(3), address_of(NodeId(3))});
+  for (int i = 0; i < 5; ++i) {  // the direct path works for two seconds at a time
+    network.run(seconds(2));
+    network.bend = [](const std::string& chunk) {
+      return chunk[4] == static_cast<char>(FrameType::probe) ? std::vector<std::string>() : std::vector{chunk};
+    };
+    network.run(seconds(1));
+    network.bend = nullptr;
+  }
+  EXPECT_EQ(node(1).link(NodeId(3)).losses, 0U);
+  network.run(seconds(6));
+  EXPECT_TRUE(node(1).mesh->is_up(NodeId(3)));
+  EXPECT_EQ(node(1).link(NodeId(3)).relay, NodeId());
+  EXPECT_EQ(node(3).link(NodeId(1)).relay, NodeId());
+  EXPECT_EQ(node(1).link(NodeId(3)).losses, 1U);
+}
+
+TEST(Gossip, IsReadBackFromAHeartbeat) {
+  const Gossip gossip{true, {{NodeId(2), Incarnation(7), std::chrono::microseconds(300), seconds(9), true}}, "well"};
+  const Buffer body = encode_heartbeat({.sent_at = 1, .gossip = encode_gossip(gossip)});
+  EXPECT_EQ(decode_gossip(decode_heartbeat(body.view())->gossip), gossip);
+  EXPECT_TRUE(decode_heartbeat(body.view().substr(0, body.size() - 1))->gossip.empty());
+  EXPECT_FALSE(decode_gossip("\x1A\x02\x08"));
+}
+
+}  // namespace
+}  // namespace quorate::peer::test

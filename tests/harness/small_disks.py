@@ -1,0 +1,20 @@
+"""Small file systems in memory, for nodes whose disks fill up. They need root."""
+
+import contextlib
+import subprocess
+
+
+@contextlib.contextmanager
+def small_disks(directory, megabytes):
+    """Mounts a file system for each size, and gives a data directory on each."""
+    points = []
+    try:
+        for size in megabytes:
+            point = directory / f"disk{len(points)}"
+            point.mkdir(parents=True)
+            subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={size}m,mode=0700", "quorate-test", point], check=True)
+            points.append(point)
+        yield [point / "data" for point in points]
+    finally:
+        for point in points:
+            subprocess.run(["umount", "-l", point], check=True)
