@@ -230,7 +230,8 @@ std::string Checker::take_write(const AppliedCommand& applied, const Range& rang
   }
   const auto call = writes_.find(std::string(encode_request(request).view()));
   Invocation* const invocation = call == writes_.end() ? nullptr : &calls_[call->second];
-  if (invocation == nullptr || invocation->applied || (invocation->is_refused && code == ReplyCode::done)) {
+  if (invocation == nullptr || (invocation->applied && !invocation->may_repeat) ||
+      (invocation->is_refused && code == ReplyCode::done)) {
     return "RG-2: " + text_of(request) + " takes effect, but " +
            (invocation == nullptr ? "no client has sent it"
             : invocation->applied ? "it was executed before"

@@ -45,6 +45,8 @@ class Checker {
 
   // ---- clients. No two writes may be equal.
   [[nodiscard]] Call on_request(const Request& request);
+  /// Allows `call` to be applied more than once, as KeySpace::route() may do.
+  void allow_repeats(Call call) { calls_[call].may_repeat = true; }
   /// Checks the reply to `call`; returns the violation, or "". For a Dump, `reply` must hold the pairs of all pages.
   [[nodiscard]] std::string on_reply(Call call, const Reply& reply);
 
@@ -77,6 +79,7 @@ class Checker {
     std::optional<ReplyCode> applied{};  ///< set once the request was applied with the result `done` or `mismatch`
     std::vector<Pair> former{};          ///< the keys' previous values, from the reply to the applied request
     bool is_refused = false;
+    bool may_repeat = false;
   };
   /// The result of applying one log entry, which all replicas must reproduce.
   struct Point {

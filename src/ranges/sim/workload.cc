@@ -185,7 +185,7 @@ class RangeWorkload final : public sim::Workload {
       return sim::AccessResult::not_promised;
     }
     if (is_raw) {
-      (void)ranges_.checker().on_request(request);
+      ranges_.checker().allow_repeats(ranges_.checker().on_request(request));
     }
     reply_.reset();
     key_space.route(std::move(request), Instant::max(), ReplyCallback::to<&RangeWorkload::on_access>(this, accesses_));
