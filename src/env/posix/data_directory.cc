@@ -406,6 +406,7 @@ Status DataDirectory::make_or_check() {
 }
 
 Status DataDirectory::lock() {
+  const auto no_fork = delay_forks();
   lock_ = Descriptor(::openat(directory_.get(), "lock", O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600));
   if (!lock_.is_open()) {
     return refused("open '" + path_ + "/lock'", errno);

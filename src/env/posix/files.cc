@@ -160,17 +160,6 @@ Status prepare_file(int root, const std::string& path, std::uint64_t size, const
 
 }  // namespace
 
-Descriptor::~Descriptor() {
-  if (number_ >= 0) {
-    ::close(number_);
-  }
-}
-
-Descriptor& Descriptor::operator=(Descriptor&& other) noexcept {
-  std::swap(number_, other.number_);
-  return *this;
-}
-
 /// An open file. Background jobs share ownership of the descriptor, so it stays open until they finish.
 class PosixFiles::OpenFile final : public env::File {
  public:

@@ -20,6 +20,7 @@
 #include "base/histogram.h"
 #include "base/result.h"
 #include "env/files.h"
+#include "env/posix/descriptor.h"
 #include "env/posix/loop.h"
 #include "env/posix/sync_policy.h"
 #include "env/posix/worker_thread.h"
@@ -41,21 +42,6 @@ struct FileStats {
 struct WriteTimes {
   Histogram writes{kLatencyBounds};
   Histogram syncs{kLatencyBounds};
-};
-
-/// An owned file descriptor, closed by the destructor.
-class Descriptor {
- public:
-  Descriptor() = default;
-  explicit Descriptor(int number) : number_(number) {}
-  ~Descriptor();
-  Descriptor(Descriptor&& other) noexcept : number_(other.number_) { other.number_ = -1; }
-  Descriptor& operator=(Descriptor&& other) noexcept;
-  [[nodiscard]] int get() const { return number_; }
-  [[nodiscard]] bool is_open() const { return number_ >= 0; }
-
- private:
-  int number_ = -1;
 };
 
 class PosixFiles final : public env::FileSystem {

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "env/posix/descriptor.h"
 #include "env/posix/read_clock.h"
 #include "env/posix/task_queue.h"
 #include "env/posix/timer_heap.h"
@@ -71,7 +72,7 @@ struct EventLoop::State {
   State& operator=(const State&) = delete;
   ~State() {
     task_queue->close();
-    ::close(epoll);
+    close_owned_descriptor(epoll);
   }
 
   void wait(Duration longest);
@@ -124,7 +125,7 @@ Result<std::unique_ptr<EventLoop>> EventLoop::make() {
     }
     return fail(ErrorCode::io, "cannot create an event loop: " + reason);
   }
-  auto state = std::make_unique<State>(epoll, std::make_shared<TaskQueue>(wake));
+  auto state = std::make_unique<State>(own_descriptor(epoll), std::make_shared<TaskQueue>(own_descriptor(wake)));
   return std::unique_ptr<EventLoop>(new EventLoop(std::move(state)));
 }
 

@@ -6,9 +6,11 @@
 
 #include <unistd.h>
 
+#include "env/posix/descriptor.h"
+
 namespace quorate::posix {
 
-TaskQueue::~TaskQueue() { ::close(event_descriptor_); }
+TaskQueue::~TaskQueue() { close_owned_descriptor(event_descriptor_); }
 
 void TaskQueue::post(std::function<void()> work) {
   {

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "env/posix/descriptor.h"
 
 namespace quorate::posix {
 namespace {
@@ -27,6 +28,11 @@ env::CloseReason reason_of(int system_error) {
     case ECONNREFUSED: return env::CloseReason::refused;
     default: return env::CloseReason::unreachable;
   }
+}
+
+int open_socket(const SocketAddress& address) {
+  const auto no_fork = delay_forks();
+  return own_descriptor(::socket(address.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
 }
 
 }  // namespace
@@ -128,7 +134,7 @@ void TcpStream::try_next_address() {
     const SocketAddress address = addresses_.back();
     addresses_.pop_back();
     close_descriptor();
-    descriptor_ = ::socket(address.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    descriptor_ = open_socket(address);
     const int on = 1;
     if (descriptor_ >= 0 && ::setsockopt(descriptor_, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on) == 0 &&
         (::connect(descriptor_, address.get(), address.size) == 0 || errno == EINPROGRESS)) {
@@ -386,10 +392,8 @@ void TcpStream::close(env::CloseReason reason, std::string detail) {
 }
 
 void TcpStream::close_descriptor() {
-  if (descriptor_ >= 0) {
-    ::close(descriptor_);  // this also removes it from epoll, because the descriptor was never duplicated
-    descriptor_ = -1;
-  }
+  // This also removes it from epoll, because the descriptor was never duplicated.
+  close_owned_descriptor(std::exchange(descriptor_, -1));
 }
 
 }  // namespace quorate::posix

@@ -28,6 +28,7 @@ void set_option(int descriptor, int level, int option, int value) {
 /// Opens a listening socket on `address`. On failure the descriptor is not open, and errno is set. Accepted sockets
 /// inherit the listener's options.
 Descriptor open_listener(const SocketAddress& address) {
+  const auto no_fork = delay_forks();
   Descriptor descriptor(::socket(address.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
   if (!descriptor.is_open()) {
     return descriptor;
@@ -94,9 +95,6 @@ class TcpTransport::Listener final : private Source {
   }
   ~Listener() override {
     loop_.detach(id_);
-    if (reserve_ >= 0) {
-      ::close(reserve_);
-    }
     if (!path_.empty()) {
       ::unlink(path_.c_str());
     }
@@ -111,7 +109,7 @@ class TcpTransport::Listener final : private Source {
     for (int i = 0; i < kAcceptsPerIteration; ++i) {
       SocketAddress remote;
       remote.size = sizeof remote.storage;
-      const int accepted = ::accept4(descriptor_.get(), remote.get(), &remote.size, SOCK_NONBLOCK | SOCK_CLOEXEC);
+      const int accepted = accept_one(remote);
       if (accepted >= 0) {
         adopt(accepted, remote);
       } else if (errno == EMFILE || errno == ENFILE) {
@@ -124,6 +122,11 @@ class TcpTransport::Listener final : private Source {
       }  // any other error affects only one connection, so keep accepting
     }
     loop_.request_ready(id_);
+  }
+
+  int accept_one(SocketAddress& remote) {
+    const auto no_fork = delay_forks();
+    return own_descriptor(::accept4(descriptor_.get(), remote.get(), &remote.size, SOCK_NONBLOCK | SOCK_CLOEXEC));
   }
 
   void adopt(int accepted, const SocketAddress& remote) {
@@ -140,10 +143,10 @@ class TcpTransport::Listener final : private Source {
   /// Called when no descriptor is left. Closes the reserved descriptor, then accepts and closes a connection, so that
   /// the client gets an error at once.
   bool shed_one() {
-    if (reserve_ < 0) {
+    if (!reserve_.is_open()) {
       return false;
     }
-    ::close(reserve_);
+    reserve_ = Descriptor();
     const int accepted = ::accept4(descriptor_.get(), nullptr, nullptr, SOCK_CLOEXEC);
     if (accepted >= 0) {
       ::close(accepted);
@@ -152,7 +155,7 @@ class TcpTransport::Listener final : private Source {
     return accepted >= 0;
   }
   void retry(std::uint64_t /*token*/) { on_ready({}); }
-  void reserve() { reserve_ = ::open("/dev/null", O_RDONLY | O_CLOEXEC); }
+  void reserve() { reserve_ = Descriptor(::open("/dev/null", O_RDONLY | O_CLOEXEC)); }
 
   EventLoop& loop_;
   const std::shared_ptr<ReceiveBlocks> blocks_;
@@ -160,7 +163,7 @@ class TcpTransport::Listener final : private Source {
   const Descriptor descriptor_;
   const std::string path_;
   const SourceId id_;
-  int reserve_ = -1;
+  Descriptor reserve_;
   env::Timer retry_{loop_, Callback<>::to<&Listener::retry>(this)};
 };
 
