@@ -19,7 +19,8 @@ bool has_committed_vote(const consensus::CoreStatus& group, NodeId member) {
 }  // namespace
 
 void MemberSync::add(FollowingService service) {
-  followers_.push_back(std::make_unique<MembershipMirror>(context_, *members_, std::move(service)));
+  followers_.push_back(std::make_unique<MembershipMirror>(context_, *members_, std::move(service),
+                                                          [this] { return followers_.size(); }));
 }
 
 void MemberSync::remove(GroupId group) {

@@ -15,6 +15,7 @@ using consensus::CoreStatus;
 using consensus::Membership;
 
 constexpr int kComparisonsPerElectionTimeout = 5;
+constexpr std::size_t kMirrorsAtFullRate = 64;
 constexpr int kRequestElectionTimeouts = 3;  // the time limit for each ReadIndex and each membership change
 
 bool is_same(const Membership& one, const Membership& other) {
@@ -31,8 +32,9 @@ std::string text_of(const std::vector<NodeId>& nodes) {
 
 }  // namespace
 
-MembershipMirror::MembershipMirror(NodeContext context, service::ClusterMembers& members, FollowingService follower)
-    : context_(std::move(context)), members_(members), follower_(std::move(follower)) {
+MembershipMirror::MembershipMirror(NodeContext context, service::ClusterMembers& members, FollowingService follower,
+                                   std::function<std::size_t()> mirrors)
+    : context_(std::move(context)), members_(members), follower_(std::move(follower)), mirrors_(std::move(mirrors)) {
   compare_later();
 }
 
@@ -49,12 +51,21 @@ void MembershipMirror::compare_later() {
   timer_.arm(context_.clock.now() + context_.election_timeout / kComparisonsPerElectionTimeout);
 }
 
+/// On a node with many groups, idle mirrors compare less often, and all at the same time. So their cost does not grow
+/// with their number.
+void MembershipMirror::compare_when_idle() {
+  const auto slowdown = static_cast<Duration::rep>(1 + mirrors_() / kMirrorsAtFullRate);
+  const Duration interval = slowdown * context_.election_timeout / kComparisonsPerElectionTimeout;
+  const Instant now = context_.clock.now();
+  timer_.arm(now + interval - (slowdown == 1 ? Duration() : (now - Instant()) % interval));
+}
+
 void MembershipMirror::compare(std::uint64_t) {
   const CoreStatus wanted = members_.status();
   const CoreStatus present = follower_.replica.status();
   const bool is_leader = wanted.role == consensus::Role::leader || present.role == consensus::Role::leader;
   if (!is_leader || service::follows(present.membership, wanted.membership.voters, wanted.membership.learners)) {
-    compare_later();
+    compare_when_idle();
     return;
   }
   confirming_ = members_.confirm(context_.clock.now() + kRequestElectionTimeouts * context_.election_timeout,

@@ -13,7 +13,9 @@
 // back a former member.
 // Owned by MemberSync, on the node's loop.
 
+#include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <string>
 
 #include "env/timer.h"
@@ -36,7 +38,9 @@ struct FollowingService {
 
 class MembershipMirror {
  public:
-  MembershipMirror(NodeContext context, service::ClusterMembers& members, FollowingService follower);
+  /// `mirrors` returns the number of mirrors on this node.
+  MembershipMirror(NodeContext context, service::ClusterMembers& members, FollowingService follower,
+                   std::function<std::size_t()> mirrors);
   ~MembershipMirror();
   MembershipMirror(const MembershipMirror&) = delete;
   MembershipMirror& operator=(const MembershipMirror&) = delete;
@@ -48,10 +52,12 @@ class MembershipMirror {
   void on_confirmed(std::uint64_t, const service::Response& response);
   void on_changed(std::uint64_t, const service::Response& response);
   void compare_later();
+  void compare_when_idle();
 
   const NodeContext context_;
   service::ClusterMembers& members_;
   const FollowingService follower_;
+  const std::function<std::size_t()> mirrors_;
   env::Timer timer_{context_.loop, Callback<>::to<&MembershipMirror::compare>(this)};
   Ticket confirming_ = 0;
   Ticket changing_ = 0;

@@ -281,7 +281,7 @@ Status HostImpl::add_group(GroupConfig config, StateMachine& state_machine, Grou
   const LogIndex applied = start->applied;
   const ReplicaLimits& limits = is_range(config.group) ? range_limits_ : limits_;
   auto replica = std::make_unique<ReplicaImpl>(std::move(*start), node_, limits, state_machine, events);
-  engine_.add(*replica, applied, /*may_park=*/is_range(config.group));
+  engine_.add(*replica, applied, /*may_park=*/is_range(config.group) || config.core.may_quiesce);
   add(config.group, {.replica = replica.get(), .runtime = std::move(replica)});
   return {};
 }
