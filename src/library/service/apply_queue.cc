@@ -156,14 +156,16 @@ void ApplyQueue::count(std::size_t bytes) {
   queued_bytes_ += bytes;
   unreported_bytes_ += bytes;
   if (unreported_bytes_ >= config_.max_queued_bytes / kReportsPerQueue) {
-    queue_.add([this, done = std::exchange(unreported_bytes_, 0)] {
-      workers_.post(Worker::loop, [this, done] {
-        queued_bytes_ -= done;
-        schedule();
-      });
+    after_queued_jobs([this, done = std::exchange(unreported_bytes_, 0)] {
+      queued_bytes_ -= done;
+      schedule();
     });
   }
   policy_.on_entry(bytes, status_.saved_bytes, is_on_disk_);
+}
+
+void ApplyQueue::after_queued_jobs(Job job) {
+  queue_.add([this, job = std::move(job)]() mutable { workers_.post(Worker::loop, std::move(job)); });
 }
 
 void ApplyQueue::run_queries(std::shared_ptr<Queries> queries) {

@@ -40,6 +40,8 @@ class ApplyQueue final : public group::FileStateMachine, private RunnerEvents, p
   [[nodiscard]] bool is_taken() const { return opened_ || status_.is_open; }
   void open_state_machine(v1::detail::StateMachineType type, Done<void> done);
   void run_queries(std::shared_ptr<Queries> queries);
+  /// Runs `job` on the loop, once the state machine's worker has finished all jobs that are queued now.
+  void after_queued_jobs(Job job);
   [[nodiscard]] Snapshots& snapshots() { return snapshots_; }
   [[nodiscard]] std::size_t backups() const { return snapshots_.backups(); }
   [[nodiscard]] bool is_running() const { return status_.is_open && !status_.stopped; }

@@ -9,6 +9,7 @@
 
 #include "library/service/apply_queue.h"
 #include "library/service/calls_and_retries.h"
+#include "library/service/leader_announcer.h"
 #include "library/service/leader_transfer_and_polling.h"
 #include "library/service/state_machine_exceptions.h"
 #include "library/state/group_number.h"
@@ -45,7 +46,8 @@ class GroupServiceImpl final : public GroupService, private service::ServiceStat
         calls_(config_, context_, engine_,
                [this](std::shared_ptr<Queries> queries) { apply_queue_.run_queries(std::move(queries)); }),
         apply_queue_(context, config_, environment_, calls_, engine_, [this] { on_group_changed(); }),
-        leader_tasks_(config_, context_, engine_, apply_queue_) {}
+        leader_tasks_(config_, context_, engine_, apply_queue_),
+        announcer_(context_, engine_, apply_queue_, [this] { on_group_changed(); }) {}
 
   // service::ReplicatedService
   [[nodiscard]] group::StateMachine& state_machine() override { return apply_queue_; }
@@ -69,6 +71,7 @@ class GroupServiceImpl final : public GroupService, private service::ServiceStat
   void transfer_leadership(NodeId to, Done<void> done) override;
   void backup(v1::Path file, Done<std::uint64_t> done) override;
   [[nodiscard]] StateMachineStatus status() const override { return apply_queue_.status(); }
+  [[nodiscard]] NodeId announced_leader() const override { return announcer_.leader(); }
 
  private:
   // service::ServiceState
@@ -97,12 +100,14 @@ class GroupServiceImpl final : public GroupService, private service::ServiceStat
   Calls calls_;
   ApplyQueue apply_queue_;
   LeaderTasks leader_tasks_;
+  LeaderAnnouncer announcer_;
   std::string (*check_)(std::string_view command) = nullptr;
   bool is_shut_down_ = false;
 };
 
 void GroupServiceImpl::on_group_changed() {
   leader_tasks_.on_changed();
+  announcer_.on_changed();
   if (environment_.on_changed && !is_shut_down_) {
     environment_.on_changed();
   }

@@ -70,6 +70,8 @@ class GroupService : public service::ReplicatedService {
   virtual void backup(v1::Path file, Done<std::uint64_t> done) = 0;
 
   [[nodiscard]] virtual StateMachineStatus status() const = 0;
+  /// The leader to report to the user; see leader_announcer.h.
+  [[nodiscard]] virtual NodeId announced_leader() const = 0;
 };
 
 }  // namespace quorate::library

@@ -285,6 +285,54 @@ TEST_F(UsersGroup, ABackupHasEveryAcknowledgedCommandAndNeverReplacesAFile) {
   EXPECT_EQ(TextOnDisk(root / "group-2/machine-1").text, "ab");
 }
 
+TEST_F(UsersGroup, AnIdleGroupQuiescesAndStillReplacesItsLeader) {
+  configure = [](std::uint64_t, MemberConfig& config) { config.group.first_quiescing_group = 1; };
+  start_all(state_machine_type<Text>());
+  const std::uint64_t first = leader();
+  EXPECT_TRUE(submit(first, "a"));
+  run(1000);
+  for (const std::uint64_t number : kNumbers) {
+    EXPECT_TRUE(process(number).member->groups().core_status(1).is_quiesced) << number;
+  }
+  kill(first);
+  run_until([this] { return leader() != 0; });
+  EXPECT_EQ(submit(after(first), "b").value(), "ab");
+}
+
+TEST_F(UsersGroup, AFollowerThatIsTooOldToQuiesceKeepsItsLeader) {
+  configure = [](std::uint64_t number, MemberConfig& config) {
+    config.group.first_quiescing_group = number == 3 ? 2 : 1;
+    config.node.host.mesh.version = number == 3 ? 2 : kNewestVersion;
+  };
+  start_all(state_machine_type<Text>());
+  Awaited<void> transferred;
+  process(1).member->transfer_leadership(1, "1", transferred.done());
+  ASSERT_TRUE(await(transferred));
+  EXPECT_TRUE(submit(3, "a"));
+  const std::size_t before = process(3).leader_changes;
+  run(1000);
+  EXPECT_EQ(process(3).leader_changes, before);
+}
+
+TEST_F(UsersGroup, ANewLeaderIsAnnouncedOnlyAfterItHasAppliedTheEarlierCommands) {
+  start_all(state_machine_type<Text>());
+  const std::uint64_t next = after(leader());
+  const NodeId self = process(next).member->node().identity().self;
+  EXPECT_TRUE(submit(next, "a"));
+  process(next).held = {Worker::apply};
+  EXPECT_TRUE(submit(leader(), "b"));
+  Awaited<void> transferred;
+  group(next).transfer_leadership(self, transferred.done());
+  ASSERT_TRUE(await(transferred));
+  run(5000);  // longer than a call may take
+  EXPECT_EQ(group(next).announced_leader(), NodeId());
+  process(next).held = {};
+  run_until([&] { return group(next).announced_leader() == self; });
+  EXPECT_EQ(status(next).applied, 2U);
+  EXPECT_FALSE(submit(next, "!"));
+  EXPECT_NE(group(next).announced_leader(), self);
+}
+
 TEST_F(UsersGroup, AnInitialMemberMayStartLateButNotWithTheJoinOption) {
   start(1, state_machine_type<Text>());
   start(2, state_machine_type<Text>());

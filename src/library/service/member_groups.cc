@@ -39,7 +39,7 @@ Status MemberGroups::start_listed() {
     if (group.service != nullptr) {
       continue;
     }
-    node::GroupSpec spec{.id = id, .first_members = first_members};
+    node::GroupSpec spec{.id = id, .first_members = first_members, .may_quiesce = config_.may_quiesce(number)};
     if (QUORATE_INJECTED_BUG(late_group_begins_with_founders)) {
       spec.first_members.reset();
     }
@@ -172,7 +172,8 @@ void MemberGroups::on_changed(v1::GroupNumber number) {
   Group& group = groups_.at(number);
   if (group.has_state_machine) {
     report_stop(number);
-    if (const NodeId leader = core_status(number).leader; leader != std::exchange(group.reported_leader, leader)) {
+    if (const NodeId leader = group.service->announced_leader();
+        leader != std::exchange(group.reported_leader, leader)) {
       hooks_.on_leader(number, leader);
     }
   }
@@ -218,6 +219,7 @@ void MemberGroups::shut_down() {
   for (auto& [number, group] : groups_) {
     if (group.service != nullptr) {
       group.service->shut_down();
+      on_changed(number);  // reports the end of its leadership
     }
   }
 }

@@ -26,6 +26,7 @@ struct MemberProcess final : fakes::TestProcess, MemberOwner, Workers {
   using TestProcess::TestProcess;
   Workers& workers_of(v1::GroupNumber) override { return *this; }
   void on_log(v1::Severity, std::string) override {}
+  void on_leader(v1::GroupNumber, std::string) override { ++leader_changes; }
   void on_ended() override { ADD_FAILURE() << member->status().stopped->text; }
   void post(Worker worker, Job job) override { workers[worker].push_back(std::move(job)); }
 
@@ -44,6 +45,7 @@ struct MemberProcess final : fakes::TestProcess, MemberOwner, Workers {
   std::unique_ptr<RecordFile> records;
   std::map<Worker, std::deque<Job>> workers;
   std::set<Worker> held;
+  std::size_t leader_changes = 0;
   std::unique_ptr<Member> member;
   GroupService* group = nullptr;
 };
@@ -83,6 +85,7 @@ class TestMembers : public testing::Test, public fakes::TestCluster<fakes::TestN
     config.group.max_queued_bytes = 500;
     config.group.max_waiting_bytes = max_waiting_bytes;
     config.group.commit_interval = std::chrono::milliseconds(50);
+    configure(number, config);
     group::HostConfig& host = config.node.host;
     host.log = {.segment_bytes = 64U << 10};
     host.engine_flush_interval = std::chrono::milliseconds(200);
@@ -167,6 +170,7 @@ class TestMembers : public testing::Test, public fakes::TestCluster<fakes::TestN
                                      testing::UnitTest::GetInstance()->current_test_info()->name() +
                                      std::to_string(std::random_device()());
   std::size_t max_waiting_bytes = GroupConfig().max_waiting_bytes;
+  std::function<void(std::uint64_t number, MemberConfig&)> configure = [](std::uint64_t, MemberConfig&) {};
   std::uint64_t starts = 0;
 };
 

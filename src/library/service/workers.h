@@ -1,5 +1,5 @@
 #pragma once
-// The threads of one group, as queues of jobs. The runtime has real threads; the simulator runs the jobs in virtual
+// The workers of one group, as queues of jobs. The runtime has pools of threads; the simulator runs the jobs in virtual
 // time.
 //
 // Invariants:

@@ -22,6 +22,7 @@ Plan draw_plan(std::uint64_t seed, std::optional<v1::Protocol> protocol) {
   plan.has_exceptions = random.chance(1, 4);
   plan.ends_with_restore = random.chance(1, 4);
   plan.begins_late = plan.kind == Plan::Kind::changing_members && random.chance(1, 5);
+  plan.quiesces = random.chance(1, 2);
   return plan;
 }
 
@@ -45,6 +46,7 @@ MemberConfig draw_config(const Plan& plan, const v1::Options& options, node::Clu
   group.save_after_bytes = bytes(7, 12);
   group.commit_interval = tenths(1, 30);
   group.applies_on_loop = random.chance(1, 4);
+  group.first_quiescing_group = plan.quiesces ? 1 : 2;
 
   node::NodeOptions& node = config.node;
   // Rare heartbeats mean fewer events to simulate.

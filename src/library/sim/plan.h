@@ -33,6 +33,7 @@ struct Plan {
   bool interrupts_jobs = false;     ///< a process may crash between two disk operations of a worker thread's job
   bool has_exceptions = false;      ///< a state machine may throw once, as if it were out of memory
   bool ends_with_restore = false;   ///< at the end the cluster is lost, and a new one begins with the last backup
+  bool quiesces = false;            ///< the group stops its heartbeats while it is idle
   /// Log2 of the minimum block and chunk size. Lower it only for small states; otherwise snapshots take too long.
   std::uint32_t min_block_bits = 9;
 };
