@@ -87,7 +87,7 @@ class Group {
   Pending<std::string> submit(std::string command, Once once) const { return group_->submit(std::move(command), once); }
 
   /// Performs a linearizable read: `function(const M&)` sees every command that completed on any member before this
-  /// call. The function runs on the state machine thread, and its return value becomes the result. It must not return a
+  /// call. The function runs between two commands, and its return value becomes the result. It must not return a
   /// reference into the state machine.
   /// Errors: `not_done`, `stopped`, or `refused` if the function throws.
   template <class Function>

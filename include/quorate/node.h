@@ -15,8 +15,12 @@
 
 namespace quorate::v1 {
 
+/// The result of Node::close. Unlike other results, it may be ignored without a compiler warning.
+struct CloseResult : Result<void> {};
+
 /// A cluster member. A node runs its own threads, and all of its groups share one log and one port. A process can host
-/// multiple nodes. All functions are thread-safe.
+/// multiple nodes. All functions are thread-safe. A child of `fork` keeps none of the node's descriptors or locks. It
+/// may destroy its copy of the node, but must not use it.
 class Node {
  public:
   /// Recovers the node's state from the data directory and starts listening for peers, without waiting for them to
@@ -33,7 +37,7 @@ class Node {
   /// After the move, `other` may only be closed, assigned to or destroyed.
   Node(Node&& other) noexcept;
   Node& operator=(Node&& other) noexcept;
-  /// Closes the node.
+  /// Closes the node. If `close` has already timed out, it does not wait again.
   ~Node();
 
   /// Starts this member's replica of a group with a state machine of class `M`, and blocks until its snapshot is
@@ -74,10 +78,12 @@ class Node {
   [[nodiscard]] std::string metrics() const;
 
   /// Transfers leadership, terminates all pending calls, destroys the state machines and joins the node's threads.
-  /// Calling `close` again has no effect. When called from a state machine or a callback, it returns without waiting.
-  /// No data is lost if the process crashes without calling `close`. If a callback keeps retrying a call that fails
-  /// with `stopped`, `close` never returns.
-  void close();
+  /// When called from a state machine or a callback, it returns without waiting. No data is lost if the process crashes
+  /// without calling `close`. A callback that still retries a second after the node has stopped is dropped.
+  /// Errors: `unknown` if a state machine or a callback has not returned within Options::close_timeout. The node then
+  /// finishes closing when that function returns, and a hung state machine keeps the directory locked. Until then, keep
+  /// alive everything that the state machines and callbacks use. Call `close` again to wait longer.
+  CloseResult close();
 
  private:
   class Runtime;

@@ -1,5 +1,7 @@
 #pragma once
 // Node configuration. Only `name`, `directory` and `members` are required.
+//
+// If any callback throws, the library catches the exception, reports it to `on_log`, and keeps running.
 
 #include <chrono>
 #include <cstddef>
@@ -41,7 +43,7 @@ struct Tls {
 enum class Severity {
   info,     ///< Normal events, such as a leader change.
   warning,  ///< Something needs attention, but the node keeps running.
-  error,    ///< A group or the node has stopped.
+  error,    ///< A group or the node has stopped, or a callback has thrown an exception.
 };
 
 /// Node configuration. If a setting is invalid, Node::open returns an error that names the field.
@@ -91,9 +93,18 @@ struct Options {
   /// Receives each log line, without a trailing newline. The library itself never prints anything. Called on one of the
   /// node's threads.
   std::function<void(Severity severity, std::string_view line)> on_log{};
-  /// Receives the name of a group's new leader, or an empty string if the leader is unknown. Treat this as a hint, not
-  /// as a lock. Called on one of the node's threads.
+  /// Receives the name of a group's new leader, or an empty string if the leader is unknown. It receives this member's
+  /// own name only after the local state machine has applied all commands from before the election. The next call for
+  /// that group means that this leadership has ended; it also comes if the group or the node stops. Treat this as a
+  /// hint, not as a lock. Called on one of the node's threads.
   std::function<void(GroupNumber group, std::string_view leader)> on_leader{};
+
+  /// The maximum number of threads in the pool that the state machines share. A thread starts only when no other is
+  /// free. On-disk state machines have a thread of their own instead, unless they set `own_thread` to false.
+  std::size_t state_machine_threads = 5;
+  /// How long Node::close waits for state machines and callbacks. One `election_timeout` is added for the transfer of
+  /// leadership.
+  std::chrono::milliseconds close_timeout{30'000};
 };
 
 }  // namespace quorate::v1

@@ -13,11 +13,13 @@
 namespace quorate::v1 {
 namespace detail {
 
-// The thread on which callbacks run.
+// Runs callbacks, one at a time.
 class Executor {
  public:
   virtual ~Executor() = default;
   [[nodiscard]] virtual bool is_current() const = 0;
+  // Runs `work` now, and catches its exceptions. That happens in the library, so programs need no -fexceptions.
+  virtual void run(const std::function<void()>& work) { work(); }
   // Thread-safe. After the node is closed, `work` runs immediately on the calling thread.
   virtual void post(std::function<void()> work) = 0;
 };
@@ -43,7 +45,7 @@ class Promise {
     Callback callback = std::exchange(callback_, nullptr);
     lock.unlock();
     if (executor_->is_current()) {
-      callback(std::move(result));
+      executor_->run([&] { callback(std::move(result)); });
     } else {
       post(std::move(callback), std::move(result));
     }
@@ -105,9 +107,10 @@ class Pending {
   /// with `unknown` instead.
   Result<T> get() { return std::exchange(promise_, nullptr)->get(); }
 
-  /// Calls `callback` with the result. The callback runs on the group's state machine thread, between commands. For
-  /// calls made on a Node, it runs on one of the node's threads. After the node is closed, it runs on the calling
-  /// thread. The callback may make further calls, but it should return quickly and must not throw.
+  /// Calls `callback` with the result. The callback runs between the group's commands, never at the same time as its
+  /// state machine. For calls made on a Node, it runs on one of the node's threads. After the node is closed, it runs
+  /// on the calling thread. The callback may make further calls, but it should return quickly. If it throws, the
+  /// exception is logged and ignored.
   void then(std::function<void(Result<T>)> callback) { std::exchange(promise_, nullptr)->then(std::move(callback)); }
 
   /// Supports `co_await`, which yields the Result. The coroutine resumes on the thread where a `then` callback would

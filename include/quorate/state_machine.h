@@ -29,6 +29,7 @@
 ///     static std::string check(std::string_view command);  // a non-empty result rejects the command up front
 ///     static constexpr std::uint32_t version = 2;          // starts at 1 (the default); see Step::version
 ///     std::string digest() const;                          // returns the state in canonical form, for `simulate`
+///     static constexpr bool own_thread = true;             // a thread outside the pool; the default if on disk
 
 #include <chrono>
 #include <cstdint>
@@ -89,6 +90,7 @@ struct StateMachineType {
   std::uint32_t version = 1;
   std::function<std::unique_ptr<AnyStateMachine>(const Path& directory)> make;  // directory is unused if in memory
   std::string (*check)(std::string_view command) = nullptr;                     // may run on any thread
+  bool has_own_thread = false;
 };
 
 // True if the expression Use<M> is valid.
@@ -117,6 +119,8 @@ template <class M>
 using Digest = decltype(std::declval<M&>().digest());
 template <class M>
 using DeclaredVersion = std::integral_constant<std::uint32_t, M::version>;
+template <class M>
+using DeclaredOwnThread = std::bool_constant<M::own_thread>;
 
 template <class M>
 inline constexpr bool is_on_disk = has<CopyTo, M> || (has<Commit, M> && !has<Load, M>);
@@ -182,6 +186,11 @@ StateMachineType state_machine_type(Arguments... arguments) {
   if constexpr (has<DeclaredVersion, M>) {
     static_assert(M::version >= 1, "the version of a state machine must be at least 1");
     type.version = M::version;
+  }
+  if constexpr (has<DeclaredOwnThread, M>) {
+    type.has_own_thread = M::own_thread;
+  } else {
+    type.has_own_thread = is_on_disk<M>;  // a database may tie its open transaction to one thread, as LMDB does
   }
   if constexpr (has<Check, M>) {
     type.check = [](std::string_view command) { return std::string(M::check(command)); };

@@ -40,13 +40,6 @@ bool Inbox::add(Job&& job) {
   return true;
 }
 
-void Inbox::post(std::function<void()> work) {
-  Job job = std::move(work);
-  if (!add(std::move(job))) {
-    job();  // NOLINT(bugprone-use-after-move)
-  }
-}
-
 void Inbox::schedule(std::unique_lock<std::mutex>& lock) {
   constexpr unsigned kMaxBatchesInIteration = 4;
   const bool was_scheduled = std::exchange(is_scheduled_, true);

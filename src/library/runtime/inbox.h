@@ -18,17 +18,18 @@
 #include <vector>
 
 #include "env/posix/loop.h"
-#include "library/runtime/executor_thread.h"
+#include "library/runtime/executor.h"
 #include "library/service/member.h"
 
 namespace quorate::library {
 
-class Inbox final : public v1::detail::Executor {
+class Inbox final : public NodeExecutor {
  public:
   static constexpr std::size_t kMaxBytes = 32U << 20;
   static constexpr std::size_t kBytesOfACall = 256;  ///< overhead of a call, excluding its command
 
-  explicit Inbox(posix::EventLoop& loop) : loop_(loop), task_runner_(loop.shared_task_runner()) {}
+  Inbox(posix::EventLoop& loop, std::shared_ptr<const CallbackRules> rules)
+      : NodeExecutor(std::move(rules)), loop_(loop), task_runner_(loop.shared_task_runner()) {}
 
   // ---- on any thread
 
@@ -38,7 +39,7 @@ class Inbox final : public v1::detail::Executor {
   /// kMaxBytes, so that status() works under any load.
   void call_member(Done<Member*> call);
   /// Enqueues `job` for the loop. After close() it returns false and leaves `job` unchanged.
-  bool add(Job&& job);
+  bool add(Job&& job) override;
 
   /// Runs `function(const Member&)` on the loop and waits for its result. Returns nullopt after close().
   template <class Function>
@@ -56,9 +57,6 @@ class Inbox final : public v1::detail::Executor {
   }
   /// The node's final status, as passed to close().
   [[nodiscard]] v1::NodeStatus last_status() const;
-
-  [[nodiscard]] bool is_current() const override { return current_executor() == this; }
-  void post(std::function<void()> work) override;
 
   // ---- on the loop
 

@@ -71,20 +71,20 @@ Node& Node::operator=(Node&& other) noexcept {
   return *this;
 }
 
-/// A callback may hold the last reference to its node. A library thread cannot join itself, so in that case a detached
-/// thread waits for the shutdown and destroys the runtime.
+/// In two cases a detached thread waits for the shutdown and destroys the runtime: if the user's code hangs, and if a
+/// callback held the last reference to its node, because a library thread cannot join itself.
 Node::~Node() {
-  close();  // callbacks may use this object until close() has finished
-  if (runtime_ != nullptr && detail::is_library_thread()) {
-    std::thread([runtime = std::move(runtime_)] { runtime->close(); }).detach();
+  if (runtime_ == nullptr || runtime_->is_inherited()) {
+    (void)runtime_.release();
+    return;
+  }
+  // Callbacks may use this object until close() has finished.
+  if (runtime_->has_close_timed_out() || !close() || detail::is_library_thread()) {
+    std::thread([runtime = std::move(runtime_)]() mutable { runtime.reset(); }).detach();
   }
 }
 
-void Node::close() {
-  if (runtime_ != nullptr) {
-    runtime_->close();
-  }
-}
+CloseResult Node::close() { return {runtime_ == nullptr ? Result<void>() : runtime_->close()}; }
 
 Result<std::shared_ptr<detail::AnyGroup>> Node::open_group(GroupNumber number, detail::StateMachineType type) {
   return runtime_->open_group(number, std::move(type));

@@ -379,6 +379,33 @@ TEST_F(NodeThreads, ChangesOfOneMemberKeepTheirOrder) {
   EXPECT_EQ(node.status().members.size(), 2U);
 }
 
+/// The callbacks count without a lock, so ThreadSanitizer sees if two of one group overlap.
+TEST_F(NodeThreads, TheCallsOfOneGroupNeverOverlapInThePool) {
+  constexpr GroupNumber kGroups = 8;
+  constexpr long kEach = 200;
+  common_.members = {member("a")};
+  common_.state_machine_threads = 3;
+  common_.timeout = 60s;
+  Node& node = open(options_of("a"));
+  std::vector<Group<Counter>> groups;
+  for (GroupNumber number = 1; number <= kGroups; ++number) {
+    groups.push_back(node.group<Counter>(number).value());
+  }
+  std::vector<long> replies(kGroups);
+  std::atomic<long> ended = 0;
+  for (std::size_t i = 0; i < kGroups * kEach; ++i) {
+    groups[i % kGroups].submit("1").then([&, &own = replies[i % kGroups]](const Result<std::string>& reply) {
+      const long before = own;
+      std::this_thread::yield();
+      own = before + (reply ? 1 : 0);
+      ++ended;
+    });
+  }
+  EXPECT_TRUE(eventually([&] { return ended == kGroups * kEach; }));
+  EXPECT_TRUE(node.close());
+  EXPECT_EQ(replies, std::vector(kGroups, kEach));
+}
+
 TEST_F(NodeThreads, ACallbackMayDestroyItsNode) {
   common_.members = {member("a")};
   Options options = options_of("a");

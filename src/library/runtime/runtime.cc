@@ -1,5 +1,7 @@
 #include "library/runtime/runtime.h"
 
+#include <algorithm>
+#include <chrono>
 #include <system_error>
 #include <utility>
 
@@ -8,12 +10,15 @@
 #include "library/runtime/group_handle.h"
 #include "library/runtime/metrics.h"
 #include "library/service/joiner.h"
+#include "library/service/state_machine_exceptions.h"
 
 namespace quorate::library {
 namespace {
 
 /// The maximum number of log lines queued for Options::on_log. If that callback is too slow, further lines are dropped.
 constexpr std::size_t kMaxWaitingLines = 10'000;
+/// How long callbacks may keep retrying after the node has stopped.
+constexpr std::chrono::milliseconds kMaxRetryTime{1'000};
 
 v1::Error thread_error(const std::system_error& refused) {
   return {v1::ErrorCode::io, std::string("cannot start a thread: ") + refused.what()};
@@ -37,25 +42,61 @@ Status check_first_members(const v1::Options& options, const node::Node& node) {
                                       "participated in it: empty the directory, or use the original options");
 }
 
+std::shared_ptr<ThreadPool> make_file_pool(std::string name, const v1::Options& options) {
+  return std::make_shared<ThreadPool>(std::move(name), std::max<std::size_t>(2, options.state_machine_threads / 3));
+}
+
 }  // namespace
 
-Runtime::GroupWorkers::GroupWorkers(v1::GroupNumber group, Inbox& the_loop)
-    : loop(the_loop),
-      apply(std::make_shared<ExecutorThread>("machine-" + std::to_string(group))),
-      saving("saving-" + std::to_string(group)),
-      transfer("transfer-" + std::to_string(group)) {}
+Runtime::GroupWorkers::GroupWorkers(Runtime& owner)
+    : runtime(owner), saving(owner.saving_pool_, owner.rules_), transfer(owner.transfer_pool_, owner.rules_) {}
 
 void Runtime::GroupWorkers::post(Worker worker, Job job) {
   switch (worker) {
-    case Worker::loop: loop.add(std::move(job)); return;
-    case Worker::apply: apply->add(std::move(job)); return;
+    case Worker::loop: runtime.inbox_->add(std::move(job)); return;
+    // Before the group is opened, these jobs run none of the user's code.
+    case Worker::apply: (apply != nullptr ? *apply : saving).add(std::move(job)); return;
     case Worker::saving: saving.add(std::move(job)); return;
     case Worker::transfer: transfer.add(std::move(job)); return;
   }
 }
 
+std::shared_ptr<SerialExecutor> Runtime::GroupWorkers::open(v1::GroupNumber group, bool has_own_thread) {
+  if (apply == nullptr) {
+    own_thread = has_own_thread ? std::make_shared<ThreadPool>("machine-" + std::to_string(group), 1) : nullptr;
+    auto executor = std::make_shared<SerialExecutor>(has_own_thread ? own_thread : runtime.apply_pool_, runtime.rules_);
+    executor->add([] {});  // starts a thread while an error can still be returned
+    apply = std::move(executor);
+  }
+  return apply;
+}
+
+void Runtime::GroupWorkers::end() {
+  if (apply != nullptr) {
+    apply->end();
+  }
+  if (own_thread != nullptr) {
+    own_thread->end();
+  }
+  saving.end();
+  transfer.end();
+}
+
 Runtime::Runtime(v1::Options options, std::unique_ptr<posix::EventLoop> loop)
-    : options_(std::move(options)), loop_(std::move(loop)), inbox_(std::make_shared<Inbox>(*loop_)) {}
+    : options_(std::move(options)),
+      loop_(std::move(loop)),
+      inbox_(std::make_shared<Inbox>(*loop_, rules_)),
+      apply_pool_(std::make_shared<ThreadPool>("quorate-machine", options_.state_machine_threads)),
+      saving_pool_(make_file_pool("quorate-saving", options_)),
+      transfer_pool_(make_file_pool("quorate-chunks", options_)) {
+  posix::close_descriptors_in_children();
+  rules_->report = [this](std::string text) { on_log(v1::Severity::error, std::move(text)); };
+}
+
+Runtime::~Runtime() {
+  request_stop();
+  join_loop();
+}
 
 // ---- on any thread --------------------------------------------------------------------------------------
 
@@ -63,31 +104,54 @@ v1::Result<void> Runtime::start() {
   std::promise<v1::Result<void>> started;
   std::future<v1::Result<void>> result = started.get_future();
   try {
-    thread_ = start_library_thread("quorate-loop", *inbox_,
+    thread_ = start_library_thread("quorate-loop",
                                    [this, started = std::move(started)]() mutable { run(std::move(started)); });
   } catch (const std::system_error& refused) {
+    finishing_.set_value();
     return thread_error(refused);
   }
   return result.get();
 }
 
-void Runtime::close() {
+v1::Result<void> Runtime::close() {
+  if (is_inherited()) {
+    return v1::Error{v1::ErrorCode::refused, "the node belongs to the parent process"};
+  }
+  request_stop();
+  if (v1::detail::is_library_thread()) {
+    return {};
+  }
+  if (finished_.wait_for(options_.election_timeout + options_.close_timeout) == std::future_status::timeout) {
+    has_close_timed_out_ = true;
+    const v1::GroupNumber group = awaited_group_;
+    return v1::Error{v1::ErrorCode::unknown,
+                     "the node has not closed within Options::close_timeout: it waits for " +
+                         (group == 0 ? "a callback, a state machine or the disk" : group_text(group_of(group))) +
+                         ", and the directory may still be locked"};
+  }
+  has_close_timed_out_ = false;
+  join_loop();
+  return {};
+}
+
+void Runtime::request_stop() {
   inbox_->call_member([](v1::Result<Member*> member) {
     if (member) {
       (*member)->close();
     }
   });
-  if (current_executor() == nullptr) {
-    const std::lock_guard lock(closing_);
-    if (thread_.joinable()) {
-      thread_.join();
-    }
+}
+
+void Runtime::join_loop() {
+  const std::lock_guard lock(joining_);
+  if (thread_.joinable()) {
+    thread_.join();
   }
 }
 
 v1::Result<std::shared_ptr<v1::detail::AnyGroup>> Runtime::open_group(v1::GroupNumber number,
                                                                       v1::detail::StateMachineType type) {
-  if (current_executor() != nullptr) {
+  if (v1::detail::is_library_thread()) {
     return v1::Error{v1::ErrorCode::refused, "Node::group cannot wait inside a state machine or a callback"};
   }
   if (const Status checked = check_group_number(number); !checked) {
@@ -98,12 +162,11 @@ v1::Result<std::shared_ptr<v1::detail::AnyGroup>> Runtime::open_group(v1::GroupN
   const auto begin = [&](Member& member, Done<void> done) {
     if (!options_.apply_on_loop) {
       try {
-        workers_of(number).apply->add([] {});  // starts the thread while an error can still be returned
+        executor = workers_of(number).open(number, type.has_own_thread);
       } catch (const std::system_error& refused) {
         done(thread_error(refused));
         return;
       }
-      executor = workers_of(number).apply;
     }
     member.groups().open_group(number, std::move(type), std::move(done));
   };
@@ -146,6 +209,7 @@ std::string Runtime::metrics() {
 // ---- on the loop's thread -------------------------------------------------------------------------------
 
 void Runtime::run(std::promise<v1::Result<void>> started) {
+  inbox_->become_current();
   components_ = std::make_unique<Components>();
   v1::Result<node::ClusterIdentity> identity = find_identity();
   const Status running = identity ? start_member(std::move(*identity)) : Status();
@@ -156,20 +220,33 @@ void Runtime::run(std::promise<v1::Result<void>> started) {
       inbox_->begin_iteration();
       loop_->run_once(Duration::max());
     }
-    inbox_->close(components_->member->status());
+    close_inbox(components_->member->status());
   } else {
     const v1::Error error = identity ? public_error(running.error()) : identity.error();
-    inbox_->close({.stopped = error});
+    close_inbox({.stopped = error});
     started.set_value(error);
   }
+  end_threads_and_components();
+  finishing_.set_value();
+}
+
+void Runtime::close_inbox(v1::NodeStatus last) {
+  rules_->retries_end = CallbackRules::Clock::now() + std::min(options_.close_timeout / 2, kMaxRetryTime);
+  inbox_->close(std::move(last));
+}
+
+void Runtime::end_threads_and_components() {
   for (auto& [group, workers] : components_->workers) {
-    workers.apply->end();
-    workers.saving.end();
-    workers.transfer.end();
+    awaited_group_ = group;
+    workers.end();
   }
+  awaited_group_ = 0;
   components_.reset();
   loop_.reset();
   events_->end();
+  for (const auto& pool : {apply_pool_, saving_pool_, transfer_pool_, events_thread_}) {
+    pool->end();
+  }
 }
 
 v1::Result<node::ClusterIdentity> Runtime::find_identity() {
@@ -211,8 +288,10 @@ Status Runtime::start_member(node::ClusterIdentity identity) {
   components.records = std::move(*records);
   const peer::ProcessInstance instance{components.directory->incarnation(), components.directory->data_dir_id(),
                                        components.entropy.next()};
+  MemberConfig config = member_config(options_, std::move(identity), instance);
+  config.group.frees_space = std::bind_front(&Runtime::frees_space, this);
   components.member =
-      std::make_unique<Member>(member_config(options_, std::move(identity), instance),
+      std::make_unique<Member>(std::move(config),
                                group::Environment{*loop_, *loop_, components.entropy, *components.files,
                                                   components.peer_transport->transport(), *components.records, *this},
                                static_cast<MemberOwner&>(*this));
@@ -221,7 +300,7 @@ Status Runtime::start_member(node::ClusterIdentity identity) {
 }
 
 Runtime::GroupWorkers& Runtime::workers_of(v1::GroupNumber group) {
-  return components_->workers.try_emplace(group, group, *inbox_).first->second;
+  return components_->workers.try_emplace(group, *this).first->second;
 }
 
 void Runtime::on_log(v1::Severity severity, std::string line) {
@@ -229,15 +308,21 @@ void Runtime::on_log(v1::Severity severity, std::string line) {
     ++waiting_lines_;
     events_->add([this, severity, line = std::move(line)] {
       --waiting_lines_;
-      options_.on_log(severity, line);
+      (void)call_state_machine("on_log", [&] { options_.on_log(severity, line); });  // there is nowhere to report it
     });
   }
 }
 
 void Runtime::on_leader(v1::GroupNumber group, std::string leader) {
   if (options_.on_leader) {
-    events_->add([this, group, leader = std::move(leader)] { options_.on_leader(group, leader); });
+    events_->post([this, group, leader = std::move(leader)] { options_.on_leader(group, leader); });
   }
+}
+
+bool Runtime::frees_space(v1::GroupNumber group, std::string_view command) {
+  bool is_so = false;
+  inbox_->run([&] { is_so = options_.frees_space && options_.frees_space(group, command); });
+  return is_so;
 }
 
 history::Reading Runtime::read_syncs() {

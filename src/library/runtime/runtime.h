@@ -6,6 +6,7 @@
 //      its port and its directory without close().
 //   2. Without Options::apply_on_loop, the loop runs no user code, except the state machines' destructors.
 //   3. On shutdown the inbox closes first, so no other thread waits for the loop while the loop waits for that thread.
+//   4. Nothing is destroyed or unlocked before all of the user's code has returned, however long that takes.
 // Owned by v1::Node. The public functions are thread-safe.
 
 #include <atomic>
@@ -16,14 +17,17 @@
 #include <mutex>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <thread>
+
+#include <unistd.h>
 
 #include "env/posix/data_directory.h"
 #include "env/posix/entropy.h"
 #include "env/posix/files.h"
-#include "library/runtime/executor_thread.h"
 #include "library/runtime/inbox.h"
 #include "library/runtime/peer_transport.h"
+#include "library/runtime/thread_pool.h"
 #include "library/state/record_file.h"
 
 namespace quorate::library {
@@ -32,14 +36,19 @@ class Runtime : private MemberOwner, private TraceSink {
  public:
   /// `options` must be validated already.
   Runtime(v1::Options options, std::unique_ptr<posix::EventLoop> loop);
-  ~Runtime() override { close(); }
+  /// Closes the node, and waits without a time limit.
+  ~Runtime() override;
   Runtime(const Runtime&) = delete;
   Runtime& operator=(const Runtime&) = delete;
 
   /// Starts the loop's thread, and waits until the member listens.
   [[nodiscard]] v1::Result<void> start();
-  /// Stops the node and waits for its threads to end. Does not wait if called on one of the library's threads.
-  void close();
+  /// Stops the node and waits for its threads to end; see v1::Node::close().
+  [[nodiscard]] v1::Result<void> close();
+  /// True if the last close() gave up waiting.
+  [[nodiscard]] bool has_close_timed_out() const { return has_close_timed_out_; }
+  /// True in a child of fork(), which has none of the node's threads and descriptors.
+  [[nodiscard]] bool is_inherited() const { return ::getpid() != process_; }
 
   [[nodiscard]] v1::Result<std::shared_ptr<v1::detail::AnyGroup>> open_group(v1::GroupNumber number,
                                                                              v1::detail::StateMachineType type);
@@ -51,13 +60,19 @@ class Runtime : private MemberOwner, private TraceSink {
 
  private:
   struct GroupWorkers final : Workers {
-    GroupWorkers(v1::GroupNumber group, Inbox& the_loop);
+    explicit GroupWorkers(Runtime& owner);
     void post(Worker worker, Job job) override;
+    /// Returns the executor for the group's state machine, and starts its thread. Only the first call decides whether
+    /// it has a thread of its own. Throws std::system_error.
+    [[nodiscard]] std::shared_ptr<SerialExecutor> open(v1::GroupNumber group, bool has_own_thread);
+    /// Waits until all jobs have finished. Later ones are dropped.
+    void end();
 
-    Inbox& loop;
-    const std::shared_ptr<ExecutorThread> apply;
-    ExecutorThread saving;
-    ExecutorThread transfer;
+    Runtime& runtime;
+    std::shared_ptr<ThreadPool> own_thread;
+    std::shared_ptr<SerialExecutor> apply;  ///< null until open()
+    SerialExecutor saving;
+    SerialExecutor transfer;
   };
   /// The components that live on the loop, in order of construction.
   struct Components {
@@ -70,26 +85,42 @@ class Runtime : private MemberOwner, private TraceSink {
     std::unique_ptr<Member> member;
   };
 
+  void request_stop();
+  void join_loop();
+
   // On the loop's thread.
   void run(std::promise<v1::Result<void>> started);
+  void close_inbox(v1::NodeStatus last);
+  void end_threads_and_components();
   [[nodiscard]] v1::Result<node::ClusterIdentity> find_identity();
   [[nodiscard]] Status start_member(node::ClusterIdentity identity);
   [[nodiscard]] GroupWorkers& workers_of(v1::GroupNumber group) override;
   void on_log(v1::Severity severity, std::string line) override;
   void on_leader(v1::GroupNumber group, std::string leader) override;
+  [[nodiscard]] bool frees_space(v1::GroupNumber group, std::string_view command);
   void on_ended() override { has_ended_ = true; }
   [[nodiscard]] history::Reading read_syncs() override;
   void trace(const TraceEvent& /*event*/) override {}
 
   const v1::Options options_;
+  const pid_t process_ = ::getpid();
+  const std::shared_ptr<CallbackRules> rules_ = std::make_shared<CallbackRules>();
   std::unique_ptr<posix::EventLoop> loop_;
   const std::shared_ptr<Inbox> inbox_;
-  /// The thread that runs the user's callbacks for log lines, leader changes and node-level calls.
-  const std::shared_ptr<ExecutorThread> events_ = std::make_shared<ExecutorThread>("quorate-events");
+  const std::shared_ptr<ThreadPool> apply_pool_;
+  const std::shared_ptr<ThreadPool> saving_pool_;
+  const std::shared_ptr<ThreadPool> transfer_pool_;
+  const std::shared_ptr<ThreadPool> events_thread_ = std::make_shared<ThreadPool>("quorate-events", 1);
+  /// Runs the user's callbacks for log lines, leader changes and node-level calls.
+  const std::shared_ptr<SerialExecutor> events_ = std::make_shared<SerialExecutor>(events_thread_, rules_);
   std::atomic<std::size_t> waiting_lines_{0};
   std::unique_ptr<Components> components_;
   bool has_ended_ = false;
-  std::mutex closing_;
+  std::promise<void> finishing_;
+  const std::shared_future<void> finished_ = finishing_.get_future();  ///< ready when `thread_` has nothing left to do
+  std::atomic<v1::GroupNumber> awaited_group_ = 0;  ///< the group whose workers the shutdown waits for; 0: none
+  std::atomic<bool> has_close_timed_out_ = false;
+  std::mutex joining_;
   std::thread thread_;
 };
 

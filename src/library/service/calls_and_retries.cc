@@ -6,7 +6,6 @@
 
 #include "base/assert.h"
 #include "base/injected_bug.h"
-#include "library/service/state_machine_exceptions.h"
 #include "library/state/group_number.h"
 
 namespace quorate::library {
@@ -67,11 +66,7 @@ bool Calls::lacks_space(const Operation& operation) const {
   if (!is_command || !context_.replica->has_disk_pressure()) {
     return false;
   }
-  bool frees_space = false;
-  if (config_.frees_space != nullptr) {
-    (void)call_state_machine("frees_space",
-                             [&] { frees_space = config_.frees_space(number_of(context_.group), operation.command); });
-  }
+  const bool frees_space = config_.frees_space && config_.frees_space(number_of(context_.group), operation.command);
   return !frees_space && !context_.replica->admit_growth(operation.command.size());
 }
 

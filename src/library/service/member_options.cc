@@ -156,6 +156,9 @@ Status check_options(const v1::Options& options) {
   QUORATE_TRY(check_between<std::int64_t>("election_timeout", options.election_timeout.count(), 50, 50'000, " ms"));
   QUORATE_TRY(
       check_between<std::int64_t>("session_timeout", options.session_timeout.count(), 1, 3650 * kDaySeconds, " s"));
+  QUORATE_TRY(
+      check_between<std::int64_t>("close_timeout", options.close_timeout.count(), 1, 1000 * kDaySeconds, " ms"));
+  QUORATE_TRY(check_between<std::size_t>("state_machine_threads", options.state_machine_threads, 1, 10'000, ""));
   QUORATE_TRY(check_between<std::size_t>("max_command_bytes", options.max_command_bytes, 1, kLargestCommandLimit, ""));
   return check_between<std::uint64_t>("save_after_bytes", options.save_after_bytes, 1, 1ULL << 40, "");
 }
@@ -195,8 +198,7 @@ MemberConfig member_config(const v1::Options& options, node::ClusterIdentity ide
                 .session_timeout = options.session_timeout,
                 .max_command_bytes = options.max_command_bytes,
                 .save_after_bytes = options.save_after_bytes,
-                .applies_on_loop = options.apply_on_loop,
-                .frees_space = options.frees_space}};
+                .applies_on_loop = options.apply_on_loop}};
   node::NodeOptions& node = config.node;
   node.advice_after_removal = "empty the directory, call Node::add_member, and open it with Options::join";
   node.core.campaigns_at_once = node.identity.bootstrapped && node.identity.members.front().id == node.identity.self;

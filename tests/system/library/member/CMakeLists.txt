@@ -9,5 +9,8 @@ add_compile_options(-Werror -Wall -Wextra)
 add_executable(member member.cc)
 target_link_libraries(member PRIVATE quorate::quorate)
 
+add_executable(guest guest.cc)
+target_link_libraries(guest PRIVATE quorate::quorate)
+
 add_executable(store_test EXCLUDE_FROM_ALL store_test.cc)
 target_link_libraries(store_test PRIVATE quorate::simulate)
