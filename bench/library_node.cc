@@ -1,12 +1,14 @@
-// One of three nodes of the library with a counter, for bench/library.py, which explains the arguments and the input.
+// One of three nodes of the library with counters, for bench/library.py, which explains the arguments and the input.
 // A last argument `loop` sets Options::apply_on_loop.
 
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <future>
 #include <iostream>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "quorate/node.h"
 
@@ -21,19 +23,18 @@ struct Counter {
   void load(std::istream& in) { in >> value; }
 };
 
-/// Each reply submits the next command, until `end`.
+/// Each reply submits the next command to its group, until `end`.
 struct Load {
-  quorate::Group<Counter> counter;
-  int in_flight;
   Clock::time_point end;
-  int commits = 0;
+  std::atomic<int> in_flight;
+  std::atomic<int> commits = 0;
   std::promise<void> done{};
 
-  void submit() {
-    counter.submit(std::string(16, 'x')).then([this](const quorate::Result<std::string>& reply) {
+  void submit(const quorate::Group<Counter>& counter) {
+    counter.submit(std::string(16, 'x')).then([this, &counter](const quorate::Result<std::string>& reply) {
       commits += reply ? 1 : 0;
       if (Clock::now() < end) {
-        submit();
+        submit(counter);
       } else if (--in_flight == 0) {
         done.set_value();
       }
@@ -45,15 +46,24 @@ struct Load {
 
 int main(int count, char** words) {
   quorate::Options options{words[1], words[2], {{"1", words[3]}, {"2", words[4]}, {"3", words[5]}}};
-  options.apply_on_loop = count > 6;
+  options.apply_on_loop = words[count - 1] == std::string_view("loop");
   auto node = quorate::Node::open(options).value();
-  const auto counter = node.group<Counter>(1).value();
+  std::vector<quorate::Group<Counter>> counters;
+  for (quorate::GroupNumber number = 1; number <= std::stoul(words[6]); ++number) {
+    counters.push_back(node.group<Counter>(number).value());
+  }
   for (int in_flight = 0, milliseconds = 0; std::cin >> in_flight >> milliseconds;) {
-    Load load{counter, in_flight, Clock::now() + std::chrono::milliseconds(milliseconds)};
-    if (counter.status().is_leader) {
-      for (int i = 0; i < in_flight; ++i) load.submit();
+    std::vector<quorate::Group<Counter>> led;
+    for (const quorate::GroupStatus& group : node.status().groups) {
+      if (group.is_leader) led.push_back(counters[group.number - 1]);
+    }
+    Load load{Clock::now() + std::chrono::milliseconds(milliseconds), in_flight * static_cast<int>(led.size())};
+    if (load.in_flight > 0) {
+      for (const auto& counter : led) {
+        for (int i = 0; i < in_flight; ++i) load.submit(counter);
+      }
       load.done.get_future().wait();
     }
-    std::cout << load.commits << std::endl;
+    std::cout << load.commits << ' ' << led.size() << std::endl;
   }
 }
