@@ -1,7 +1,11 @@
 #include "library/sim/fake_process_env.h"
 
+#include <algorithm>
+#include <cerrno>
 #include <cstddef>
+#include <cstdio>
 #include <cstdlib>
+#include <cstring>
 #include <ctime>
 #include <utility>
 
@@ -9,6 +13,7 @@
 #include <sys/random.h>
 #include <sys/syscall.h>
 #include <sys/time.h>
+#include <sys/utsname.h>
 #include <unistd.h>
 
 #include "base/assert.h"
@@ -71,7 +76,8 @@ int next_rand() { return static_cast<int>(t_process_env->rand.between(0, RAND_MA
 
 }  // namespace
 
-FakeProcessEnv::FakeProcessEnv(std::uint32_t member, sim::Random source) : random(source), rand(random.split("rand")) {
+FakeProcessEnv::FakeProcessEnv(std::uint32_t member, sim::Random source)
+    : random(source), rand(random.split("rand")), host_number(member) {
   const auto away = static_cast<std::int64_t>(random.between(2 * kYearSeconds, 12 * kYearSeconds));
   wall_ns = (sim::wall_time_at(Instant()).unix_ms / 1000 + (member % 2 == 1 ? -away : away)) * kSecondNs;
   steady_ns = static_cast<std::int64_t>(random.between(1, 100'000)) * kSecondNs;
@@ -105,6 +111,28 @@ clock_t clock() noexcept {
 
 pid_t getpid() noexcept {
   return t_process_env != nullptr ? t_process_env->process_id : static_cast<pid_t>(syscall(SYS_getpid));
+}
+
+int uname(utsname* names) noexcept {
+  const auto result = static_cast<int>(syscall(SYS_uname, names));
+  if (result == 0 && t_process_env != nullptr) {
+    std::snprintf(names->nodename, sizeof names->nodename, "host-%u", t_process_env->host_number);
+  }
+  return result;
+}
+
+// Under another name, because with _FORTIFY_SOURCE the C library's header has an inline definition.
+int read_host_name(char* name, std::size_t size) noexcept asm("gethostname");
+int read_host_name(char* name, std::size_t size) noexcept {
+  utsname names{};
+  uname(&names);
+  const std::size_t needed = std::strlen(names.nodename) + 1;
+  std::memcpy(name, names.nodename, std::min(size, needed));
+  if (size < needed) {
+    errno = ENAMETOOLONG;
+    return -1;
+  }
+  return 0;
 }
 
 ssize_t getrandom(void* bytes, std::size_t size, unsigned flags) {

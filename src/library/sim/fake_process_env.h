@@ -1,5 +1,6 @@
 #pragma once
-// Gives each simulated process its own date, process id and random numbers, while a function of its state machine runs.
+// Gives each simulated process its own date, process id, host name and random numbers, while a function of its state
+// machine runs.
 //
 // fake_process_env.cc defines time(), getpid(), rand() and their relatives. The linker prefers these to the C
 // library's, also for calls from shared libraries. On other threads, and outside a ScopedProcessEnv, they call the real
@@ -22,6 +23,7 @@ struct FakeProcessEnv {
   std::int64_t wall_ns;
   std::int64_t steady_ns;
   int process_id;
+  std::uint32_t host_number;
 };
 
 /// While it exists, this thread sees the fake process environment.

@@ -51,6 +51,12 @@ TEST(Simulate, FindsWhatDiffersBetweenProcessesAndRepeatsIt) {
       {"a date", [] { return std::time(nullptr) / 86'400; }},
       {"a deadline", [] { return std::time(nullptr) > 1'700'000'000 ? 1 : 0; }},
       {"a process id", [] { return getpid(); }},
+      {"a host name",
+       [] {
+         char name[64] = {};
+         gethostname(name, sizeof name);
+         return static_cast<long>(std::hash<std::string_view>()(name));
+       }},
       {"rand", [] { return std::rand() % 50 == 0 ? 1 : 0; }},
       {"random_device", [] { return std::random_device()() % 50 == 0 ? 1 : 0; }},
       {"getrandom", [] {
