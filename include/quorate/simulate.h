@@ -9,22 +9,25 @@
 ///
 /// All members must return the same reply to each command and be in the same state afterward. States are compared using
 /// `digest()` if it is defined, or the output of `save` otherwise. The state must also be unchanged by a `save` and
-/// `load` round trip or by a restart.
+/// `load` round trip or by a restart, and a restored state machine must behave the same in the commands that follow.
 ///
 /// - **Unordered containers** may iterate in a different order after `load`. Sort their elements in `save` or
 ///   `digest()`.
 /// - **An on-disk state machine** should implement `digest()`; otherwise, only its replies are compared. It runs in
 ///   real temporary directories. A simulated crash leaves its files intact, so a missing `fsync` is not detected.
-/// - **Clocks, process IDs and random numbers** differ from member to member inside your state machine. This affects
-///   `time`, `gettimeofday`, `clock_gettime` (and so `std::chrono`), `clock`, `getpid`, `rand`, `random`, `getrandom`
-///   and `getentropy`. Avoid timed waits in state machine functions. The rest of your program sees the real values.
+/// - **Clocks, process IDs, host names and random numbers** differ from member to member inside your state machine.
+///   This affects `time`, `gettimeofday`, `clock_gettime` (and so `std::chrono`), `clock`, `getpid`, `gethostname`,
+///   `uname`, `rand`, `random`, `getrandom` and `getentropy`. Avoid timed waits in state machine functions. The rest of
+///   your program sees the real values.
 /// - **An unsaved field** is detected when it affects a reply or the state. Without `digest()`, it is also detected if
-///   `apply` modifies it frequently and `load` never does. This check inspects only the object's own memory, in 8-byte
-///   units.
+///   `apply` modifies it frequently and `load` never does, or if it is a `double` that `save` rounds. This check
+///   inspects only the object's own memory, in 8-byte units.
+/// - **A crash** on the calling thread prints the seed to standard error. For this, `simulate` installs signal handlers
+///   while it runs, and passes each signal on to the previous handler. It also sets the death callback of a sanitizer.
 ///
-/// Because all members run in one process, the simulator cannot detect dependencies on state that they share, such as
-/// the addresses of functions and globals, environment variables, the time zone or other files. It also tests only the
-/// commands that your workload generates.
+/// By default, all members run in one process and share its static variables; see SimulateOptions::separate_processes.
+/// The simulator cannot detect dependencies on environment variables, the time zone or other files. It also tests only
+/// the commands that your workload generates.
 
 #include <cstddef>
 #include <cstdint>
@@ -85,6 +88,16 @@ template <class M>
 struct SimulateOptions : Simulation {
   /// Called after each command. Returns a description of the violation, or an empty string if the invariant holds.
   std::function<std::string(const M& state_machine)> invariant{};
+  /// Runs the queries that you pass to Group::read, and returns their results as text. Use `random` to choose their
+  /// arguments. It is called between commands, on some members only. It must not change the state, and it must return
+  /// the same text on all members.
+  std::function<std::string(const M& state_machine, Random& random)> read{};
+  /// Also applies the commands of each run in a second process, and compares the results. This finds values that are
+  /// constant within a process, such as a random seed in a static variable or the address of a function. The program is
+  /// started again with the same arguments and without output, and **runs from `main` up to this call a second time**.
+  /// Earlier simulations return an empty string there. Calls with this option and the same class must always happen in
+  /// the same order.
+  bool separate_processes = false;
 };
 
 namespace detail {
@@ -95,16 +108,24 @@ struct Subject {
   std::size_t object_bytes = 0;
   bool has_padding = true;
   std::function<std::string(const void* state_machine)> invariant{};
+  std::function<std::string(const void* state_machine, Random& random)> read{};
+  bool separate_processes = false;
 };
 
 template <class M, class... Arguments>
-Subject subject(std::function<std::string(const M&)> invariant, Arguments... arguments) {
+Subject subject(const SimulateOptions<M>& options, Arguments... arguments) {
   Subject made{state_machine_type<M>(std::move(arguments)...), sizeof(M), !std::has_unique_object_representations_v<M>};
-  if (invariant) {
-    made.invariant = [invariant](const void* state_machine) {
+  if (options.invariant) {
+    made.invariant = [invariant = options.invariant](const void* state_machine) {
       return invariant(*static_cast<const M*>(state_machine));
     };
   }
+  if (options.read) {
+    made.read = [read = options.read](const void* state_machine, Random& random) {
+      return read(*static_cast<const M*>(state_machine), random);
+    };
+  }
+  made.separate_processes = options.separate_processes;
   return made;
 }
 
@@ -115,12 +136,12 @@ std::string simulate(const std::vector<Subject>& versions, const Workload& workl
 
 /// Runs state machines of class `M` on commands generated by `workload` while injecting faults. `arguments` are passed
 /// to the constructor, as in Node::group. Returns an empty string on success. Otherwise, returns a description of the
-/// first failure, including the seed, the index, the command, the mismatch and how to reproduce it. An exception thrown
-/// by the state machine counts as a failure. Multiple threads can run simulations concurrently.
+/// first failure: the seed, the broken rule, what happened, the usual causes, and a short list of commands that cause
+/// it. An exception thrown by the state machine counts as a failure. Multiple threads can run simulations concurrently.
 template <class M, class... Arguments>
 [[nodiscard]] std::string simulate(const Workload& workload, const SimulateOptions<M>& options = {},
                                    Arguments... arguments) {
-  return detail::simulate({detail::subject<M>(options.invariant, std::move(arguments)...)}, workload, options);
+  return detail::simulate({detail::subject<M>(options, std::move(arguments)...)}, workload, options);
 }
 
 /// Like `simulate`, but tests a rolling upgrade: members start with `Old` and are restarted one at a time with `New`.
@@ -131,9 +152,8 @@ template <class Old, class New, class... Arguments>
                                            Arguments... arguments) {
   static_assert(detail::is_on_disk<Old> == detail::is_on_disk<New>,
                 "both state machines must be in memory, or both on disk");
-  return detail::simulate(
-      {detail::subject<Old>({}, arguments...), detail::subject<New>(options.invariant, arguments...)}, workload,
-      options);
+  return detail::simulate({detail::subject<Old>({}, arguments...), detail::subject<New>(options, arguments...)},
+                          workload, options);
 }
 
 }  // namespace quorate::v1

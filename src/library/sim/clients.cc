@@ -143,8 +143,8 @@ std::optional<CommandId> Clients::new_command() {
       return history_.add_command(std::move(command));
     }
   }
-  cluster_.fail("the workload: check() refuses " + std::to_string(kTriesForACommand) +
-                " commands in a row: " + refusal);
+  history_.fail(kUsableOptions, history_.size(),
+                "check() refuses " + std::to_string(kTriesForACommand) + " commands in a row: " + refusal);
   return std::nullopt;
 }
 
@@ -248,6 +248,7 @@ class Clients::Read final : public v1::detail::Query {
     if (compares_) {
       state_machine.compare_state();
     }
+    state_machine.read();
     done_(state_machine.ordinal());
   }
   void fail(v1::Error error) override { done_(std::move(error)); }

@@ -1,12 +1,30 @@
 #include "library/sim/field_check.h"
 
 #include <algorithm>
+#include <cmath>
+#include <cstdio>
+#include <cstdlib>
+#include <cstring>
 
 namespace quorate::library::simulated {
 namespace {
 
 constexpr std::size_t kMaxObjectBytes = 4096;
 constexpr std::uint32_t kChangesOfAField = 8;
+/// With more digits, bytes that are no `double` could look like a rounded one by chance.
+constexpr int kMaxRoundedDigits = 12;
+
+double double_at(std::string_view bytes, std::size_t offset) {
+  double value = 0;
+  std::memcpy(&value, bytes.data() + offset, sizeof value);
+  return value;
+}
+
+std::string with_digits(double value, int digits) {
+  char text[32];
+  std::snprintf(text, sizeof text, "%.*g", digits, value);
+  return text;
+}
 
 }  // namespace
 
@@ -35,7 +53,26 @@ std::optional<std::string> FieldCheck::on_applied(std::string_view before, std::
         ++unit.changes == kChangesOfAField) {
       return "the field at byte " + std::to_string(i * unit_bytes_) +
              " of the state machine is not saved: apply() has changed it " + std::to_string(kChangesOfAField) +
-             " times, and load() never sets it. If that is intended, set SimulateOptions::has_unsaved_fields";
+             " times, and load() never sets it";
+    }
+  }
+  return std::nullopt;
+}
+
+std::optional<std::string> FieldCheck::find_rounded(std::string_view original, std::string_view loaded) const {
+  for (std::size_t offset = 0; offset + sizeof(double) <= bytes_; offset += sizeof(double)) {
+    const double exact = double_at(original, offset);
+    const double restored = double_at(loaded, offset);
+    // Pointers and most integers are subnormal. Zeros in the low half may be padding before a field of four bytes.
+    if (exact == restored || !std::isnormal(exact) || !std::isnormal(restored) ||
+        loaded.substr(offset, 4) == std::string(4, '\0')) {
+      continue;
+    }
+    for (int digits = 1; digits <= kMaxRoundedDigits; ++digits) {
+      if (const std::string rounded = with_digits(exact, digits); std::strtod(rounded.c_str(), nullptr) == restored) {
+        return "the double at byte " + std::to_string(offset) + " of the state machine is " + with_digits(exact, 17) +
+               ", but " + rounded + " after save() and load()";
+      }
     }
   }
   return std::nullopt;

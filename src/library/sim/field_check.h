@@ -5,6 +5,8 @@
 // A numeric field that is saved is never reported: whenever its value differs from a new object's, `load` sets it.
 // Bytes that differ between two new objects are ignored, because they are addresses or were never initialized. Bytes
 // that change only a few times are ignored too, because a container's capacity behaves that way.
+//
+// It also finds a `double` that `save` rounds, long before the error grows into a reply.
 // One instance for each state machine class in a run.
 
 #include <cstddef>
@@ -30,6 +32,8 @@ class FieldCheck {
   /// Compares the object's bytes before and after `apply`, and describes an unsaved field if it finds one. Requires a
   /// prior on_loaded() call for a second object, loaded from the state that was saved after this `apply`.
   [[nodiscard]] std::optional<std::string> on_applied(std::string_view before, std::string_view after);
+  /// Describes a `double` in `original` whose value in `loaded` is rounded to fewer decimal digits, if there is one.
+  [[nodiscard]] std::optional<std::string> find_rounded(std::string_view original, std::string_view loaded) const;
 
  private:
   struct Unit {

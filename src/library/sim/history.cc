@@ -1,6 +1,7 @@
 #include "library/sim/history.h"
 
 #include <algorithm>
+#include <array>
 #include <cstdio>
 #include <cstring>
 #include <tuple>
@@ -12,15 +13,13 @@ constexpr std::size_t kShownBytes = 160;
 /// Larger states are compared less often, so that on average at most this many bytes are compared per command.
 constexpr std::size_t kStateBytesPerCommand = 1024;
 
-std::size_t first_difference(std::string_view one, std::string_view other) {
-  return static_cast<std::size_t>(std::ranges::mismatch(one, other).in1 - one.begin());
-}
+/// The kinds of output of a replica, in the order of History::outputs().
+constexpr std::array kOutputVerbs = {" replies ", " has the state ", " reads "};
 
-/// Describes a mismatch, such as: n1 has "a", but n2 has "b".
-std::string contrast(const std::string& first, std::string_view one, const std::string& verb, const std::string& second,
-                     std::string_view other) {
-  const std::size_t focus = first_difference(one, other);
-  return first + verb + shown(one, focus) + ", but " + second + verb + shown(other, focus);
+/// Removes a prefix such as "LB-2: " or "I-03: ".
+std::string without_rule_id(const std::string& violation) {
+  const std::size_t end = violation.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ-0123456789");
+  return end != std::string::npos && violation[end] == ':' ? violation.substr(end + 2) : violation;
 }
 
 bool is_reordering(std::string one, std::string other) {
@@ -52,16 +51,36 @@ std::string shown(std::string_view bytes, std::size_t focus) {
   return text + (from + kShownBytes < bytes.size() ? "\"..." : "\"");
 }
 
-void History::fail(std::string_view rule, std::uint64_t ordinal, const std::string& what) {
+std::string contrast(const std::string& first, std::string_view one, const std::string& verb, const std::string& second,
+                     std::string_view other) {
+  const auto focus = static_cast<std::size_t>(std::ranges::mismatch(one, other).in1 - one.begin());
+  return first + verb + shown(one, focus) + ", but " + (second == first ? "later it" : second) + verb +
+         shown(other, focus);
+}
+
+void History::fail(const Rule& rule, std::uint64_t ordinal, const std::string& what) {
+  broken_ = has_failed() ? broken_ : &rule;
+  fail(rule.id, ordinal, what);
+}
+
+void History::fail(std::string_view rule_id, std::uint64_t ordinal, const std::string& what) {
   if (has_failed()) {
     return;
   }
-  result_.checker = rule;
+  result_.checker = rule_id;
   result_.violation = result_.checker + ": " +
                       (ordinal == 0 || ordinal > size() ? "before the first command"
                                                         : "index " + std::to_string(at(ordinal).step.index) +
                                                               ", command " + shown(bytes_of(at(ordinal).command))) +
                       ": " + what;
+}
+
+Outcome History::outcome() const {
+  Outcome outcome{{}, has_failed() ? broken_ : nullptr, without_rule_id(result_.violation)};
+  for (const Entry& entry : entries_) {
+    outcome.commands.push_back({entry.step, bytes_of(entry.command)});
+  }
+  return outcome;
 }
 
 // ---- clients --------------------------------------------------------------------------------------------
@@ -103,9 +122,7 @@ void History::on_applied(const std::string& who, std::uint64_t ordinal, const v1
          who + " applies " + shown(bytes_of(id)) + " with index " + std::to_string(step.index) + " in its place" +
              (first.command == id ? ", with another Step" : ""));
   } else if (first.reply != reply) {
-    fail("LB-1", ordinal,
-         contrast(first.who, first.reply, " replies ", who, reply) +
-             ". Does apply use something outside the state, or do save and load leave out a field?");
+    fail(kSameReplies, ordinal, contrast(first.who, first.reply, " replies ", who, reply));
   }
 }
 
@@ -132,7 +149,7 @@ void History::on_state(const std::string& who, std::size_t kind, std::uint64_t o
     states_.emplace(std::pair(ordinal, kind), State{std::move(state), who});
   } else if (first->second.bytes != state) {
     const bool follows_gap = ordinal > 1 && !wants_state(ordinal - 1);
-    fail("LB-2", ordinal,
+    fail(kSameState, ordinal,
          contrast(first->second.who, first->second.bytes, " has the state ", who, state) +
              (follows_gap
                   ? ". The state is large and not compared after each command, so an earlier one may be the cause"
@@ -140,6 +157,13 @@ void History::on_state(const std::string& who, std::size_t kind, std::uint64_t o
              (is_reordering(first->second.bytes, state)
                   ? ". These are the same bytes in another order: sort an unordered container in save() or digest()"
                   : ""));
+  }
+}
+
+void History::on_read(const std::string& who, std::size_t kind, std::uint64_t ordinal, const std::string& result) {
+  const State& first = reads_.try_emplace({ordinal, kind}, State{result, who}).first->second;
+  if (first.bytes != result) {
+    fail(kSameReads, ordinal, contrast(first.who, first.bytes, " reads ", who, result));
   }
 }
 
@@ -157,7 +181,34 @@ void History::go_back_to(std::uint64_t index) {
     command.last_error = "its cluster was lost";
   }
   states_.erase(states_.lower_bound({size() + 1, 0}), states_.end());
+  reads_.erase(reads_.lower_bound({size() + 1, 0}), reads_.end());
   std::erase_if(commits_, [this](const auto& commit) { return commit.second > size(); });
+}
+
+// ---- other processes ------------------------------------------------------------------------------------
+
+std::vector<std::string> History::outputs() const {
+  std::vector<std::string> outputs;
+  for (std::uint64_t ordinal = 1; ordinal <= size(); ++ordinal) {
+    outputs.push_back(at(ordinal).reply);
+    for (const States* states : {&states_, &reads_}) {
+      const auto found = states->find({ordinal, 0});
+      outputs.push_back(found == states->end() ? "" : found->second.bytes);
+    }
+  }
+  outputs.push_back(without_rule_id(result_.violation));
+  return outputs;
+}
+
+void History::compare_outputs(const std::string& who, const std::vector<std::string>& other) {
+  const std::vector<std::string> own = outputs();
+  if (!other.back().empty()) {
+    fail(kSameState, size(), "only " + who + " fails: " + other.back());
+  } else if (const auto [one, another] = std::ranges::mismatch(own, other); one != own.end()) {
+    const auto place = static_cast<std::size_t>(one - own.begin());
+    fail(kSameState, place / kOutputVerbs.size() + 1,
+         contrast("this process", *one, kOutputVerbs[place % kOutputVerbs.size()], who, *another));
+  }
 }
 
 }  // namespace quorate::library::simulated

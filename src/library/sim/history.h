@@ -4,7 +4,7 @@
 // applied.
 //
 //   LB-1 all replicas apply the same commands with the same v1::Step, and give the same replies
-//   LB-2 replicas of one state machine class have the same state at an ordinal, also after a load
+//   LB-2 replicas of one state machine class have the same state and read results at an ordinal, also after a load
 //   LB-3 a command takes effect at most once, and never if each attempt got an error that rules this out
 //   LB-4 Step::index increases; Step::time and Step::version never decrease
 // Owned by the run. It outlives a cluster that is replaced from a backup.
@@ -18,6 +18,7 @@
 #include <utility>
 #include <vector>
 
+#include "library/sim/rules.h"
 #include "quorate/state_machine.h"
 #include "testing/world/run_result.h"
 
@@ -31,6 +32,22 @@ inline constexpr std::size_t kNumberBytes = 8;
 
 /// Quotes and escapes `bytes`. A long string is truncated to the part around `focus`.
 [[nodiscard]] std::string shown(std::string_view bytes, std::size_t focus = 0);
+
+/// Describes a mismatch, such as: n1 has "a", but n2 has "b".
+[[nodiscard]] std::string contrast(const std::string& first, std::string_view one, const std::string& verb,
+                                   const std::string& second, std::string_view other);
+
+struct AppliedCommand {
+  v1::Step step{};
+  std::string bytes;
+};
+
+/// How a run or a replay has ended.
+struct Outcome {
+  std::vector<AppliedCommand> commands;  ///< in the order in which they took effect
+  const Rule* broken = nullptr;          ///< null if there was no violation
+  std::string details{};                 ///< the violation, without the id of its rule
+};
 
 class History {
  public:
@@ -56,6 +73,8 @@ class History {
   [[nodiscard]] bool wants_state(std::uint64_t ordinal) const { return ordinal == 0 || at(ordinal).wants_state; }
   /// Checks that `state` equals the state that other state machines of the class `kind` had after `ordinal` commands.
   void on_state(const std::string& who, std::size_t kind, std::uint64_t ordinal, std::string state);
+  /// Like on_state(), for the result of the user's read.
+  void on_read(const std::string& who, std::size_t kind, std::uint64_t ordinal, const std::string& result);
   /// Records that an on-disk state machine committed `index` after applying `ordinal` commands.
   void on_committed(std::uint64_t index, std::uint64_t ordinal) { commits_[index] = ordinal; }
   [[nodiscard]] std::optional<std::uint64_t> position_of_commit(std::uint64_t index) const;
@@ -67,8 +86,17 @@ class History {
   /// there.
   void go_back_to(std::uint64_t index);
 
+  // ---- other processes
+  /// The reply, the state and the result of the read for each command, with the first class. A violation comes last.
+  [[nodiscard]] std::vector<std::string> outputs() const;
+  /// Checks that `other`, the outputs() of `who` for the same commands, are the same.
+  void compare_outputs(const std::string& who, const std::vector<std::string>& other);
+
   /// Records a violation of `rule`. The message includes the index and the command at `ordinal`.
-  void fail(std::string_view rule, std::uint64_t ordinal, const std::string& what);
+  void fail(const Rule& rule, std::uint64_t ordinal, const std::string& what);
+  /// The same for a rule that the library must keep.
+  void fail(std::string_view rule_id, std::uint64_t ordinal, const std::string& what);
+  [[nodiscard]] Outcome outcome() const;
   [[nodiscard]] bool has_failed() const { return !result_.violation.empty(); }
   void count(std::string_view trace_point) { ++result_.trace_points[trace_point]; }
 
@@ -90,14 +118,17 @@ class History {
     std::string bytes;
     std::string who;
   };
+  using States = std::map<std::pair<std::uint64_t, std::size_t>, State>;  ///< by ordinal and state machine kind
 
   [[nodiscard]] const Entry& at(std::uint64_t ordinal) const { return entries_[ordinal - 1]; }
   void append(Entry entry);
 
   sim::RunResult& result_;
-  std::vector<Command> commands_;                                  ///< by id, from 1
-  std::vector<Entry> entries_;                                     ///< by ordinal, from 1
-  std::map<std::pair<std::uint64_t, std::size_t>, State> states_;  ///< by command ordinal and state machine kind
+  const Rule* broken_ = &kLibrary;  ///< meaningful only after a violation
+  std::vector<Command> commands_;   ///< by id, from 1
+  std::vector<Entry> entries_;      ///< by ordinal, from 1
+  States states_;
+  States reads_;
   std::map<std::uint64_t, std::uint64_t> commits_{{0, 0}};
   std::size_t last_state_bytes_ = 0;
   std::size_t commands_without_state_ = 0;

@@ -26,7 +26,7 @@ std::string saved_by(StateMachineChecker& checker, ProcessState& host, std::uint
   prepare_like_library(out);
   checker.call(host, "save()", ordinal, [&] { write(out); });
   if (!out) {
-    checker.history().fail("LB-5", ordinal, "save() leaves its stream in a failed state");
+    checker.history().fail(kNoFailure, ordinal, "save() leaves its stream in a failed state");
   }
   return with_number(ordinal, with_number(out.view().size(), out.view()));
 }
@@ -34,8 +34,8 @@ std::string saved_by(StateMachineChecker& checker, ProcessState& host, std::uint
 }  // namespace
 
 InstrumentedStateMachine::InstrumentedStateMachine(StateMachineChecker& checker, std::shared_ptr<ProcessState> host,
-                                                   const v1::Path& directory)
-    : checker_(checker), host_(std::move(host)), who_(host_->name) {
+                                                   std::string who, const v1::Path& directory)
+    : checker_(checker), host_(std::move(host)), who_(std::move(who)) {
   History& history = checker_.history();
   const v1::detail::StateMachineType& type = checker_.kinds()[kind()].type;
   checker_.call(*host_, "the constructor", 0, [&] { state_machine_ = type.make(directory); });
@@ -43,7 +43,7 @@ InstrumentedStateMachine::InstrumentedStateMachine(StateMachineChecker& checker,
     const std::uint64_t index = committed();
     const std::optional<std::uint64_t> ordinal = history.position_of_commit(index);
     if (!ordinal) {
-      history.fail("LB-5", history.size(),
+      history.fail(kCommitted, history.size(),
                    "later, committed() of " + who_ + " returns " + std::to_string(index) +
                        ", which was never passed to commit()");
     }
@@ -91,20 +91,42 @@ std::string InstrumentedStateMachine::apply(const v1::Step& step, std::string_vi
   }
   if (!history.has_failed() && is_first) {
     checker_.on_first(*this, before, step, command, reply);
+    read();
   }
   return reply;
 }
 
-void InstrumentedStateMachine::compare_state() const {
+std::optional<std::string> InstrumentedStateMachine::state() const {
   std::optional<std::string> state;
   checker_.call(*host_, "digest()", ordinal_, [&] { state = state_machine_->digest(); });
   has_digest_ = state.has_value();
   if (!state && !checker_.kinds()[kind()].type.is_on_disk) {
     state = saved().substr(2 * kNumberBytes);
   }
-  if (state) {
-    checker_.history().on_state(who_, kind(), ordinal_, std::move(*state));
+  return state;
+}
+
+void InstrumentedStateMachine::compare_state() const {
+  if (std::optional<std::string> now = state()) {
+    checker_.history().on_state(who_, kind(), ordinal_, std::move(*now));
   }
+}
+
+void InstrumentedStateMachine::read() const {
+  History& history = checker_.history();
+  const auto& users_read = checker_.kinds()[kind()].read;
+  if (!users_read || history.has_failed() || !history.wants_state(ordinal_)) {
+    return;
+  }
+  const std::string before = state().value_or("");
+  v1::Random random(history.step_at(ordinal_).random);  // so that all replicas run the same read here
+  std::string result;
+  checker_.call(*host_, "the read", ordinal_, [&] { result = users_read(users_object(), random); });
+  if (const std::string after = state().value_or(""); after != before) {
+    history.fail(kReadOnly, ordinal_,
+                 contrast("before a read, " + who_, before, " has the state ", "afterward it", after));
+  }
+  history.on_read(who_, kind(), ordinal_, result);
 }
 
 // ---- in memory ------------------------------------------------------------------------------------------
@@ -164,7 +186,7 @@ void InstrumentedStateMachine::commit(std::uint64_t index) {
   checker_.history().on_committed(index, ordinal_);
   if (const std::uint64_t reported = committed(); reported != index) {
     checker_.history().fail(
-        "LB-5", ordinal_,
+        kCommitted, ordinal_,
         "committed() returns " + std::to_string(reported) + " after commit(" + std::to_string(index) + ")");
   }
 }

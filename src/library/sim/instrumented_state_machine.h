@@ -37,7 +37,9 @@ struct ProcessState {
 
 class InstrumentedStateMachine final : public v1::detail::AnyStateMachine {
  public:
-  InstrumentedStateMachine(StateMachineChecker& checker, std::shared_ptr<ProcessState> host, const v1::Path& directory);
+  /// `who` names it in messages.
+  InstrumentedStateMachine(StateMachineChecker& checker, std::shared_ptr<ProcessState> host, std::string who,
+                           const v1::Path& directory);
 
   /// Returns this wrapper, so query functions receive it instead of the user's state machine.
   [[nodiscard]] const void* object() const override { return this; }
@@ -55,6 +57,8 @@ class InstrumentedStateMachine final : public v1::detail::AnyStateMachine {
   [[nodiscard]] const void* users_object() const { return state_machine_->object(); }
   /// Reports the state to the history, if the state machine exposes it.
   void compare_state() const;
+  /// Runs the user's read, if there is one. Reports its result to the history, and checks that the state is unchanged.
+  void read() const;
   /// The bytes that save() writes.
   [[nodiscard]] std::string saved() const;
   /// True if the user's state machine provides digest(). Valid only after compare_state().
@@ -62,6 +66,8 @@ class InstrumentedStateMachine final : public v1::detail::AnyStateMachine {
 
  private:
   void maybe_throw() const;
+  /// The digest, or else the saved bytes. Nullopt for an on-disk state machine without digest().
+  [[nodiscard]] std::optional<std::string> state() const;
 
   StateMachineChecker& checker_;
   const std::shared_ptr<ProcessState> host_;

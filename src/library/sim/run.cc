@@ -1,16 +1,13 @@
 #include "library/sim/run.h"
 
-#include <cerrno>
-#include <cstdlib>
 #include <exception>
-#include <filesystem>
 #include <functional>
 #include <optional>
 #include <string>
-#include <system_error>
 
 #include "library/sim/clients.h"
 #include "library/sim/operator.h"
+#include "library/sim/scratch.h"
 #include "testing/sim/faults/lasting_fault.h"
 
 namespace quorate::library::simulated {
@@ -20,28 +17,6 @@ namespace {
 constexpr int kTimeWithFaults = 25;
 constexpr int kTimeWithFaultsAfterRestore = 8;
 constexpr int kTimeToRecover = 400;  // long, because a large state is transferred in many small chunks
-
-/// A real directory that is removed with this object. In memory if possible, because on-disk state machines sync often.
-class Scratch {
- public:
-  Scratch() {
-    for (const v1::Path& parent : {v1::Path("/dev/shm"), std::filesystem::temp_directory_path()}) {
-      if (std::string name = parent / "quorate-simulate-XXXXXX"; mkdtemp(name.data()) != nullptr) {
-        path = name;
-        return;
-      }
-    }
-    throw std::system_error(errno, std::generic_category(), "cannot make a temporary directory");
-  }
-  ~Scratch() {
-    std::error_code ignored;
-    std::filesystem::remove_all(path, ignored);
-  }
-  Scratch(const Scratch&) = delete;
-  Scratch& operator=(const Scratch&) = delete;
-
-  v1::Path path;
-};
 
 /// One cluster, from its bootstrap to its last check.
 class ClusterRun {
@@ -168,7 +143,7 @@ class ClusterRun {
 }  // namespace
 
 sim::RunResult run(std::uint64_t seed, const Plan& plan, const std::vector<v1::detail::Subject>& kinds,
-                   const v1::Workload& workload, const v1::Simulation& options) {
+                   const v1::Workload& workload, const v1::Simulation& options, Outcome* outcome) {
   sim::Random random = sim::Random(seed).split("run");
   sim::RunResult result;
   History history(result);
@@ -184,7 +159,10 @@ sim::RunResult run(std::uint64_t seed, const Plan& plan, const std::vector<v1::d
       result.was_restored = true;
     }
   } catch (const std::exception& thrown) {
-    history.fail("an exception", history.size(), thrown.what());
+    history.fail(kUsableOptions, history.size(), std::string("an exception: ") + thrown.what());
+  }
+  if (outcome != nullptr) {
+    *outcome = history.outcome();
   }
   return result;
 }

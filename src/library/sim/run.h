@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "library/sim/history.h"
 #include "library/sim/plan.h"
 #include "quorate/simulate.h"
 #include "testing/world/run_result.h"
@@ -13,8 +14,8 @@ namespace quorate::library::simulated {
 
 /// Runs one simulation. `kinds` are state machine classes: the members start with the first, and are upgraded to the
 /// last. The seed and the protocol of `options` are not used. An exception thrown by the workload, the invariant or the
-/// model counts as a violation.
-[[nodiscard]] sim::RunResult run(std::uint64_t seed, const Plan& plan, const std::vector<v1::detail::Subject>& kinds,
-                                 const v1::Workload& workload, const v1::Simulation& options);
+/// model counts as a violation. `outcome`, if given, receives the commands and the broken rule.
+sim::RunResult run(std::uint64_t seed, const Plan& plan, const std::vector<v1::detail::Subject>& kinds,
+                   const v1::Workload& workload, const v1::Simulation& options, Outcome* outcome = nullptr);
 
 }  // namespace quorate::library::simulated

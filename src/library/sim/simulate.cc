@@ -1,19 +1,40 @@
 #include "quorate/simulate.h"
 
-#include <cstdio>
+#include <map>
+#include <mutex>
+#include <typeinfo>
 
-#include "base/assert.h"
+#include "library/sim/crash_report.h"
+#include "library/sim/diagnosis.h"
 #include "library/sim/run.h"
 
 namespace quorate::v1 {
 namespace {
 
-thread_local const std::string* t_how_to_repeat = nullptr;
+namespace simulated = library::simulated;
 
-void print_how_to_repeat(std::string_view /*report*/) {
-  if (t_how_to_repeat != nullptr) {
-    std::fprintf(stderr, "This is a bug in Quorate, not in your state machine. %s", t_how_to_repeat->c_str());
+/// Identifies a call that uses a second process: by its class, and by the number of such calls with that class so far.
+std::string identify_call(const detail::Subject& subject) {
+  static std::mutex mutex;
+  static std::map<std::string, int> calls;
+  const std::string name = subject.type.make.target_type().name();
+  const std::lock_guard lock(mutex);
+  return name + "." + std::to_string(++calls[name]);
+}
+
+std::string run_and_diagnose(std::uint64_t seed, const Workload& workload, const simulated::Replayer& replayer) {
+  const std::string how_to_repeat = "To repeat it, set SimulateOptions::seed to " + std::to_string(seed) +
+                                    ". SimulateOptions::on_event reports the events of the run.\n";
+  const simulated::CrashReport crash_report(how_to_repeat);
+  simulated::Outcome outcome;
+  simulated::run(seed, simulated::draw_plan(seed, replayer.options.protocol), replayer.kinds, workload,
+                 replayer.options, &outcome);
+  if (outcome.broken == nullptr && replayer.second_process != nullptr) {
+    outcome = replayer.replay(simulated::Trial::second_process, outcome.commands);
   }
+  return outcome.broken == nullptr
+             ? ""
+             : "Seed " + std::to_string(seed) + " breaks a rule: " + diagnose(replayer, outcome) + how_to_repeat;
 }
 
 }  // namespace
@@ -33,16 +54,21 @@ std::string detail::simulate(const std::vector<Subject>& versions, const Workloa
   if (versions.front().type.version > versions.back().type.version) {
     return "simulate_upgrade needs a new state machine whose version is not below that of the old one";
   }
-  [[maybe_unused]] static const bool has_hook = (set_assert_hook(&print_how_to_repeat), true);
+  simulated::Replayer replayer{versions, options};
+  const std::string call = versions.back().separate_processes ? identify_call(versions.back()) : "";
+  if (const std::optional<std::string> call_to_serve = simulated::SecondProcess::call_to_serve()) {
+    if (call == call_to_serve) {
+      simulated::SecondProcess::serve(std::bind_front(&simulated::Replayer::answer, replayer));
+    }
+    return {};
+  }
+  std::optional<simulated::SecondProcess> second_process;
+  if (!call.empty()) {
+    replayer.second_process = &second_process.emplace(call);
+  }
   for (std::uint64_t seed = options.seed; seed != options.seed + options.runs; ++seed) {
-    const std::string how_to_repeat = "To repeat it, set SimulateOptions::seed to " + std::to_string(seed) +
-                                      ". SimulateOptions::on_event reports the events of the run.\n";
-    t_how_to_repeat = &how_to_repeat;
-    const sim::RunResult result = library::simulated::run(seed, library::simulated::draw_plan(seed, options.protocol),
-                                                          versions, workload, options);
-    t_how_to_repeat = nullptr;
-    if (!result.violation.empty()) {
-      return "seed " + std::to_string(seed) + ", " + result.violation + "\n" + how_to_repeat;
+    if (std::string failure = run_and_diagnose(seed, workload, replayer); !failure.empty()) {
+      return failure;
     }
   }
   return {};

@@ -1,19 +1,24 @@
 #include "quorate/simulate.h"
 
+#include <algorithm>
 #include <chrono>
+#include <csignal>
 #include <cstdlib>
 #include <ctime>
 #include <deque>
 #include <fstream>
 #include <map>
 #include <random>
+#include <sstream>
 #include <unordered_map>
 
 #include <gtest/gtest.h>
 #include <sys/random.h>
 #include <unistd.h>
 
+#include "library/sim/history.h"
 #include "library/sim/search.h"
+#include "library/sim/second_process.h"
 
 namespace quorate::v1 {
 namespace {
@@ -65,7 +70,7 @@ TEST(Simulate, FindsWhatDiffersBetweenProcessesAndRepeatsIt) {
        }}};
   for (const auto& [name, source] : sources) {
     const std::string failure = simulate<Sum>(digit, {}, source);
-    EXPECT_HAS(failure, "has the state") << name;
+    EXPECT_HAS(failure, "may depend only on the old state, the command and the Step") << name;
     EXPECT_EQ(simulate<Sum>(digit, {}, source), failure) << name;
   }
 }
@@ -99,8 +104,10 @@ TEST(Simulate, FindsAFieldThatIsNotLoaded) {
     void load(std::istream& in) { in >> value; }
   };
   const std::string failure = simulate<Forgetful>(digit);
-  EXPECT_HAS(failure, "seed 1, LB-2: index 1, command \"");
+  EXPECT_HAS(failure, "Seed 1 breaks a rule: A state machine that has loaded a saved state must behave like");
   EXPECT_HAS(failure, " 7\", but a new state machine (which has loaded the state of index 1) has the state \"");
+  EXPECT_HAS(failure, "Usual causes: save() or load() leaves out a field");
+  EXPECT_EQ(failure.find("LB-"), std::string::npos);
   EXPECT_HAS(failure, "set SimulateOptions::seed to 1");
 }
 
@@ -173,7 +180,7 @@ TEST(Simulate, FindsAFrozenStateThatChanges) {
       return [this](std::ostream& out) { save(out); };
     }
   };
-  EXPECT_HAS(simulate<Lazy>(digit), "has the state");
+  EXPECT_HAS(simulate<Lazy>(digit), "The function that freeze() returns");
 }
 
 TEST(Simulate, AsksTheInvariantAndTheModelAndCatchesExceptions) {
@@ -185,26 +192,42 @@ TEST(Simulate, AsksTheInvariantAndTheModelAndCatchesExceptions) {
     return std::to_string(sum += command == "9" ? 0 : command[0] - '0');
   };
   EXPECT_HAS(simulate<Sum>(digit, options), "command \"9\": the state machine replies");
-  EXPECT_HAS(simulate<Sum>([](Random&) { return "x"; }), "index 1, command \"x\": apply() of n");
+  EXPECT_HAS(simulate<Sum>([](Random&) { return "x"; }), "command \"x\": apply() of n");
+}
+
+struct OnDisk {
+  explicit OnDisk(const Path& directory) : file(directory / "sum") { std::ifstream(file) >> index >> value; }
+  std::string apply(Step, std::string_view) { return ++value, ""; }
+  void commit(std::uint64_t at) { std::ofstream(file) << (index = at) << ' ' << value; }
+  std::uint64_t committed() const { return index; }
+  void copy_to(const Path& directory) const { std::ofstream(directory / "sum") << index << ' ' << value; }
+  std::string digest() const { return std::to_string(value); }
+
+  Path file;
+  std::uint64_t index = 0;
+  long value = 0;
+};
+
+TEST(Simulate, BlamesACommitThatWritesNothingOnTheStateMachine) {
+  struct Idle : OnDisk {
+    using OnDisk::OnDisk;
+    void commit(std::uint64_t at) { index = at; }
+  };
+  EXPECT_HAS(simulate<Idle>(digit), "committed() of n2 after a crash returns 0 instead of");
 }
 
 TEST(Simulate, FindsAMachineOnDiskThatWritesBeforeItsCommit) {
-  struct Hasty {
-    explicit Hasty(const Path& directory) : file(directory / "sum") { std::ifstream(file) >> index >> value; }
+  struct Hasty : OnDisk {
+    using OnDisk::OnDisk;
     std::string apply(Step, std::string_view) {
       ++value;
       commit(index);
       return "";
     }
-    void commit(std::uint64_t at) { std::ofstream(file) << (index = at) << ' ' << value; }
-    std::uint64_t committed() const { return index; }
-    void copy_to(const Path& directory) const { std::ofstream(directory / "sum") << index << ' ' << value; }
-    std::string digest() const { return std::to_string(value); }
-    Path file;
-    std::uint64_t index = 0;
-    long value = 0;
   };
-  EXPECT_HAS(simulate<Hasty>(digit), "which has opened its commit");
+  const std::string failure = simulate<Hasty>(digit);
+  EXPECT_HAS(failure, "exactly the state of the last commit()");
+  EXPECT_HAS(failure, "n2 after a crash");
 }
 
 struct Negating : Sum {
@@ -221,8 +244,153 @@ TEST(Simulate, FindsAnUpgradeThatDoesNotWaitForTheVersion) {
   struct Old : Sum {
     explicit Old(bool) {}
   };
-  EXPECT_HAS((simulate_upgrade<Old, Negating>(digit, {}, false)), " replies ");
+  EXPECT_HAS((simulate_upgrade<Old, Negating>(digit, {}, false)), "until Step::version increases");
   EXPECT_EQ((simulate_upgrade<Old, Negating>(digit, runs<Negating>(2), true)), "");
+}
+
+/// The commands that a message lists, separated by spaces.
+std::string listed_commands(const std::string& failure) {
+  std::string commands;
+  std::istringstream lines(failure);
+  for (std::string line; std::getline(lines, line);) {
+    if (line.starts_with("  index ")) {
+      commands += (commands.empty() ? "" : " ") + line.substr(line.find('"') + 1, 1);
+    }
+  }
+  return commands;
+}
+
+TEST(Simulate, ShrinksAFailureToTheCommandsThatCauseIt) {
+  struct Lock : Sum {
+    std::string apply(Step, std::string_view command) { return std::to_string(value += command[0] == "975"[value]); }
+  };
+  SimulateOptions<Lock> options;
+  options.invariant = [](const Lock& lock) { return lock.value == 3 ? "it is open" : ""; };
+  EXPECT_EQ(listed_commands(simulate<Lock>(digit, options)), "9 7 5");
+}
+
+TEST(Simulate, FindsAReadThatChangesTheState) {
+  struct Counting : Sum {
+    void save(std::ostream& out) const { out << value << ' ' << reads; }
+    void load(std::istream& in) { in >> value >> reads; }
+    mutable long reads = 0;
+  };
+  SimulateOptions<Counting> options = runs<Counting>(2);
+  options.read = [](const Counting& state, Random& random) {
+    return std::to_string(state.value + random.between(0, 9));
+  };
+  EXPECT_EQ(simulate<Counting>(digit, options), "");
+  options.read = [](const Counting& state, Random&) { return ++state.reads, ""; };
+  const std::string failure = simulate<Counting>(digit, options);
+  EXPECT_HAS(failure, "A read must not change the state");
+  EXPECT_EQ(listed_commands(failure).size(), 1);
+}
+
+TEST(Simulate, FindsAReadThatChangesOnlyLaterReplies) {
+  struct Marking : Sum {
+    std::string apply(Step, std::string_view command) { return command == "9" && was_read ? "seen" : ""; }
+    mutable bool was_read = false;
+  };
+  SimulateOptions<Marking> options;
+  options.read = [](const Marking& state, Random&) { return state.was_read = true, ""; };
+  EXPECT_HAS(simulate<Marking>(digit, options), "A read must not change the state");
+}
+
+/// Saves its number with six digits. No reply shows the others.
+template <class Holder>
+struct Rounding {
+  std::string apply(Step, std::string_view command) { return ratio[0] = 1.0 / (command[0] - '0'), ""; }
+  void save(std::ostream& out) const { out << std::to_string(ratio[0]); }
+  void load(std::istream& in) { in >> ratio[0]; }
+  Holder ratio = {0.0};
+};
+
+TEST(Simulate, FindsADoubleThatIsSavedWithSixDigits) {
+  EXPECT_HAS(simulate<Rounding<double[1]>>(digit), "the double at byte 0 of the state machine is 0.");
+  using OnHeap = Rounding<std::vector<double>>;
+  SimulateOptions<OnHeap> options;
+  options.read = [](const OnHeap& state, Random&) { return std::to_string(state.ratio[0] * 1e9); };
+  EXPECT_HAS(simulate<OnHeap>(digit, options), "A read must return the same result");
+}
+
+TEST(Simulate, FindsALoadThatShowsOnlyManyCommandsLater) {
+  struct Delayed : Sum {
+    std::string apply(Step, std::string_view) { return fuse > 0 && --fuse == 0 ? "wrong" : ""; }
+    void load(std::istream&) { fuse = 40; }
+    int fuse = 0;
+  };
+  const std::string failure = simulate<Delayed>(digit, runs<Delayed>(1));
+  EXPECT_HAS(failure, "must behave like the one that saved it");
+  EXPECT_HAS(failure, "(21 earlier commands)");
+}
+
+TEST(Simulate, TellsTheStateMachinesOfOneMemberApart) {
+  EXPECT_EQ(library::simulated::contrast("n2", "1", " replies ", "n2", "81"),
+            "n2 replies \"1\", but later it replies \"81\"");
+  struct Opener : OnDisk {  // no replay applies a command in a directory that was opened before
+    explicit Opener(const Path& directory) : OnDisk(directory), is_reopened(exists(directory / "seen")) {
+      std::ofstream(directory / "seen").flush();
+    }
+    std::string apply(Step, std::string_view) { return is_reopened ? "again" : ""; }
+    bool is_reopened;
+  };
+  EXPECT_HAS(simulate<Opener>(digit), "'s state machine number ");
+}
+
+TEST(SimulateDeathTest, ACrashPrintsItsSeedAndReachesThePreviousHandler) {
+  SimulateOptions<Sum> options;
+  options.seed = 17;
+  const auto crash = [&](void (*how)()) { return simulate<Sum>(digit, options, [how] { return how(), 0; }); };
+  const char* const report = "crashed in apply\\(\\).\nTo repeat it, set SimulateOptions::seed to 17";
+  EXPECT_DEATH(crash([] { std::abort(); }), report);
+  static void (*volatile recurse)() = [] {
+    const volatile int after_the_call = 0;
+    recurse();
+    static_cast<void>(after_the_call + 1);
+  };
+  EXPECT_DEATH(crash(recurse), report);
+  EXPECT_EXIT((std::signal(SIGSEGV, [](int) { _exit(42); }), crash([] { std::raise(SIGSEGV); })),
+              testing::ExitedWithCode(42), report);
+}
+
+TEST(Simulate, RestoresTheSignalHandlers) {
+  const auto handler = [] {
+    struct sigaction action{};
+    sigaction(SIGSEGV, nullptr, &action);
+    return action.sa_handler;
+  };
+  const auto before = handler();
+  EXPECT_EQ(simulate<Sum>(digit, runs<Sum>(1)), "");
+  EXPECT_EQ(handler(), before);
+}
+
+const long g_seed = std::random_device()();
+
+TEST(Simulate, FindsWhatIsConstantWithinAProcess) {
+  SimulateOptions<Sum> options = runs<Sum>(1);
+  EXPECT_EQ(simulate<Sum>(digit, options, [] { return g_seed; }), "");
+  options.separate_processes = true;
+  EXPECT_EQ(simulate<Sum>(digit, options), "");
+  const std::function<long()> sources[] = {[] { return g_seed; },
+                                           [] {
+                                             static const long seed = std::random_device()();
+                                             return seed;
+                                           }};
+  for (const auto& source : sources) {
+    const std::string failure = simulate<Sum>(digit, options, source);
+    EXPECT_HAS(failure, "must behave the same in every process");
+    EXPECT_EQ(listed_commands(failure).size(), 1);
+  }
+}
+
+TEST(Simulate, SaysThatTheSecondProcessDoesNotReachTheCall) {
+  struct Unreached : Sum {};
+  if (library::simulated::SecondProcess::call_to_serve()) {
+    _exit(0);
+  }
+  SimulateOptions<Unreached> options;
+  options.separate_processes = true;
+  EXPECT_HAS(simulate<Unreached>(digit, options), "a second start of the program must reach the same call");
 }
 
 TEST(Simulate, TheLibraryPassesAndTheHardCasesHappen) {
