@@ -178,7 +178,7 @@ def test_full_disks_stop_only_writes(tmp_path):  # F-D9
 
         # Another program takes more.
         for disk in disks:
-            (disk.parent / "other").write_bytes(bytes(shutil.disk_usage(disk).free - (20 << 20)))
+            (disk.parent / "other").write_bytes(bytes(max(0, shutil.disk_usage(disk).free - (20 << 20))))
         names = (f"/n{number}" for number in itertools.count())
         wait_for(lambda: create(next(names)) == QUOTA_EXCEEDED, 60, "the tree refuses a new node")
         assert tree.ask(2, text("/first") + struct.pack(">i", -1), "")[2] == 0
