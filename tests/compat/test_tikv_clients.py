@@ -40,6 +40,10 @@ def stale_routes(cluster):
     return sum(node.metric('quorate_tikv_region_errors_total{key_space="raw",error="epoch_not_match"}') for node in cluster.running)
 
 
+def region_errors(cluster):
+    return [line for node in cluster.running for line in node.get("/metrics")[1].splitlines() if line.startswith("quorate_tikv_region_errors_total")]
+
+
 def test_go_client(nodes):
     before = stale_routes(nodes)
     assert_passes(run(go_program("rawcheck"), "-pd", ",".join(nodes.tikv_addresses)))
@@ -78,10 +82,19 @@ def test_python_client(nodes, tikv_client):
         nodes.split_at([b"python/%03d" % (40 * first + 5)])
         assert dict(client.batch_get(list(pairs))) == pairs
     assert stale_routes(nodes) > before
-    assert client.scan(b"python/100", b"python/300", 150) == sorted(pairs.items())[100:250]
+
+    def without_region_errors(scan):
+        """This client's raw scan skips a range whose route is stale (docs/ranges/clients.md). A get refreshes the routes."""
+        def attempt():
+            client.batch_get(list(pairs))
+            errors, result = region_errors(nodes), scan()
+            return region_errors(nodes) == errors and [result]
+        return wait_for(attempt, 60, "a scan during which no range moves or splits")[0]
+
+    assert without_region_errors(lambda: client.scan(b"python/100", b"python/300", 150)) == sorted(pairs.items())[100:250]
     client.delete_range(b"python/002", b"python/398")
     client.batch_delete([b"python/000", b"python/399"])
-    assert client.scan_keys(b"python/", b"python0", 100) == [b"python/001", b"python/398"]
+    assert without_region_errors(lambda: client.scan_keys(b"python/", b"python0", 100)) == [b"python/001", b"python/398"]
     with pytest.raises(Exception, match="column families"):
         client.put(b"python/one", b"1", cf="lock")
 
