@@ -69,7 +69,8 @@ void ReplicatedLogCore<Types>::on(NodeId from, const Quiesce& message) {
     respond_to_heartbeat(from, 0, true);
   } else if (!forwarded_.is_empty()) {
     request_read_index(forwarded_.last_number());  // resend: the read request or its response may have been lost
-  } else if (config_.may_quiesce && links_.is_up(from)) {
+  } else if (config_.may_quiesce && links_.is_up(from) && verified_ == message.commit) {
+    // A message that later entries have overtaken is out of date: this replica may still lack their commit index.
     quiescence_.quiesce_follower(context());
   }
 }
