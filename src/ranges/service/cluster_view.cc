@@ -246,6 +246,7 @@ void ClusterView::note_conditions() {
       hasher.add(static_cast<std::uint64_t>(bytes <= 0 ? 0 : 1 + std::min<std::int64_t>(bytes / step, 16)));
     }
     hasher.add(view.leader_rank);
+    hasher.add(std::uint64_t{context_.node.is_unlisted(id)});  // no message announces a change of the members file
     hasher.add(std::uint64_t{std::to_underlying(view.health)} << 2 | (view.takes_replicas ? 2U : 0U) |
                (view.is_up_for_others ? 1U : 0U));
   }
