@@ -180,7 +180,13 @@ class LastingFault {
 
   void slow_down_each_leader() {
     begin("slow links of each leader", "sim.lasting_slow_leader");
-    keep(all_, 2, [this] {
+    // One move for speed, and one back for priority. A move to a preferred member may also be due from before.
+    const auto priority_of = [](const Server* one) { return one->host().conditions().own().leader_priority; };
+    const std::uint32_t highest = priority_of(std::ranges::max(cluster_.servers(), {}, priority_of));
+    const bool is_move_due = std::ranges::any_of(groups_, [&](GroupId group) {
+      return cluster_.leader_of(group) == nullptr || priority_of(cluster_.leader_of(group)) < highest;
+    });
+    keep(all_, is_move_due ? 3 : 2, [this] {
       if (const Server* const leader = cluster_.leader_of(groups_.front())) {
         cluster_.network().heal_all();
         cluster_.network().delay(leader->number(), timeout() / 6);
