@@ -185,8 +185,7 @@ Flags replication_flags(ReplicationOptions& options) {
            set_reserve},
       flag("leader-priority", "1",
            "among healthy voters, one with the highest priority leads; with 0, this member transfers leadership as "
-           "soon as "
-           "it can; Quorate only",
+           "soon as it can; Quorate only",
            options.leader_priority),
       flag("peer-detours", "true",
            "reach a member through another one if the direct connection fails, and relay for others; Quorate only",
