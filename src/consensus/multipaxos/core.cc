@@ -121,8 +121,10 @@ std::vector<MemberProgress> MultiPaxosCore::progress() const {
   std::vector<MemberProgress> result;
   if (leader_state_) {
     for (const Follower& follower : leader_state_->followers) {
-      result.push_back(
-          {.node = follower.node(), .match = follower.durable_match(), .settled = follower.durable_decided});
+      result.push_back({.node = follower.node(),
+                        .match = follower.durable_match(),
+                        .settled = follower.durable_decided,
+                        .is_in_repair = follower.is_in_repair});
     }
   }
   return result;

@@ -126,7 +126,8 @@ void Follower::hash_into(Hasher& hasher) const {
     hasher.add(range.last);
   }
   hasher.add((has_reported_ ? 1U : 0U) | (paused_ ? 2U : 0U) | (has_response_ ? 4U : 0U) | (was_in_flight_ ? 8U : 0U) |
-             (stalled_ ? 16U : 0U) | (is_spare ? 32U : 0U) | (has_deferred ? 64U : 0U) | (has_readers ? 128U : 0U));
+             (stalled_ ? 16U : 0U) | (is_spare ? 32U : 0U) | (has_deferred ? 64U : 0U) | (has_readers ? 128U : 0U) |
+             (is_in_repair ? 256U : 0U));
   hasher.add(acknowledged_round);
   hasher.add(durable_decided);
   hasher.add(decided_sent);

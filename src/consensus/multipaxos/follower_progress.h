@@ -81,6 +81,7 @@ class Follower {
   LogIndex decided_sent;                 ///< the last decided index that was sent to the follower
   LogIndex awaited;                      ///< the last index proposed on behalf of a client of this follower
   bool has_readers = false;              ///< its clients read or watch locally (leadership/local_readers.h)
+  bool is_in_repair = false;             ///< by its last heartbeat response
   bool is_spare = false;                 ///< the last commit was reached without this follower's acceptance
   bool has_deferred = false;  ///< the entries from next() on are held back for a batch (leadership/deferred_appends.h)
 

@@ -275,6 +275,7 @@ void MultiPaxosCore::on(NodeId from, const HeartbeatResponse& message) {
   }
   follower->acknowledged_round = std::max(follower->acknowledged_round, message.round);
   note_readers(*follower, message.has_readers != 0);
+  follower->is_in_repair = message.is_in_repair != 0;
   follower->on_decided(std::min(message.decided, chosen_));
   on(from, DecideAck{.ballot = message.ballot, .durable_decided = message.durable_decided});
   if (!leader_state_) {

@@ -43,7 +43,8 @@ void MultiPaxosCore::respond_to_heartbeat(NodeId from, std::uint64_t round, bool
                                .decided = commit_,
                                .durable_decided = durable_decided_,
                                .regular = regular,
-                               .has_readers = has_readers_ ? 1U : 0U});
+                               .has_readers = has_readers_ ? 1U : 0U,
+                               .is_in_repair = is_damaged() ? 1U : 0U});
 }
 
 /// Handles the leader's decided index. Up to `decided`, a value accepted in the leader's ballot is the decided value,

@@ -58,6 +58,7 @@ constexpr auto kFields = [](auto& io, auto& m) {
     io.number(m.durable_decided);
     io.flag(m.regular);
     io.added(consensus::kHasReadersField, 0, m.has_readers);
+    io.added(consensus::kIsInRepairField, 0, m.is_in_repair);
   } else if constexpr (std::is_same_v<M, DecideAck>) {
     io.number(m.durable_decided);
   } else if constexpr (std::is_same_v<M, ReadRequest>) {

@@ -130,7 +130,8 @@ struct HeartbeatResponse {
   LogIndex decided;
   LogIndex durable_decided;  ///< the sender's durable decided index; it will never request slots up to it
   bool regular = false;
-  std::uint64_t has_readers = 0;  ///< 1 if clients read or watch the sender's local state (LocalReaders)
+  std::uint64_t has_readers = 0;   ///< 1 if clients read or watch the sender's local state (LocalReaders)
+  std::uint64_t is_in_repair = 0;  ///< 1 while the sender lacks data that it has lost (Loss)
 };
 /// Tells the leader that the sender has durably recorded a membership change as decided.
 struct DecideAck {
