@@ -65,6 +65,7 @@ class AnyGroup {
   virtual Pending<void> close_session(std::uint64_t session) = 0;
   virtual Pending<void> transfer_leadership(std::string member) = 0;
   virtual Pending<std::uint64_t> backup(Path file) = 0;
+  virtual Pending<std::uint64_t> save() = 0;
   [[nodiscard]] virtual GroupStatus status() const = 0;
 };
 
@@ -84,6 +85,8 @@ class Group {
 
   /// Like `submit` above, but with exactly-once semantics. A retry returns the original reply, even on a different
   /// member or after a restart. Can also fail with `session_expired`.
+  /// Commands that one thread submits through one session on one member are applied in that order, even if the leader
+  /// changes. A command that has failed with `unknown` keeps its place only if you retry it before later ones.
   Pending<std::string> submit(std::string command, Once once) const { return group_->submit(std::move(command), once); }
 
   /// Performs a linearizable read: `function(const M&)` sees every command that completed on any member before this
@@ -116,6 +119,10 @@ class Group {
   /// that completed before this call. The result is the Step::index of the last command in the backup. Fails with `io`
   /// if the file cannot be written.
   Pending<std::uint64_t> backup(Path file) const { return group_->backup(std::move(file)); }
+
+  /// Takes a snapshot on this member now, so that it can discard its log and restart faster. An on-disk state machine
+  /// commits. The result is the Step::index of the last command in the snapshot. The call never times out.
+  Pending<std::uint64_t> save() const { return group_->save(); }
 
   /// Returns this member's current view of the group. Never blocks on the state machine or on other members.
   [[nodiscard]] GroupStatus status() const { return group_->status(); }

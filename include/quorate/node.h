@@ -34,6 +34,13 @@ class Node {
   /// Call it with the same files on every initial member, then call `open`. Errors: `refused`, `io`.
   static Result<void> restore(const Options& options, const std::map<GroupNumber, Path>& backups);
 
+  /// Makes a closed member the only member of its cluster, after a majority was lost permanently. Then call `open`.
+  /// The member keeps every command in its directory, including unacknowledged ones. Commands that only the other
+  /// members had are lost, and groups that were placed only on them are deleted. A former member that returns stops
+  /// as soon as it reaches this one. The call blocks, and can be repeated.
+  /// Errors: `refused` if the directory is empty or another member responds; `io` if it is in use or damaged.
+  static Result<void> recover(const Options& options);
+
   /// After the move, `other` may only be closed, assigned to or destroyed.
   Node(Node&& other) noexcept;
   Node& operator=(Node&& other) noexcept;
@@ -44,10 +51,11 @@ class Node {
   /// loaded. A group that is new to this member cannot start until a majority is available. In that case, this call
   /// returns immediately, calls on the group wait for it to start, and GroupStatus::stopped reports any state machine
   /// error.
-  /// Every member must open all groups every time it starts. The constructor of `M` receives copies of `arguments`,
-  /// preceded by the directory if `M` is an on-disk state machine. Do not call this function from a state machine or a
-  /// callback.
-  /// Errors: `refused` if the group is already open or uses a different kind of state machine, `stopped`, `io`.
+  /// A member must open all groups that it hosts every time it starts. If the group is placed elsewhere or deleted, its
+  /// calls fail with `stopped`, and the state machine is created when the group moves here. The constructor of `M`
+  /// receives copies of `arguments`, preceded by the directory if `M` is an on-disk state machine. Do not call this
+  /// function from a state machine or a callback. Errors: `refused` if the group is already open or uses a
+  /// different kind of state machine, `stopped`, `io`.
   template <class M, class... Arguments>
   Result<Group<M>> group(GroupNumber number, Arguments... arguments) {
     auto opened = open_group(number, detail::state_machine_type<M>(std::move(arguments)...));
@@ -55,10 +63,30 @@ class Node {
     return Group<M>(std::move(*opened));
   }
 
+  /// Creates the group on these members, or moves it to them while it keeps serving. Completes when they have taken
+  /// over; the other members then delete their files of the group. Without this call, all members host a group.
+  /// A long move continues after the call has timed out. Repeat the call to wait for it.
+  /// Errors: `refused` if a name is unknown or the group is deleted, `not_done`, `unknown`, `stopped`.
+  Pending<void> place_group(GroupNumber number, Placement placement) const;
+
+  /// Deletes the group. Each member destroys its state machine and deletes its files as soon as it learns of that. The
+  /// number cannot be used again. The call succeeds even if the group is already deleted.
+  /// Errors: `refused`, `not_done`, `unknown`, `stopped`.
+  Pending<void> delete_group(GroupNumber number) const;
+
   /// Adds a member to the cluster. After this call, start the new member with Options::join. It becomes a voter once it
   /// has caught up. The call succeeds even if the member already exists.
   /// Errors: `refused`, `not_done`, `unknown`, `stopped`.
   Pending<void> add_member(Member member) const;
+
+  /// Like `add_member`, but the member stays a learner: it has the state and serves calls, but votes only in groups
+  /// whose Placement names it as a voter.
+  Pending<void> add_learner(Member member) const;
+
+  /// Changes the address at which the other members reach the member of this name. Needed only with TLS, before the
+  /// member moves to a host that the others' Options::members do not name.
+  /// Errors: `refused` if the name is unknown or the address is taken, `not_done`, `unknown`, `stopped`.
+  Pending<void> update_member(Member member) const;
 
   /// Removes the named member from the cluster, which stops its node. The call succeeds even if there is no such
   /// member.

@@ -25,6 +25,12 @@ struct Member {
   std::string address;  ///< The `host:port` that other members use to reach this member.
 };
 
+/// The members that host a group, by name.
+struct Placement {
+  std::vector<std::string> voters;      ///< A majority of them must be running. Must not be empty.
+  std::vector<std::string> learners{};  ///< They have the state and serve calls, but never vote or lead.
+};
+
 /// The consensus protocol used by all groups. Every protocol provides the same guarantees.
 enum class Protocol {
   raft,         ///< Raft, with pre-vote and joint consensus.
@@ -53,7 +59,8 @@ struct Options {
   /// This member's data directory. It is created if it does not exist. Only one node can use it at a time.
   Path directory;
   /// The initial members. The list must be identical on all of them. With `join`, list this member and at least one
-  /// running member. Once the directory contains data, the node uses the stored membership instead.
+  /// running member. Once the directory contains data, the node uses the stored membership, and takes only addresses
+  /// from this list. If its own address has changed, it announces the new one to the cluster.
   std::vector<Member> members;
   /// Set to true if this member was added to a running cluster with Node::add_member. Ignored unless the directory is
   /// empty.
@@ -105,6 +112,10 @@ struct Options {
   /// How long Node::close waits for state machines and callbacks. One `election_timeout` is added for the transfer of
   /// leadership.
   std::chrono::milliseconds close_timeout{30'000};
+  /// A new cluster accepts its first command only when all initial members have started. So members that have lost
+  /// their directories cannot found a second cluster while another member is down. If true, a majority is enough: set
+  /// it only for the first start.
+  bool bootstrap_with_majority = false;
 };
 
 }  // namespace quorate::v1

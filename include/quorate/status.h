@@ -20,20 +20,24 @@ struct GroupStatus {
   std::uint64_t applied = 0;       ///< The Step::index of the last command applied on this member.
   std::uint32_t version = 1;       ///< The Step::version of the next command.
   std::optional<Error> stopped{};  ///< The reason the group stopped on this member. Unset while it is running.
+  bool is_hosted = true;           ///< False if the group is placed on other members, or is deleted.
+  /// The last placement from Node::place_group, even if the group is still moving. Unset if all members host the group.
+  std::optional<Placement> placement{};
 };
 
 /// The status of a cluster member, as seen by this member.
 struct MemberStatus {
   std::string name;        ///< The name specified in Options::members or Node::add_member.
   std::string address;     ///< The member's `host:port`.
-  bool is_voter = false;   ///< True if the member is a voter in all groups. False while a new member is catching up.
+  bool is_voter = false;   ///< True if it votes in all groups without a placement. False for a learner.
   bool is_linked = false;  ///< True if the local node is connected to the member. Always true for the local node.
 };
 
 /// The node's status and its view of the cluster.
 struct NodeStatus {
   std::string name;  ///< This member's name.
-  /// True once this member has announced itself to the cluster and is a voter in every group.
+  /// True once this member has announced itself and its address to the cluster, and is a voter in every group in which
+  /// it should be one. False if one of its state machines has stopped.
   bool is_ready = false;
   std::vector<MemberStatus> members;  ///< All members, including this one.
   std::vector<GroupStatus> groups;    ///< The groups opened on this node, ordered by group number.

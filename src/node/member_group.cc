@@ -10,6 +10,7 @@ namespace {
 
 constexpr std::uint8_t kPublishCommand = 1;
 constexpr std::uint8_t kListCommand = 2;
+constexpr std::uint8_t kPlacementCommand = 3;
 
 }  // namespace
 
@@ -54,8 +55,12 @@ Ticket MemberGroup::list_group(GroupId group, Instant deadline, service::Respons
   return engine_.write(kListCommand, MemberTable::listing(group, now.membership), deadline, to);
 }
 
+Ticket MemberGroup::change_placement(Buffer command, Instant deadline, service::ResponseCallback to) {
+  return engine_.write(kPlacementCommand, std::move(command), deadline, to);
+}
+
 std::uint64_t MemberGroup::decide(std::uint8_t kind, ByteView /*request*/) const {
-  if (kind == kListCommand) {
+  if (kind == kListCommand || kind == kPlacementCommand) {
     listing_until_ = context_.clock.now() + context_.config.election_timeout / 2;
   }
   return 0;
@@ -76,6 +81,9 @@ bool MemberGroup::is_linked(NodeId member) const {
 }
 
 std::optional<Version> MemberGroup::first_version_of(std::uint8_t kind, ByteView /*request*/) const {
+  if (kind == kPlacementCommand) {
+    return kPlacementVersion;
+  }
   return kind == kPublishCommand || kind == kListCommand ? std::optional<Version>(0) : std::nullopt;
 }
 

@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "node/member_state_machine.h"
+#include "node/member_table/member_state_machine.h"
 #include "node/service.h"
 #include "service/cluster_members.h"
 #include "service/request_engine.h"
@@ -27,6 +27,7 @@ class MemberGroup final : public Service,
                           private MemberStateMachine::Observer {
  public:
   static constexpr GroupId kGroup{800'000};
+  static constexpr Version kPlacementVersion = 3;
 
   explicit MemberGroup(Node& node);
 
@@ -37,11 +38,17 @@ class MemberGroup final : public Service,
   [[nodiscard]] bool has_pending_requests() const override { return engine_.pending() > 0; }
   void shut_down() override { engine_.shut_down(); }
 
-  [[nodiscard]] const ListedGroups& listed_groups() const { return state_machine_.table().groups(); }
+  [[nodiscard]] const MemberTable& table() const { return state_machine_.table(); }
+  /// Reads the table from the record store, which blocks. It may be older than table().
+  [[nodiscard]] Result<MemberTable> stored_table() const { return state_machine_.stored_table(); }
+  [[nodiscard]] const ListedGroups& listed_groups() const { return table().groups(); }
   /// Proposes to add `group` to listed_groups(), with the cluster's current members as its initial members. Check
   /// listed_groups() for the result, because the command has no effect if the members change meanwhile. Safe to retry.
   Ticket list_group(GroupId group, Instant deadline, service::ResponseCallback to);
-  /// On the leader: true while a command that is not applied yet might add a group to listed_groups().
+  /// Proposes a step of a placement, such as MemberTable::placing(). Check table() for the result. Safe to retry. The
+  /// cluster must have version kPlacementVersion.
+  Ticket change_placement(Buffer command, Instant deadline, service::ResponseCallback to);
+  /// On the leader: true while a command that is not applied yet might list a group, or change a placement.
   [[nodiscard]] bool may_list_more() const;
   /// Sets the callback that the state machine calls synchronously after each change of the member table.
   void watch(std::function<void()> changed) { changed_ = std::move(changed); }

@@ -262,12 +262,16 @@ Status Node::start_cells(const Service& owner, GroupId group, group::CellStateMa
   return {};
 }
 
-Status Node::remove_group(GroupId group, Callback<> removed) {
+Status Node::remove_group(GroupId group, Callback<> removed) { return leave_group(group, removed, false); }
+Status Node::retire_group(GroupId group, Callback<> removed) { return leave_group(group, removed, true); }
+
+Status Node::leave_group(GroupId group, Callback<> removed, bool leaves_tombstone) {
   if (group == membership_group_) {
     return fail(ErrorCode::invalid, "group " + std::to_string(group.value()) + " owns the cluster's membership");
   }
   member_sync_.remove(group);
-  QUORATE_TRY(host_->remove_group(group, Callback<>::to<&Node::on_group_removed>(this, group.value())));
+  const auto on_removed = Callback<>::to<&Node::on_group_removed>(this, group.value());
+  QUORATE_TRY(leaves_tombstone ? host_->retire_group(group, on_removed) : host_->remove_group(group, on_removed));
   groups_[group].removed = removed;
   groups_[group].is_being_removed = true;
   return {};
@@ -364,10 +368,8 @@ group::JoinResponse Node::on_join_request(std::string_view question) {
 /// Returns the members' names and URLs: as stored, as listed in zoo.cfg, and as other nodes report them. The stored
 /// URLs are stale if a member moved while this node was down, or if hosts were renamed in zoo.cfg.
 std::vector<peer::MemberNames> Node::member_names() {
-  std::vector<peer::MemberNames> names;
-  if (auto_join_ != nullptr) {
-    names = auto_join_->listed_names();
-  }
+  std::vector<peer::MemberNames> names =
+      auto_join_ != nullptr ? auto_join_->listed_names() : events_.configured_names();
   for (const consensus::MemberUrls& member : host_->member_urls()) {
     names.push_back({member.node, name_of(member.node), member.urls});
     if (lookup_ != nullptr) {
@@ -395,6 +397,9 @@ std::string Node::name_of(GroupId group) const {
                                   : "group " + std::to_string(group.value());
   }
   const Service& owner = *known->second.owner;
+  if (std::string name = owner.name_of(group); !name.empty()) {
+    return name;
+  }
   return owner.name() + (groups_of(owner).size() > 1 ? " (group " + std::to_string(group.value()) + ")" : "");
 }
 

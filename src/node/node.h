@@ -79,6 +79,8 @@ class NodeEvents {
   /// Handles an empty server's request to join; see group::HostEvents. Not called if the node has
   /// NodeOptions::auto_join.
   virtual group::JoinResponse on_join_request(std::string_view /*urls*/) { return {}; }
+  /// Further addresses of members, from the owner's configuration. A member's certificate may be valid for these too.
+  [[nodiscard]] virtual std::vector<peer::MemberNames> configured_names() const { return {}; }
 
   /// Statistics of the log's fsyncs. Called once a second; the node adds the other measurements.
   [[nodiscard]] virtual history::Reading read_syncs() { return {}; }
@@ -142,6 +144,10 @@ class Node final : private group::HostEvents {
   /// Stops this node's replica and deletes its data; see group::Host::remove_group(). Fails with ErrorCode::invalid for
   /// the membership group.
   [[nodiscard]] Status remove_group(GroupId group, Callback<> removed);
+  /// Like remove_group(), but the group may be started here again; see group::Host::retire_group().
+  [[nodiscard]] Status retire_group(GroupId group, Callback<> removed);
+  /// Stops keeping the membership of a group from start_following_group() equal to the cluster's.
+  void stop_following(GroupId group) { member_sync_.remove(group); }
   /// Reports a fatal error that a service has detected.
   void stop_with(const Error& reason) { events_.on_failed(reason); }
 
@@ -218,6 +224,7 @@ class Node final : private group::HostEvents {
   void report_recovery() const;
   void start_services();
   void on_part_ready();
+  [[nodiscard]] Status leave_group(GroupId group, Callback<> removed, bool leaves_tombstone);
   void on_group_removed(std::uint64_t group);
 
   NodeOptions options_;

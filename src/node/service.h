@@ -24,6 +24,8 @@ class Service {
 
   /// The name shown to operators. It consists of lower-case letters and hyphens.
   [[nodiscard]] virtual std::string name() const = 0;
+  /// The name of one of its groups, if the service has its own names for them; else empty.
+  [[nodiscard]] virtual std::string name_of(GroupId /*group*/) const { return {}; }
   /// True if this service's first group is the membership group (GroupSpec::members). Such a service must be the node's
   /// first.
   [[nodiscard]] virtual bool owns_membership() const { return false; }

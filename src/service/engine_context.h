@@ -38,7 +38,8 @@ struct EngineContext {
         traces(the_traces),
         state(the_state),
         leadership(the_self, the_config.election_timeout),
-        requests(the_config.max_pending_requests, the_config.max_pending_bytes, the_config.request_budget),
+        requests(the_config.max_pending_requests, the_config.max_pending_bytes, the_config.request_budget,
+                 the_config.first_sequence),
         responses(the_clock, the_loop, requests, stats),
         catch_up(the_clock.now() + kCatchUpTimeouts * the_config.election_timeout) {}
 

@@ -6,8 +6,13 @@
 
 namespace quorate::service {
 
-RequestTable::RequestTable(std::size_t max_requests, std::size_t max_bytes, RequestBudget* budget)
-    : max_requests_(max_requests), max_bytes_(max_bytes), budget_(budget) {
+RequestTable::RequestTable(std::size_t max_requests, std::size_t max_bytes, RequestBudget* budget,
+                           std::uint64_t first_sequence)
+    : max_requests_(max_requests),
+      max_bytes_(max_bytes),
+      budget_(budget),
+      sequence_(first_sequence),
+      last_attempt_(first_sequence) {
   if (budget_ != nullptr) {
     ++budget_->groups;
   }

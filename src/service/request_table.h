@@ -12,6 +12,7 @@
 //   3. take_due() returns a request at most kBucket after its deadline, never before.
 // Owned by the group's service, on the loop.
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -103,7 +104,8 @@ class RequestTable {
   static constexpr std::uint32_t kSlotBits = 20;
 
   /// `budget` is the memory budget that this table shares with the node's other groups; null if there are none.
-  RequestTable(std::size_t max_requests, std::size_t max_bytes, RequestBudget* budget = nullptr);
+  RequestTable(std::size_t max_requests, std::size_t max_bytes, RequestBudget* budget = nullptr,
+               std::uint64_t first_sequence = 0);
   ~RequestTable();
   RequestTable(const RequestTable&) = delete;
   RequestTable& operator=(const RequestTable&) = delete;
@@ -127,6 +129,8 @@ class RequestTable {
   [[nodiscard]] RequestId new_request_id(const Request& request);
   [[nodiscard]] RequestId new_request_id();
   [[nodiscard]] std::uint64_t new_attempt() { return ++last_attempt_; }
+  /// See ServiceConfig::first_sequence.
+  [[nodiscard]] std::uint64_t last_sequence() const { return std::max(sequence_, last_attempt_); }
 
   /// Appends to `due` the tickets of the requests whose deadline has passed, in the order of their deadline buckets.
   void take_due(Instant now, std::vector<Ticket>& due);

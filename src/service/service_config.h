@@ -31,6 +31,9 @@ struct ServiceConfig {
   /// True if this group mirrors the membership of another group (MemberChange::Kind::follow), which alone decides which
   /// members vote.
   bool follows_members = false;
+  /// Requests, attempts and messages get numbers above this one. A service that replaces another of its group within
+  /// one process must continue after RequestEngine::last_sequence(), or old entries would complete its requests.
+  std::uint64_t first_sequence = 0;
   /// Access to the node's other groups; null if this group is alone on its node.
   const NodeGroups* node_groups = nullptr;
   Duration election_timeout = std::chrono::milliseconds(1000);

@@ -1,5 +1,6 @@
 #include "service/service_transport.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace quorate::service {
@@ -16,6 +17,11 @@ bool ServiceTransport::can_send(NodeId node) {
 bool ServiceTransport::knows_terms(NodeId node) const {
   const auto found = sessions_.find(node);
   return found != sessions_.end() && found->second.knows_terms;
+}
+
+std::uint64_t ServiceTransport::next_sequence(Session& session) {
+  most_sent_ = std::max(most_sent_, ++session.sent);
+  return context_.config.first_sequence + session.sent;
 }
 
 void ServiceTransport::send_hello(NodeId node, Session& session) {
@@ -36,7 +42,7 @@ void ServiceTransport::send_hello(NodeId node, Session& session) {
 /// Sends this node's incarnation to `node`, in a message without requests.
 void ServiceTransport::reply_to_hello(NodeId node, Session& session) {
   codec::Writer writer;
-  write_head(writer, {.from = context_.incarnation, .to = session.incarnation, .sequence = session.next_sequence++});
+  write_head(writer, {.from = context_.incarnation, .to = session.incarnation, .sequence = next_sequence(session)});
   write_item(writer, {.kind = ItemKind::hello});
   context_.replica->send_service_message(node, writer.take_buffer());
 }
@@ -49,7 +55,7 @@ void ServiceTransport::send(NodeId to, const Item& item) {
   }
   if (session.batch.size() == 0) {
     write_head(session.batch,
-               {.from = context_.incarnation, .to = session.incarnation, .sequence = session.next_sequence++});
+               {.from = context_.incarnation, .to = session.incarnation, .sequence = next_sequence(session)});
     if (!std::exchange(session.is_queued, true)) {
       queued_.push_back(to);
       if (queued_.size() == 1) {

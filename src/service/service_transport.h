@@ -51,17 +51,19 @@ class ServiceTransport {
   /// Repeats the hello to each node for which reply() is holding back a refusal, to learn that node's incarnation.
   void retry();
   [[nodiscard]] bool has_waiting() const { return held_count_ > 0; }
+  /// See ServiceConfig::first_sequence.
+  [[nodiscard]] std::uint64_t last_sequence() const { return context_.config.first_sequence + most_sent_; }
 
   void on_message(NodeId from, const Buffer& message);
   void on_peer_down(NodeId node);
 
  private:
   struct Session {
-    Incarnation incarnation;          ///< the other node's incarnation; none: unknown
-    bool knows_terms = false;         ///< the other node understands ItemKind::propose_in_term
-    std::uint64_t next_sequence = 1;  ///< sequence number of the next item sent; not reused until a restart
-    SequenceWindow seen;              ///< sequence numbers already received from the other node
-    Incarnation seen_of;              ///< the incarnation to which `seen` belongs
+    Incarnation incarnation;   ///< the other node's incarnation; none: unknown
+    bool knows_terms = false;  ///< the other node understands ItemKind::propose_in_term
+    std::uint64_t sent = 0;    ///< the number of messages sent; never reset
+    SequenceWindow seen;       ///< sequence numbers already received from the other node
+    Incarnation seen_of;       ///< the incarnation to which `seen` belongs
     codec::Writer batch;
     std::vector<Item> items;  ///< the items in `batch`, without their bytes
     bool is_queued = false;
@@ -73,6 +75,7 @@ class ServiceTransport {
   };
   static constexpr std::size_t kMaxHeld = 65'536;  ///< limit on the items in Session::held, over all sessions
 
+  [[nodiscard]] std::uint64_t next_sequence(Session& session);
   void send_hello(NodeId node, Session& session);
   void reply_to_hello(NodeId node, Session& session);
   void flush(NodeId node, Session& session);
@@ -88,6 +91,7 @@ class ServiceTransport {
   std::map<NodeId, Session> sessions_;
   std::vector<NodeId> queued_;  ///< sessions with items, in order of their first item
   std::size_t held_count_ = 0;
+  std::uint64_t most_sent_ = 0;  ///< the maximum of Session::sent
 };
 
 }  // namespace quorate::service

@@ -1,6 +1,7 @@
 #include "group/host/force_new_cluster.h"
 
 #include <algorithm>
+#include <iterator>
 #include <ranges>
 
 #include "consensus/contract/membership_codec.h"
@@ -36,6 +37,24 @@ void make_sole_member(NodeId self, const consensus::Membership& initial, wal::Re
                             .payload = consensus::encode_configuration({.membership = sole, .member_urls = {}})};
   repair.ops.push_back({.kind = wal::LogOp::Kind::put, .entry = entry});
   group.entries.push_back(entry);
+}
+
+LogIndex commit_as_sole_member(const GroupConfig& config, wal::RecoveredGroup& group, LogRepair& repair) {
+  LogIndex end = group.discarded.index;
+  for (const wal::LogEntry& entry : group.entries) {
+    end = entry.id.index == end.next() ? entry.id.index : end;
+  }
+  if (std::erase_if(group.entries, [end](const wal::LogEntry& entry) { return entry.id.index > end; }) > 0) {
+    repair.ops.push_back({.kind = wal::LogOp::Kind::truncate_from, .entry = {.id = {end.next(), Term()}}});
+  }
+  make_sole_member(config.core.self, config.core.initial_membership, group, repair);
+  const EntryId last = group.entries.empty() ? group.discarded : group.entries.back().id;
+  if (group.state.empty() && !last.index.is_none()) {  // the replica has never seen a term, and its log has one now
+    group.state = config.factory.state_after_snapshot(last);
+    repair.ops.push_back({.kind = wal::LogOp::Kind::set_state, .blob = group.state});
+  }
+  std::ranges::move(persisted_commit_frame(last.index), std::back_inserter(repair.ops));
+  return last.index;
 }
 
 }  // namespace quorate::group

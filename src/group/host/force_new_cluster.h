@@ -6,6 +6,7 @@
 // nothing that was acknowledged and is on this disk is lost. The other members must never run again, because they could
 // still form a majority without this replica. Pure functions, used at start.
 
+#include "group/host/host.h"
 #include "group/repair/damage_assessment.h"
 
 namespace quorate::group {
@@ -13,5 +14,9 @@ namespace quorate::group {
 /// Appends a membership change that makes `self` the only member. `initial` is the membership to assume if the log has
 /// none. Does nothing if `self` is already the only member.
 void make_sole_member(NodeId self, const consensus::Membership& initial, wal::RecoveredGroup& group, LogRepair& repair);
+
+/// Like make_sole_member(), but also records the whole log as committed, and returns its last index. A log with gaps is
+/// first cut at its first gap.
+[[nodiscard]] LogIndex commit_as_sole_member(const GroupConfig& config, wal::RecoveredGroup& group, LogRepair& repair);
 
 }  // namespace quorate::group

@@ -26,5 +26,20 @@ TEST(SoleMember, TheChangeIsTheLastEntryAndIsMadeOnce) {
   EXPECT_EQ(group.entries.size(), 2U) << "a restart with the same flag changes nothing";
 }
 
+TEST(SoleMember, ALogWithAGapIsCommittedUpToThatGap) {
+  wal::RecoveredGroup group{
+      .group = GroupId(1), .state = Buffer::copy_of("a promise"), .discarded = {LogIndex(9), Term(4)}};
+  for (const std::uint64_t index : {10U, 13U, 14U}) {
+    group.entries.push_back({.id = {LogIndex(index), Term(4)}});
+  }
+  LogRepair repair;
+  const GroupConfig config{.core = {.self = NodeId(2)}};
+  EXPECT_EQ(commit_as_sole_member(config, group, repair), LogIndex(11));
+  EXPECT_EQ(group.entries.size(), 2U);
+  ASSERT_EQ(repair.ops.size(), 3U);
+  EXPECT_EQ(repair.ops[0].kind, wal::LogOp::Kind::truncate_from);
+  EXPECT_EQ(repair.ops[0].entry.id.index, LogIndex(11));
+}
+
 }  // namespace
 }  // namespace quorate::group

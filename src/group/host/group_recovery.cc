@@ -156,7 +156,8 @@ Result<ReplicaStart> GroupRecovery::recover(const GroupConfig& config, StateMach
   if (recovered != nullptr) {
     return recover_logged(config, state_machine, *recovered, records, origin);
   }
-  if (origin.has_bootstrap_records || (config.may_be_uninitialized && config.core.initial_membership.voters.empty())) {
+  if (origin.has_bootstrap_records || config_.commits_forced_change ||
+      (config.may_be_uninitialized && config.core.initial_membership.voters.empty())) {
     wal::RecoveredGroup nothing{.group = config.group};
     return recover_logged(config, state_machine, nothing, records, origin);
   }
@@ -200,7 +201,7 @@ Result<ReplicaStart> GroupRecovery::recover_logged(const GroupConfig& config, St
     QUORATE_ASSERT(*applied == records.applied, "the records end where the new log begins", config.group, *applied);
   }
   if (config_.force_new_cluster && !is_range(config.group)) {
-    QUORATE_TRY(keep_only_self(config, recovered, repair, !lost.empty()));
+    QUORATE_TRY(keep_only_self(config, recovered, repair, records, !lost.empty()));
   }
   const bool is_noted_at_once = is_bootstrapped || returns;
   const bool is_uncertain = is_tail_open_ && !(is_noted_at_once && origin.is_fresh);
@@ -219,14 +220,28 @@ Result<ReplicaStart> GroupRecovery::recover_logged(const GroupConfig& config, St
 }
 
 Status GroupRecovery::keep_only_self(const GroupConfig& config, wal::RecoveredGroup& recovered, LogRepair& repair,
-                                     bool lacks_payloads) const {
+                                     Records& records, bool lacks_payloads) const {
+  const bool is_damaged = lacks_payloads || repair.loss.kind != consensus::Loss::Kind::none;
+  if (config_.commits_forced_change && never_had_entries(recovered) &&
+      (is_damaged || config.core.initial_membership.voters.empty())) {
+    return {};  // this replica has never received the group's state, so it stays without a leader
+  }
+  if (config_.commits_forced_change && is_damaged) {
+    return fail(ErrorCode::corrupt,
+                "this member lacks a part of the log with the id " + std::to_string(config.group.value()) +
+                    ", which only the other members can repair; recover another member, or restore a backup");
+  }
+  if (config_.commits_forced_change) {
+    records.persisted_commit = commit_as_sole_member(config, recovered, repair);
+    return {};
+  }
   if (!config.factory.uses_members_before_commit) {
     return fail(
         ErrorCode::invalid,
         "--force-new-cluster: not possible with --consensus " + std::string(config.factory.protocol) +
             "; take a snapshot from this member and restore it (docs/operating/disaster-recovery.md#quorum-loss)");
   }
-  if (lacks_payloads || repair.loss.kind != consensus::Loss::Kind::none) {
+  if (is_damaged) {
     return fail(ErrorCode::corrupt,
                 "--force-new-cluster: this member's data is damaged and cannot be repaired "
                 "without the other members; restore a backup (quorate snapshot restore)");

@@ -99,7 +99,7 @@ class GroupRecovery final : private PayloadRepairOwner {
   [[nodiscard]] Result<ReplicaStart> recover_logged(const GroupConfig& config, StateMachine* state_machine,
                                                     wal::RecoveredGroup& recovered, Records records, Origin origin);
   [[nodiscard]] Status keep_only_self(const GroupConfig& config, wal::RecoveredGroup& recovered, LogRepair& repair,
-                                      bool lacks_payloads) const;
+                                      Records& records, bool lacks_payloads) const;
   /// Runs at intervals until all damage is repaired. Notifies the log when no replica has an uncertain tail any more,
   /// and when every replica has recorded its losses. Also reports each loss whose repair has become durable.
   void check_recovered(std::uint64_t);

@@ -103,7 +103,11 @@ struct HostConfig {
   /// recovery fails.
   bool records_quarantined = false;
   bool force_new_cluster = false;  ///< make this node the only member of its groups; see force_new_cluster.h
-  Duration scrub_interval{};       ///< interval at which log and records are scrubbed; 0: never
+  /// With force_new_cluster: also records that change as committed, which works with every protocol. The former members
+  /// keep their links until the next start, so this start must have no network. A replica that has never received
+  /// its group's state is left as it is.
+  bool commits_forced_change = false;
+  Duration scrub_interval{};  ///< interval at which log and records are scrubbed; 0: never
   SnapshotLimits snapshots;
   std::uint64_t snapshot_bytes_per_second = 0;  ///< rate limit for all snapshots that the node sends; 0: no limit
   /// The disk space that the node keeps free (conditions/disk_reserve.h); 0: none. If unset, it is a quarter of the

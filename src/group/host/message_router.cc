@@ -100,7 +100,9 @@ void MessageRouter::on_message(NodeId from, peer::Channel channel, GroupId group
         return;
       }
       if (decode_message(message, received_, &unknown)) {
-        if (received_.entries.empty() || !drops_data(*hosted->runtime, message.size())) {
+        if (received_.entries.empty() ||
+            (!drops_data(*hosted->runtime, message.size()) &&
+             (hosted->replica == nullptr || hosted->replica->admit_entries(message.size())))) {
           hosted->runtime->on_message(from, received_.core_bytes, received_.entries);
         }
         received_.entries.clear();

@@ -75,10 +75,13 @@ class ReplicaImpl final : public CoreDriver,
   [[nodiscard]] const PutLatencyStages& put_stages() const { return stages_; }
   /// Returns the data loss that this replica must report to its core if its log entries are deleted.
   [[nodiscard]] consensus::Loss loss_without_entries() const;
-  /// True while the storage engine has not yet durably stored the index that was passed to persist_commit().
+  /// True while the storage engine has not yet durably stored the index that was passed to persist_commit(). Always
+  /// false for a FileStateMachine, whose entries write no records of other groups.
   [[nodiscard]] bool awaits_persisted_commit() const override {
-    return started_ && persisted_commit_ > write_progress.durable;
+    return started_ && files_ == nullptr && persisted_commit_ > write_progress.durable;
   }
+  /// See FileStateMachine::admit_entries().
+  [[nodiscard]] bool admit_entries(std::size_t bytes) { return files_ == nullptr || files_->admit_entries(bytes); }
 
   // Replica
   [[nodiscard]] bool propose(RequestId request_id, Buffer command, NodeId origin) override;

@@ -46,6 +46,9 @@ class FileStateMachine : public StateMachine {
   [[nodiscard]] virtual LogIndex saved() const = 0;
   /// Called when FileStateMachineOwner::writable() may have increased.
   virtual void on_log_durable() = 0;
+  /// Called for each received message with entries; `bytes` is its size. Returns false to drop the message, because the
+  /// state machine will apply nothing, so that the log would grow without bound.
+  [[nodiscard]] virtual bool admit_entries(std::size_t /*bytes*/) { return true; }
 
   /// True if the last recover() returned no index because the files are damaged. Then the replica may start
   /// uninitialized.

@@ -59,6 +59,10 @@ v1::Pending<std::uint64_t> GroupHandle::backup(v1::Path file) {
   });
 }
 
+v1::Pending<std::uint64_t> GroupHandle::save() {
+  return call<std::uint64_t>(0, [](GroupService& group, Done<std::uint64_t> done) { group.save(std::move(done)); });
+}
+
 v1::GroupStatus GroupHandle::status() const {
   if (auto status = inbox_->run_query([this](const Member& member) { return member.status_of(number_); })) {
     return std::move(*status);

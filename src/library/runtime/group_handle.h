@@ -49,6 +49,7 @@ class GroupHandle final : public v1::detail::AnyGroup {
   v1::Pending<void> close_session(std::uint64_t session) override;
   v1::Pending<void> transfer_leadership(std::string member) override;
   v1::Pending<std::uint64_t> backup(v1::Path file) override;
+  v1::Pending<std::uint64_t> save() override;
   [[nodiscard]] v1::GroupStatus status() const override;
 
  private:

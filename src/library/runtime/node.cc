@@ -7,6 +7,7 @@
 #include <thread>
 
 #include "library/runtime/data_directory.h"
+#include "library/runtime/recovery.h"
 #include "library/runtime/runtime.h"
 #include "library/service/member_options.h"
 
@@ -62,6 +63,15 @@ Result<void> Node::restore(const Options& options, const std::map<GroupNumber, P
   return restored ? Result<void>() : library::public_error(restored.error());
 }
 
+Result<void> Node::recover(const Options& options) {
+  const Result<Options> checked = checked_with_absolute_paths(options);
+  if (!checked) {
+    return checked.error();
+  }
+  const quorate::Status recovered = library::recover_directory(*checked);
+  return recovered ? Result<void>() : library::public_error(recovered.error());
+}
+
 Node::Node(std::unique_ptr<Runtime> runtime) : runtime_(std::move(runtime)) {}
 Node::Node(Node&& other) noexcept = default;
 
@@ -90,9 +100,42 @@ Result<std::shared_ptr<detail::AnyGroup>> Node::open_group(GroupNumber number, d
   return runtime_->open_group(number, std::move(type));
 }
 
-Pending<void> Node::add_member(Member member) const { return runtime_->add_member(std::move(member)); }
-Pending<void> Node::remove_member(std::string name) const { return runtime_->remove_member(std::move(name)); }
-Pending<void> Node::can_stop(std::string name) const { return runtime_->can_stop(std::move(name)); }
+Pending<void> Node::place_group(GroupNumber number, Placement placement) const {
+  return runtime_->call([=](library::Member& own, library::Done<void> done) {
+    own.groups().mover().place(number, placement, std::move(done));
+  });
+}
+
+Pending<void> Node::delete_group(GroupNumber number) const {
+  return runtime_->call(
+      [=](library::Member& own, library::Done<void> done) { own.groups().mover().remove(number, std::move(done)); });
+}
+
+Pending<void> Node::add_member(Member member) const {
+  return runtime_->call(
+      [=](library::Member& own, library::Done<void> done) { own.changes().add(member, std::move(done)); });
+}
+
+Pending<void> Node::add_learner(Member member) const {
+  return runtime_->call(
+      [=](library::Member& own, library::Done<void> done) { own.changes().add_learner(member, std::move(done)); });
+}
+
+Pending<void> Node::update_member(Member member) const {
+  return runtime_->call(
+      [=](library::Member& own, library::Done<void> done) { own.changes().update(member, std::move(done)); });
+}
+
+Pending<void> Node::remove_member(std::string name) const {
+  return runtime_->call(
+      [=](library::Member& own, library::Done<void> done) { own.changes().remove(name, std::move(done)); });
+}
+
+Pending<void> Node::can_stop(std::string name) const {
+  return runtime_->call(
+      [=](library::Member& own, library::Done<void> done) { own.changes().check_stop(name, std::move(done)); });
+}
+
 NodeStatus Node::status() const { return runtime_->status(); }
 std::string Node::metrics() const { return runtime_->metrics(); }
 

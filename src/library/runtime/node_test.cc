@@ -425,6 +425,7 @@ TEST_F(NodeThreads, ACallbackMayDestroyItsNode) {
 }
 
 TEST_F(NodeThreads, OnlyMembersWithACertificateAreLinked) {
+  common_.bootstrap_with_majority = true;
   const tls::CertificateFolder files;
   const std::string address = member("a").address;
   files.issue("member", {.hosts = {address.substr(0, address.find(':'))}});
@@ -436,6 +437,7 @@ TEST_F(NodeThreads, OnlyMembersWithACertificateAreLinked) {
 }
 
 TEST_F(NodeThreads, ACertificateForAnotherHostIsRefused) {
+  common_.bootstrap_with_majority = true;
   const tls::CertificateFolder files;
   const std::string address = member("a").address;
   files.issue("member", {.hosts = {address.substr(0, address.find(':'))}});

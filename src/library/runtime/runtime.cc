@@ -55,7 +55,7 @@ void Runtime::GroupWorkers::post(Worker worker, Job job) {
   switch (worker) {
     case Worker::loop: runtime.inbox_->add(std::move(job)); return;
     // Before the group is opened, these jobs run none of the user's code.
-    case Worker::apply: (apply != nullptr ? *apply : saving).add(std::move(job)); return;
+    case Worker::apply: apply_queue.load()->add(std::move(job)); return;
     case Worker::saving: saving.add(std::move(job)); return;
     case Worker::transfer: transfer.add(std::move(job)); return;
   }
@@ -67,6 +67,7 @@ std::shared_ptr<SerialExecutor> Runtime::GroupWorkers::open(v1::GroupNumber grou
     auto executor = std::make_shared<SerialExecutor>(has_own_thread ? own_thread : runtime.apply_pool_, runtime.rules_);
     executor->add([] {});  // starts a thread while an error can still be returned
     apply = std::move(executor);
+    apply_queue = apply.get();
   }
   return apply;
 }
@@ -177,22 +178,8 @@ v1::Result<std::shared_ptr<v1::detail::AnyGroup>> Runtime::open_group(v1::GroupN
       std::make_shared<GroupHandle>(number, check, inbox_, std::move(executor)));
 }
 
-v1::Pending<void> Runtime::add_member(v1::Member member) {
-  return begin_on_member(*inbox_, events_, [member = std::move(member)](Member& own, Done<void> done) {
-    own.changes().add(member, std::move(done));
-  });
-}
-
-v1::Pending<void> Runtime::remove_member(std::string name) {
-  return begin_on_member(*inbox_, events_, [name = std::move(name)](Member& own, Done<void> done) {
-    own.changes().remove(name, std::move(done));
-  });
-}
-
-v1::Pending<void> Runtime::can_stop(std::string name) {
-  return begin_on_member(*inbox_, events_, [name = std::move(name)](Member& own, Done<void> done) {
-    own.changes().check_stop(name, std::move(done));
-  });
+v1::Pending<void> Runtime::call(std::function<void(Member&, Done<void>)> begin) {
+  return begin_on_member(*inbox_, events_, std::move(begin));
 }
 
 v1::NodeStatus Runtime::status() {
@@ -275,11 +262,6 @@ Status Runtime::start_member(node::ClusterIdentity identity) {
   QUORATE_TRY(directory);
   components.directory = std::move(*directory);
   identity.cluster = components.directory->cluster();
-  const std::string known_at = member_at(join(identity.find(identity.self)->peer_urls, ",")).address;
-  if (known_at != own_member(options_).address) {
-    on_log(v1::Severity::warning, "the other members expect this member at " + known_at +
-                                      "; to move it, remove it and add it again with an empty directory");
-  }
   Result<std::unique_ptr<posix::PosixFiles>> files = posix::PosixFiles::open(options_.directory, *loop_);
   QUORATE_TRY(files);
   components.files = std::move(*files);

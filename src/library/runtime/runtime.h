@@ -52,9 +52,8 @@ class Runtime : private MemberOwner, private TraceSink {
 
   [[nodiscard]] v1::Result<std::shared_ptr<v1::detail::AnyGroup>> open_group(v1::GroupNumber number,
                                                                              v1::detail::StateMachineType type);
-  [[nodiscard]] v1::Pending<void> add_member(v1::Member member);
-  [[nodiscard]] v1::Pending<void> remove_member(std::string name);
-  [[nodiscard]] v1::Pending<void> can_stop(std::string name);
+  /// Starts a call of v1::Node: `begin` runs on the loop, and the user's callback on the thread for events.
+  [[nodiscard]] v1::Pending<void> call(std::function<void(Member&, Done<void>)> begin);
   [[nodiscard]] v1::NodeStatus status();
   [[nodiscard]] std::string metrics();
 
@@ -73,6 +72,7 @@ class Runtime : private MemberOwner, private TraceSink {
     std::shared_ptr<SerialExecutor> apply;  ///< null until open()
     SerialExecutor saving;
     SerialExecutor transfer;
+    std::atomic<SerialExecutor*> apply_queue{&saving};  ///< `apply`, once it exists; any worker may post to it
   };
   /// The components that live on the loop, in order of construction.
   struct Components {

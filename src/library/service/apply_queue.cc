@@ -86,7 +86,7 @@ void ApplyQueue::on_loaded(std::uint64_t size_bytes) {
 
 void ApplyQueue::on_state_machine_stopped(const v1::Error& reason, Generation damaged) {
   const Manifest manifest{.index = manifest_.index, .is_on_disk = manifest_.is_on_disk, .is_damaged = true};
-  if (damaged != generation_ || !write_manifest(records_, {group_, generation_}, manifest)) {
+  if (damaged != generation_ || files_.is_cancelled() || !write_manifest(records_, {group_, generation_}, manifest)) {
     stop(reason);
     return;
   }
@@ -104,6 +104,20 @@ void ApplyQueue::shut_down(const v1::Error& reason) {
   files_.cancel();
   stop(reason);
   snapshots_.shut_down(reason);
+}
+
+/// Visits the workers in an order in which each one follows all workers that post jobs to it.
+void ApplyQueue::erase(std::function<void()> done) {
+  const auto on = [this](Worker worker, Job job) -> Job {
+    return [this, worker, job = std::move(job)]() mutable { workers_.post(worker, std::move(job)); };
+  };
+  Job remove_files = [this, next = on(Worker::loop, std::move(done))]() mutable {
+    std::ignore = files_.remove_all();  // the next start retries
+    next();
+  };
+  queue_.add([this] { runner_.end(); });
+  queue_.add(
+      on(Worker::saving, on(queue_.worker(), on(Worker::transfer, on(Worker::saving, std::move(remove_files))))));
 }
 
 void ApplyQueue::stop(const v1::Error& reason) {
@@ -131,6 +145,11 @@ StateMachineStatus ApplyQueue::status() const {
 }
 
 // ---- entries and reads --------------------------------------------------------------------------------------
+
+bool ApplyQueue::admit_entries(std::size_t bytes) {
+  bytes_since_stop_ = status_.stopped ? bytes_since_stop_ + bytes : 0;
+  return bytes_since_stop_ <= config_.save_after_bytes;
+}
 
 bool ApplyQueue::takes_entries() const {
   return is_running() && queued_bytes_ < config_.max_queued_bytes && !policy_.is_due();
@@ -186,7 +205,7 @@ void ApplyQueue::advance(std::uint64_t) {
   if (policy_.is_due() && (owner_->writable() >= enqueued_ || QUORATE_INJECTED_BUG(library_saves_ahead_of_log))) {
     policy_.on_save_started();
     current_save_callbacks_ = std::exchange(next_save_callbacks_, {});
-    const bool is_copied = is_on_disk_ && !current_save_callbacks_.empty();
+    const bool is_copied = std::exchange(needs_copy_, false) && is_on_disk_;
     queue_.add(
         [this, index = enqueued_, copy = is_copied ? files_.copy_directory(++copies_) : std::filesystem::path()] {
           runner_.save(index, copy);
@@ -204,7 +223,16 @@ void ApplyQueue::save_soon(SaveCallback on_saved_state) {
     on_saved_state(nullptr);
     return;
   }
+  needs_copy_ = true;
   next_save_callbacks_.push_back(std::move(on_saved_state));
+  policy_.request_save();
+}
+
+void ApplyQueue::save(Done<std::uint64_t> done) {
+  next_save_callbacks_.push_back([this, done = std::move(done)](std::shared_ptr<const SavedState> state) mutable {
+    done(state != nullptr ? v1::Result<std::uint64_t>(state->command_index)
+                          : v1::Error{v1::ErrorCode::stopped, status_.stopped->text});
+  });
   policy_.request_save();
 }
 
@@ -216,13 +244,14 @@ void ApplyQueue::on_state_durable(std::shared_ptr<const SavedState> state) {
   policy_.on_save_finished();
   ++status_.saves;
   status_.saved_bytes = state->size_bytes;
-  if (state->name.generation == generation_ && state->name.index > manifest_.index && owner_ != nullptr) {
+  if (state->name.generation == generation_ && state->name.index > manifest_.index && state->name.index <= enqueued_ &&
+      owner_ != nullptr) {
     manifest_ = {.index = state->name.index, .is_on_disk = state->is_on_disk};
     owner_->on_state_saved();
   }
   snapshots_.on_saved(state);
   for (SaveCallback& on_saved_state : std::exchange(current_save_callbacks_, {})) {
-    on_saved_state(state->is_on_disk && state->copy.empty() ? nullptr : state);
+    on_saved_state(state);
   }
   schedule();
 }

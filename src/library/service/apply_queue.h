@@ -52,6 +52,9 @@ class ApplyQueue final : public group::FileStateMachine, private RunnerEvents, p
   [[nodiscard]] StateMachineStatus status() const;
   /// Cancels file operations, and fails all pending calls and saves. Call it when the node stops.
   void shut_down(const v1::Error& reason);
+  /// See GroupService::save() and GroupService::erase().
+  void save(Done<std::uint64_t> done);
+  void erase(std::function<void()> done);
 
   // group::StateMachine
   [[nodiscard]] Result<LogIndex> recover(Generation generation) override;
@@ -71,6 +74,7 @@ class ApplyQueue final : public group::FileStateMachine, private RunnerEvents, p
   void set_owner(group::FileStateMachineOwner* owner) override;
   [[nodiscard]] LogIndex saved() const override { return manifest_.index; }
   void on_log_durable() override { schedule(); }
+  [[nodiscard]] bool admit_entries(std::size_t bytes) override;
   [[nodiscard]] bool is_damaged() const override { return manifest_.is_damaged; }
   void drop_other_generations() override;
   void open_snapshot(LogIndex min_index, Callback<std::shared_ptr<group::SnapshotFile>> opened) override {
@@ -130,6 +134,8 @@ class ApplyQueue final : public group::FileStateMachine, private RunnerEvents, p
   std::vector<SaveCallback> next_save_callbacks_;     ///< called when the next state machine save completes
   std::vector<SaveCallback> current_save_callbacks_;  ///< waiting for the save in progress
   std::uint64_t copies_ = 0;
+  bool needs_copy_ = false;             ///< one of `next_save_callbacks_` reads the files of an on-disk state machine
+  std::uint64_t bytes_since_stop_ = 0;  ///< the entries that have arrived since the state machine stopped
 };
 
 }  // namespace quorate::library

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <iterator>
 #include <utility>
 
 #include "base/assert.h"
@@ -51,6 +52,9 @@ void Calls::submit(const Operation& operation, Done<std::string> done) {
   }
   open_batch(kind, bytes).replies->add(std::move(done));
   write_operation(open.operations, operation);
+  if (operation.session != 0) {
+    note_session(*open.batch, operation.session);
+  }
 }
 
 void Calls::query(std::unique_ptr<v1::detail::Query> query, bool is_linearizable) {
@@ -90,9 +94,7 @@ Calls::Callers& Calls::open_batch(Kind kind, std::size_t bytes) {
                     .queries = is_read ? std::make_shared<Queries>() : nullptr};
     batch = waiting_.add({.kind = kind}, Instant::max(), std::move(callers)).call;
     QUORATE_ASSERT(batch != nullptr, "the table has no limits of its own", context_.group);
-    if (!std::exchange(is_closing_scheduled_, true)) {
-      context_.loop.defer(Callback<>::to<&Calls::close_batches>(this));
-    }
+    schedule_closing();
   }
   waiting_.add_bytes(*batch, bytes);
   return batch->to;
@@ -108,12 +110,49 @@ void Calls::close_batch(Open& open) {
   }
 }
 
+void Calls::schedule_closing() {
+  if (!std::exchange(is_closing_scheduled_, true)) {
+    context_.loop.defer(Callback<>::to<&Calls::close_batches>(this));
+  }
+}
+
+/// A batch that has to wait stays open, so that a session sends all its waiting commands in one round trip.
 void Calls::close_batches(std::uint64_t) {
   is_closing_scheduled_ = false;
   forget_finished();
-  for (Open& open : open_) {
-    close_batch(open);
+  if (Waiting* next = with_sessions_.empty() ? nullptr : &waiting_.at(*with_sessions_.begin());
+      next != nullptr && next->is_ordered && next->attempt == 0 && next->is_closed && !next->may_be_logged) {
+    send(*next);
   }
+  for (Open& open : open_) {
+    if (open.batch != nullptr && !waits_for_earlier(*open.batch)) {
+      close_batch(open);
+    }
+  }
+}
+
+// ---- the order within a session -----------------------------------------------------------------------------
+
+void Calls::note_session(Waiting& batch, std::uint64_t session) {
+  if (const Ticket last = std::exchange(last_of_session_[session], batch.ticket); last != batch.ticket) {
+    batch.is_ordered |= last != 0 && !QUORATE_INJECTED_BUG(library_session_unordered);
+    batch.sessions.push_back(session);
+    with_sessions_.insert(batch.ticket);
+  }
+}
+
+bool Calls::waits_for_earlier(const Waiting& batch) const {
+  return batch.is_ordered && *with_sessions_.begin() < batch.ticket;
+}
+
+bool Calls::forget_sessions(Waiting& batch) {
+  for (const std::uint64_t session : std::exchange(batch.sessions, {})) {
+    if (const auto last = last_of_session_.find(session);
+        last != last_of_session_.end() && last->second == batch.ticket) {
+      last_of_session_.erase(last);
+    }
+  }
+  return with_sessions_.erase(batch.ticket) == 1 && !with_sessions_.empty();
 }
 
 // ---- attempts -----------------------------------------------------------------------------------------------
@@ -131,7 +170,7 @@ void Calls::send(Waiting& batch) {
   } else if (batch.kind == Kind::linearizable) {
     batch.attempt = engine_.barrier_read(service::RequestEngine::ReadConsistency::linearizable, batch.deadline,
                                          service::ResponseCallback::to<&Calls::on_read_completed>(this, batch.ticket));
-  } else if (!is_held(batch, batch.sent)) {
+  } else if (!is_held(batch, batch.sent) && !waits_for_earlier(batch)) {
     while (!writes_.empty() && !engine_.is_pending(writes_.front().attempt)) {
       writes_.pop_front();
     }
@@ -172,6 +211,9 @@ std::shared_ptr<Replies> Calls::on_committed(const group::RequestOrigin& origin)
   batch.attempt = 0;
   batch.may_be_logged = true;
   batch.request = {};
+  if (forget_sessions(batch)) {
+    schedule_closing();
+  }
   note_queued(batch);
   return batch.to.replies;
 }
@@ -222,13 +264,21 @@ void Calls::on_sweep(std::uint64_t, Waiting& batch, service::CallStatus status) 
 // ---- completion ---------------------------------------------------------------------------------------------
 
 void Calls::fail(Waiting& batch, v1::ErrorCode code_without_effect, const std::string& reason) {
-  if (!batch.is_closed) {
-    open_[std::to_underlying(batch.kind)] = {};
-  }
   end_attempt(batch, engine_.abandon(batch.attempt));
-  waiting_.pass(batch.ticket, batch.may_be_logged
-                                  ? v1::Error{v1::ErrorCode::unknown, reason + "; the command may be applied"}
-                                  : v1::Error{code_without_effect, reason + "; the call had no effect"});
+  std::vector<Ticket> failing{batch.ticket};
+  if (forget_sessions(batch)) {
+    std::copy_if(with_sessions_.upper_bound(batch.ticket), with_sessions_.end(), std::back_inserter(failing),
+                 [this](Ticket later) { return waiting_.at(later).is_ordered; });
+  }
+  for (const Ticket ticket : failing) {
+    Waiting& one = waiting_.at(ticket);
+    if (!one.is_closed) {
+      open_[std::to_underlying(one.kind)] = {};
+    }
+    forget_sessions(one);
+    waiting_.pass(ticket, one.may_be_logged ? v1::Error{v1::ErrorCode::unknown, reason + "; the command may be applied"}
+                                            : v1::Error{code_without_effect, reason + "; the call had no effect"});
+  }
 }
 
 void Calls::Callers::operator()(const v1::Error& error) const {

@@ -9,13 +9,19 @@
 //   2. A batch that may be in a log is sent again only if all its operations are idempotent. So commands with and
 //      without a session never share a batch.
 //   3. The memory of the calls is bounded.
+//   4. A batch is not sent while an earlier batch with one of its sessions is uncommitted, and fails with that batch.
+//   So
+//      the commands of a session are applied in the order of their calls.
 // One timer runs while calls wait. Owned by the group's service, on the loop.
 
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
+#include <unordered_map>
+#include <vector>
 
 #include "base/fifo.h"
 #include "library/service/call_batch.h"
@@ -66,6 +72,8 @@ class Calls {
     bool is_closed = false;
     bool is_queued = false;      ///< the batch is committed and queued for applying
     bool may_be_logged = false;  ///< an earlier attempt may have appended the batch to the log
+    std::vector<std::uint64_t> sessions{};
+    bool is_ordered = false;  ///< the batch shares a session with an earlier one, so it waits for all earlier ones
   };
   using Table = service::PendingCalls<State, v1::Error, Callers>;
   using Waiting = Table::Call;
@@ -84,6 +92,11 @@ class Calls {
   [[nodiscard]] Callers& open_batch(Kind kind, std::size_t bytes);
   void close_batch(Open& open);
   void close_batches(std::uint64_t);
+  void note_session(Waiting& batch, std::uint64_t session);
+  [[nodiscard]] bool waits_for_earlier(const Waiting& batch) const;
+  /// Called when a batch is committed, or has failed. Returns false if no other batch can have waited for it.
+  bool forget_sessions(Waiting& batch);
+  void schedule_closing();
   [[nodiscard]] bool is_held(const Waiting& batch, Instant now) const;
   void send(Waiting& batch);
   void on_read_completed(std::uint64_t ticket, const service::Response& response);
@@ -102,8 +115,10 @@ class Calls {
   std::function<bool()> must_hold_;
   Table waiting_;
   Open open_[kKinds];
-  Fifo<Write> writes_;   ///< sorted by attempt; includes every write still pending in the RequestEngine
-  Fifo<Ticket> queued_;  ///< the batches that were passed to the job queue, in that order
+  Fifo<Write> writes_;              ///< sorted by attempt; includes every write still pending in the RequestEngine
+  Fifo<Ticket> queued_;             ///< the batches that were passed to the job queue, in that order
+  std::set<Ticket> with_sessions_;  ///< the uncommitted batches that have sessions
+  std::unordered_map<std::uint64_t, Ticket> last_of_session_;  ///< the last of those batches, for each session
   bool is_closing_scheduled_ = false;
 };
 

@@ -23,6 +23,7 @@ struct GroupConfig {
   std::uint64_t save_after_bytes = 64U << 20;
   Duration commit_interval = std::chrono::seconds(1);  ///< how often an on-disk state machine commits
   bool applies_on_loop = false;
+  bool bootstraps_with_majority = false;  ///< see v1::Options
   /// See v1::Options. May be null, and must not throw.
   std::function<bool(std::uint32_t group, std::string_view command)> frees_space{};
   /// Groups with this number or a higher one quiesce while they are idle. All members should use the same value.

@@ -60,7 +60,7 @@ class GroupServiceImpl final : public GroupService, private service::ServiceStat
   [[nodiscard]] std::size_t pending() const override {
     return (calls_.is_empty() ? 0 : 1) + leader_tasks_.transfers() + apply_queue_.backups();
   }
-  void shut_down() override;
+  void shut_down() override { stop_serving({v1::ErrorCode::stopped, "the node has stopped"}); }
 
   // GroupService
   void open_state_machine(v1::detail::StateMachineType type, Done<void> done) override;
@@ -70,6 +70,12 @@ class GroupServiceImpl final : public GroupService, private service::ServiceStat
   void close_session(std::uint64_t session, Done<void> done) override;
   void transfer_leadership(NodeId to, Done<void> done) override;
   void backup(v1::Path file, Done<std::uint64_t> done) override;
+  void save(Done<std::uint64_t> done) override {
+    apply_queue_.is_running() ? apply_queue_.save(std::move(done)) : done(stopped_error());
+  }
+  void stop_serving(const v1::Error& reason) override;
+  void erase(std::function<void()> done) override { apply_queue_.erase(std::move(done)); }
+  [[nodiscard]] std::uint64_t last_sequence() const override { return engine_.last_sequence(); }
   [[nodiscard]] StateMachineStatus status() const override { return apply_queue_.status(); }
   [[nodiscard]] NodeId announced_leader() const override { return announcer_.leader(); }
 
@@ -113,10 +119,10 @@ void GroupServiceImpl::on_group_changed() {
   }
 }
 
-void GroupServiceImpl::shut_down() {
+void GroupServiceImpl::stop_serving(const v1::Error& reason) {
   if (!std::exchange(is_shut_down_, true)) {
     leader_tasks_.shut_down();
-    apply_queue_.shut_down({v1::ErrorCode::stopped, "the node has stopped"});
+    apply_queue_.shut_down(reason);
     engine_.shut_down();
   }
 }

@@ -68,6 +68,16 @@ class GroupService : public service::ReplicatedService {
   virtual void transfer_leadership(NodeId to, Done<void> done) = 0;
   /// Writes a backup to `file`, a path in the real file system. See restore_group() in library/state/backup.h.
   virtual void backup(v1::Path file, Done<std::uint64_t> done) = 0;
+  virtual void save(Done<std::uint64_t> done) = 0;
+
+  // ---- leaving this member, in two steps
+  /// Like shut_down(), but the calls fail with `reason`.
+  virtual void stop_serving(const v1::Error& reason) = 0;
+  /// Destroys the state machine and deletes the group's files. Call it after the replica was removed. `done` runs on
+  /// the loop after all other jobs of this service, which may then be destroyed while its workers go on.
+  virtual void erase(std::function<void()> done) = 0;
+  /// See service::ServiceConfig::first_sequence.
+  [[nodiscard]] virtual std::uint64_t last_sequence() const = 0;
 
   [[nodiscard]] virtual StateMachineStatus status() const = 0;
   /// The leader to report to the user; see leader_announcer.h.

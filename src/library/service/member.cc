@@ -6,17 +6,35 @@
 #include <vector>
 
 #include "base/text.h"
+#include "library/state/marker_file.h"
 #include "node/member_group.h"
 
 namespace quorate::library {
+namespace {
+
+constexpr std::string_view kStoppedMarker = "stopped";
+constexpr std::string_view kRecoveringMarker = "recovering";
+
+node::NodeOptions node_options_of(MemberConfig& config) {
+  config.node.host.force_new_cluster = config.node.host.commits_forced_change = config.is_recovery;
+  return std::move(config.node);
+}
+
+}  // namespace
 
 Member::Member(MemberConfig config, const group::Environment& environment, MemberOwner& owner)
     : owner_(owner),
       group_config_(std::move(config.group)),
-      node_(std::move(config.node), environment, *this),
+      is_recovery_(config.is_recovery),
+      addresses_(node_, std::move(config.listed), is_recovery_ ? nullptr : &environment.transport),
+      node_(node_options_of(config),
+            {environment.clock, environment.loop, environment.entropy, environment.files, addresses_,
+             environment.records, environment.traces},
+            *this),
       changes_(node_, group_config_.timeout) {}
 
 Status Member::start() {
+  QUORATE_TRY(check_markers());
   auto groups = std::make_unique<MemberGroups>(
       node_, group_config_,
       MemberGroups::Hooks{[this](v1::GroupNumber group) -> Workers& { return owner_.workers_of(group); },
@@ -25,7 +43,102 @@ Status Member::start() {
   std::vector<std::unique_ptr<node::Service>> services;
   services.push_back(std::move(groups));
   QUORATE_TRY(node_.open(std::move(services)));
+  if (is_recovery_ && node_.member_sync().members().status().last.is_none()) {
+    return fail(ErrorCode::invalid, "this member has never received any data; recover another member");
+  }
+  if (is_recovery_) {
+    QUORATE_TRY(owner_.check_recovery(node_.host().member_urls()));
+    QUORATE_TRY(write_marker(node_.environment().files, kRecoveringMarker, ""));  // before the log is changed
+  }
   return node_.start();
+}
+
+Status Member::check_markers() const {
+  const Result<std::optional<std::string>> stopped = read_marker(node_.environment().files, kStoppedMarker);
+  QUORATE_TRY(stopped);
+  if (*stopped) {
+    return fail(ErrorCode::foreign, "this member has stopped permanently, as the file '" + std::string(kStoppedMarker) +
+                                        "' in its directory records: " + **stopped);
+  }
+  const Result<std::optional<std::string>> recovering = read_marker(node_.environment().files, kRecoveringMarker);
+  QUORATE_TRY(recovering);
+  return *recovering && !is_recovery_
+             ? fail(ErrorCode::foreign, "Options::directory has an unfinished recovery; call Node::recover again")
+             : Status();
+}
+
+void Member::on_ready() {
+  if (is_recovery_) {
+    await_recovery(0);
+  } else if (addresses_.is_own_stored()) {
+    on_notice({.message = "ready", .fields = {{"name", node_.options().published.name}}});
+  } else {
+    address_timer_.arm(node_.context().clock.now());
+  }
+}
+
+/// If members swap their addresses, each waits at a placeholder, which frees its old address.
+void Member::announce_address(std::uint64_t) {
+  const auto retry = [this](const v1::Result<void>&) {
+    if (!stopped_) {
+      address_timer_.arm(node_.context().clock.now() + node_.context().election_timeout);
+    }
+  };
+  changes_.update(addresses_.own(), [this, retry](const v1::Result<void>& updated) {
+    if (updated) {
+      on_notice({.message = "ready at a new address", .fields = {{"address", addresses_.own().address}}});
+    } else if (updated.error().code == v1::ErrorCode::refused) {
+      on_notice({node::Severity::warning, "this member cannot take its new address", {{"why", updated.error().text}}});
+      changes_.update({addresses_.own().name, hex(node_.identity().self.value()) + ".invalid:1"}, retry);
+    } else {
+      retry(updated);
+    }
+  });
+}
+
+// ---- recovery -------------------------------------------------------------------------------------------
+
+/// Waits until the stored table and all logs have only this member. The next start then refuses the former members from
+/// its first moment, before one of them can overwrite the forced changes.
+void Member::await_recovery(std::uint64_t) {
+  const Result<node::MemberTable> stored = node_.member_group()->stored_table();
+  if (!stored) {
+    on_failed(stored.error());
+    return;
+  }
+  bool is_done = stored->members() == std::vector{node_.identity().self};
+  for (const auto& [id, first_members] : node_.member_group()->listed_groups()) {
+    const node::GroupPlacement* const placed = stored->placement_of(id);
+    const consensus::CoreStatus status = groups_->core_status(number_of(id));
+    if (node_.host().has_group(id) && status.last.is_none() && groups_->is_hosted(number_of(id))) {
+      groups_->mover().remove(number_of(id), [](const v1::Result<void>&) {});  // its state was only on lost members
+    }
+    is_done = is_done && ((placed != nullptr && placed->is_deleted()) ||
+                          (status.role == consensus::Role::leader && status.commit == status.last));
+  }
+  if (is_done) {
+    node_.environment().records.flush(Callback<Status>::to<&Member::finish_recovery>(this));
+  } else {
+    recovery_timer_.arm(node_.context().clock.now() + node_.options().core.heartbeat_interval);
+  }
+}
+
+/// The next id of the cluster also stops the former members that this one has never heard of (peer::MeshConfig).
+void Member::finish_recovery(std::uint64_t, Status done) {
+  done = done ? owner_.change_cluster(ClusterId(node_.identity().cluster.value() + 1)) : done;
+  done = done ? remove_marker(node_.environment().files, kRecoveringMarker) : done;
+  if (!done) {
+    on_failed(done.error());
+    return;
+  }
+  for (const auto& [id, placed] : node_.member_group()->table().placements()) {
+    if (placed.is_deleted()) {
+      on_notice({node::Severity::warning, "a group is deleted", {{"group", std::to_string(id.value())}}});
+    }
+  }
+  has_recovered_ = true;
+  on_notice({node::Severity::warning, "this member is now the only member of its cluster"});
+  begin_graceful_stop("the recovery has finished", Duration());
 }
 
 // ---- members and leaders --------------------------------------------------------------------------------
@@ -83,20 +196,26 @@ v1::GroupStatus Member::status_of(v1::GroupNumber group) const {
           .term = core.term.value(),
           .applied = state_machine.applied,
           .version = state_machine.version,
-          .stopped = state_machine.stopped ? state_machine.stopped : stopped_};
+          .stopped = state_machine.stopped ? state_machine.stopped : stopped_,
+          .is_hosted = groups_->is_hosted(group),
+          .placement = groups_->placement_of(group)};
 }
 
 v1::NodeStatus Member::status() const {
   const service::ClusterMembers& members = node_.member_sync().members();
   const consensus::Membership cluster = members.status().membership;
   v1::NodeStatus status{.name = node_.options().published.name,
-                        .is_ready = node_.is_ready() && !node_.member_sync().lacks_votes() && !stopped_,
+                        .is_ready = node_.is_ready() && !node_.member_sync().lacks_votes() && !stopped_ &&
+                                    addresses_.is_own_stored() && !groups_->has_stopped_state_machine(),
                         .stopped = stopped_};
   // While the local replica waits for its first snapshot, its voter list is empty. In that case, report this node as a
   // non-voter of the group, and assume that the other nodes are voters.
   const auto votes_in_all_groups = [&](NodeId node) {
     return cluster.is_voter(node) &&
            std::ranges::all_of(node_.member_group()->listed_groups(), [&](const auto& listed) {
+             if (node_.member_group()->table().placement_of(listed.first) != nullptr) {
+               return true;
+             }
              const consensus::Membership group = groups_->core_status(number_of(listed.first)).membership;
              return group.voters.empty() ? node != node_.identity().self : group.is_voter(node);
            });
@@ -121,8 +240,8 @@ void Member::on_notice(const node::Notice& notice) {
     const std::string shown = group == 0                     ? value
                               : GroupId(group) > group_of(0) ? std::to_string(number_of(GroupId(group)))
                                                              : "members";
-    const bool is_for_servers =
-        (name == "do" || name == "next") && (value.contains("quorate ") || value.contains("--"));
+    const bool is_for_servers = (name == "do" || name == "next") &&
+                                (value.contains("quorate ") || value.contains("--") || value.contains("docs/"));
     if (!shown.empty() && !is_for_servers) {
       line.append(" ").append(name).append("=").append(shown.contains(' ') ? '"' + shown + '"' : shown);
     }
@@ -132,9 +251,11 @@ void Member::on_notice(const node::Notice& notice) {
                                                              : v1::Severity::error,
                 std::move(line));
   if (notice.message == "peer rejected" && !stopped_ && shows_lost_directory(notice.fields.back().second)) {
-    on_failed({ErrorCode::foreign,
-               "the cluster knows this member with another directory, so it has lost its data; call "
-               "Node::remove_member and Node::add_member, and open it empty with Options::join"});
+    const std::string reason =
+        "the cluster knows this member with another directory, so it has lost its data; call "
+        "Node::remove_member and Node::add_member, and open it empty with Options::join";
+    remember_stop(reason);
+    on_failed({ErrorCode::foreign, reason});
   }
 }
 
@@ -149,8 +270,6 @@ bool Member::shows_lost_directory(std::string_view refusal) const {
          (refusal.ends_with(" is not a member that node " + self + " knows") && members.all_ids().size() <= 1 &&
           members.status().membership.all_nodes() == std::vector{node_.identity().self});
 }
-
-void Member::on_ready() { on_notice({.message = "ready", .fields = {{"name", node_.options().published.name}}}); }
 
 void Member::on_leader(v1::GroupNumber group, NodeId leader) {
   on_notice({.message = leader.is_none() ? "no leader is known" : "new leader",
@@ -174,13 +293,22 @@ void Member::on_failed(const Error& reason) {
 
 void Member::on_removed(std::string_view reason) {
   is_removed_ = true;
+  remember_stop("it was removed from the cluster, or another member was recovered; see docs/library/operating.md");
   on_notice({node::Severity::error, "this member was removed from the cluster", {{"why", std::string(reason)}}});
   begin_graceful_stop("this member was removed from the cluster", Duration());
+}
+
+/// Otherwise members that were told to stop could form a majority again, while the member that told them is down.
+void Member::remember_stop(const std::string& reason) {
+  if (const Status written = write_marker(node_.environment().files, kStoppedMarker, reason); !written) {
+    on_notice({node::Severity::error, "do not start this member again", {{"why", written.error().text}}});
+  }
 }
 
 void Member::begin_graceful_stop(std::string reason, Duration timeout) {
   if (!stopped_) {
     const node::NodeContext& context = node_.context();
+    groups_->explain_stop(reason);
     stopped_ = {v1::ErrorCode::stopped, std::move(reason)};
     end_by_ = context.clock.now() + timeout;
     timer_.arm(context.clock.now());
@@ -195,6 +323,8 @@ void Member::end_when_idle(std::uint64_t) {
     timer_.arm(context.clock.now() + context.election_timeout / 200);
     return;
   }
+  address_timer_.cancel();
+  recovery_timer_.cancel();
   changes_.shut_down(is_removed_);
   node_.shut_down();
   owner_.on_ended();

@@ -8,7 +8,8 @@
 // Invariants:
 //   1. Each call gets exactly one result, at the latest before MemberOwner::on_ended().
 //   2. It stops after close(), after its removal from the cluster, if its disk fails, and if the other members know it
-//      by a different data directory.
+//      by a different data directory. After a removal or a lost directory it does not start again.
+//   3. During a recovery it has no network. An interrupted recovery must be repeated before any other start.
 // Deterministic. All functions are called on the loop. Stop the groups' workers before you destroy it (workers.h).
 
 #include <cstddef>
@@ -16,8 +17,10 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "env/timer.h"
+#include "library/service/member_addresses.h"
 #include "library/service/member_changes.h"
 #include "library/service/member_groups.h"
 #include "library/service/member_options.h"
@@ -37,6 +40,10 @@ class MemberOwner {
   /// Called once, when the member has shut down. Its code is still running, so destroy it only after this returns.
   virtual void on_ended() = 0;
   [[nodiscard]] virtual history::Reading read_syncs() { return {}; }
+  /// Called before a recovery changes anything. An error cancels it.
+  [[nodiscard]] virtual Status check_recovery(const std::vector<consensus::MemberUrls>& /*members*/) { return {}; }
+  /// Called as the last step of a recovery. Must durably store the cluster's id for later starts.
+  [[nodiscard]] virtual Status change_cluster(ClusterId /*cluster*/) { return {}; }
 };
 
 class Member final : private node::NodeEvents {
@@ -62,6 +69,8 @@ class Member final : private node::NodeEvents {
   /// The member's name; empty if `member` is none.
   [[nodiscard]] std::string name_of(NodeId member) const;
   [[nodiscard]] const node::Node& node() const { return node_; }
+  /// True if MemberConfig::is_recovery was set, and the member is now the only one, durably.
+  [[nodiscard]] bool has_recovered() const { return has_recovered_; }
 
  private:
   // node::NodeEvents
@@ -70,8 +79,14 @@ class Member final : private node::NodeEvents {
   void on_failed(const Error& reason) override;
   void on_removed(std::string_view reason) override;
   group::JoinResponse on_join_request(std::string_view urls) override;
+  [[nodiscard]] std::vector<peer::MemberNames> configured_names() const override { return addresses_.listed_names(); }
   [[nodiscard]] history::Reading read_syncs() override { return owner_.read_syncs(); }
 
+  [[nodiscard]] Status check_markers() const;
+  void announce_address(std::uint64_t);
+  void await_recovery(std::uint64_t);
+  void finish_recovery(std::uint64_t, Status flushed);
+  void remember_stop(const std::string& reason);
   void on_leader(v1::GroupNumber group, NodeId leader);
   [[nodiscard]] bool shows_lost_directory(std::string_view refusal) const;
   void begin_graceful_stop(std::string reason, Duration timeout);
@@ -79,13 +94,18 @@ class Member final : private node::NodeEvents {
 
   MemberOwner& owner_;
   const GroupConfig group_config_;
+  const bool is_recovery_;
+  MemberAddresses addresses_;
   node::Node node_;
   MemberGroups* groups_ = nullptr;  ///< owned by the node
   MemberChanges changes_;
   std::optional<v1::Error> stopped_;
   Instant end_by_;
   env::Timer timer_{node_.context().loop, Callback<>::to<&Member::end_when_idle>(this)};
+  env::Timer address_timer_{node_.context().loop, Callback<>::to<&Member::announce_address>(this)};
+  env::Timer recovery_timer_{node_.context().loop, Callback<>::to<&Member::await_recovery>(this)};
   bool is_removed_ = false;
+  bool has_recovered_ = false;
 };
 
 }  // namespace quorate::library

@@ -24,6 +24,11 @@ std::string failure_reason(const service::Response& response) {
   }
 }
 
+v1::Error conflict_with(const v1::Member& member) {
+  return {v1::ErrorCode::refused, "the cluster has the member '" + member.name + "' at " + member.address +
+                                      "; each needs its own name and address"};
+}
+
 }  // namespace
 
 MemberChanges::MemberChanges(node::Node& node, Duration timeout)
@@ -36,14 +41,20 @@ MemberChanges::MemberChanges(node::Node& node, Duration timeout)
                Table::OnSweep::to<&MemberChanges::on_sweep>(this)) {}
 
 void MemberChanges::add(v1::Member member, Done<void> done, NodeId id) {
-  if (const Status checked = check_member(member, "member"); !checked) {
-    done(public_error(checked.error()));
-    return;
-  }
-  begin({std::move(member), id}, std::move(done));
+  begin({Kind::add, std::move(member), id}, std::move(done));
 }
 
-void MemberChanges::remove(std::string name, Done<void> done) { begin({{std::move(name), ""}}, std::move(done)); }
+void MemberChanges::add_learner(v1::Member member, Done<void> done, NodeId id) {
+  begin({Kind::add_learner, std::move(member), id}, std::move(done));
+}
+
+void MemberChanges::update(v1::Member member, Done<void> done) {
+  begin({Kind::update, std::move(member)}, std::move(done));
+}
+
+void MemberChanges::remove(std::string name, Done<void> done) {
+  begin({Kind::remove, {std::move(name), ""}}, std::move(done));
+}
 
 void MemberChanges::check_stop(const std::string& name, Done<void> done) {
   const std::map<NodeId, v1::Member> members = committed_members();
@@ -63,7 +74,9 @@ void MemberChanges::check_stop(const std::string& name, Done<void> done) {
 }
 
 void MemberChanges::begin(State state, Done<void> done) {
-  if (node_.is_stopping()) {
+  if (const Status checked = check_member(state.member, "member"); state.kind != Kind::remove && !checked) {
+    done(public_error(checked.error()));
+  } else if (node_.is_stopping()) {
     done(v1::Error{v1::ErrorCode::stopped, "the node has stopped"});
   } else if (Change* change = changes_.add(std::move(state), Instant::max(), std::move(done)).call; change != nullptr) {
     attempt(*change);
@@ -72,8 +85,7 @@ void MemberChanges::begin(State state, Done<void> done) {
 
 void MemberChanges::attempt(Change& change) {
   const auto comes_first = [&change](const Change& other) {
-    const bool is_other_kind =
-        other.member.address.empty() != change.member.address.empty();  // a removal has no address
+    const bool is_other_kind = (other.kind == Kind::remove) != (change.kind == Kind::remove);
     return other.ticket < change.ticket && (other.member.name == change.member.name || is_other_kind);
   };
   if (changes_.any_of(comes_first)) {
@@ -94,8 +106,10 @@ void MemberChanges::on_confirmed(std::uint64_t ticket, const service::Response& 
     try_again(*change, failure_reason(response));
   } else if (!members.published_name(node_.identity().self)) {  // so the member table may still be incomplete
     try_again(*change, "the cluster does not know yet that this member is running");
-  } else if (change->member.address.empty()) {
+  } else if (change->kind == Kind::remove) {
     try_to_remove(*change);
+  } else if (change->kind == Kind::update) {
+    try_to_update(*change);
   } else {
     try_to_add(*change);
   }
@@ -119,13 +133,28 @@ void MemberChanges::try_to_add(Change& change) {
       return;
     }
     if (member.name == wanted.name || member.address == wanted.address) {
-      changes_.pass(change.ticket,
-                    v1::Error{v1::ErrorCode::refused, "the cluster has the member '" + member.name + "' at " +
-                                                          member.address + "; each needs its own name and address"});
+      changes_.pass(change.ticket, conflict_with(member));
       return;
     }
   }
-  send_to_leader(change, {.kind = service::MemberChange::Kind::add, .node = change.joining, .urls = urls_of(wanted)});
+  send_to_leader(change, {.kind = change.kind, .node = change.joining, .urls = urls_of(wanted)});
+}
+
+void MemberChanges::try_to_update(Change& change) {
+  const v1::Member& wanted = change.member;
+  NodeId moving;
+  for (const auto& [node, member] : committed_members()) {
+    if (member.address == wanted.address) {
+      changes_.pass(change.ticket, member.name == wanted.name ? v1::Result<void>() : conflict_with(member));
+      return;
+    }
+    moving = member.name == wanted.name ? node : moving;
+  }
+  if (moving.is_none()) {
+    changes_.pass(change.ticket, v1::Error{v1::ErrorCode::refused, "the cluster has no member '" + wanted.name + "'"});
+  } else {
+    send_to_leader(change, {.kind = Kind::update, .node = moving, .urls = urls_of(wanted)});
+  }
 }
 
 void MemberChanges::try_to_remove(Change& change) {
@@ -141,7 +170,7 @@ void MemberChanges::try_to_remove(Change& change) {
   } else if (members.size() == 1) {
     changes_.pass(change.ticket, v1::Error{v1::ErrorCode::refused, "'" + change.member.name + "' is the last member"});
   } else {
-    send_to_leader(change, {.kind = service::MemberChange::Kind::remove, .node = change.leaving});
+    send_to_leader(change, {.kind = Kind::remove, .node = change.leaving});
   }
 }
 
@@ -205,7 +234,7 @@ void MemberChanges::on_sweep(std::uint64_t, Change& change, service::CallStatus 
                                            std::to_string(kMaxAtOnce) + " membership changes are already pending"});
   } else if (status == service::CallStatus::stopped) {
     const bool is_done =
-        is_removed_ && change.member.address.empty() && change.member.name == node_.options().published.name;
+        is_removed_ && change.kind == Kind::remove && change.member.name == node_.options().published.name;
     const bool is_unknown = change.is_with_leader || change.may_have_happened;
     const v1::Error stopped{is_unknown ? v1::ErrorCode::unknown : v1::ErrorCode::stopped, "the node has stopped"};
     changes_.pass(change.ticket, is_done ? v1::Result<void>() : stopped);

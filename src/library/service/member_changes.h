@@ -1,5 +1,6 @@
 #pragma once
-// Adds and removes members by name. A script may call it right after a start, repeatedly, and on several members.
+// Adds, moves and removes members by name. A script may call it right after a start, repeatedly, and on several
+// members.
 //
 // Each attempt does a ReadIndex, checks the committed membership, and if necessary sends a request to the leader. A
 // temporary refusal is retried until the call's deadline.
@@ -30,6 +31,9 @@ class MemberChanges {
 
   /// Adds a member. If `id` is none, the cluster chooses the new member's id.
   void add(v1::Member member, Done<void> done, NodeId id = {});
+  void add_learner(v1::Member member, Done<void> done, NodeId id = {});
+  /// Gives the member of this name a new address.
+  void update(v1::Member member, Done<void> done);
   void remove(std::string name, Done<void> done);
   /// See v1::Node::can_stop().
   void check_stop(const std::string& name, Done<void> done);
@@ -37,7 +41,9 @@ class MemberChanges {
   void shut_down(bool is_removed);
 
  private:
+  using Kind = service::MemberChange::Kind;
   struct State {
+    Kind kind = Kind::add;
     v1::Member member;  ///< the address is empty if the change is a removal
     NodeId joining{};
     NodeId leaving{};
@@ -52,6 +58,7 @@ class MemberChanges {
   void attempt(Change& change);
   void on_confirmed(std::uint64_t ticket, const service::Response& response);
   void try_to_add(Change& change);
+  void try_to_update(Change& change);
   void try_to_remove(Change& change);
   void send_to_leader(Change& change, service::MemberChange wanted);
   void on_response(std::uint64_t ticket, const service::Response& response);

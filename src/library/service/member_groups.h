@@ -2,13 +2,16 @@
 // The library's groups on one member.
 //
 // The first member that opens a group registers it in the membership group, with the members at that time.
-// Every member runs a replica of every registered group, even if the application has not opened it there. So a group
-// gets a leader whenever the cluster has one, and the safety check of each membership change sees all groups.
+// All members host a registered group, unless it has a placement (group_mover.h). A host runs a replica, even if the
+// application has not opened the group there. So a group has a leader whenever a majority of its hosts run.
 //
 // Invariants:
 //   1. A replica starts only with the registered initial members. So a group never has two histories.
 //   2. No member is removed while the leader may lack the replica of a registered group.
 //   3. A call waits here until its group's state machine is open, its deadline passes, or the member stops.
+//   4. A replica is deleted only after this member has published its start. Until then its member table may be older
+//      than its log.
+//   5. A deleted replica leaves a tombstone with its vote. So the group may return.
 // Owned by the node, on its loop.
 
 #include <cstddef>
@@ -21,14 +24,17 @@
 #include <vector>
 
 #include "env/timer.h"
+#include "library/service/group_mover.h"
 #include "library/service/group_service.h"
+#include "library/state/group_number.h"
+#include "node/member_group.h"
 #include "node/node.h"
 #include "quorate/status.h"
 #include "service/pending_calls.h"
 
 namespace quorate::library {
 
-class MemberGroups final : public node::Service {
+class MemberGroups final : public node::Service, private LocalReplicas {
  public:
   struct Hooks {
     std::function<Workers&(v1::GroupNumber)> workers_of;
@@ -44,6 +50,13 @@ class MemberGroups final : public node::Service {
   /// `bytes` is the memory that `call` holds.
   void with_group(v1::GroupNumber number, std::size_t bytes, Done<GroupService*> call);
 
+  /// Adds `reason` to the error of the calls that fail because the node stops.
+  void explain_stop(const std::string& reason) { stop_reason_.text += ": " + reason; }
+  [[nodiscard]] GroupMover& mover() { return mover_; }
+
+  [[nodiscard]] bool is_hosted(v1::GroupNumber number) const;
+  [[nodiscard]] std::optional<v1::Placement> placement_of(v1::GroupNumber number) const;
+  [[nodiscard]] bool has_stopped_state_machine() const;
   /// The groups for which open_group() was called, in ascending order.
   [[nodiscard]] std::vector<v1::GroupNumber> opened() const;
   [[nodiscard]] StateMachineStatus state_machine_status(v1::GroupNumber number) const;
@@ -54,7 +67,9 @@ class MemberGroups final : public node::Service {
 
   // node::Service
   [[nodiscard]] std::string name() const override { return "library"; }
+  [[nodiscard]] std::string name_of(GroupId group) const override { return group_text(group); }
   [[nodiscard]] Status open() override;
+  void start(const std::function<void()>& ready) override;
   [[nodiscard]] std::optional<std::string> needs(NodeId member) const override;
   [[nodiscard]] health::ServiceReport health() const override;
   [[nodiscard]] bool has_pending_requests() const override;
@@ -67,23 +82,37 @@ class MemberGroups final : public node::Service {
   };
   using HeldCalls = service::PendingCalls<HeldCall, v1::Result<GroupService*>, Done<GroupService*>>;
   struct Group {
-    /// Null until the group has been added to the cluster's replicated list of groups (node/member_table.h).
+    /// Null until the group is listed in the member table, and while this member does not host it.
     std::unique_ptr<GroupService> service;
-    /// The type of the state machine to open once `service` exists; unset if none is waiting.
-    std::optional<v1::detail::StateMachineType> type;
-    bool is_opened = false;          ///< the user has called open_group()
-    bool has_state_machine = false;  ///< the service's open_state_machine() has succeeded
+    std::optional<v1::detail::StateMachineType> type;  ///< set once the user has called open_group()
+    bool is_following = false;                         ///< the group's members follow the cluster's
+    bool is_retiring = false;                          ///< the replica and its files are being deleted
+    bool is_opening = false;                           ///< the service's open_state_machine() was called
+    bool has_state_machine = false;                    ///< the service's open_state_machine() has succeeded
     bool is_being_listed = false;
     std::optional<v1::Error> failure;  ///< why the state machine could not be opened
+    std::uint64_t last_sequence = 0;   ///< of the previous service
     bool has_reported_stop = false;
     NodeId reported_leader;
   };
 
-  [[nodiscard]] Status start_listed();
+  // LocalReplicas
+  [[nodiscard]] GroupService* running_service(GroupId id) const override;
+  [[nodiscard]] bool has_data(GroupId id) const override;
+
+  [[nodiscard]] const node::MemberTable& table() const { return node_.member_group()->table(); }
+  [[nodiscard]] Status sync_replicas();
+  [[nodiscard]] Status start_replica(GroupId id, const consensus::Membership& first_members);
+  [[nodiscard]] Status retire_replica(v1::GroupNumber number);
+  void on_retired(std::uint64_t number);
+  /// The initial members that the first group still waits for; see v1::Options::bootstrap_with_majority.
+  [[nodiscard]] std::vector<std::string> awaited_founders() const;
+  /// The error of calls on a group that cannot run on this member; nullopt if it runs, or may start.
+  [[nodiscard]] std::optional<v1::Error> refusal_of(v1::GroupNumber number) const;
   void schedule_tick(Duration delay);
   void on_tick(std::uint64_t);
   void on_listing_ended(std::uint64_t number, const service::Response& response);
-  void open_state_machine(v1::GroupNumber number, v1::detail::StateMachineType type, Done<void> done);
+  void open_state_machine(v1::GroupNumber number, Done<void> done);
   void on_state_machine_opened(v1::GroupNumber number, const v1::Result<void>& opened);
   void release(std::uint64_t, HeldCalls::Call& call, service::CallStatus status);
   void on_changed(v1::GroupNumber number);
@@ -94,10 +123,12 @@ class MemberGroups final : public node::Service {
   const GroupConfig config_;
   const Hooks hooks_;
   std::map<v1::GroupNumber, Group> groups_;
-  std::size_t replicas_ = 0;
+  GroupMover mover_{node_, *this, config_.timeout};
   HeldCalls held_;
   env::Timer timer_{node_.context().loop, Callback<>::to<&MemberGroups::on_tick>(this)};
   env::Timer backlog_timer_{node_.context().loop, Callback<>::to<&MemberGroups::report_backlogs>(this)};
+  v1::Error stop_reason_{v1::ErrorCode::stopped, "the node has stopped"};
+  bool is_table_current_ = false;  ///< see invariant 4
   bool is_stopped_ = false;
 };
 

@@ -198,11 +198,14 @@ MemberConfig member_config(const v1::Options& options, node::ClusterIdentity ide
                 .session_timeout = options.session_timeout,
                 .max_command_bytes = options.max_command_bytes,
                 .save_after_bytes = options.save_after_bytes,
-                .applies_on_loop = options.apply_on_loop}};
+                .applies_on_loop = options.apply_on_loop,
+                .bootstraps_with_majority = options.bootstrap_with_majority},
+      .listed = options.members};
   node::NodeOptions& node = config.node;
   node.advice_after_removal = "empty the directory, call Node::add_member, and open it with Options::join";
   node.core.campaigns_at_once = node.identity.bootstrapped && node.identity.members.front().id == node.identity.self;
   node.host.mesh.instance = instance;
+  node.host.mesh.former_cluster_ids = 1000;  // each recovery adds 1 to the id
   node.host.mesh.gossips = node.host.mesh.uses_detours = true;
   node.host.leader_priority = options.leader_priority;
   node.host.disk_reserve_bytes = options.disk_reserve_bytes;

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/ids.h"
 #include "base/result.h"
@@ -42,6 +43,8 @@ namespace quorate::library {
 struct MemberConfig {
   node::NodeOptions node;
   GroupConfig group;
+  std::vector<v1::Member> listed{};  ///< v1::Options::members
+  bool is_recovery = false;          ///< see v1::Node::recover(); the member stops when that is done
 };
 [[nodiscard]] MemberConfig member_config(const v1::Options& options, node::ClusterIdentity identity,
                                          peer::ProcessInstance instance);

@@ -29,8 +29,8 @@ class RunnerEvents {
   virtual ~RunnerEvents() = default;
   /// Called when the state machine has loaded its state. `size_bytes` is the size of the state file.
   virtual void on_loaded(std::uint64_t size_bytes) = 0;
-  /// Called when a saved state is durable. `state->copy` is empty, even if a copy was requested, if an on-disk state
-  /// machine was already ahead of the save's log index.
+  /// Called when a saved state is durable. Its index is after the requested one if an on-disk state machine is ahead of
+  /// the log's replay.
   virtual void on_state_durable(std::shared_ptr<const SavedState> state) = 0;
   /// Called when the state machine has stopped. `damaged` is the generation whose files are damaged, or none.
   virtual void on_state_machine_stopped(const v1::Error& reason, Generation damaged) = 0;
@@ -50,6 +50,11 @@ class StateMachineRunner {
   /// Saves the state. All entries up to `index` must have been applied, and be durable in the log. `copy`: for an
   /// on-disk state machine, a directory for copy_to(), or empty.
   void save(LogIndex index, const std::filesystem::path& copy);
+  /// Destroys the state machine, without an event.
+  void end() {
+    is_stopped_ = true;
+    state_machine_.reset();
+  }
 
   /// Any thread may call these two.
   [[nodiscard]] std::uint64_t applied() const { return applied_.load(std::memory_order_relaxed); }

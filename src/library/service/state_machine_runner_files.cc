@@ -1,5 +1,6 @@
 // Loads and saves the state machine.
 
+#include <algorithm>
 #include <istream>
 #include <limits>
 #include <locale>
@@ -190,25 +191,24 @@ Status StateMachineRunner::save_in_memory(std::shared_ptr<SavedState> state) {
 }
 
 Status StateMachineRunner::commit_on_disk(std::shared_ptr<SavedState> state, const std::filesystem::path& copy) {
-  // After a restart, log replay may still be behind what the on-disk state machine has stored. Skip the commit in that
-  // case, because a newer state file exists already.
-  if (state->name.index >= reached_.index) {
-    std::string metadata = encode_metadata(metadata_);
-    const Result<std::unique_ptr<BlockWriter>> file = files_.begin_state(state->name.generation);
-    QUORATE_TRY(file);
-    (*file)->write(metadata);
-    QUORATE_TRY(files_.finish_state(**file, state->name));
-    state->size_bytes = (*file)->size();
-    if (std::exchange(committed_index_, metadata_.index) != metadata_.index) {
-      QUORATE_TRY(call_state_machine("commit", [this] { state_machine_->commit(committed_index_); }));
-    }
-    if (!copy.empty()) {
-      QUORATE_TRY(remove_real(copy));
-      QUORATE_TRY(make_real_directory(copy, files_.config()));
-      QUORATE_TRY(call_state_machine("copy_to", [&] { state_machine_->copy_to(copy); }));
-      state->copy = copy;
-      state->metadata = std::move(metadata);
-    }
+  // After a restart, log replay may still be behind what the on-disk state machine has stored. The saved state then has
+  // that later index. A leader cannot wait for the replay: it may need a follower's snapshot to commit anything.
+  state->name.index = std::max(state->name.index, reached_.index);
+  std::string metadata = encode_metadata(metadata_);
+  const Result<std::unique_ptr<BlockWriter>> file = files_.begin_state(state->name.generation);
+  QUORATE_TRY(file);
+  (*file)->write(metadata);
+  QUORATE_TRY(files_.finish_state(**file, state->name));
+  state->size_bytes = (*file)->size();
+  if (std::exchange(committed_index_, metadata_.index) != metadata_.index) {
+    QUORATE_TRY(call_state_machine("commit", [this] { state_machine_->commit(committed_index_); }));
+  }
+  if (!copy.empty()) {
+    QUORATE_TRY(remove_real(copy));
+    QUORATE_TRY(make_real_directory(copy, files_.config()));
+    QUORATE_TRY(call_state_machine("copy_to", [&] { state_machine_->copy_to(copy); }));
+    state->copy = copy;
+    state->metadata = std::move(metadata);
   }
   workers_.post(Worker::loop, [this, state] { events_.on_state_durable(state); });
   return {};

@@ -159,9 +159,11 @@ void Clients::submit_in_session(Server& server, Session& session, bool repeats) 
   if (repeats) {
     const std::uint64_t number =
         count - random_.between(0, random_.chance(1, 8) ? count - 1 : std::min<std::uint64_t>(count - 1, 3));
+    session.submissions.erase(number);
     submit(server, session.commands[number - 1], &session, number);
   } else if (const std::optional<CommandId> command = new_command()) {
     session.commands.push_back(*command);
+    session.submissions.emplace(count + 1, Submission{server.process()});
     submit(server, *command, &session, count + 1);
   }
 }
@@ -182,12 +184,33 @@ void Clients::submit(Server& server, CommandId command, Session* session, std::u
       },
       [=, this](const v1::Result<std::string>& result) {
         if (result) {
-          seen_ = std::max(seen_, history_.on_completed(command, *result));
+          const std::uint64_t ordinal = history_.on_completed(command, *result);
+          seen_ = std::max(seen_, ordinal);
+          if (session != nullptr) {
+            check_order(*session, number, ordinal);
+          }
           history_.count(was_applied ? "sim.reply_repeated" : "sim.reply");
         } else if (!is_too_late) {
           on_error(command, session, number, result.error());
         }
       });
+}
+
+void Clients::check_order(Session& session, std::uint64_t number, std::uint64_t ordinal) {
+  const auto own = session.submissions.find(number);
+  if (own == session.submissions.end()) {
+    return;
+  }
+  own->second.ordinal = ordinal;
+  for (auto later = std::next(own); later != session.submissions.end(); ++later) {
+    const sim::Owner process = later->second.process;
+    const bool is_same_process =
+        process.node == own->second.process.node && process.incarnation == own->second.process.incarnation;
+    if (is_same_process && later->second.ordinal != 0 && later->second.ordinal < ordinal) {
+      cluster_.fail("LB-9: number " + std::to_string(later->first) + " of a session is applied before number " +
+                    std::to_string(number));
+    }
+  }
 }
 
 void Clients::on_error(CommandId command, Session* session, std::uint64_t number, const v1::Error& error) {

@@ -4,6 +4,7 @@
 //   LB-6 each call gets exactly one result, unless its process ends; and its error code is valid for that call
 //   LB-7 a linearizable read, and a backup, see every command that was completed or read before they began
 //   LB-8 a session expires only for a valid reason, and applies nothing after it was closed
+//   LB-9 the commands that one process submits through one session are applied in that order
 // A command takes effect between its call and its reply (LB-3). So these rules make all calls linearizable.
 // Owned by the run.
 
@@ -50,9 +51,15 @@ class Clients {
     NodeId server;
     std::string what;
   };
+  struct Submission {
+    sim::Owner process;
+    std::uint64_t ordinal = 0;  ///< 0 until the command has succeeded
+  };
   struct Session {
     std::uint64_t id = 0;
     std::vector<CommandId> commands{};  ///< indexed by sequence number minus 1
+    /// The commands that were submitted only once, by sequence number.
+    std::map<std::uint64_t, Submission> submissions{};
     bool is_closing = false;
     bool is_closed = false;
     bool has_expired = false;
@@ -63,6 +70,7 @@ class Clients {
   [[nodiscard]] std::optional<CommandId> new_command();
   void submit(Server& server, CommandId command, Session* session, std::uint64_t number);
   void on_error(CommandId command, Session* session, std::uint64_t number, const v1::Error& error);
+  void check_order(Session& session, std::uint64_t number, std::uint64_t ordinal);
   void submit_in_session(Server& server, Session& session, bool repeats);
   void submit_wrong(Server& server);
   void open_session(Server& server);

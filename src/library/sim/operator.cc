@@ -1,10 +1,13 @@
 #include "library/sim/operator.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <memory>
 #include <optional>
 #include <utility>
 #include <vector>
+
+#include "base/text.h"
 
 namespace quorate::library::simulated {
 namespace {
@@ -48,6 +51,10 @@ void Operator::add_member() {
 }
 
 void Operator::remove_member(Server& leaving) {
+  if (is_placed_) {
+    cluster_.servers<Server>().size() >= 3 && random_.chance(1, 2) ? place_everywhere()
+                                                                   : place(draw_placement(&leaving), true);
+  }
   leaving.is_leaving = true;
   if (random_.chance(1, 2) && can_stop(leaving)) {
     cluster_.lose(leaving);
@@ -71,9 +78,10 @@ bool Operator::can_stop(const Server& leaving) {
   return is_allowed->value_or(false);
 }
 
-void Operator::retry_until_success(const std::string& what, const std::function<void(Member&, Done<void>)>& invoke) {
+void Operator::retry_until_success(const std::string& what, const std::function<void(Member&, Done<void>)>& invoke,
+                                   int attempts) {
   const Instant limit = cluster_.now() + kElectionTimeoutsForAChange * cluster_.election_timeout();
-  while (!cluster_.has_failed()) {
+  while (!cluster_.has_failed() && attempts-- > 0) {
     if (Server* const server = cluster_.any_server<Server>(random_); server != nullptr) {
       cluster_.log_event("the operator asks " + server->name() + " to " + what);
       const auto result = std::make_shared<std::optional<v1::Result<void>>>();
@@ -97,6 +105,128 @@ void Operator::retry_until_success(const std::string& what, const std::function<
     cluster_.run_for(cluster_.election_timeout() / 2);
   }
 }
+
+void Operator::await(const std::string& what, const std::function<bool()>& is_done) {
+  if (!cluster_.run_until(kElectionTimeoutsForAChange * cluster_.election_timeout(), is_done) && !is_done()) {
+    cluster_.fail("V-11: the operator waits in vain until " + what + cluster_.describe());
+  }
+}
+
+// ---- addresses ------------------------------------------------------------------------------------------
+
+void Operator::move_addresses() {
+  std::vector<Server*> moving = cluster_.servers<Server>(&Server::has_joined);
+  if (!moving.empty() && random_.chance(2, 3)) {
+    moving = {moving[random_.between(0, moving.size() - 1)]};
+  }
+  for (Server* server : moving) {
+    if (server->is_running()) {
+      supervisor_.take_down(*server, false);
+    }
+    server->address.address = server->name() + ":" + std::to_string(++last_port_);
+    cluster_.log_event(server->name() + " moves to " + server->address.address);
+  }
+  for (Server* server : cluster_.servers<Server>()) {
+    if (std::ranges::count(moving, server) != 0 || !server->has_joined()) {  // the others keep their old lists
+      server->listed = supervisor_.addresses();
+    }
+    if (!server->has_joined() && server->is_running()) {
+      supervisor_.take_down(*server, false);
+    }
+  }
+  cluster_.trace({moving.size() > 1 ? "sim.all_addresses_moved" : "sim.address_moved"});
+}
+
+// ---- the group's placement ------------------------------------------------------------------------------
+
+v1::Placement Operator::draw_placement(const Server* left_out) {
+  const std::vector<Server*> servers = cluster_.servers<Server>([=](const Server& one) { return &one != left_out; });
+  const Server* const first = servers[random_.between(0, servers.size() - 1)];
+  v1::Placement placement;
+  for (const Server* server : servers) {
+    if (server == first || random_.chance(1, 2)) {
+      placement.voters.push_back(server->name());
+    } else if (random_.chance(1, 3)) {
+      placement.learners.push_back(server->name());
+    }
+  }
+  return placement;
+}
+
+void Operator::place(const v1::Placement& placement, bool must_succeed) {
+  while (upgrade_one()) {  // a member with an older state machine would stop the group
+  }
+  is_placed_ = true;
+  for (Server* server : cluster_.servers<Server>()) {
+    server->may_have_tombstones = true;
+  }
+  retry_until_success(
+      "place the group on " + join(placement.voters, ",") + " with the learners " + join(placement.learners, ","),
+      [&placement](Member& member, Done<void> done) {
+        member.groups().mover().place(kGroup, placement, std::move(done));
+      },
+      must_succeed ? INT_MAX : 1);
+  cluster_.trace({"sim.group_placed"});
+}
+
+void Operator::move_group() { place(draw_placement(nullptr), random_.chance(1, 2)); }
+
+void Operator::place_everywhere() {
+  v1::Placement all;
+  for (const v1::Member& member : supervisor_.addresses()) {
+    all.voters.push_back(member.name);
+  }
+  if (is_placed_) {
+    place(all, true);
+  }
+}
+
+void Operator::delete_group() {
+  retry_until_success("delete the group",
+                      [](Member& member, Done<void> done) { member.groups().mover().remove(kGroup, std::move(done)); });
+  for (Server* server : cluster_.servers<Server>()) {
+    const std::string folder = "group-" + std::to_string(kGroup);
+    await(server->name() + " has deleted the group", [&] {
+      return server->is_member() && !server->host().has_group(group_of(kGroup)) &&
+             server->disk().list(folder).value_or(std::vector<std::string>()).empty() &&
+             !std::filesystem::exists(supervisor_.directory() / server->name() / folder);
+    });
+  }
+  cluster_.trace({"sim.group_deleted"});
+}
+
+// ---- recovery -------------------------------------------------------------------------------------------
+
+void Operator::recover(Server& survivor) {
+  const std::vector<Server*> others = cluster_.servers<Server>([&](const Server& one) { return &one != &survivor; });
+  supervisor_.is_after_recovery = survivor.recovers = true;
+  const auto has_recovered = [&survivor] { return survivor.is_member() && survivor.member()->has_recovered(); };
+  while (random_.chance(1, 2) && !cluster_.has_failed()) {
+    cluster_.log_event("a recovery of " + survivor.name() + " is interrupted");
+    cluster_.start(survivor);
+    cluster_.run_until(cluster_.election_timeout() * static_cast<int>(random_.between(0, 50)) / 100, has_recovered);
+    cluster_.end(survivor, /*loses_power=*/true);
+  }
+  cluster_.log_event("the operator recovers " + survivor.name());
+  cluster_.start(survivor);
+  await(survivor.name() + " has recovered", has_recovered);
+  cluster_.end(survivor, /*loses_power=*/true);
+  survivor.recovers = false;
+  for (Server* other : others) {
+    other->is_leaving = true;
+    other->listed = supervisor_.addresses();
+  }
+  cluster_.start_all();
+  await("the former members have stopped", [&others] { return std::ranges::all_of(others, &Server::is_gone); });
+  for (Server* other : others) {
+    other->is_gone = false;
+    cluster_.start(*other);
+    cluster_.check(other->is_gone ? "" : "a removal: " + other->name() + " has forgotten it");
+  }
+  cluster_.trace({"sim.recovered"});
+}
+
+// ---- upgrades -------------------------------------------------------------------------------------------
 
 bool Operator::upgrade_one() {
   const std::size_t newest = supervisor_.checker().kinds().size() - 1;

@@ -1,12 +1,15 @@
 #pragma once
-// A simulated operator. It uses the public API to change the members and upgrade the state machines during faults.
+// A simulated operator. It uses the public API to change members, addresses and the group's placement, and to upgrade
+// the state machines, during faults.
 //
 // It trusts the API's results: a member whose removal has succeeded is shut down permanently, often immediately.
 // Sometimes a member is shut down as soon as `can_stop` allows it, and removed afterwards.
 // Its functions let virtual time pass until they are done. Owned by the run.
 
+#include <climits>
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "library/sim/supervisor.h"
 
@@ -20,18 +23,36 @@ class Operator {
   void change_members();
   /// Restarts one server that runs an old state machine class, with the newest class. False if there is none.
   bool upgrade_one();
+  /// Restarts one server at a new address, or all at once.
+  void move_addresses();
+  /// Places the group on random servers. It may not wait for the move to end.
+  void move_group();
+  /// Returns the group to all servers, if it was placed.
+  void place_everywhere();
+  void add_member();
+
+  // ---- only without faults
+  /// Makes `survivor` the only member. All servers must be down. The others then return, and must stop by themselves.
+  void recover(Server& survivor);
+  /// Deletes the group, and waits until no server has its replica or its files.
+  void delete_group();
 
  private:
-  void add_member();
+  [[nodiscard]] v1::Placement draw_placement(const Server* left_out);
+  void place(const v1::Placement& placement, bool must_succeed);
+  void await(const std::string& what, const std::function<bool()>& is_done);
   void remove_member(Server& leaving);
   /// Asks one random member whether `leaving` may stop, without retrying.
   [[nodiscard]] bool can_stop(const Server& leaving);
-  /// Calls `invoke` at random members until it succeeds.
-  void retry_until_success(const std::string& what, const std::function<void(Member&, Done<void>)>& invoke);
+  /// Calls `invoke` at random members until it succeeds, or until it has failed `attempts` times.
+  void retry_until_success(const std::string& what, const std::function<void(Member&, Done<void>)>& invoke,
+                           int attempts = INT_MAX);
 
   Supervisor& supervisor_;
   sim::Cluster& cluster_ = supervisor_.cluster();
   sim::Random random_;
+  int last_port_ = 1;
+  bool is_placed_ = false;
 };
 
 }  // namespace quorate::library::simulated

@@ -23,6 +23,11 @@ Plan draw_plan(std::uint64_t seed, std::optional<v1::Protocol> protocol) {
   plan.ends_with_restore = random.chance(1, 4);
   plan.begins_late = plan.kind == Plan::Kind::changing_members && random.chance(1, 5);
   plan.quiesces = random.chance(1, 2);
+  plan.bootstraps_with_majority = random.chance(2, 3);
+  plan.moves_addresses = plan.kind != Plan::Kind::damaged_disks && random.chance(1, 4);
+  plan.moves_group = plan.kind == Plan::Kind::changing_members && random.chance(1, 2);
+  plan.ends_with_recovery = plan.kind != Plan::Kind::damaged_disks && random.chance(1, 6);
+  plan.ends_with_deletion = random.chance(1, 6);
   return plan;
 }
 

@@ -34,6 +34,11 @@ struct Plan {
   bool has_exceptions = false;      ///< a state machine may throw once, as if it were out of memory
   bool ends_with_restore = false;   ///< at the end the cluster is lost, and a new one begins with the last backup
   bool quiesces = false;            ///< the group stops its heartbeats while it is idle
+  bool bootstraps_with_majority = false;
+  bool moves_addresses = false;     ///< members restart at new addresses, one at a time or all at once
+  bool moves_group = false;         ///< the group is placed on changing members
+  bool ends_with_recovery = false;  ///< at the end all members but one are lost, and return after its recovery
+  bool ends_with_deletion = false;
   /// Log2 of the minimum block and chunk size. Lower it only for small states; otherwise snapshots take too long.
   std::uint32_t min_block_bits = 9;
 };

@@ -42,6 +42,12 @@ class ClusterRun {
     if (const std::optional<std::uint64_t> choice = supervisor_.lasting_choice(); choice && !cluster_.has_failed()) {
       sim::run_lasting_fault(cluster_, sim::Random(*choice), {std::bind_front(&ClusterRun::try_access, this)});
     }
+    if (supervisor_.plan().ends_with_recovery && !cluster_.has_failed()) {
+      lose_majority();
+    }
+    if (supervisor_.plan().ends_with_deletion && !cluster_.has_failed()) {
+      operator_.delete_group();
+    }
     cluster_.record_event_totals();
   }
   [[nodiscard]] const std::optional<Clients::Backup>& last_backup() const { return clients_.last_backup(); }
@@ -70,7 +76,14 @@ class ClusterRun {
       if (supervisor_.plan().kind == Plan::Kind::changing_members && supervisor_.has_faults()) {
         operator_.change_members();
       }
+      if (supervisor_.plan().moves_addresses && supervisor_.has_faults() && random_.chance(1, 2)) {
+        operator_.move_addresses();
+      }
+      while (supervisor_.plan().moves_group && supervisor_.has_faults() && random_.chance(2, 3)) {
+        operator_.move_group();
+      }
     }
+    operator_.place_everywhere();
     while (operator_.upgrade_one()) {
       cluster_.run_for(timeout());
     }
@@ -91,6 +104,24 @@ class ClusterRun {
           *server, "a read, and its vote", [&] { clients_.read(*server, true, /*compares=*/true); },
           [&] { return server->member()->status().is_ready; });
     }
+  }
+
+  /// The survivor has every acknowledged command, so it must lose none. Its last commands reach only its own log.
+  void lose_majority() {
+    recover();
+    Server& survivor = *cluster_.any<Server>(random_);
+    for (Server* other : cluster_.servers<Server>([&survivor](const Server& one) { return &one != &survivor; })) {
+      cluster_.end(*other, /*loses_power=*/true);
+    }
+    for (std::uint64_t left = random_.between(0, 3); left > 0 && survivor.has_group(); --left) {
+      clients_.submit_new(survivor);
+      cluster_.run_for(timeout() / 50);
+    }
+    cluster_.end(survivor, /*loses_power=*/true);
+    operator_.recover(survivor);
+    operator_.add_member();
+    operator_.place_everywhere();
+    recover();
   }
 
   /// A workload does not say which of its commands delete, so any command stands for a deletion, and may be refused.

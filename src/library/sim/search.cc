@@ -91,11 +91,26 @@ sim::RunResult run_builtin_state_machine(std::uint64_t seed, std::string_view pr
 std::vector<std::string> untested(std::uint64_t runs, const std::function<std::uint64_t(std::string_view)>& count_of) {
   // Each trace point must occur, on average, at least once in the given number of runs. The usual rates are several
   // times higher.
-  static constexpr std::pair<std::string_view, std::uint64_t> kCases[] = {
-      {"sim.reply_repeated", 1}, {"sim.not_done", 1},        {"sim.unknown", 1},          {"sim.state_loaded", 1},
-      {"sim.backup", 3},         {"sim.transfer", 3},        {"sim.machine_replaced", 3}, {"sim.session_expired", 5},
-      {"sim.member_added", 10},  {"sim.member_removed", 15}, {"sim.job_interrupted", 15}, {"sim.restored", 20},
-      {"sim.exception", 20},     {"sim.member_lost", 50},    {"sim.damaged_state", 100}};
+  static constexpr std::pair<std::string_view, std::uint64_t> kCases[] = {{"sim.reply_repeated", 1},
+                                                                          {"sim.not_done", 1},
+                                                                          {"sim.unknown", 1},
+                                                                          {"sim.state_loaded", 1},
+                                                                          {"sim.backup", 3},
+                                                                          {"sim.transfer", 3},
+                                                                          {"sim.machine_replaced", 3},
+                                                                          {"sim.session_expired", 5},
+                                                                          {"sim.member_added", 10},
+                                                                          {"sim.member_removed", 15},
+                                                                          {"sim.job_interrupted", 15},
+                                                                          {"sim.restored", 20},
+                                                                          {"sim.exception", 20},
+                                                                          {"sim.member_lost", 50},
+                                                                          {"sim.damaged_state", 100},
+                                                                          {"sim.address_moved", 30},
+                                                                          {"sim.all_addresses_moved", 100},
+                                                                          {"sim.group_placed", 20},
+                                                                          {"sim.group_deleted", 30},
+                                                                          {"sim.recovered", 40}};
   std::vector<std::string> missing;
   for (const auto& [name, runs_for_one] : kCases) {
     if (count_of(name) < runs / runs_for_one) {

@@ -19,6 +19,7 @@ v1::Member member_of(NodeId server) {
 
 Server::Server(sim::Cluster& cluster, sim::Random random, node::ClusterIdentity identity, Supervisor& supervisor)
     : sim::Server(cluster, random, std::move(identity)),
+      address(member_of(id())),
       supervisor_(supervisor),
       state_machine_root_(supervisor.directory() / name()),
       known_identity_(identity_->bootstrapped ? identity_ : std::nullopt),
@@ -27,20 +28,25 @@ Server::Server(sim::Cluster& cluster, sim::Random random, node::ClusterIdentity 
 
 Server::~Server() { workers_.end(); }
 
+std::unique_ptr<env::Stream> Server::Ports::connect(std::string_view to, env::StreamEvents& events) {
+  const auto is_left = [to](const Server& one) {
+    return to.starts_with(one.name() + ":") && to != one.address.address;
+  };
+  return server_.transport_->connect(server_.cluster_.servers<Server>(is_left).empty() ? to : "n0:1", events);
+}
+
 v1::Options Server::options() const {
   const Plan& plan = supervisor_.plan();
   const auto election = std::chrono::duration_cast<std::chrono::milliseconds>(plan.election_timeout);
   v1::Options options{.name = name(),
                       .directory = state_machine_root_,
-                      .members = {},
+                      .members = listed,
                       .join = !identity_->bootstrapped,
                       .protocol = plan.protocol,
                       .timeout = election * (2 + number() % 5),
                       .election_timeout = election,
                       .max_command_bytes = 64U << 20};
-  for (const node::MemberIdentity& member : identity_->members) {
-    options.members.push_back(member_of(member.id));
-  }
+  options.bootstrap_with_majority = plan.bootstraps_with_majority;
   return options;
 }
 
@@ -80,8 +86,8 @@ Status Server::open() {
 
 void Server::join(std::uint64_t) {
   joiner_.reset();
-  joiner_ = std::make_unique<Joiner>(
-      options(), *env_, *env_, *transport_, [this](v1::Result<node::ClusterIdentity> reported) {
+  joiner_ =
+      std::make_unique<Joiner>(options(), *env_, *env_, ports_, [this](v1::Result<node::ClusterIdentity> reported) {
         cluster_.log_event(name() + (reported ? " has joined" : " cannot join: " + reported.error().text));
         if (reported) {
           known_identity_ = std::move(*reported);
@@ -108,10 +114,21 @@ Status Server::start_member() {
   records_ = std::move(*records);
   MemberConfig config = draw_config(supervisor_.plan(), options(), *known_identity_, random_.split("config"));
   config.node.host.mesh.instance = next_instance();
-  config.node.cores = cluster_.observed(config.node.cores);
+  config.is_recovery = recovers;
+  has_checked_cores = !supervisor_.is_after_recovery;  // a forced membership breaks the cores' invariants on purpose
+  if (has_checked_cores) {
+    config.node.cores = cluster_.observed(config.node.cores);
+  }
   MemberOwner& owner = *this;
-  member_ = std::make_unique<Member>(std::move(config), environment(*records_), owner);
+  const group::Environment plain = environment(*records_);
+  member_ = std::make_unique<Member>(
+      std::move(config),
+      group::Environment{plain.clock, plain.loop, plain.entropy, plain.files, ports_, plain.records, plain.traces},
+      owner);
   QUORATE_TRY(member_->start());
+  if (recovers) {
+    return {};
+  }
   const bool is_late = supervisor_.plan().opens_late && supervisor_.has_faults() && random_.chance(1, 2);
   const Duration delay = cluster_.election_timeout() * static_cast<int>(is_late ? random_.between(1, 80) : 0) / 10;
   const Instant first_opening(cluster_.election_timeout() * (supervisor_.plan().begins_late ? 15 : 0));
@@ -183,7 +200,7 @@ std::optional<std::string> Server::stop_reason() const {
   }
   std::optional<v1::Error> reason = member_->status().stopped;
   reason = reason || !has_group_ ? reason : member_->status_of(kGroup).stopped;
-  return !reason || is_closed_ ? std::nullopt : std::optional(reason->text);
+  return !reason || is_closed_ || member_->has_recovered() ? std::nullopt : std::optional(reason->text);
 }
 
 // ---- end ------------------------------------------------------------------------------------------------

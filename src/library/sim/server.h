@@ -10,6 +10,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "library/service/joiner.h"
 #include "library/service/member.h"
@@ -22,7 +23,7 @@ namespace quorate::library::simulated {
 
 class Supervisor;
 
-/// The name and the address of `server`.
+/// The name and the first address of `server`.
 [[nodiscard]] v1::Member member_of(NodeId server);
 
 class Server final : public sim::Server, private MemberOwner {
@@ -43,14 +44,32 @@ class Server final : public sim::Server, private MemberOwner {
 
   /// The running member; null while the process is down or still joining the cluster.
   [[nodiscard]] Member* member() const { return member_.get(); }
+  [[nodiscard]] bool has_joined() const { return known_identity_.has_value(); }
   /// True if this process has opened the group, so that it accepts calls.
   [[nodiscard]] bool has_group() const { return member_ != nullptr && has_group_; }
   /// Why the process or its group has stopped, unless it was closed.
   [[nodiscard]] std::optional<std::string> stop_reason() const;
 
   std::size_t kind = 0;  ///< index of the state machine class that this server uses at its next start
+  v1::Member address;    ///< where the server listens
+  /// v1::Options::members for the next start. It may be out of date.
+  std::vector<v1::Member> listed;
+  bool recovers = false;  ///< the next start is v1::Node::recover()
 
  private:
+  /// The simulated network ignores ports. This transport reaches a server only at its present address.
+  class Ports final : public env::Transport {
+   public:
+    explicit Ports(Server& server) : server_(server) {}
+    [[nodiscard]] std::unique_ptr<env::Stream> connect(std::string_view to, env::StreamEvents& events) override;
+    [[nodiscard]] Status listen(std::string_view at, env::AcceptEvents& events) override {
+      return server_.transport_->listen(at, events);
+    }
+
+   private:
+    Server& server_;
+  };
+
   [[nodiscard]] node::Node* find_node() const override;
   [[nodiscard]] Status open() override;
   void close() override;
@@ -58,6 +77,10 @@ class Server final : public sim::Server, private MemberOwner {
   // MemberOwner
   [[nodiscard]] Workers& workers_of(v1::GroupNumber /*group*/) override { return workers_; }
   void on_log(v1::Severity severity, std::string line) override;
+  [[nodiscard]] Status change_cluster(ClusterId cluster) override {
+    known_identity_->cluster = cluster;
+    return {};
+  }
   void on_ended() override;
 
   [[nodiscard]] v1::Options options() const;
@@ -73,6 +96,7 @@ class Server final : public sim::Server, private MemberOwner {
   /// The environment in which restore() runs. Kept afterwards, because the event queue refers to its cancelled timers.
   std::optional<sim::NodeEnv> restore_env_;
   SimulatedWorkers workers_;
+  Ports ports_{*this};
   std::unique_ptr<Joiner> joiner_;
   std::unique_ptr<RecordFile> records_;
   std::unique_ptr<Member> member_;

@@ -51,10 +51,22 @@ Supervisor::Supervisor(const Plan& plan, StateMachineChecker& checker, v1::Path 
 
 Server& Supervisor::add_server(std::span<const NodeId> members, bool is_initial_member) {
   node::ClusterIdentity identity = cluster_.next_identity(members, is_initial_member);
+  std::vector<v1::Member> listed;
   for (node::MemberIdentity& member : identity.members) {
-    member.peer_urls = copies_of(split_items(urls_of(member_of(member.id))));
+    listed.push_back(member.id < identity.self ? cluster_.server<Server>(member.id).address : member_of(member.id));
+    member.peer_urls = copies_of(split_items(urls_of(listed.back())));
   }
-  return cluster_.add<Server>(std::move(identity), *this);
+  Server& server = cluster_.add<Server>(std::move(identity), *this);
+  server.listed = std::move(listed);
+  return server;
+}
+
+std::vector<v1::Member> Supervisor::addresses() const {
+  std::vector<v1::Member> all;
+  for (const Server* server : cluster_.servers<Server>()) {
+    all.push_back(server->address);
+  }
+  return all;
 }
 
 void Supervisor::begin(Duration time) {

@@ -8,6 +8,7 @@
 #include <functional>
 #include <span>
 #include <string>
+#include <vector>
 
 #include "library/sim/plan.h"
 #include "library/sim/server.h"
@@ -27,6 +28,8 @@ class Supervisor final : private sim::ClusterObserver {
 
   /// Adds a stopped server with the next id. It must be among `members`.
   Server& add_server(std::span<const NodeId> members, bool is_initial_member);
+  /// The names and present addresses of all servers.
+  [[nodiscard]] std::vector<v1::Member> addresses() const;
   /// Starts all servers. Faults happen for `time` from now.
   void begin(Duration time);
   [[nodiscard]] bool has_faults() const { return !faults_.have_ended(); }
@@ -41,6 +44,7 @@ class Supervisor final : private sim::ClusterObserver {
 
   /// Called before the objects of a process are destroyed.
   std::function<void(const Server&)> on_process_ends;
+  bool is_after_recovery = false;
 
  private:
   [[nodiscard]] bool has_spare_replicas() const override;

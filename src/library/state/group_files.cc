@@ -163,4 +163,9 @@ Status GroupFiles::remove_copies() {
   return remove_directories("copy", [](const Numbers&) { return true; });
 }
 
+Status GroupFiles::remove_all() {
+  QUORATE_TRY(remove_states([](const Numbers&) { return true; }));
+  return remove_real(config_.state_machine_root / directory_);
+}
+
 }  // namespace quorate::library

@@ -58,6 +58,8 @@ class GroupFiles {
   /// Removes the state files and the state machine's directories of the generations from `first` to `last`.
   [[nodiscard]] Status remove_generations(Generation first, Generation last);
   [[nodiscard]] Status remove_copies();
+  /// Removes the group's directory.
+  [[nodiscard]] Status remove_all();
 
  private:
   /// The numbers in a name such as "state-3-17".

@@ -309,7 +309,8 @@ std::optional<Refusal> NodeMesh::validate(const Hello& hello) {
                    .instance = context_.config.instance,
                    .consensus = context_.config.consensus,
                    .quorum_sizes = context_.config.quorum_sizes};
-  if (hello.cluster == self.cluster && link == nullptr && is_removed(hello.from)) {
+  const std::uint64_t age = self.cluster.value() - hello.cluster.value();
+  if (age == 0 ? link == nullptr && is_removed(hello.from) : age <= context_.config.former_cluster_ids) {
     return Refusal{RefusalCode::removed, "node " + hex(hello.from.value()) + " was removed from cluster " +
                                              hex(self.cluster.value()) + ": it cannot come back under this id"};
   }

@@ -70,6 +70,9 @@ struct MeshConfig {
   std::vector<std::string> listen_addresses;  ///< "host:port"
   std::vector<Peer> peers;                    ///< all members except this node
   std::vector<NodeId> removed;                ///< former members, which can never be members again
+  /// This many ids directly below `cluster` count as earlier ids of this cluster. All nodes with such an id are
+  /// removed.
+  std::uint64_t former_cluster_ids = 0;
   Duration heartbeat_interval = std::chrono::milliseconds(100);
   Duration silence_limit = std::chrono::milliseconds(1000);  ///< the link goes down after this long without a frame
   /// If true, a peer is suspected as soon as its silence is unusually long for its link, even before the link goes down

@@ -50,9 +50,9 @@ class CheckQuorum : public Invariant {
            " and has not reached a quorum for two election timeouts";
   }
 
-  void on_process_ended(std::uint64_t node) override {
-    std::erase_if(leads_, [node](const auto& one) { return one.first.node == node; });
-    std::erase_if(heard_, [node](const auto& one) { return one.first.node == node; });
+  void on_ended(const EndedReplicas& ended) override {
+    std::erase_if(leads_, [&](const auto& one) { return ended.contains(one.first); });
+    std::erase_if(heard_, [&](const auto& one) { return ended.contains(one.first); });
   }
 
  private:

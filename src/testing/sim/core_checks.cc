@@ -46,10 +46,10 @@ void CoreChecks::on_process_ended(NodeId member) {
     cluster_.narrator->on_process_ended(member);
   }
   for (const auto& invariant : of_permanent_groups_) {
-    invariant->on_process_ended(member.value());
+    invariant->on_ended({member.value()});
   }
   for (const auto& invariant : of_ranges_) {
-    invariant->on_process_ended(member.value());
+    invariant->on_ended({member.value()});
   }
 }
 
@@ -65,6 +65,9 @@ void CoreChecks::on_core_start(const ReplicaId& replica, const consensus::CoreCo
       invariant->on_durable(replica, WriteSeq());
     }
   } else {
+    for (const auto& invariant : of_permanent_groups_) {  // a placed group can return to a process that it has left
+      invariant->on_ended({replica.node, replica.group});
+    }
     memberships_.start(replica, state, config.initial_membership);
   }
   for (CoreObserver* observer : observers_) {

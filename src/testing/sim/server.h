@@ -89,12 +89,13 @@ class Server : public node::NodeEvents, public TraceSink {
     Duration pause{};
     Duration run{};
   } starvation;
-  bool has_stopped = false;       ///< the node has stopped itself, and its process has not ended yet
-  bool has_checked_cores = true;  ///< false while the process belongs to another cluster, whose ids may be ours too
-  bool is_leaving = false;        ///< the operator has requested this server's removal
-  bool is_gone = false;           ///< removed, lost or not in use; it does not start
-  bool is_copy = false;           ///< runs on a copy of another server's disk. Clients and faults ignore it
-  std::string last_error;         ///< of a copy: the last error with which it stopped or failed to start
+  bool has_stopped = false;          ///< the node has stopped itself, and its process has not ended yet
+  bool has_checked_cores = true;     ///< false while the process belongs to another cluster, whose ids may be ours too
+  bool may_have_tombstones = false;  ///< a group may have left this server, so its replica may start with a loss
+  bool is_leaving = false;           ///< the operator has requested this server's removal
+  bool is_gone = false;              ///< removed, lost or not in use; it does not start
+  bool is_copy = false;              ///< runs on a copy of another server's disk. Clients and faults ignore it
+  std::string last_error;            ///< of a copy: the last error with which it stopped or failed to start
 
  protected:
   /// The node of the current process; null if there is none.

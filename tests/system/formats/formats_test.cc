@@ -45,7 +45,7 @@
 #include "net/peer/frame.h"
 #include "net/peer/handshake.h"
 #include "net/peer/heartbeat.h"
-#include "node/member_state_machine.h"
+#include "node/member_table/member_state_machine.h"
 #include "ranges/mvcc/records.h"
 #include "ranges/store/request.h"
 #include "ranges/transactions/messages.h"

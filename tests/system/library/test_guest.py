@@ -127,7 +127,7 @@ def test_tls_keeps_out_a_member_with_a_certificate_for_another_host(tmp_path):
     authority.issue("wrong", "wrong", hosts="IP:192.0.2.1,DNS:other.example")
     with killed_at_end([Member(name, tmp_path) for name in "abc"]) as members:
         for member, name in zip(members, ["right", "right", "wrong"]):
-            member.start(members=listed(members), timeout_ms=1_000, certificate=authority.path(name),
+            member.start(members=listed(members), timeout_ms=1_000, bootstrap_with_majority=True, certificate=authority.path(name),
                          key=authority.path(f"{name}-key"), authority=authority.path("ca"))
         a, b, c = members
         assert Session(a).submit(b) == "1"

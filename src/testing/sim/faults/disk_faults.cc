@@ -76,7 +76,8 @@ void DiskFaults::on_started(Server& server) {
   const auto has_loss = [&server](GroupId group) {
     return server.host().status(group).loss.kind != consensus::Loss::Kind::none;
   };
-  if (!disk.was_damaged && server.is_member() && std::ranges::any_of(permanent_groups(server), has_loss)) {
+  if (!disk.was_damaged && !server.may_have_tombstones && server.is_member() &&
+      std::ranges::any_of(permanent_groups(server), has_loss)) {
     cluster_.fail("a node that does not start: " + server.name() +
                   ": data that was durable is lost, although no fault caused this");
   }

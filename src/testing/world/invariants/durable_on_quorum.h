@@ -59,8 +59,8 @@ class DurableOnQuorum : public Invariant {
            ", which is not durable on a quorum";
   }
 
-  void on_process_ended(std::uint64_t node) override {
-    std::erase_if(roles_, [node](const auto& one) { return one.first.node == node; });
+  void on_ended(const EndedReplicas& ended) override {
+    std::erase_if(roles_, [&](const auto& one) { return ended.contains(one.first); });
   }
 
  private:

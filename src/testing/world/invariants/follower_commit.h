@@ -39,8 +39,8 @@ class FollowerCommit : public Invariant {
                           std::to_string(accepted.value()) + " has committed";
   }
 
-  void on_process_ended(std::uint64_t node) override {
-    std::erase_if(leads_, [node](const auto& one) { return one.first.node == node; });
+  void on_ended(const EndedReplicas& ended) override {
+    std::erase_if(leads_, [&](const auto& one) { return ended.contains(one.first); });
   }
 
  private:

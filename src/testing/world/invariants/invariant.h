@@ -13,6 +13,16 @@
 
 namespace quorate::sim {
 
+/// The replicas of a process that has ended, or one replica that was removed from a running process.
+struct EndedReplicas {
+  std::uint64_t node = 0;
+  GroupId group{};  ///< none: all groups
+
+  [[nodiscard]] bool contains(const ReplicaId& replica) const {
+    return replica.node == node && (group.is_none() || replica.group == group);
+  }
+};
+
 class Invariant {
  public:
   virtual ~Invariant() = default;
@@ -46,7 +56,7 @@ class Invariant {
   }
   /// Every write of the replica up to `write_seq` is durable.
   virtual void on_durable(const ReplicaId& /*replica*/, WriteSeq /*write_seq*/) {}
-  virtual void on_process_ended(std::uint64_t /*node*/) {}
+  virtual void on_ended(const EndedReplicas& /*ended*/) {}
 };
 
 }  // namespace quorate::sim

@@ -205,7 +205,7 @@ TEST_F(Invariants, AcceptsARepeatedVote) {  // I-16
   VoteRule invariant(logs_, &vote_of);
   EXPECT_EQ(check_effect(invariant, 1, speak(2, "?0.0"), follower_), "");
   EXPECT_EQ(check_effect(invariant, 2, speak(1, "+", 1), follower_), "");
-  invariant.on_process_ended(2);
+  invariant.on_ended({2});
   logs_.write(replica(2), persist(1, {put(1, 5)}));
   EXPECT_EQ(check_effect(invariant, 2, speak(1, "+"), follower_), "") << "its disk may have kept the vote";
 }
@@ -215,10 +215,10 @@ TEST_F(Invariants, AcceptsAnotherVoteIfTheFirstOneNeverLeft) {  // I-16
   EXPECT_EQ(check_effect(invariant, 1, speak(3, "?0.0"), follower_), "");
   EXPECT_EQ(check_effect(invariant, 2, speak(3, "?0.0", 1), follower_), "");
   EXPECT_EQ(check_effect(invariant, 3, speak(1, "+", 1), follower_), "");
-  invariant.on_process_ended(3);
+  invariant.on_ended({3});
   EXPECT_EQ(check_effect(invariant, 3, speak(2, "+", 1), follower_), "");
   invariant.on_durable(replica(3), WriteSeq(1));
-  invariant.on_process_ended(3);
+  invariant.on_ended({3});
   EXPECT_NE(check_effect(invariant, 3, speak(1, "+", 1), follower_), "");
 }
 
@@ -318,11 +318,11 @@ TEST_F(Invariants, RejectsAnAcceptanceBelowAPromise) {  // I-42
   EXPECT_EQ(say(2, "a2", 0), "") << "each keeps its own promises";
   EXPECT_EQ(say(2, "p5", 4), "");
   EXPECT_NE(say(2, "a4", 4), "") << "it knows what it is about to say";
-  invariant.on_process_ended(2);
+  invariant.on_ended({2});
   EXPECT_EQ(say(2, "a4", 0), "") << "nobody has heard that promise";
   EXPECT_EQ(say(2, "p6", 1), "");
   invariant.on_durable(replica(2), WriteSeq(1));
-  invariant.on_process_ended(2);
+  invariant.on_ended({2});
   EXPECT_NE(say(2, "a5", 0), "") << "a promise that has left binds the incarnations after";
   EXPECT_EQ(say(2, "a6", 0), "");
 }

@@ -39,8 +39,8 @@ class MatchIndexIsDurable : public Invariant {
     return {};
   }
 
-  void on_process_ended(std::uint64_t node) override {
-    std::erase_if(terms_, [node](const auto& one) { return one.first.node == node; });
+  void on_ended(const EndedReplicas& ended) override {
+    std::erase_if(terms_, [&](const auto& one) { return ended.contains(one.first); });
   }
 
  private:

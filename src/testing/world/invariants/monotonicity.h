@@ -41,9 +41,9 @@ class Monotonicity : public Invariant {
                          : wrong + " at node " + std::to_string(node) + ", group " + std::to_string(group.value());
   }
 
-  void on_process_ended(std::uint64_t node) override {
+  void on_ended(const EndedReplicas& ended) override {
     for (auto& [replica, seen] : seen_) {
-      if (replica.first == node) {
+      if (ended.contains({replica.first, replica.second})) {
         seen.commit = LogIndex();
         seen.applied = LogIndex();
       }

@@ -41,8 +41,8 @@ class OneValuePerIndex : public Invariant {
     return {};
   }
 
-  void on_process_ended(std::uint64_t node) override {
-    std::erase_if(committed_, [&](const auto& item) { return item.first.node == node; });
+  void on_ended(const EndedReplicas& ended) override {
+    std::erase_if(committed_, [&](const auto& item) { return ended.contains(item.first); });
   }
 
  private:

@@ -59,9 +59,9 @@ class PromiseKept : public Invariant {
     release(promises);
   }
 
-  void on_process_ended(std::uint64_t node) override {
+  void on_ended(const EndedReplicas& ended) override {
     for (auto& [replica, promises] : promises_) {
-      if (replica.node == node) {
+      if (ended.contains(replica)) {
         promises.held.clear();
         promises.durable = WriteSeq();
       }

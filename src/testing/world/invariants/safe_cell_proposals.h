@@ -57,9 +57,9 @@ class SafeCellProposals : public Invariant {
     release(replica, quorum_);
   }
 
-  void on_process_ended(std::uint64_t node) override {
-    std::erase_if(held_, [&](const auto& held) { return std::get<0>(held).node == node; });
-    std::erase_if(durable_, [&](const auto& one) { return one.first.node == node; });
+  void on_ended(const EndedReplicas& ended) override {
+    std::erase_if(held_, [&](const auto& held) { return ended.contains(std::get<0>(held)); });
+    std::erase_if(durable_, [&](const auto& one) { return ended.contains(one.first); });
   }
 
  private:

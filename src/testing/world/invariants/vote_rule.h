@@ -69,9 +69,9 @@ class VoteRule : public Invariant {
     release(given);
   }
 
-  void on_process_ended(std::uint64_t node) override {
+  void on_ended(const EndedReplicas& ended) override {
     for (auto& [replica, given] : given_) {
-      if (replica.node == node) {
+      if (ended.contains(replica)) {
         given.held.clear();
         given.durable = WriteSeq();
       }

@@ -1,6 +1,7 @@
 // A member with two groups of Store, for tests. Its arguments are NAME=VALUE (options_of). Each line of its input is a
 // call (call_group, call_node). It answers with one line: `ok` and the value, or the error's code and text.
 
+#include <deque>
 #include <iostream>
 #include <map>
 #include <sstream>
@@ -39,6 +40,32 @@ std::string line_of(const quorate::Result<std::uint64_t>& result) {
   return result ? "ok " + std::to_string(*result) : line_of(result.error());
 }
 
+/// Submits `count` commands through one session, with 32 in flight. Returns their replies.
+template <class M>
+std::string pipeline(const quorate::Group<M>& group, std::uint64_t session, std::uint64_t count,
+                     const std::string& command) {
+  std::deque<quorate::Pending<std::string>> in_flight;
+  std::string line = "ok";
+  for (std::uint64_t number = 1; number <= count || !in_flight.empty(); ++number) {
+    if (number <= count) in_flight.push_back(group.submit(command, {session, number}));
+    if (number < 32) continue;
+    const quorate::Result<std::string> reply = in_flight.front().get();
+    if (!reply) return line_of(reply.error());
+    in_flight.pop_front();
+    line += " " + *reply;
+  }
+  return line;
+}
+
+/// Names of voters, and of learners after a "+".
+quorate::Placement placement_in(std::istream& words) {
+  quorate::Placement placement;
+  for (std::string name; words >> name;) {
+    name[0] == '+' ? placement.learners.push_back(name.substr(1)) : placement.voters.push_back(name);
+  }
+  return placement;
+}
+
 template <class M>
 std::string call_group(const quorate::Group<M>& group, const std::string& verb, std::istream& words) {
   if (verb == "submit") return line_of(group.submit(rest(words)).get());
@@ -52,6 +79,12 @@ std::string call_group(const quorate::Group<M>& group, const std::string& verb, 
   if (verb == "close_session") return line_of(group.close_session(next<std::uint64_t>(words)).get());
   if (verb == "transfer") return line_of(group.transfer_leadership(next(words)).get());
   if (verb == "backup") return line_of(group.backup(rest(words)).get());
+  if (verb == "save") return line_of(group.save().get());
+  if (verb == "pipeline") {
+    const auto session = next<std::uint64_t>(words);
+    const auto count = next<std::uint64_t>(words);
+    return pipeline(group, session, count, rest(words));
+  }
   const quorate::GroupStatus status = group.status();
   if (status.stopped) return line_of(*status.stopped);
   if (verb == "leader") return "ok " + status.leader;
@@ -62,8 +95,17 @@ std::string call_group(const quorate::Group<M>& group, const std::string& verb, 
 std::string call_node(const quorate::Node& node, const std::string& verb, std::istream& words) {
   if (verb == "add_member") return line_of(node.add_member({next(words), next(words)}).get());
   if (verb == "remove_member") return line_of(node.remove_member(next(words)).get());
+  if (verb == "add_learner") return line_of(node.add_learner({next(words), next(words)}).get());
+  if (verb == "update_member") return line_of(node.update_member({next(words), next(words)}).get());
+  if (verb == "can_stop") return line_of(node.can_stop(next(words)).get());
+  if (verb == "delete_group") return line_of(node.delete_group(next<quorate::GroupNumber>(words)).get());
+  if (verb == "place_group") {
+    const auto number = next<quorate::GroupNumber>(words);
+    return line_of(node.place_group(number, placement_in(words)).get());
+  }
   const quorate::NodeStatus status = node.status();
   if (status.stopped) return line_of(*status.stopped);
+  if (verb == "ready") return status.is_ready ? "ok yes" : "ok no";
   if (verb != "voters") throw std::invalid_argument("no call " + verb);
   std::string line = "ok";
   for (const quorate::MemberStatus& member : status.members) line += member.is_voter ? " " + member.name : "";
@@ -90,6 +132,7 @@ quorate::Options options_of(Arguments& arguments) {
   std::istringstream members(arguments["members"]);
   for (quorate::Member member; members >> member.name >> member.address;) options.members.push_back(member);
   options.join = arguments["join"] == "True";
+  options.bootstrap_with_majority = arguments["bootstrap_with_majority"] == "True";
   options.apply_on_loop = arguments["apply_on_loop"] == "True";
   if (arguments["protocol"] == "multi_paxos") options.protocol = quorate::Protocol::multi_paxos;
   if (arguments["protocol"] == "zab") options.protocol = quorate::Protocol::zab;
@@ -114,6 +157,10 @@ int main(int count, char** words) {
   }
   const quorate::Options options = options_of(arguments);
   if (arguments.count("restore") != 0) quorate::Node::restore(options, {{1, arguments["restore"]}}).value();
+  if (arguments["recover"] == "True") {
+    std::cout << line_of(quorate::Node::recover(options)) << std::endl;
+    return 0;
+  }
   const auto run = arguments["version"] == "2" ? serve<Store<2>> : serve<Store<1>>;
   run(quorate::Node::open(options).value(), arguments["broken"] == "True");
 }

@@ -1,4 +1,4 @@
-#include "node/member_table.h"
+#include "node/member_table/member_table.h"
 
 #include <algorithm>
 #include <limits>
@@ -18,6 +18,10 @@ constexpr std::uint32_t kMembershipField = 2;
 constexpr std::uint32_t kPublicationField = 3;
 constexpr std::uint32_t kClusterVersionField = 4;
 constexpr std::uint32_t kListedGroupField = 5;
+constexpr std::uint32_t kPlacementField = 6;
+constexpr std::uint32_t kPlacingField = 7;
+constexpr std::uint32_t kSettlingField = 8;
+constexpr std::uint32_t kReleasingField = 9;
 
 /// One member, in a membership or a publication.
 struct MemberEntry {
@@ -75,6 +79,11 @@ std::pair<GroupId, consensus::Membership> decode_listed(ByteView message) {
   return listed;
 }
 
+std::string encode_placed(std::uint32_t field, GroupId group, const GroupPlacement& placement) {
+  const std::string message = codec::FieldWriter().number(1, group.value()).take() + placement.encode();
+  return codec::FieldWriter().bytes(field, message).take();
+}
+
 }  // namespace
 
 Buffer MemberTable::publication(NodeId node, Version version, const service::PublishedMember& member,
@@ -97,6 +106,23 @@ Buffer MemberTable::command_of(std::span<const NodeId> members, std::span<const 
 
 Buffer MemberTable::listing(GroupId group, const consensus::Membership& first) {
   return Buffer::adopt(codec::FieldWriter().bytes(kListedGroupField, encode_listed(group, first)).take());
+}
+
+Buffer MemberTable::placing(GroupId group, std::uint64_t epoch, const consensus::Membership& target) {
+  return Buffer::adopt(encode_placed(kPlacingField, group, {.wanted = target, .epoch = epoch}));
+}
+
+Buffer MemberTable::settling(GroupId group, std::uint64_t epoch) {
+  return Buffer::adopt(encode_placed(kSettlingField, group, {.epoch = epoch}));
+}
+
+Buffer MemberTable::releasing(GroupId group, std::uint64_t epoch, NodeId node) {
+  return Buffer::adopt(encode_placed(kReleasingField, group, {.epoch = epoch, .leaving = {node}}));
+}
+
+const GroupPlacement* MemberTable::placement_of(GroupId group) const {
+  const auto found = placements_.find(group);
+  return found == placements_.end() ? nullptr : &found->second;
 }
 
 std::vector<NodeId> MemberTable::members() const {
@@ -137,12 +163,42 @@ void MemberTable::apply(ByteView command) {
       if (!first.voters.empty() && first.all_nodes() == members()) {
         groups_.try_emplace(group, std::move(first));
       }
+    } else if (in.is_bytes(kPlacingField) || in.is_bytes(kSettlingField) || in.is_bytes(kReleasingField)) {
+      apply_step(in.number(), in.bytes());
     }
   }
   if (!staying.empty()) {
     remove_all_but(staying);
   }
   raise_version();
+}
+
+void MemberTable::apply_step(std::uint32_t field, ByteView message) {
+  const GroupId group = decode_listed(message).first;
+  const GroupPlacement step = GroupPlacement::decode(message);
+  const GroupPlacement* const present = placement_of(group);
+  if (step.epoch != (present == nullptr ? 0 : present->epoch) || (present != nullptr && present->is_deleted())) {
+    return;
+  }
+  if (field == kPlacingField) {
+    place(group, step.wanted);
+  } else if (field == kSettlingField && present != nullptr) {
+    placements_.at(group).settle();
+  } else if (present != nullptr && !step.leaving.empty()) {
+    placements_.at(group).release(*step.leaving.begin());
+  }
+}
+
+void MemberTable::place(GroupId group, const consensus::Membership& target) {
+  const std::vector<NodeId> all = members();
+  if (!std::ranges::includes(all, target.all_nodes())) {
+    return;
+  }
+  if (groups_.try_emplace(group, target).second) {
+    placements_[group] = {.wanted = target, .epoch = 1, .is_settled = true};
+  } else {
+    placements_.try_emplace(group, GroupPlacement{.sources = {all.begin(), all.end()}}).first->second.place(target);
+  }
 }
 
 void MemberTable::remove_all_but(const std::set<NodeId>& members) {
@@ -152,6 +208,9 @@ void MemberTable::remove_all_but(const std::set<NodeId>& members) {
       published_.erase(node);
       versions_.erase(node);
     }
+  }
+  for (auto& [group, placement] : placements_) {
+    placement.keep_only(members);
   }
 }
 
@@ -176,7 +235,11 @@ Buffer MemberTable::save() const {
   for (const auto& [group, first] : groups_) {
     out.bytes(kListedGroupField, encode_listed(group, first));
   }
-  return Buffer::adopt(out.number(kClusterVersionField, version_).take());
+  std::string saved = out.number(kClusterVersionField, version_).take();
+  for (const auto& [group, placement] : placements_) {
+    saved += encode_placed(kPlacementField, group, placement);
+  }
+  return Buffer::adopt(std::move(saved));
 }
 
 /// Replaces the table with a saved one. `saved` holds a command that rebuilds the members when applied to an empty
@@ -190,6 +253,8 @@ bool MemberTable::load(ByteView saved) {
       version_ = static_cast<Version>(in.value());
     } else if (in.is_bytes(kListedGroupField)) {
       groups_.insert(decode_listed(in.bytes()));
+    } else if (in.is_bytes(kPlacementField)) {
+      placements_.emplace(decode_listed(in.bytes()).first, GroupPlacement::decode(in.bytes()));
     }
   }
   return in.ok();

@@ -1,4 +1,4 @@
-#include "node/member_state_machine.h"
+#include "node/member_table/member_state_machine.h"
 
 #include <string>
 
@@ -45,11 +45,21 @@ Result<MemberStateMachine::State> MemberStateMachine::decode(ByteView record) co
   return fail(ErrorCode::newer_format, "the member table in group " + std::to_string(group_.value()) + " " + reason);
 }
 
-Result<LogIndex> MemberStateMachine::recover(Generation generation) {
-  generation_ = generation;
+Result<MemberStateMachine::State> MemberStateMachine::read_record() const {
   const Result<std::optional<Buffer>> record = records_.get_blocking(table_key_in({group_, generation_}).view());
   QUORATE_TRY(record);
-  const Result<State> found = *record ? decode((*record)->view()) : State();
+  return *record ? decode((*record)->view()) : State();
+}
+
+Result<MemberTable> MemberStateMachine::stored_table() const {
+  Result<State> found = read_record();
+  QUORATE_TRY(found);
+  return std::move(found->table);
+}
+
+Result<LogIndex> MemberStateMachine::recover(Generation generation) {
+  generation_ = generation;
+  const Result<State> found = read_record();
   QUORATE_TRY(found);
   live_ = saved_ = *found;
   return live_.index;

@@ -5,7 +5,8 @@
 // Invariants:
 //   1. A removed member keeps its entry in urls(), so its id is never used again.
 //   2. The version is the highest that all members had published at the same time. It never decreases.
-//   3. A listed group never changes. Its initial members were exactly the cluster's members when it was listed.
+//   3. The initial members of a listed group never change. They were exactly the cluster's members when it was listed,
+//      or else its first placement.
 // A value type. Format: docs/internals/formats/member_table.md.
 
 #include <map>
@@ -16,6 +17,7 @@
 #include "base/version.h"
 #include "consensus/contract/entry.h"
 #include "group/state_machine/state_machine.h"
+#include "node/member_table/group_placement.h"
 #include "service/cluster_members.h"
 
 namespace quorate::node {
@@ -34,6 +36,12 @@ class MemberTable {
   /// The command that registers a new group in the table, with `first` as its initial members. It has no effect if the
   /// group is already registered, or if `first` differs from the cluster's current members.
   [[nodiscard]] static Buffer listing(GroupId group, const consensus::Membership& first);
+  /// The commands for the steps of a GroupPlacement. Each has an effect only while the group's placement has this
+  /// `epoch`, which is 0 if it has none. placing() also lists the group, and has no effect if `target` has a node that
+  /// is not a member.
+  [[nodiscard]] static Buffer placing(GroupId group, std::uint64_t epoch, const consensus::Membership& target);
+  [[nodiscard]] static Buffer settling(GroupId group, std::uint64_t epoch);
+  [[nodiscard]] static Buffer releasing(GroupId group, std::uint64_t epoch, NodeId node);
 
   void apply(ByteView command);
   [[nodiscard]] Buffer save() const;
@@ -42,12 +50,18 @@ class MemberTable {
   [[nodiscard]] const service::StoredUrls& urls() const { return urls_; }
   [[nodiscard]] const service::PublishedMembers& published() const { return published_; }
   [[nodiscard]] const ListedGroups& groups() const { return groups_; }
+  /// Null if all members host the group, or if it is not listed.
+  [[nodiscard]] const GroupPlacement* placement_of(GroupId group) const;
+  [[nodiscard]] const std::map<GroupId, GroupPlacement>& placements() const { return placements_; }
+  /// The current members, ascending.
+  [[nodiscard]] std::vector<NodeId> members() const;
   [[nodiscard]] Version version() const { return version_; }
 
  private:
   void remove_all_but(const std::set<NodeId>& members);
+  void apply_step(std::uint32_t field, ByteView message);
+  void place(GroupId group, const consensus::Membership& target);
   void raise_version();
-  [[nodiscard]] std::vector<NodeId> members() const;
   [[nodiscard]] bool is_member(NodeId node) const;
 
   service::StoredUrls urls_;  ///< empty until the first command
@@ -55,6 +69,7 @@ class MemberTable {
   std::map<NodeId, Version> versions_;  ///< the versions of the members in `published_`
   Version version_ = 0;
   ListedGroups groups_;
+  std::map<GroupId, GroupPlacement> placements_;  ///< only of listed groups
 };
 
 }  // namespace quorate::node

@@ -13,7 +13,7 @@
 #include "env/record_store.h"
 #include "group/state_machine/command.h"
 #include "group/state_machine/state_machine.h"
-#include "node/member_table.h"
+#include "node/member_table/member_table.h"
 
 namespace quorate::node {
 
@@ -36,6 +36,8 @@ class MemberStateMachine final : public group::StateMachine {
                          env::RecordBatch& batch);
 
   [[nodiscard]] const MemberTable& table() const { return live_.table; }
+  /// Reads the table from the record store, which blocks.
+  [[nodiscard]] Result<MemberTable> stored_table() const;
 
   [[nodiscard]] Result<LogIndex> recover(Generation generation) override;
   [[nodiscard]] group::WorkStatus apply(const EntryId& id, const Buffer& command, group::Work& work,
@@ -61,6 +63,7 @@ class MemberStateMachine final : public group::StateMachine {
 
   void apply_command(Buffer command, const group::RequestOrigin& origin);
   [[nodiscard]] Result<State> decode(ByteView record) const;
+  [[nodiscard]] Result<State> read_record() const;
 
   const GroupId group_;
   env::RecordStore& records_;

@@ -1,0 +1,47 @@
+#pragma once
+// The members that host a listed group (member_table.h), if that is not all of them.
+//
+//   place()  the group moves: the wanted members and its `sources` host it
+//   settle() the group has committed the wanted membership: the sources are `leaving`, and delete their replicas
+//   release() one of them has done so
+//
+// Invariants:
+//   1. Every member that the group may need for a quorum is a host.
+//   2. A leaving member is not wanted. So it never deletes a replica that the group counts on again.
+//   3. A deleted group stays deleted.
+// A value type, and a part of the replicated MemberTable.
+
+#include <cstdint>
+#include <set>
+#include <string>
+
+#include "base/bytes.h"
+#include "consensus/contract/entry.h"
+
+namespace quorate::node {
+
+struct GroupPlacement {
+  consensus::Membership wanted{};  ///< without voters: the group is deleted
+  std::uint64_t epoch = 0;         ///< increases with each change of `wanted`
+  bool is_settled = false;
+  std::set<NodeId> sources{};  ///< the hosts of earlier epochs; empty once the group has settled
+  std::set<NodeId> leaving{};
+
+  [[nodiscard]] bool is_deleted() const { return wanted.voters.empty(); }
+  [[nodiscard]] bool is_host(NodeId node) const { return wanted.contains(node) || sources.contains(node); }
+
+  /// Begins a move to `target`, or deletes the group if `target` has no voters. Does nothing if `target` has a leaving
+  /// member.
+  void place(const consensus::Membership& target);
+  void settle();
+  void release(NodeId node) { leaving.erase(node); }
+  /// Forgets the nodes that have left the cluster. If no wanted voter remains, the other hosts take over. If no host
+  /// remains, the group is deleted. Both happen only when a survivor has forced the others out.
+  void keep_only(const std::set<NodeId>& members);
+
+  /// The fields of the message Placement, without the group's id (docs/internals/formats/member_table.md).
+  [[nodiscard]] std::string encode() const;
+  [[nodiscard]] static GroupPlacement decode(ByteView message);
+};
+
+}  // namespace quorate::node
