@@ -1,7 +1,7 @@
 # Quorate: top of the build. The libraries are made from the table tools/layers.toml; the rules for that stand in cmake/.
 #
 # Options for those who use the library (docs/library):
-#   QUORATE_LIBRARY_ONLY      only quorate::quorate and quorate::simulate; always so inside another project
+#   QUORATE_LIBRARY_ONLY      only quorate::quorate, quorate::simulate and quorate::c; always so inside another project
 #   QUORATE_TLS               with QUORATE_LIBRARY_ONLY: use OpenSSL 3 (on by default if it is installed)
 #
 # Options for work on Quorate:

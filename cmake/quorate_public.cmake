@@ -1,6 +1,6 @@
-# What users of the library get: the targets quorate::quorate and quorate::simulate, and the rules that install them.
+# What users of the library get: the targets quorate::quorate, quorate::simulate and quorate::c, and the rules that install them.
 #
-# Each is one archive of the objects that the folders' libraries have compiled. So a build of everything compiles nothing twice.
+# Each consists of the objects that the folders' libraries have compiled. So a build of everything compiles nothing twice.
 
 # How the folders of src/library see include/quorate (tools/layers.toml).
 add_library(quorate_public_headers INTERFACE)
@@ -40,15 +40,24 @@ list(REMOVE_ITEM simulate_folders ${runtime_folders})
 quorate_archive(simulate quorate_simulate ${simulate_folders})
 target_link_libraries(libquorate_simulate INTERFACE libquorate ${CMAKE_DL_LIBS})
 
+# The C interface is a shared library that contains libquorate. Its SOVERSION changes only if c.h breaks its ABI.
+set(exports ${PROJECT_SOURCE_DIR}/src/library/c/exports.map)
+add_library(libquorate_c SHARED $<TARGET_OBJECTS:quorate_library_c>)
+add_library(quorate::c ALIAS libquorate_c)
+set_target_properties(libquorate_c PROPERTIES OUTPUT_NAME quorate_c EXPORT_NAME c LINKER_LANGUAGE CXX SOVERSION 1 LINK_DEPENDS ${exports})
+target_include_directories(libquorate_c INTERFACE $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include>)
+target_link_libraries(libquorate_c PRIVATE libquorate)
+target_link_options(libquorate_c PRIVATE LINKER:--version-script=${exports})
+
 if(NOT PROJECT_IS_TOP_LEVEL)
-  set_target_properties(libquorate libquorate_simulate PROPERTIES EXCLUDE_FROM_ALL ON) # built if something links them
+  set_target_properties(libquorate libquorate_simulate libquorate_c PROPERTIES EXCLUDE_FROM_ALL ON) # built if something links them
   return()
 endif()
 
 include(GNUInstallDirs)
 include(CMakePackageConfigHelpers)
 set(package ${PROJECT_BINARY_DIR}/package)
-install(TARGETS libquorate libquorate_simulate EXPORT quorate INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR})
+install(TARGETS libquorate libquorate_simulate libquorate_c EXPORT quorate INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR})
 install(DIRECTORY include/quorate TYPE INCLUDE FILES_MATCHING PATTERN *.h)
 
 configure_file(cmake/package/quorate-config.cmake.in ${package}/quorate-config.cmake @ONLY)
@@ -61,7 +70,7 @@ file(RELATIVE_PATH to_headers ${CMAKE_INSTALL_FULL_LIBDIR} ${CMAKE_INSTALL_FULL_
 if(QUORATE_TLS)
   set(required_packages "libssl >= 3, libcrypto >= 3")
 endif()
-foreach(file quorate.pc quorate-simulate.pc)
+foreach(file quorate.pc quorate-simulate.pc quorate-c.pc)
   configure_file(cmake/package/${file}.in ${package}/${file} @ONLY)
   install(FILES ${package}/${file} DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig)
 endforeach()

@@ -1,12 +1,15 @@
 # A standalone project: copy this folder, and build it against an installed Quorate.
 cmake_minimum_required(VERSION 3.16)
-project(counter LANGUAGES CXX)
+project(counter LANGUAGES C CXX)
 set(CMAKE_CXX_STANDARD 17)
 
 find_package(quorate 0.3 REQUIRED)
 
 add_executable(counter counter.cc)
 target_link_libraries(counter PRIVATE quorate::quorate)
+
+add_executable(counter_c counter.c)
+target_link_libraries(counter_c PRIVATE quorate::c)
 
 enable_testing()
 add_executable(counter_test counter_test.cc)

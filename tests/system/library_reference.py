@@ -7,6 +7,8 @@ INCLUDE = pathlib.Path(__file__).resolve().parents[2] / "include" / "quorate"
 ORDER = ["state_machine.h", "node.h", "options.h", "group.h", "pending.h", "result.h", "status.h", "simulate.h"]
 #: Former names of headers. Each only includes the new one.
 ALIASES = ["machine.h"]
+#: The C interface is its own reference.
+C_HEADER = "c.h"
 #: These need no comment: constructors for the library, moves, overloads for constants, and the protocol of co_await.
 SELF_EVIDENT = re.compile(r"detail::|operator(=|\*|->)|&&( other)?\) noexcept|const&$|await_(suspend|resume)")
 
@@ -55,5 +57,5 @@ def header(name):
 
 
 def parts():
-    assert sorted(ORDER + ALIASES) == sorted(path.name for path in INCLUDE.iterdir())
+    assert sorted([*ORDER, *ALIASES, C_HEADER]) == sorted(path.name for path in INCLUDE.iterdir())
     return [part for name in ORDER for part in header(name)]

@@ -58,7 +58,7 @@ def test_the_headers_are_at_most_ten_and_include_only_the_standard_library():
     assert 0 < len(HEADERS) <= 10
     for header in HEADERS:
         for included in re.findall(r"^\s*#\s*include\s*(\S+)", header.read_text(), re.M):
-            assert re.fullmatch(r'<[a-z_]+>|"quorate/\w+\.h"', included), f"{header.name}: {included}"
+            assert re.fullmatch(r'<[a-z_]+>|<std(bool|def|int)\.h>|"quorate/\w+\.h"', included), f"{header.name}: {included}"
 
 
 @pytest.mark.parametrize("compiler", ["g++", "clang++-19"])
