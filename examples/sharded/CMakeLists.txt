@@ -1,0 +1,12 @@
+# A standalone project: copy this folder, and build it against an installed Quorate.
+# On Debian it needs libcpp-httplib-dev and pkgconf.
+cmake_minimum_required(VERSION 3.16)
+project(sharded LANGUAGES CXX)
+set(CMAKE_CXX_STANDARD 17)
+
+find_package(quorate 0.3 REQUIRED)
+find_package(PkgConfig REQUIRED)
+pkg_check_modules(httplib REQUIRED IMPORTED_TARGET cpp-httplib)
+
+add_executable(sharded main.cc)
+target_link_libraries(sharded PRIVATE quorate::quorate PkgConfig::httplib)
