@@ -98,6 +98,9 @@ typedef struct quorate_state_machine {
   bool (*commit)(void* state, uint64_t index, quorate_io* io);
   bool (*committed)(void* state, uint64_t* index, quorate_io* io);
   bool (*copy_to)(void* state, const char* empty_directory, quorate_io* io);
+
+  /// Null, or whether the state machine has a thread outside the pool. By default only an on-disk one has.
+  const bool* own_thread;
 } quorate_state_machine;
 
 // ---- Nodes
@@ -139,6 +142,9 @@ typedef struct quorate_options {
   void (*on_log)(void* context, quorate_severity severity, const char* line);
   void (*on_leader)(void* context, uint32_t group, const char* leader);
   bool (*frees_space)(void* context, uint32_t group, const char* command, size_t size);
+
+  uint64_t state_machine_threads;
+  uint64_t close_timeout_ms;
 } quorate_options;
 
 typedef struct quorate_node quorate_node;

@@ -66,6 +66,8 @@ v1::Options options_of(const quorate_options& given) {
   set_unless_zero(options.session_timeout, given.session_timeout_s);
   set_unless_zero(options.max_command_bytes, given.max_command_bytes);
   set_unless_zero(options.save_after_bytes, given.save_after_bytes);
+  set_unless_zero(options.state_machine_threads, given.state_machine_threads);
+  set_unless_zero(options.close_timeout, given.close_timeout_ms);
   if (given.leader_priority != nullptr) options.leader_priority = *given.leader_priority;
   if (given.disk_reserve_bytes != nullptr) options.disk_reserve_bytes = *given.disk_reserve_bytes;
   set_callbacks(options, given);
@@ -110,10 +112,7 @@ quorate_code quorate_node_recover(const quorate_options* options, quorate_result
 }
 
 quorate_code quorate_node_close(quorate_node* node, quorate_result* error) {
-  return guarded(error, [&] {
-    node->node.close();
-    return v1::Result<void>();
-  });
+  return guarded(error, [&]() -> v1::Result<void> { return node->node.close(); });
 }
 
 void quorate_node_free(quorate_node* node) { delete node; }

@@ -130,6 +130,7 @@ template <>
 StateMachineType state_machine_type<library::c::StateMachine>(quorate_state_machine functions) {
   StateMachineType type;
   type.is_on_disk = library::c::is_on_disk(functions);
+  type.has_own_thread = functions.own_thread == nullptr ? type.is_on_disk : *functions.own_thread;
   type.version = std::max<std::uint32_t>(functions.version, 1);
   type.check = functions.check == nullptr ? nullptr : library::c::check_command;
   type.make = [functions](const Path& directory) {
