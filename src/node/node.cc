@@ -206,6 +206,7 @@ group::GroupConfig Node::config_of(const GroupSpec& group) const {
     config.core.initial_membership = first->contains(context_.self) ? *first : consensus::Membership();
     config.core.campaigns_at_once = first->voters.front() == context_.self;
   }
+  config.may_omit_members = group.may_omit_members;
   config.core.may_quiesce = group.may_quiesce && config.factory.ids_identify_prefix;
   if (group.has_weights) {
     config.core.initial_membership.weights = identity().weights;

@@ -98,7 +98,8 @@ struct GroupSpec {
   service::ClusterMembers* members = nullptr;
   /// The group's initial members, the same on all nodes (member_group.h). None: the cluster's initial members.
   std::optional<consensus::Membership> first_members{};
-  bool may_quiesce = false;  ///< see consensus::CoreConfig; ignored if the protocol cannot quiesce
+  bool may_quiesce = false;       ///< see consensus::CoreConfig; ignored if the protocol cannot quiesce
+  bool may_omit_members = false;  ///< see group::GroupConfig
 };
 
 class Node final : private group::HostEvents {

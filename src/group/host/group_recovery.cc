@@ -291,7 +291,7 @@ Result<ReplicaStart> GroupRecovery::make_start(GroupConfig config, wal::Recovere
       members_.note_logged(read->member_urls);
     }
   }
-  members_.add_group(config.group, applied_membership(start));
+  members_.add_group(config, applied_membership(start));
   logged_.claim(config.group);
   watched_.insert(config.group);
   config.core.group = config.group;

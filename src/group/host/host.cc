@@ -70,7 +70,9 @@ class HostImpl final : public Host, private ReplicaOwner, private wal::LogEvents
   Status start() override;
   Replica& replica(GroupId group) override;
   CellReplica& cells(GroupId group) override;
-  void learn_member_urls(std::span<const consensus::MemberUrls> member_urls) override { members_.learn(member_urls); }
+  void learn_member_urls(std::span<const consensus::MemberUrls> member_urls) override {
+    members_.learn_stored(member_urls);
+  }
 
   [[nodiscard]] std::vector<GroupId> absent_groups() const override {
     return {logged().absent().begin(), logged().absent().end()};

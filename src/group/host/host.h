@@ -70,6 +70,9 @@ struct GroupConfig {
   /// the replica starts uninitialized, with Loss::tail. If false, the group is refused. An uninitialized replica has an
   /// empty core.initial_membership. It votes, never campaigns, and gets a snapshot.
   bool may_be_uninitialized = false;
+  /// If true, a node that leaves this group may stay in the cluster. It keeps its link unless another group drops it
+  /// too.
+  bool may_omit_members = false;
 };
 
 struct HostConfig {

@@ -19,11 +19,22 @@ void MemberLinks::learn(std::span<const MemberUrls> member_urls) {
   for (const MemberUrls& member : member_urls) {
     if (!member.urls.empty()) {
       set_peer(member);
-    } else if (node_.mesh == nullptr) {
+      continue;
+    }
+    dropped_.insert(member.node);
+    if (node_.mesh == nullptr) {
       former_members_.push_back(member.node);
     } else {
       remove_peer(member.node);
     }
+  }
+}
+
+void MemberLinks::learn_stored(std::span<const MemberUrls> member_urls) {
+  learn(member_urls);
+  if (const ReplicaImpl* replica = groups_.replica(appended_.group);
+      replica != nullptr && replica->applied() < appended_.index) {
+    learn(appended_.urls);
   }
 }
 
@@ -88,12 +99,18 @@ void MemberLinks::on_configuration_changed(GroupId group, const consensus::Confi
   for (const MemberUrls& member : change.member_urls) {
     set_peer(member);
   }
+  if (!change.member_urls.empty()) {
+    appended_ = {group, change.id.index, change.member_urls};
+  }
   if (!change.committed || is_range(group)) {
     return;
   }
   const std::vector<NodeId> before = std::exchange(committed_[group], change.membership).all_nodes();
   for (const NodeId node : before) {
-    if (change.membership.contains(node) || is_member_anywhere(node)) {
+    if (!change.membership.contains(node) && !omitting_.contains(group)) {
+      dropped_.insert(node);
+    }
+    if (change.membership.contains(node) || !dropped_.contains(node) || is_member_anywhere(node)) {
       continue;
     }
     if (node != mesh_config_.self) {

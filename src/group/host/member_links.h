@@ -7,9 +7,13 @@
 // 2. A link stays while its node is a member of any group here.
 // 3. The memberships of ranges are ignored. Otherwise an uninitialized or stale range could keep a link open, or block
 //    this node's removal, forever.
+// 4. A node that leaves a group with GroupConfig::may_omit_members counts as removed only once another group has
+// dropped
+//    it. This node's other groups may lag, and not know it yet.
 // Owned by the host, on the node's loop.
 
 #include <map>
+#include <set>
 #include <span>
 #include <string_view>
 #include <utility>
@@ -37,14 +41,19 @@ class MemberLinks {
   void learn_logged() { learn(std::exchange(logged_, {})); }
   /// Records the members' URLs. Empty URLs mean that the member was removed. See Host::learn_member_urls().
   void learn(std::span<const consensus::MemberUrls> member_urls);
+  /// Like learn(), for the URLs of a state machine. A membership change that it has not applied yet takes precedence.
+  void learn_stored(std::span<const consensus::MemberUrls> member_urls);
   /// Returns the configuration with which the mesh starts. It lists all current and former members.
   [[nodiscard]] peer::MeshConfig prepare_mesh();
 
   /// Records a group's committed membership. Ignored if the group is already known: after a repair, its replica reports
   /// the membership changes itself.
-  void add_group(GroupId group, consensus::Membership committed) {
-    if (!is_range(group)) {
-      committed_.try_emplace(group, std::move(committed));
+  void add_group(const GroupConfig& config, consensus::Membership committed) {
+    if (!is_range(config.group)) {
+      committed_.try_emplace(config.group, std::move(committed));
+    }
+    if (config.may_omit_members) {
+      omitting_.insert(config.group);
     }
   }
   void remove_group(GroupId group) { committed_.erase(group); }
@@ -72,6 +81,14 @@ class MemberLinks {
   std::vector<consensus::MemberUrls> logged_;           ///< the URLs that recovery found in the logs, in log order
   std::vector<NodeId> former_members_;                  ///< former members whose links are not retired yet
   std::map<GroupId, consensus::Membership> committed_;  ///< the latest committed membership of each group
+  /// The last membership change with URLs that was appended to a log.
+  struct {
+    GroupId group;
+    LogIndex index;
+    std::vector<consensus::MemberUrls> urls;
+  } appended_;
+  std::set<GroupId> omitting_;  ///< the groups with GroupConfig::may_omit_members
+  std::set<NodeId> dropped_;    ///< the nodes that some other group has dropped
 };
 
 }  // namespace quorate::group

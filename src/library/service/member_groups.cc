@@ -60,7 +60,8 @@ Status MemberGroups::sync_replicas() {
 Status MemberGroups::start_replica(GroupId id, const consensus::Membership& first_members) {
   const v1::GroupNumber number = number_of(id);
   Group& group = groups_.at(number);
-  node::GroupSpec spec{.id = id, .first_members = first_members, .may_quiesce = config_.may_quiesce(number)};
+  node::GroupSpec spec{
+      .id = id, .first_members = first_members, .may_quiesce = config_.may_quiesce(number), .may_omit_members = true};
   if (QUORATE_INJECTED_BUG(late_group_begins_with_founders) || first_members.voters.empty()) {
     spec.first_members.reset();
   }
