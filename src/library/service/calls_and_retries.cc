@@ -134,8 +134,8 @@ void Calls::close_batches(std::uint64_t) {
 // ---- the order within a session -----------------------------------------------------------------------------
 
 void Calls::note_session(Waiting& batch, std::uint64_t session) {
-  if (const Ticket last = std::exchange(last_of_session_[session], batch.ticket); last != batch.ticket) {
-    batch.is_ordered |= last != 0 && !QUORATE_INJECTED_BUG(library_session_unordered);
+  if (SessionUse& use = sessions_[session]; std::exchange(use.last_batch, batch.ticket) != batch.ticket) {
+    batch.is_ordered |= ++use.batches > 1 && !QUORATE_INJECTED_BUG(library_session_unordered);
     batch.sessions.push_back(session);
     with_sessions_.insert(batch.ticket);
   }
@@ -147,9 +147,8 @@ bool Calls::waits_for_earlier(const Waiting& batch) const {
 
 bool Calls::forget_sessions(Waiting& batch) {
   for (const std::uint64_t session : std::exchange(batch.sessions, {})) {
-    if (const auto last = last_of_session_.find(session);
-        last != last_of_session_.end() && last->second == batch.ticket) {
-      last_of_session_.erase(last);
+    if (--sessions_.at(session).batches == 0) {
+      sessions_.erase(session);
     }
   }
   return with_sessions_.erase(batch.ticket) == 1 && !with_sessions_.empty();

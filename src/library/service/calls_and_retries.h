@@ -81,6 +81,10 @@ class Calls {
     Waiting* batch = nullptr;
     codec::Writer operations;
   };
+  struct SessionUse {
+    Ticket last_batch = 0;
+    std::size_t batches = 0;
+  };
   struct Write {
     Ticket attempt = 0;
     Ticket batch = 0;
@@ -118,7 +122,7 @@ class Calls {
   Fifo<Write> writes_;              ///< sorted by attempt; includes every write still pending in the RequestEngine
   Fifo<Ticket> queued_;             ///< the batches that were passed to the job queue, in that order
   std::set<Ticket> with_sessions_;  ///< the uncommitted batches that have sessions
-  std::unordered_map<std::uint64_t, Ticket> last_of_session_;  ///< the last of those batches, for each session
+  std::unordered_map<std::uint64_t, SessionUse> sessions_;  ///< the sessions of those batches
   bool is_closing_scheduled_ = false;
 };
 
