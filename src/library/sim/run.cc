@@ -109,6 +109,7 @@ class ClusterRun {
   /// The survivor has every acknowledged command, so it must lose none. Its last commands reach only its own log.
   void lose_majority() {
     recover();
+    cluster_.run_for(10 * timeout());  // a member may apply a command before its own disk has it
     Server& survivor = *cluster_.any<Server>(random_);
     for (Server* other : cluster_.servers<Server>([&survivor](const Server& one) { return &one != &survivor; })) {
       cluster_.end(*other, /*loses_power=*/true);
