@@ -68,7 +68,6 @@ class KnownIncarnations {
   void write_copy(std::uint64_t copy);
   void on_written(std::uint64_t copy, Status status);
 
-  std::unique_ptr<env::File> file_;  ///< null: nothing is stored on disk
   Contents contents_;
   Callback<NodeId> recorded_;
   Callback<const Error&> failed_;
@@ -76,6 +75,8 @@ class KnownIncarnations {
   std::vector<NodeId> in_write_;  ///< nodes whose new incarnation is being written now
   std::string written_;           ///< the bytes of the write in progress
   ByteView written_view_;
+  /// Null if nothing is stored on disk. Declared last: its destructor waits for a write that still reads `written_`.
+  std::unique_ptr<env::File> file_;
 };
 
 }  // namespace quorate::peer
