@@ -36,6 +36,7 @@ Result<Options> checked_with_absolute_paths(Options options) {
 class Node::Runtime final : public library::Runtime {
  public:
   using library::Runtime::Runtime;
+  ~Runtime() override { stop_and_join(); }
 };
 
 Result<Node> Node::open(const Options& options) {

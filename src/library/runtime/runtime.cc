@@ -94,7 +94,9 @@ Runtime::Runtime(v1::Options options, std::unique_ptr<posix::EventLoop> loop)
   rules_->report = [this](std::string text) { on_log(v1::Severity::error, std::move(text)); };
 }
 
-Runtime::~Runtime() {
+Runtime::~Runtime() { stop_and_join(); }
+
+void Runtime::stop_and_join() {
   request_stop();
   join_loop();
 }

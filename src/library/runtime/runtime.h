@@ -57,6 +57,11 @@ class Runtime : private MemberOwner, private TraceSink {
   [[nodiscard]] v1::NodeStatus status();
   [[nodiscard]] std::string metrics();
 
+ protected:
+  /// Stops the node and waits for the loop's thread. A subclass's destructor must call it, because that thread makes
+  /// virtual calls on this object.
+  void stop_and_join();
+
  private:
   struct GroupWorkers final : Workers {
     explicit GroupWorkers(Runtime& owner);
