@@ -5,9 +5,9 @@ A browser refuses to load modules and WebAssembly for a page opened from disk, s
 """
 
 import base64
-import gzip
 import pathlib
 import re
+import subprocess
 import sys
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -36,10 +36,15 @@ def add_module(name, done):
     done[name] = f'modules["{name}"] = (() => {{\n{taken}{inside}return {{ {exported} }};\n}})();\n'
 
 
+def compress(file):
+    """Returns the file in gzip format. Zopfli's output is about 5 % smaller than zlib's."""
+    return subprocess.run(["zopfli", "--i1", "-c", file], check=True, stdout=subprocess.PIPE).stdout
+
+
 def make_page(simulator):
     modules = {}
     add_module("main.js", modules)
-    packed = base64.b64encode(gzip.compress(simulator, mtime=0)).decode()
+    packed = base64.b64encode(compress(simulator)).decode()
     icon = base64.b64encode((PAGE / "icon.svg").read_bytes()).decode()
     page = (PAGE / "index.html").read_text()
     for old, new in {
@@ -60,4 +65,4 @@ def make_page(simulator):
 if __name__ == "__main__":
     simulator, page = map(pathlib.Path, sys.argv[1:])
     page.parent.mkdir(exist_ok=True)
-    page.write_text(make_page(simulator.read_bytes()))
+    page.write_text(make_page(simulator))
