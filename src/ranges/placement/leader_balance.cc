@@ -171,13 +171,18 @@ void drain_leaders(ProjectedCluster& layout) {
       continue;
     }
     const auto can_lead = [&range](const Node* node) {
-      return node->is_up() && node->stays() && node->view->leader_rank > 0 && !range.view->is_pending(node->view->id);
+      return node->is_up() && node->view->leader_rank > 0 && !range.view->is_pending(node->view->id);
     };
-    const Node& next = *std::ranges::max(range.voters, {}, [&](const Node* node) {
-      return std::tuple(can_lead(node), node->view->leader_rank, -node->leaders);
-    });
+    // A draining node is a better leader than a sick one.
+    const auto fitness = [](const Node* node) {
+      const auto rank = node->view->leader_rank;
+      return std::tuple(std::min(rank, NodeView::kHealthyRank), node->stays(), rank);
+    };
+    const Node& next = *std::ranges::max(
+        range.voters, {}, [&](const Node* node) { return std::tuple(can_lead(node), fitness(node), -node->leaders); });
     const NodeView& leader = *range.leader->view;
-    if (can_lead(&next) && (leader.is_draining || leader.leader_rank < next.view->leader_rank)) {
+    if (can_lead(&next) && fitness(range.leader) < fitness(&next) &&
+        (next.stays() || leader.leader_rank < NodeView::kHealthyRank)) {
       layout.lead(range, next,
                   leader.is_draining ? range.leader->name() + " is draining"
                   : leader.leader_rank < NodeView::kHealthyRank

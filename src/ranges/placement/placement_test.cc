@@ -42,6 +42,14 @@ TEST(Placement, ASickNodeLosesItsLeadersAndGetsNoReplicas) {
   EXPECT_EQ(cluster.shares(&Share::leaders), (std::vector<std::int64_t>{0, 6, 6, 0}));
 }
 
+TEST(Placement, ASickNodeLosesItsLeadersEvenToDrainingNodes) {
+  ModelCluster cluster = cluster_on_first_three(3, 12);
+  cluster.node(1).leader_rank = 0;
+  cluster.node(2).is_draining = cluster.node(3).is_draining = true;
+  cluster.settle();
+  EXPECT_EQ(cluster.shares(&Share::leaders).at(0), 0);
+}
+
 TEST(Placement, TheVotersOfTheHighestRankShareTheLeaders) {
   ModelCluster cluster = cluster_on_first_three(3, 12);
   cluster.node(2).leader_rank = cluster.node(3).leader_rank = 5;

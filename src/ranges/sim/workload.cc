@@ -172,6 +172,9 @@ class RangeWorkload final : public sim::Workload {
     if (!range) {
       return sim::AccessResult::failed;
     }
+    if (range->descriptor->voters.size() < 3) {  // a replica was lost, and the only other node is draining
+      return sim::AccessResult::not_promised;
+    }
     // No other client has these keys. A prewrite would need the history of a transaction, so none is sent.
     const Buffer key = Buffer::copy_of("!" + std::to_string(++accesses_));
     Request request{range->descriptor->id, range->descriptor->version};
