@@ -312,7 +312,9 @@ bool LocalRanges::reconcile(RangeId range) {
   if (entry->is_bootstrapped && (entry->replaced_range.is_none() || !has_log)) {
     return bootstrap(*entry);
   }
-  if (may_come_from_local_split(listed) && !QUORATE_INJECTED_BUG(uninitialized_before_split)) {
+  // A replica that does not have the range's keys yet may replay a merge, and then the split that creates the range.
+  const bool may_be_replayed = has_log && !QUORATE_INJECTED_BUG(uninitialized_before_merge) && is_any_replaying();
+  if ((may_be_replayed || may_come_from_local_split(listed)) && !QUORATE_INJECTED_BUG(uninitialized_before_split)) {
     return false;
   }
   context_.trace(remains == remains_.end() || has_log ? "ranges.added_uninitialized" : "ranges.replica_returned",

@@ -181,6 +181,26 @@ TEST_F(RangeScenario, AChildKeepsItsLogWhileItsParentReplaysTheSplit) {
   EXPECT_EQ(get("z"), "on 1 and 3");
 }
 
+TEST_F(RangeScenario, AChildKeepsItsLogWhileItsParentReplaysAMergeAndTheSplit) {
+  split("m");
+  wait(20);
+  hold_flushes(3);
+  swap_in("a");
+  merge("a", "z");
+  split("m");
+  crash(2);
+  put("z", "on 1 and 3");
+  crash(1);
+  crash_before_flush(3);
+
+  start(2);
+  start_with_slow_lookups(3);
+  ASSERT_TRUE(await_replica(3, "z"));
+  EXPECT_TRUE(has_data(3, "z"));
+  server(3).set_engine({});
+  EXPECT_EQ(get("z"), "on 1 and 3");
+}
+
 TEST_F(RangeScenario, TheLogOfARangeThatHasMovedAwayStaysUntilItsSplitIsReplayed) {
   hold_flushes(3);
   swap_in("a");
