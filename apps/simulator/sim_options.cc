@@ -41,10 +41,11 @@ void add_options(CLI::App& app, SimOptions& options) {
       ->type_name(join(simulated_protocols(), "|", &consensus::Protocol::name));
   app.add_option("--service", options.overrides.service,
                  "services to simulate on the same nodes; join any of the first four with commas. `both` is etcd and "
-                 "zookeeper with the server list of a zoo.cfg, `helm` is etcd and zookeeper or ranges in pods that are "
+                 "zookeeper with the server list of a zoo.cfg, `follow` is a standby of a model of etcd, "
+                 "`helm` is etcd and zookeeper or ranges in pods that are "
                  "scaled, and `library` is state machines of the C++ library")
       ->capture_default_str()
-      ->type_name("etcd|zookeeper|ranges|transactions|all|both|helm|library")
+      ->type_name("etcd|zookeeper|ranges|transactions|all|both|helm|follow|library")
       ->transform([](const std::string& name) { return name == "znode" ? "zookeeper" : name; });
   app.add_option("--inject-bug", options.injected_bug, "activate an injected bug (only in the `injected-bugs` build)")
       ->envname("QUORATE_INJECTED_BUG");
@@ -92,7 +93,7 @@ std::string validate_options(const SimOptions& options) {
   const std::string& service = overrides.service;
   if (!is_simulated_service(service)) {
     return "--service " + service +
-           ": must be a list of etcd, zookeeper, ranges and transactions; or all, both, helm or library";
+           ": must be a list of etcd, zookeeper, ranges and transactions; or all, both, helm, follow or library";
   }
   if (service != "etcd" && !options.protocol.empty() && !find_simulated(options.protocol)->keeps_log()) {
     return "--service " + service + " needs a protocol with a log; " + options.protocol + " has none";

@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "consensus/protocols/protocols.h"
+#include "etcd/follow/sim/workload.h"
 #include "etcd/sim/workload.h"
 #include "ranges/sim/workload.h"
 #include "register/sim/workload.h"
@@ -26,12 +27,15 @@ std::vector<sim::Product> products_of(std::string_view service) {
 }  // namespace
 
 bool is_simulated_service(std::string_view service) {
-  return service == "library" || service == "both" || service == "helm" || service == "all" ||
+  return service == "library" || service == "both" || service == "helm" || service == "follow" || service == "all" ||
          (!service.empty() && products_of(service).size() == split(service, ',').size());
 }
 
 sim::RunSettings service_settings(std::string_view service, std::uint64_t seed, const consensus::CoreFactory& factory,
                                   bool has_fixed_servers) {
+  if (service == "follow") {
+    return sim::draw_settings(seed, factory, {sim::follow_product()});
+  }
   std::optional<sim::OperatorKind> operator_kind;
   if (service == "both" || has_fixed_servers) {
     operator_kind = service == "both" ? sim::OperatorKind::server_list : sim::OperatorKind::none;

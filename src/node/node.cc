@@ -175,6 +175,13 @@ Status Node::start() {
   return {};
 }
 
+void Node::publish_client_urls(std::vector<std::string> urls) {
+  options_.published.client_urls = std::move(urls);
+  if (publisher_ != nullptr) {
+    publisher_->publish_again();
+  }
+}
+
 void Node::start_services() {
   for (const auto& service : services_) {
     service->start([this, started = service.get()] {

@@ -130,6 +130,8 @@ class Node final : private group::HostEvents {
 
   // ---- for services, in Service::open() or at any later time. Errors and lifetimes: see group::Host::add_group().
 
+  /// Replaces the client URLs that this member publishes.
+  void publish_client_urls(std::vector<std::string> urls);
   /// The context needed to construct a service for start_following_group().
   [[nodiscard]] service::GroupContext group_context_of(const GroupSpec& group);
   /// Starts a group whose membership is kept equal to the cluster's, and attaches `service` to its replica. The group

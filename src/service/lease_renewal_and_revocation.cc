@@ -198,10 +198,7 @@ void Lessor::on_role_changed() {
   if (leads && (!is_primary_ || primary_term_ != context_.leadership.term())) {
     is_primary_ = true;
     primary_term_ = context_.leadership.term();
-    const std::vector<Expiring> leases = context_.state.expiring();
-    context_.trace(TracePoint::expiry_begins, leases.size());
-    times_.start(leases, context_.clock.now(), context_.config.election_timeout);
-    arm_check();
+    restart();
   } else if (!leads && is_primary_ && !QUORATE_INJECTED_BUG(keepalive_by_deposed_leader)) {
     is_primary_ = false;
     times_.stop();
@@ -209,6 +206,15 @@ void Lessor::on_role_changed() {
   }
   if (context_.leadership.has_leader()) {
     retry();
+  }
+}
+
+void Lessor::restart() {
+  if (is_primary_) {
+    const std::vector<Expiring> leases = context_.state.expiring();
+    context_.trace(TracePoint::expiry_begins, leases.size());
+    times_.start(leases, context_.clock.now(), context_.config.election_timeout);
+    arm_check();
   }
 }
 

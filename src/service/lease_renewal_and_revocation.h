@@ -44,6 +44,8 @@ class Lessor {
   void on_confirmed(Request& request);
   void on_deadline(Request& request);
   void on_role_changed();
+  /// On the leader: gives all of ServiceState::expiring() their full TTL, as after an election.
+  void restart();
   /// Retries the renewals and TTL queries that found no leader or have had no response for a while.
   void retry();
   [[nodiscard]] bool has_waiting() const { return !outside_.empty(); }

@@ -85,7 +85,9 @@ ClusterStatus summarize_cluster(const std::vector<NodeResponse>& responses) {
   }
   for (Finding& problem : health.findings) {
     // Past restarts are not a current problem, and must not fail the command: scripts wait for it to succeed.
-    if (problem.kind != "member_restarts") {
+    if (problem.kind == health::kStandbyFinding) {
+      status.standby = std::move(problem.headline);
+    } else if (problem.kind != "member_restarts") {
       status.problems.push_back(std::move(problem.headline));
     }
   }
@@ -112,6 +114,7 @@ std::string describe_status(const ClusterStatus& status) {
   }
   std::string text = table_of(std::move(rows)) + "\n" + describe_services(*status.summary) + "\ncluster version " +
                      std::to_string(status.view->node.cluster_version()) + "\n";
+  text += status.standby.empty() ? "" : status.standby + "\n";
   text += status.problems.empty() ? "cluster is healthy: " + status.summary->scope() + "\n" : "cluster is unhealthy:\n";
   for (const std::string& problem : status.problems) {
     text += "  " + problem + "\n";
@@ -153,6 +156,7 @@ std::string status_as_json(const ClusterStatus& status) {
       .text("leader", has_leader ? status.view->label(status.view->leader) : "")
       .add("members", json::list(members))
       .add("services", status.summary ? services_as_json(*status.summary) : "[]")
+      .text("standby", status.standby)
       .add("problems", json::texts(status.problems))
       .add("not_looked_at", json::texts(status.summary ? status.summary->gaps() : std::vector<std::string>()))
       .done();

@@ -22,6 +22,7 @@ struct ClusterStatus {
   std::optional<health::ClusterSummary> summary;  ///< set if `view` is set
   std::vector<MemberStatus> members;
   std::vector<std::string> problems;  ///< empty if the cluster is healthy
+  std::string standby;                ///< the lag and the last comparison; empty unless the cluster is a standby
 };
 
 /// Formats a size for display, such as "12 B" or "1.5 MiB".

@@ -12,6 +12,8 @@
 #include "data/member_flags.h"
 #include "etcd/files/etcd_data_directory.h"
 #include "etcd/files/restore.h"
+#include "follow/command.h"
+#include "follow/directory.h"
 #include "server/command_line/command_line.h"
 #include "server/members/identity.h"
 #include "zookeeper/config/config.h"
@@ -27,6 +29,7 @@ struct ImportOptions {
   std::string etcd_wal_dir;       ///< etcd's WAL; --wal-dir names the WAL of the new member
   std::string zookeeper_log_dir;  ///< dataLogDir
   LiveMigration live;
+  follow::FollowFlags follow;
   server::ServerOptions server;  ///< parsed from zoo.cfg; only its member options are used
   zookeeper::ZookeeperSettings zookeeper;
 };
@@ -36,12 +39,36 @@ int refuse_import(const Error& error, int code) {
   return code;
 }
 
+int import_seed(const ImportOptions& options, etcd::RestoreOptions seed) {
+  seed.member = options.server.member;
+  const Result<etcd::RestoredMember> member = etcd::restore_snapshot(seed);
+  if (!member) {
+    return refuse_import(member.error(), 1);
+  }
+  std::printf(
+      "imported revision %lld into '%s', member %s (%s) of a standby of cluster %s\n"
+      "Start it with --listen-standby-urls.\n",
+      static_cast<long long>(member->revision), seed.member.data_dir.c_str(), seed.member.name.c_str(),
+      hex(member->member.value()).c_str(), hex(member->cluster.value()).c_str());
+  return 0;
+}
+
 int import_etcd(ImportOptions& options) {
+  if (options.follow.is_wanted() == !options.directories.empty()) {
+    return refuse_import({ErrorCode::invalid, "specify either a directory to import, or --from and --follower-dir"}, 2);
+  }
+  if (options.follow.is_wanted()) {
+    const Status done = follow::run_follow_command(options.follow);
+    return done ? 0 : refuse_import(done.error(), 1);
+  }
   if (!options.etcd_wal_dir.empty() && options.directories.size() > 1) {
     return refuse_import({ErrorCode::invalid, "--etcd-wal-dir can be used with only one data directory"}, 2);
   }
   if (const Status completed = complete_member(options.server.member); !completed) {
     return refuse_import(completed.error(), 2);
+  }
+  if (const auto seed = follow::read_seed(options.directories.front()); !seed || *seed) {
+    return seed ? import_seed(options, **seed) : refuse_import(seed.error(), 1);
   }
   std::vector<etcd::EtcdDirectory> directories;
   for (const std::string& path : options.directories) {
@@ -201,15 +228,15 @@ int import_command(std::span<const std::string> args) {
   app.require_subcommand(1);
   CLI::App& etcd =
       *app.add_subcommand("etcd",
-                          "create a member's data directory from a stopped etcd member, importing keys with their "
-                          "history, leases, users and roles");
+                          "follow a running etcd, or create a member's data directory from a stopped one, importing "
+                          "keys with their history, leases, users and roles");
   etcd.add_option(
-          "DIR", options.directories,
-          "etcd's --data-dir. If several are given, the one with the most up-to-date log is used, since only that one "
-          "is guaranteed to contain every acknowledged write")
-      ->required();
+      "DIR", options.directories,
+      "a follower's seed, or etcd's --data-dir. If several are given, the one with the most up-to-date log is used, "
+      "since only that one is guaranteed to contain every acknowledged write");
   etcd.add_option("--etcd-wal-dir", options.etcd_wal_dir, "etcd's --wal-dir, if it was set");
   add_member_flags(etcd, options.server.member);
+  follow::add_follow_flags(etcd, options.follow);
   add_zookeeper(app, options);
   if (const std::optional<int> ended = parse_command_line(app, args)) {
     return *ended;

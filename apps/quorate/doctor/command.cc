@@ -129,7 +129,8 @@ int doctor_command(std::span<const std::string> arguments) {
   const Diagnosis diagnosis =
       options.directories.empty() ? examine_running(cluster, kLinkTimeout) : examine_stopped(options);
   print_diagnosis(diagnosis, options.format == "json");
-  return !diagnosis.findings.empty() ? 1 : diagnosis.failed_requests.empty() ? 0 : 2;
+  const auto is_problem = [](const Finding& finding) { return finding.kind != health::kStandbyFinding; };
+  return std::ranges::any_of(diagnosis.findings, is_problem) ? 1 : diagnosis.failed_requests.empty() ? 0 : 2;
 }
 
 }  // namespace quorate

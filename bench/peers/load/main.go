@@ -37,6 +37,8 @@ var (
 	keySpace    = flag.Int64("keys", 0, "distinct keys; 0: every key is new and random")
 	rate        = flag.Int64("rate", 0, "operations a second of all clients, evenly spaced; 0: as many as possible")
 	seed        = flag.Int64("seed", 1, "of keys and values")
+	certFile    = flag.String("cert", "", "the client's certificate, for TLS")
+	keyFile     = flag.String("key", "", "its key")
 )
 
 func main() {
@@ -61,6 +63,9 @@ func connect() []*clientv3.Client {
 		config := clientv3.Config{Endpoints: []string{all[i%len(all)]}, DialTimeout: 5 * time.Second}
 		if strings.HasPrefix(config.Endpoints[0], "https://") {
 			config.TLS = &tls.Config{InsecureSkipVerify: true} // the certificate was made for this run
+			if pair, err := tls.LoadX509KeyPair(*certFile, *keyFile); err == nil {
+				config.TLS.Certificates = []tls.Certificate{pair}
+			}
 		}
 		client, err := clientv3.New(config)
 		if err != nil {

@@ -68,6 +68,9 @@ RpcStatus status_of(store::Failure failure) {
     case store::Failure::lease_ttl_too_large: return {Code::out_of_range, "etcdserver: too large lease TTL"};
     case store::Failure::malformed: return kMalformed;
     case store::Failure::member_not_found: return {Code::not_found, "etcdserver: member not found"};
+    case store::Failure::standby:
+      return {Code::failed_precondition,
+              "quorate: this cluster is a standby of etcd, and serves only serializable reads and watches"};
   }
   QUORATE_UNREACHABLE("a failure without a status", failure);
 }

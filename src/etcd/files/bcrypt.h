@@ -16,4 +16,10 @@ namespace quorate::etcd {
 /// True if `password` matches `hash`. A malformed hash matches no password. Blocking.
 [[nodiscard]] bool bcrypt_matches(const std::string& password, const std::string& hash);
 
+/// A backup::HashPassword with etcd's default cost.
+[[nodiscard]] inline std::string hash_logged_password(const std::string& password, std::string_view salt) {
+  constexpr std::uint32_t kCost = 10;
+  return bcrypt_hash(password, kCost, salt);
+}
+
 }  // namespace quorate::etcd

@@ -29,7 +29,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr std::uint32_t kEtcdBcryptCost = 10;  // etcd's default
+constexpr std::string_view kStartOnceMore =
+    ": restart this etcd member, wait until it is serving, stop it with SIGTERM, and import again";
 
 /// Fails if etcd is still running, which shows in the lock that it holds on its database.
 Status check_stopped(const std::string& database) {
@@ -193,13 +194,13 @@ Result<EtcdDirectory> read_etcd_directory(const std::string& path, const std::st
   const Result<backup::EtcdWal> log =
       read_log(wal_dir.empty() ? member / "wal" : fs::path(wal_dir), status->stats.applied);
   QUORATE_TRY(log);
-  backup::EtcdCommands commands(status->stats.alarms, [](const std::string& password, ByteView salt) {
-    return bcrypt_hash(password, kEtcdBcryptCost, salt);
-  });
+  backup::EtcdCommands commands(status->stats.alarms, hash_logged_password);
   for (const backup::EtcdEntry& entry : log->entries()) {
     Result<std::optional<Buffer>> command = commands.convert(entry);
     if (!command) {
-      return fail(command.error().code, "'" + path + "': " + command.error().text);
+      const bool has_remedy = command.error().code == ErrorCode::invalid;
+      return fail(command.error().code,
+                  "'" + path + "': " + command.error().text + std::string(has_remedy ? kStartOnceMore : ""));
     }
     if (*command) {
       directory.commands_to_replay.push_back(std::move(**command));

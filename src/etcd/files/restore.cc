@@ -25,6 +25,9 @@ Result<RestoredMember> restore_snapshot(const RestoreOptions& options) {
     hash = codec::crc32c(command.view(), hash);
   }
   plan->restored = std::uint64_t{hash} << 32U | (static_cast<std::uint64_t>(revision) & 0xFFFF'FFFFU);
+  if (options.standby) {  // see DataIdentity::effective_cluster()
+    plan->restored = plan->identity.cluster.value() ^ options.standby->cluster.value();
+  }
   RestoredMember member{.revision = revision, .cluster = {}, .member = plan->identity.self};
   const auto write_records = [&](group::RecordSink& sink) -> Status {
     Result<SnapshotFile> file = SnapshotFile::open(options.file);
@@ -33,7 +36,9 @@ Result<RestoredMember> restore_snapshot(const RestoreOptions& options) {
         {kRestoredGroup, group::kFirstGeneration}, group::kRestoredEntry.index, &sink, options.bump_revision));
     QUORATE_TRY(stats);
     member.revision = stats->revision;
-    return {};
+    return !options.standby ? Status()
+                            : backup::make_standby({kRestoredGroup, group::kFirstGeneration}, options.standby->learner,
+                                                   options.standby->index, stats->alarms, sink);
   };
   const server::NewGroup groups[] = {{kRestoredGroup, plan->protocol, write_records, options.commands_to_replay}};
   const Result<ClusterId> cluster = server::create_member(*plan, groups);

@@ -20,6 +20,13 @@ namespace quorate::etcd {
 
 inline constexpr GroupId kRestoredGroup = node::kFirstGroup;  ///< a backup contains one group
 
+/// Says where a standby continues in the log of the etcd that it follows (etcd/store/standby.h).
+struct StandbyOrigin {
+  ClusterId cluster;  ///< etcd's; the standby takes it, because some clients refuse another id
+  std::uint64_t learner = 0;
+  std::uint64_t index = 0;
+};
+
 struct RestoreOptions {
   std::string file;
   bool needs_checksum = true;
@@ -33,6 +40,7 @@ struct RestoreOptions {
   /// If set, identifies the restored data instead of the file's hash. Two files with the same data can have different
   /// hashes if another program has rewritten one.
   std::optional<std::uint32_t> content_hash{};
+  std::optional<StandbyOrigin> standby{};
 };
 
 struct RestoredMember {

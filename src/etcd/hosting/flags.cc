@@ -21,6 +21,10 @@ server::Flags store_flags(EtcdOptions& options) {
       server::flag("learner-serves-reads", "false",
                    "while this member is a learner, serve linearizable reads and watches; Quorate only",
                    options.learner_serves_reads),
+      server::flag("listen-standby-urls", "",
+                   "further client URLs, and the only ones that are open while the cluster is a standby of etcd; "
+                   "Quorate only",
+                   options.standby_urls),
       server::flag(
           "auto-compaction-mode", "periodic",
           "how to interpret --auto-compaction-retention: `periodic` (by time) or `revision` (by number of revisions)",

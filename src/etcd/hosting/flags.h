@@ -5,6 +5,7 @@
 #include <chrono>
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "etcd/hosting/discovery.h"
 #include "etcd/hosting/feature_gates.h"
@@ -17,6 +18,7 @@ namespace quorate::etcd {
 struct EtcdOptions {
   std::uint32_t max_learners = 1;  ///< enforced by MemberAdd
   bool learner_serves_reads = false;
+  std::vector<server::Url> standby_urls;
   std::string auto_compaction_mode = "periodic";
   std::string auto_compaction_retention = "0";
   std::int64_t quota_backend_bytes = 0;  ///< 0 means 2 GiB; negative means no quota

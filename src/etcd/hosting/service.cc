@@ -16,8 +16,10 @@
 #include "etcd/hosting/metrics.h"
 #include "etcd/hosting/password_thread.h"
 #include "etcd/hosting/slow_requests.h"
+#include "etcd/hosting/standby.h"
 #include "etcd/http/http_endpoints.h"
 #include "etcd/service/min_lease_ttl.h"
+#include "etcd/service/standby_calls.h"
 #include "etcd/service/watch_interface.h"
 #include "node/health/evaluation.h"
 #include "server/listen/client_port.h"
@@ -69,6 +71,8 @@ struct EtcdService::FrontEnd {
   std::unique_ptr<rpc::HttpHandler> operator_page;  ///< null without a web UI
   std::unique_ptr<ZnodeUiAccess> tree_page;
   std::unique_ptr<server::ClientPort> port;
+  std::unique_ptr<server::ClientPort> standby_port;   ///< null without --listen-standby-urls
+  std::unique_ptr<DelayedClientPorts> delayed_ports;  ///< only if the member has started as a standby
 };
 
 EtcdService::EtcdService(const server::ServiceContext& context, const EtcdOptions& options,
@@ -99,6 +103,15 @@ Status EtcdService::open() {
                              .members = members_.get()};
   QUORATE_TRY(node_.start_group(*this, spec, *store_, service_->events()));
   service_->attach(node_.host().replica(id), *store_);
+  if (store_->standby().is_active()) {
+    // This is no error, because the end of the standby may be in the log that is not yet applied.
+    if (options_.standby_urls.empty()) {
+      context_.log.error("this member is a standby of etcd, and has no open client port",
+                         {{"next", "start it with --listen-standby-urls"}});
+    }
+    node_.publish_client_urls(
+        url_texts(standby_client_options(context_.clients, options_.standby_urls).advertise_urls));
+  }
   if (const AutoCompactionConfig compaction = *options_.auto_compaction(); compaction.is_on()) {
     compaction_ =
         std::make_unique<AutoCompaction>(compaction, *service_, loop, loop,
@@ -230,24 +243,52 @@ Status EtcdService::listen() {
     front_end_->gateway = std::make_unique<gateway::Gateway>(*front_end_->api, *http, loop, loop);
     http = front_end_->gateway.get();
   }
+  const server::ClientOptions reachable = store_->standby().is_active() && !options_.standby_urls.empty()
+                                              ? standby_client_options(context_.clients, options_.standby_urls)
+                                              : context_.clients;
   std::optional<server::Url> page_socket;
   if (options_.has_page && make_page_) {
     server::WebUiContext ui_context =
-        server::make_web_ui_context(context_.clients, loop, *http, {context_.ui_handlers(), options_.page_writes});
+        server::make_web_ui_context(reachable, loop, *http, {context_.ui_handlers(), options_.page_writes});
     page_socket = avoid_server_certificate(context_, ui_context);
     front_end_->operator_page = make_page_(std::move(ui_context));
     front_end_->tree_page =
         std::make_unique<ZnodeUiAccess>(*front_end_->operator_page, *service_, front_end_->token_signer.get(), loop);
     http = front_end_->tree_page.get();
   }
-  front_end_->port = std::make_unique<server::ClientPort>(context_, *front_end_->api, *http);
   front_end_->monitoring_endpoints = std::make_unique<MonitoringEndpoints>(*front_end_->pages);
-  QUORATE_TRY(front_end_->port->listen_at_client_urls(*front_end_->monitoring_endpoints));
+  QUORATE_TRY(open_ports(*http));
   if (page_socket) {
-    QUORATE_TRY(front_end_->port->listen({*page_socket}));
+    QUORATE_TRY((front_end_->standby_port ? front_end_->standby_port : front_end_->port)->listen({*page_socket}));
     QUORATE_TRY(keep_private(*page_socket));
   }
   return {};
+}
+
+Status EtcdService::open_ports(rpc::HttpHandler& http) {
+  const auto make_port = [this, &http] {
+    return std::make_unique<server::ClientPort>(context_, *front_end_->api, http);
+  };
+  const auto listen = [this, make_port] {
+    front_end_->port = make_port();  // closes the addresses of an attempt that has failed
+    return front_end_->port->listen_at_client_urls(*front_end_->monitoring_endpoints);
+  };
+  if (!options_.standby_urls.empty()) {
+    front_end_->standby_port = make_port();
+    QUORATE_TRY(front_end_->standby_port->listen(options_.standby_urls));
+  }
+  if (!store_->standby().is_active()) {
+    return listen();
+  }
+  front_end_->port = make_port();
+  front_end_->delayed_ports = std::make_unique<DelayedClientPorts>(context_, *store_, listen);
+  return {};
+}
+
+void EtcdService::add_operator_calls(service::OperatorCalls& calls) {
+  calls[std::string(kStandbyCall)].serve = [this](const Buffer& request, service::OperatorCall::Done done) {
+    service_->serve_standby_call(request, std::move(done));
+  };
 }
 
 rpc::Handler* EtcdService::client_api() { return front_end_->api.get(); }
@@ -256,7 +297,11 @@ rpc::Handler* EtcdService::client_api() { return front_end_->api.get(); }
 
 void EtcdService::begin_graceful_stop() {
   front_end_->api->set_serving(false);
+  front_end_->delayed_ports.reset();
   front_end_->port->begin_graceful_stop();
+  if (front_end_->standby_port != nullptr) {
+    front_end_->standby_port->begin_graceful_stop();
+  }
   front_end_->api->drain();
 }
 
@@ -291,6 +336,7 @@ health::ServiceReport EtcdService::health() const {
   for (const store::Alarm& alarm : store_->alarms()) {
     report.alarms.push_back(etcd_alarm(alarm.type == kNoSpaceAlarm, node_.name_of(NodeId(alarm.member))));
   }
+  add_standby_findings(store_->standby(), context_.resources.loop->wall(), report.alarms);
   return report;
 }
 
@@ -346,6 +392,7 @@ void EtcdService::add_metrics(server::Metrics& metrics) const {
   if (front_end_->traces != nullptr) {
     front_end_->traces->add_metrics(metrics);
   }
+  add_standby_metrics(store_->standby(), metrics);
   server::add_client_metrics(metrics, front_end_->port->clients());
 }
 

@@ -40,6 +40,7 @@ class EtcdService final : public server::HostedService {
   void begin_graceful_stop() override;
   [[nodiscard]] bool has_clients() const override;
   [[nodiscard]] rpc::Handler* client_api() override;
+  void add_operator_calls(service::OperatorCalls& calls) override;
   void add_metrics(server::Metrics& metrics) const override;
   void add_load(std::vector<server::ServiceLoad>& services) const override;
 
@@ -47,6 +48,7 @@ class EtcdService final : public server::HostedService {
   struct FrontEnd;
 
   [[nodiscard]] Result<ApiConfig> api_config();
+  [[nodiscard]] Status open_ports(rpc::HttpHandler& http);
   [[nodiscard]] NodeReport report_node() const;
   [[nodiscard]] std::vector<http::ServiceCheck> check_other_services() const;
   void on_failed_save(std::uint64_t, const Error& error);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "etcd/store/standby.h"
 #include "etcd/wire/request.h"
 
 namespace quorate::etcd {
@@ -48,8 +49,8 @@ void AutoCompaction::wait() {
 }
 
 void AutoCompaction::check(std::uint64_t) {
-  const std::optional<std::int64_t> revision =
-      service_.status().role == consensus::Role::leader ? choose() : std::nullopt;
+  const bool compacts = service_.status().role == consensus::Role::leader && !service_.store().standby().is_active();
+  const std::optional<std::int64_t> revision = compacts ? choose() : std::nullopt;
   if (!revision) {
     wait();
     return;

@@ -11,6 +11,7 @@
 #include "env/loop.h"
 #include "etcd/service/kv_service.h"
 #include "etcd/service/watch_interface.h"
+#include "etcd/store/standby.h"
 
 namespace quorate::etcd::testing {
 
@@ -52,6 +53,10 @@ class FakeStore final : public store::Store {
   bool is_large_lease(std::int64_t) const override { return false; }
   std::shared_ptr<store::IncrementalScan> scan_lease(std::int64_t, Buffer, Callback<>) override { return nullptr; }
   std::vector<store::Alarm> alarms() const override { return alarms_now; }
+  const store::StandbyState& standby() const override {
+    static const store::StandbyState none;
+    return none;
+  }
   [[nodiscard]] const std::map<NodeId, Buffer>& members() const override { return members_now; }
   [[nodiscard]] const std::map<NodeId, Buffer>& member_urls() const override { return member_urls_now; }
   [[nodiscard]] Version cluster_version() const override { return 1; }
@@ -176,6 +181,7 @@ class FakeService final : public KvService {
   Ticket hash_kv_of(NodeId member, Buffer r, Instant d, service::ResponseCallback to) override {
     return record_call("hash_kv of " + std::to_string(member.value()), r, d, to);
   }
+  void serve_standby_call(const Buffer&, service::OperatorCall::Done) override {}
   SimpleTokens& tokens() override { return known_tokens; }
   Ticket barrier_read(Instant d, service::ResponseCallback to) override {
     return record_call("barrier_read", {}, d, to);

@@ -23,6 +23,7 @@
 #include "etcd/store/store.h"
 #include "group/host/host.h"
 #include "service/members/change_request.h"
+#include "service/operator_call.h"
 #include "service/response.h"
 
 namespace quorate::etcd {
@@ -66,6 +67,8 @@ class KvService : public store::StoreObserver {
   /// A request of the Auth service. Passwords must already be hashed.
   virtual Ticket auth(auth::Operation operation, const auth::Request& request, const Client& client,
                       service::ResponseCallback to) = 0;
+  /// Serves the operator call of standby_calls.h. The caller must have checked the root role.
+  virtual void serve_standby_call(const Buffer& request, service::OperatorCall::Done done) = 0;
   /// The table of valid tokens for --auth-token=simple.
   [[nodiscard]] virtual SimpleTokens& tokens() = 0;
   /// Performs a ReadIndex without reading any data. Used for MemberList and for the health and readiness checks.

@@ -94,6 +94,11 @@ Ticket KvServiceImpl::write(CommandKind kind, Buffer request, Failure invalid, c
 
 Ticket KvServiceImpl::read(ReadKind kind, Buffer request, ReadConsistency from, const Client& client,
                            service::ResponseCallback to) {
+  // A standby lags behind etcd. The node's own reads only check its health.
+  if (from == ReadConsistency::linearizable && kind != ReadKind::auth && client.kind != auth::Caller::Kind::node &&
+      is_standby()) {
+    return engine_.refuse(service::Outcome::failed, Failure::standby, to);
+  }
   StoredRead read = stored(kind, std::move(request), client.caller());
   return engine_.read(read.operation, std::move(read.bytes), from, client.deadline, to);
 }
@@ -162,8 +167,8 @@ Ticket KvServiceImpl::lease_revoke(Buffer request, const Client& client, service
 Ticket KvServiceImpl::query_lease(service::RequestKind how, Buffer request, const Client& client,
                                   service::ResponseCallback to) {
   std::optional<LeaseQuery> query = read_lease_query(request.view());
-  if (!query) {
-    return engine_.refuse(service::Outcome::failed, Failure::malformed, to);
+  if (!query || is_standby()) {
+    return engine_.refuse(service::Outcome::failed, query ? Failure::standby : Failure::malformed, to);
   }
   query->caller = client.caller();  // overwrite the field, so that a client cannot impersonate another caller
   return engine_.query_expiry(how, encode_lease_query(*query), client.deadline, to);
@@ -260,7 +265,7 @@ bool KvServiceImpl::handle_member_query(service::Request& query) {
 
 Buffer KvServiceImpl::lease_list() const {
   std::vector<std::int64_t> ids;
-  if (std::optional<std::vector<std::int64_t>> in_order = engine_.expiry().by_expiry()) {
+  if (std::optional<std::vector<std::int64_t>> in_order = engine_.expiry().by_expiry(); in_order && !is_standby()) {
     ids = std::move(*in_order);
   } else {
     for (const store::LeaseInfo& lease : context_.store->leases()) {
@@ -313,6 +318,9 @@ service::Outcome KvServiceImpl::check_write(std::uint8_t kind, ByteView request)
 
 std::size_t KvServiceImpl::growth_of(std::uint8_t kind, ByteView request) const {
   unpack(kind, request);
+  if (static_cast<CommandKind>(kind) == CommandKind::standby) {
+    return request.size();
+  }
   return static_cast<std::size_t>(quota_cost(static_cast<CommandKind>(kind), request));
 }
 
@@ -329,6 +337,9 @@ std::uint64_t KvServiceImpl::decide(std::uint8_t kind, ByteView request) const {
 // ---- leases ---------------------------------------------------------------------------------------------------
 
 std::vector<service::Expiring> KvServiceImpl::expiring() const {
+  if (is_standby()) {
+    return {};  // etcd decides when they expire
+  }
   std::vector<service::Expiring> leases;
   for (const store::LeaseInfo& lease : context_.store->leases()) {
     leases.push_back({lease.id, std::chrono::seconds(lease.granted_ttl)});
@@ -385,7 +396,9 @@ void KvServiceImpl::on_first_events(std::int64_t revision, std::span<const store
 void KvServiceImpl::on_lease_granted(const store::LeaseInfo& lease) {
   ++context_.kv_stats.leases_granted;
   context_.kv_stats.lease_ttls.add(lease.granted_ttl);
-  engine_.expiry().on_created({lease.id, std::chrono::seconds(lease.granted_ttl)});
+  if (context_.store == nullptr || !is_standby()) {
+    engine_.expiry().on_created({lease.id, std::chrono::seconds(lease.granted_ttl)});
+  }
 }
 
 void KvServiceImpl::on_lease_revoked(std::int64_t lease) {

@@ -13,6 +13,7 @@
 #include "etcd/service/kv_reads.h"
 #include "etcd/service/kv_service.h"
 #include "etcd/service/quota_and_alarms.h"
+#include "etcd/service/standby_calls.h"
 #include "etcd/service/version_monitor.h"
 #include "etcd/service/watch_event_delivery.h"
 #include "service/request_engine.h"
@@ -47,6 +48,9 @@ class KvServiceImpl final : public KvService, private service::ServiceState {
   }
   Ticket auth(auth::Operation operation, const auth::Request& request, const Client& client,
               service::ResponseCallback to) override;
+  void serve_standby_call(const Buffer& request, service::OperatorCall::Done done) override {
+    standby_calls_.serve(request, std::move(done));
+  }
   [[nodiscard]] SimpleTokens& tokens() override { return tokens_; }
   Ticket publish_member(Buffer member, Instant deadline, service::ResponseCallback to) override;
   Ticket barrier_read(Instant deadline, service::ResponseCallback to) override {
@@ -99,6 +103,7 @@ class KvServiceImpl final : public KvService, private service::ServiceState {
   void on_versions_changed() override { versions_.check(); }
   void on_auth_changed(ByteView logged_out) override;
   void on_token(ByteView user, ByteView token, WallTime since) override;
+  void on_standby_ended() override { engine_.expiry().restart(); }
   void on_replaced(std::int64_t revision) override;
 
  private:
@@ -130,6 +135,7 @@ class KvServiceImpl final : public KvService, private service::ServiceState {
                service::ResponseCallback to);
   Ticket read(ReadKind kind, Buffer request, ReadConsistency from, const Client& client, service::ResponseCallback to);
   Ticket query_lease(service::RequestKind how, Buffer request, const Client& client, service::ResponseCallback to);
+  [[nodiscard]] bool is_standby() const { return context_.store->standby().is_active(); }
   [[nodiscard]] Buffer lease_list() const;
   [[nodiscard]] Buffer alarm_list(ByteView request) const;
 
@@ -141,6 +147,7 @@ class KvServiceImpl final : public KvService, private service::ServiceState {
   VersionMonitor versions_;
   SimpleTokens tokens_;
   StorageQuota quota_{context_, engine_};
+  StandbyCalls standby_calls_{context_, engine_};
 };
 
 }  // namespace quorate::etcd

@@ -24,15 +24,6 @@ class FileInMemory final : public etcd::bbolt::Source {
   std::string_view bytes_;
 };
 
-class Sink final : public group::RecordSink {
- public:
-  Status put(Buffer key, Buffer value) override {
-    batch.put(std::move(key), std::move(value));
-    return {};
-  }
-  env::RecordBatch batch;
-};
-
 Result<std::string_view> database_of(std::string_view file) {
   if (file.size() < codec::kSha256Bytes) {
     return fail(ErrorCode::corrupt, "the backup has no sum");
@@ -44,21 +35,6 @@ Result<std::string_view> database_of(std::string_view file) {
     return fail(ErrorCode::corrupt, "the backup does not have the sum at its end");
   }
   return database;
-}
-
-Result<etcd::backup::ImportStats> import_records(std::string_view database, env::MemoryRecords& records) {
-  FileInMemory source(database);
-  Result<etcd::bbolt::Reader> reader = etcd::bbolt::Reader::open(source);
-  QUORATE_TRY(reader);
-  Sink sink;
-  etcd::backup::Importer importer({kRestoredGroup, group::kFirstGeneration}, group::kRestoredEntry.index, &sink);
-  QUORATE_TRY(reader->walk(importer));
-  Result<etcd::backup::ImportStats> stats = importer.finish();
-  if (stats) {
-    records.apply(sink.batch);
-    records.set_flushed(records.applied());
-  }
-  return stats;
 }
 
 /// Writes the first frame of a log, and waits for the disk.
@@ -97,17 +73,30 @@ class FirstFrame final : wal::LogEvents {
 Result<etcd::backup::ImportStats> restore_cluster(Cluster& cluster, std::string_view file, Random random) {
   const Result<std::string_view> database = database_of(file);
   QUORATE_TRY(database);
+  FileInMemory source(*database);
+  Result<etcd::bbolt::Reader> reader = etcd::bbolt::Reader::open(source);
+  QUORATE_TRY(reader);
+  BatchSink sink;
+  etcd::backup::Importer importer({kRestoredGroup, group::kFirstGeneration}, group::kRestoredEntry.index, &sink);
+  QUORATE_TRY(reader->walk(importer));
+  const Result<etcd::backup::ImportStats> stats = importer.finish();
+  QUORATE_TRY(stats);
+  QUORATE_TRY(restore_records(cluster, sink.batch, random));
+  return stats;
+}
+
+Status restore_records(Cluster& cluster, const env::RecordBatch& records, Random random) {
   const NodeSettings& settings = cluster.settings();
   const consensus::Membership members{.voters = cluster.initial_members(), .weights = settings.weights};
   const Buffer state = settings.factory.state_after_snapshot(group::kRestoredEntry);
-  Result<etcd::backup::ImportStats> stats;
   for (Server* server : cluster.servers()) {
-    stats = import_records(*database, *server->directory().records);
-    QUORATE_TRY(stats);
+    env::MemoryRecords& engine = *server->directory().records;
+    engine.apply(records);
+    engine.set_flushed(engine.applied());
     QUORATE_TRY(FirstFrame().write(cluster, server->disk(), random, group::restored_log(members, state)));
     server->disk().on_process_crash();
   }
-  return stats;
+  return {};
 }
 
 }  // namespace quorate::sim

@@ -32,6 +32,7 @@ struct StoreService::Group final : etcd::store::StoreObserver {
   void on_versions_changed() override { service->on_versions_changed(); }
   void on_auth_changed(ByteView logged_out) override { service->on_auth_changed(logged_out); }
   void on_token(ByteView user, ByteView token, WallTime since) override { service->on_token(user, token, since); }
+  void on_standby_ended() override { service->on_standby_ended(); }
   void on_replaced(std::int64_t revision) override {
     revision_events.clear();
     if (owner.options_.events != nullptr) {

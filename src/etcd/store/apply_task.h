@@ -6,6 +6,14 @@
 
 namespace quorate::etcd::store {
 
+/// Says whose permission rules a lease revocation follows when it is applied. A standby must get the same result as
+/// etcd.
+enum class RevokeRules : std::uint8_t {
+  own = 0,
+  etcd = 1,      ///< the caller's identity was checked before the request was logged, if at all
+  old_etcd = 2,  ///< before 3.4.27 and 3.5.10: root is checked for each key too, so its auth revision must be current
+};
+
 struct ApplyTask {
   EntryId id;
   Buffer bytes;  ///< `command` points into this buffer
@@ -13,6 +21,7 @@ struct ApplyTask {
   bool wants_reply = false;
   Reply reply;
   Callback<> ready{};  ///< called when the records that a pending command needs have arrived; see StateMachine::apply()
+  RevokeRules revoke_rules = RevokeRules::own;
 
   [[nodiscard]] CommandKind kind() const { return static_cast<CommandKind>(command.header.kind); }
   /// Fails the command. It must not have changed anything yet.

@@ -52,8 +52,17 @@ void AuthStore::assign_token(ApplyTask& task, const auth::Request& request) {
 
 Failure AuthStore::check(const ApplyTask& task) const {
   const bool is_expiry = task.kind() == CommandKind::lease_revoke && !expired_in(task.command.header).is_none();
-  return !auth_.is_enabled() || is_expiry ? Failure::none
-                                          : check_permission(task.command.caller, task.kind(), task.command.request);
+  if (!auth_.is_enabled() || is_expiry) {
+    return Failure::none;
+  }
+  const Caller& caller = task.command.caller;
+  if (wire::LeaseRevokeRequest revocation; task.revoke_rules != RevokeRules::own &&
+                                           task.kind() == CommandKind::lease_revoke &&
+                                           wire::read_request(task.command.request, revocation)) {
+    return task.revoke_rules == RevokeRules::old_etcd ? may_use_keys_of(caller, revocation.id, Access::write)
+                                                      : may_use_lease(caller, revocation.id, Access::write);
+  }
+  return check_permission(caller, task.kind(), task.command.request);
 }
 
 /// Checks that the caller may run the request. A malformed request passes, and is rejected later when it is applied.
@@ -87,6 +96,7 @@ Failure AuthStore::check_permission(const Caller& caller, CommandKind kind, Byte
                   : Failure::none;
     }
     case CommandKind::publish_member:  // only nodes propose these commands, so they need no check
+    case CommandKind::standby:
     case CommandKind::raise_version:
     case CommandKind::next_version_mark:
     case CommandKind::as_caller: break;
@@ -95,9 +105,10 @@ Failure AuthStore::check_permission(const Caller& caller, CommandKind kind, Byte
 }
 
 Failure AuthStore::may_use_lease(const Caller& caller, std::int64_t lease, Access access) const {
-  if (auth_.check_root(caller) == auth::AuthError::none) {
-    return Failure::none;
-  }
+  return auth_.check_root(caller) == auth::AuthError::none ? Failure::none : may_use_keys_of(caller, lease, access);
+}
+
+Failure AuthStore::may_use_keys_of(const Caller& caller, std::int64_t lease, Access access) const {
   // Fast path: usually a single permission covers all keys of the lease, so they need not be checked one by one.
   const KeyEntry* first = leases_.first_key(lease);
   if (first == nullptr || auth_.check_range(caller, first->key(), std::string(leases_.last_key(lease)->key()) + '\0',

@@ -29,6 +29,7 @@ class AuthStore {
   [[nodiscard]] Failure may_use_lease(const auth::Caller& caller, std::int64_t lease, auth::Access access) const;
 
  private:
+  [[nodiscard]] Failure may_use_keys_of(const auth::Caller& caller, std::int64_t lease, auth::Access access) const;
   [[nodiscard]] Failure may_put(const auth::Caller& caller, const wire::PutRequest& request) const;
   [[nodiscard]] Failure may_delete(const auth::Caller& caller, const wire::DeleteRangeRequest& request) const;
   [[nodiscard]] Failure may_run(const auth::Caller& caller, const wire::TxnRequest& txn) const;

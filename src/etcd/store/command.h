@@ -30,6 +30,8 @@ enum class CommandKind : std::uint8_t {
   // since version 1
   auth = 11,       ///< one byte auth::Operation, then an auth::Request (etcd/auth/messages.h)
   as_caller = 12,  ///< wraps a command of another kind with its caller (etcd/auth/caller.h)
+  // since version 3
+  standby = 13,  ///< a StandbyCommand (standby.h)
 };
 
 /// The first version that can apply commands of this kind, or nullopt if the kind is unknown.
@@ -46,6 +48,7 @@ enum class CommandKind : std::uint8_t {
     case CommandKind::raise_version:
     case CommandKind::auth:
     case CommandKind::as_caller: return 1;
+    case CommandKind::standby: return 3;
     case CommandKind::next_version_mark: return kNextVersion;
   }
   return std::nullopt;

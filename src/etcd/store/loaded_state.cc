@@ -42,6 +42,7 @@ Status LoadedState::add(ByteView key, ByteView value) {
     case RecordKind::auth: return add_auth(auth::ChangedRecord::Kind::status, key, value);
     case RecordKind::user: return add_auth(auth::ChangedRecord::Kind::user, key, value);
     case RecordKind::role: return add_auth(auth::ChangedRecord::Kind::role, key, value);
+    case RecordKind::standby: return add_standby(value);
     case RecordKind::revision: return add_revision(key, value);
   }
   if (is_skipped_if_unknown(kind)) {
@@ -124,6 +125,15 @@ Status LoadedState::add_auth(auth::ChangedRecord::Kind kind, ByteView name, Byte
   }
   return auth.restore(kind, name, value) ? Status()
                                          : fail(ErrorCode::corrupt, "the record of a user or role is not readable");
+}
+
+Status LoadedState::add_standby(ByteView value) {
+  std::optional<StandbyState> read = decode_standby_state(value);
+  if (!read) {
+    return fail(ErrorCode::corrupt, "the standby record is not readable");
+  }
+  standby = std::move(*read);
+  return {};
 }
 
 Status LoadedState::add_revision(ByteView key, ByteView value) {

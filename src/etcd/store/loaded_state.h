@@ -22,6 +22,7 @@
 #include "etcd/store/records/record.h"
 #include "etcd/store/records/version_record.h"
 #include "etcd/store/saved_index/format.h"
+#include "etcd/store/standby.h"
 
 namespace quorate::etcd::store {
 
@@ -51,6 +52,7 @@ class LoadedState {
   std::map<NodeId, Buffer> member_urls;
   VersionRecord version_record;
   auth::AuthState auth;
+  StandbyState standby;
   std::uint64_t size_bytes = 0;
   /// True if a record exists at the compacted revision. False after a restore with a bumped revision, until the next
   /// compaction.
@@ -65,6 +67,7 @@ class LoadedState {
   [[nodiscard]] static Status add_member(std::map<NodeId, Buffer>& to, ByteView key, ByteView value);
   [[nodiscard]] Status add_version(ByteView key, ByteView value);
   [[nodiscard]] Status add_auth(auth::ChangedRecord::Kind kind, ByteView name, ByteView value);
+  [[nodiscard]] Status add_standby(ByteView value);
   [[nodiscard]] Status add_revision(ByteView key, ByteView value);
   KeyEntry& add_row(const IndexRow& row);
 

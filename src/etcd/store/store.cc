@@ -17,6 +17,7 @@
 #include "etcd/store/mvcc/writes.h"
 #include "etcd/store/saved_index/recovery.h"
 #include "etcd/store/saved_index/saver.h"
+#include "etcd/store/standby.h"
 
 namespace quorate::etcd::store {
 namespace {
@@ -90,6 +91,7 @@ class StoreImpl final : public Store {
   const std::map<NodeId, Buffer>& member_urls() const override { return members_.urls(); }
   quorate::Version cluster_version() const override { return members_.cluster_version(); }
   std::vector<Alarm> alarms() const override { return alarms_.all(); }
+  const StandbyState& standby() const override { return standby_.state(); }
   const auth::AuthState& auth() const override { return auth_store_.state(); }
   Failure check_permission(const auth::Caller& caller, CommandKind kind, ByteView request) const override {
     return auth_store_.check_permission(caller, kind, request);
@@ -139,6 +141,7 @@ class StoreImpl final : public Store {
   Members members_;
   AuthStore auth_store_;
   Alarms alarms_;
+  Standby standby_;
 
   std::unique_ptr<LoadedState> restoring_;  ///< the state being built from an incoming snapshot
   Generation restoring_generation_;
@@ -161,7 +164,8 @@ StoreImpl::StoreImpl(GroupId group, env::RecordStore& records, StoreOptions limi
       hash_job_(mvcc_, reads_.reader(), compactor_.last()),
       members_(write_buffer_, observer, limits.version),
       auth_store_(write_buffer_, mvcc_.leases(), observer),
-      alarms_(write_buffer_) {}
+      alarms_(write_buffer_),
+      standby_(write_buffer_) {}
 
 // ---- commands
 
@@ -183,7 +187,8 @@ group::WorkStatus StoreImpl::apply(const EntryId& id, const Buffer& command, gro
     }
     task_.emplace(ApplyTask{.id = id, .bytes = command, .command = *decoded});
     task_->wants_reply = observer_.wants_reply(decoded->header.request);
-    task_->reply.failure = auth_store_.check(*task_);
+    const Failure refusal = standby_.admit(*task_);
+    task_->reply.failure = refusal != Failure::none ? refusal : auth_store_.check(*task_);
   }
   ApplyTask& task = *task_;
   QUORATE_ASSERT(task.id == id, "an entry is finished before the next one begins", id.index, task.id.index);
@@ -199,6 +204,9 @@ group::WorkStatus StoreImpl::apply(const EntryId& id, const Buffer& command, gro
   }
   applied_ = id.index;
   mvcc_.commit(id.index);
+  if (standby_.finish(task, mvcc_.revision())) {
+    observer_.on_standby_ended();
+  }
   apply_counts_.add(task.kind(), task.reply.failure == Failure::none);
   if (task.wants_reply) {
     task.reply.revision = mvcc_.revision();
@@ -228,6 +236,7 @@ group::WorkStatus StoreImpl::run(ApplyTask& task, group::Work& work) {
     case CommandKind::raise_version: members_.raise_version(task); break;
     case CommandKind::next_version_mark: members_.mark_next_version(task); break;
     case CommandKind::auth: auth_store_.apply(task); break;
+    case CommandKind::standby: break;  // Standby::finish() applies it
     case CommandKind::as_caller: QUORATE_UNREACHABLE("the command was taken out of it", task.id.index);
   }
   return group::WorkStatus::done;
@@ -269,6 +278,9 @@ void StoreImpl::hash_into(Hasher& hasher) const {
   alarms_.hash_into(hasher);
   members_.hash_into(hasher);
   auth_store_.state().hash_into(hasher);
+  if (standby().phase != StandbyState::Phase::none) {
+    hasher.add(ByteView(encode_standby_state(standby())));
+  }
 }
 
 // ---- writing to the engine, recovery and snapshot restore
@@ -333,6 +345,7 @@ void StoreImpl::adopt_loaded() {
   members_.adopt(loaded);
   auth_store_.adopt(loaded);
   alarms_.adopt(loaded);
+  standby_.adopt(std::move(loaded.standby));
   retire_loaded();
 }
 

@@ -49,6 +49,7 @@ enum class Failure : std::uint8_t {
   lease_ttl_too_large,
   malformed,  // the request cannot be decoded
   member_not_found,
+  standby,  // see standby.h
 };
 
 [[nodiscard]] constexpr Failure failure_of(auth::AuthError auth_error) { return static_cast<Failure>(auth_error); }
@@ -111,6 +112,7 @@ class StoreObserver {
   /// A client has authenticated as `user` with its password. `since` is the time of authentication, by the leader's
   /// clock.
   virtual void on_token(ByteView /*user*/, ByteView /*token*/, WallTime /*since*/) {}
+  virtual void on_standby_ended() {}
   /// A snapshot replaced the state, which is now at `revision`. The skipped revisions are either in the history or
   /// compacted.
   virtual void on_replaced(std::int64_t revision) = 0;
@@ -162,6 +164,7 @@ struct HistoryPage {
 };
 
 class IncrementalScan;
+struct StandbyState;
 
 class Store : public group::StateMachine {
  public:
@@ -201,6 +204,7 @@ class Store : public group::StateMachine {
   /// keys. If it returns null, call it again when `ready` fires.
   [[nodiscard]] virtual std::shared_ptr<IncrementalScan> scan_lease(std::int64_t id, Buffer head, Callback<> ready) = 0;
   [[nodiscard]] virtual std::vector<Alarm> alarms() const = 0;
+  [[nodiscard]] virtual const StandbyState& standby() const = 0;
   /// The encoded etcdserverpb.Member that each member published, by member id.
   [[nodiscard]] virtual const std::map<NodeId, Buffer>& members() const = 0;
   /// The minimum Quorate version that this state requires. For the first group's store, this is the version of the

@@ -24,6 +24,8 @@ class Login {
   }
   [[nodiscard]] bool is_forwarded() const { return is_forwarded_; }
 
+  /// The same user, for another cluster.
+  [[nodiscard]] std::shared_ptr<Login> without_token() const { return std::make_shared<Login>(user_, password_); }
   [[nodiscard]] const std::string& user() const { return user_; }
   /// Returns the login request, an encoded etcdserverpb.AuthenticateRequest.
   [[nodiscard]] std::string request() const;

@@ -80,7 +80,11 @@ Status RpcClient::log_in() {
         login_->handle_response(response);
         return Status();
       });
-  return done || text_ != kNotEnabled ? done : Status();
+  if (done || text_ != kNotEnabled) {
+    return done;
+  }
+  login_->handle_response({});  // etcd 3.4 refuses an old token even while authentication is disabled
+  return {};
 }
 
 Status RpcClient::call_with(std::string_view token, std::string_view path, std::string_view message,

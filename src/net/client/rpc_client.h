@@ -33,6 +33,7 @@ class RpcClient {
   /// first. `path` is for example "/etcdserverpb.KV/Put". An error comes from the node, from on_message, or from the
   /// connection.
   [[nodiscard]] Status call(std::string_view path, std::string_view message, const OnMessage& on_message);
+  void set_timeout(int timeout_ms) const { socket_.set_timeout(timeout_ms); }
 
  private:
   [[nodiscard]] Status log_in();

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/ids.h"
@@ -30,6 +31,9 @@ struct Finding {
 
   friend bool operator==(const Finding&, const Finding&) = default;
 };
+
+/// The kind of the finding that describes a standby of another system. It is the only finding that is not a problem.
+inline constexpr std::string_view kStandbyFinding = "standby";
 
 /// Sorts the most urgent findings first. Findings of equal urgency keep their order.
 inline void sort_by_urgency(std::vector<Finding>& findings) {

@@ -31,17 +31,28 @@ Publisher::Publisher(const Node& node, GroupId group, std::function<void()> publ
   publish(0);
 }
 
+void Publisher::publish_again() {
+  has_changed_ = true;
+  if (!std::exchange(is_publishing_, true)) {
+    publish(0);
+  }
+}
+
 void Publisher::publish(std::uint64_t) {
+  has_changed_ = false;
   members_.publish(node_.options().published, context_.clock.now() + kPublishTimeout,
                    service::ResponseCallback::to<&Publisher::on_response>(this));
 }
 
 void Publisher::on_response(std::uint64_t, const service::Response& response) {
-  if (response.outcome == service::Outcome::ok) {
+  if (response.outcome == service::Outcome::ok && !has_changed_) {
+    is_publishing_ = false;
     probe_timer_.cancel();
     explain_timer_.cancel();
     probes_.end();
-    published_();
+    if (published_) {
+      std::exchange(published_, {})();
+    }
   } else if (response.outcome != service::Outcome::stopped) {
     // Publishing is idempotent, so it is retried after an unknown outcome.
     retry_timer_.arm(context_.clock.now() + kPublishRetryPause);

@@ -21,6 +21,8 @@ class Publisher {
  public:
   /// Starts publishing to `group`, which stores the cluster's members. Calls `published` once, on success.
   Publisher(const Node& node, GroupId group, std::function<void()> published);
+  /// Call this after NodeOptions::published has changed.
+  void publish_again();
 
  private:
   void publish(std::uint64_t);
@@ -33,7 +35,9 @@ class Publisher {
   const GroupId group_;
   const NodeContext& context_;
   service::ClusterMembers& members_;
-  const std::function<void()> published_;
+  std::function<void()> published_;  ///< empty after the first success
+  bool is_publishing_ = true;
+  bool has_changed_ = false;  ///< the request in progress has old URLs
   PeerProbes probes_;
   env::Timer retry_timer_{context_.loop, Callback<>::to<&Publisher::publish>(this)};
   /// `probe_timer_` and `explain_timer_` alternate: each one's callback arms the other.

@@ -8,6 +8,7 @@
 #include "codec/writer.h"
 #include "etcd/files/backup/buckets.h"
 #include "etcd/store/records/version_record.h"
+#include "etcd/store/standby.h"
 #include "etcd/wire/reply.h"
 
 namespace quorate::etcd::backup {
@@ -177,6 +178,26 @@ Result<ImportStats> Importer::finish() {
   }
   QUORATE_TRY(put(keys_.meta(), store::encode_meta({applied_, stats_.revision, stats_.compact_revision})));
   return stats_;
+}
+
+std::vector<store::Alarm> store_alarms(const Alarms& alarms) {
+  std::vector<store::Alarm> converted;
+  for (const auto& [type, member] : alarms) {
+    converted.push_back({member, type});
+  }
+  return converted;
+}
+
+Status make_standby(group::RecordSpace space, std::uint64_t learner, std::uint64_t index, const Alarms& alarms,
+                    group::RecordSink& sink) {
+  const store::RecordKeys keys(space);
+  const Version version = *store::first_version_of(std::to_underlying(store::CommandKind::standby));
+  QUORATE_TRY(sink.put(keys.version(), store::encode_version_record({.version = version})));
+  const store::StandbyState state{.phase = store::StandbyState::Phase::following,
+                                  .learner = learner,
+                                  .index = index,
+                                  .alarms = store_alarms(alarms)};
+  return sink.put(keys.standby(), Buffer::adopt(encode_standby_state(state)));
 }
 
 }  // namespace quorate::etcd::backup

@@ -14,17 +14,21 @@
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "base/bytes.h"
 #include "base/result.h"
 #include "etcd/files/bbolt/reader.h"
 #include "etcd/store/records/record.h"
+#include "etcd/store/store.h"
 #include "group/state_machine/record_sink.h"
 
 namespace quorate::etcd::backup {
 
 /// The active alarms: a wire::AlarmRequest::Type, and the member that has raised it.
 using Alarms = std::set<std::pair<std::int32_t, std::uint64_t>>;
+
+[[nodiscard]] std::vector<store::Alarm> store_alarms(const Alarms& alarms);
 
 struct ImportStats {
   std::uint32_t hash = 0;  ///< CRC-32C over the buckets' names, keys and values
@@ -81,5 +85,10 @@ class Importer final : public bbolt::Visitor {
   auth::AuthStatus auth_;
   ImportStats stats_;
 };
+
+/// Makes an imported store a standby (etcd/store/standby.h), which continues after the entry `index` of etcd's log.
+/// Call it after Importer::finish().
+[[nodiscard]] Status make_standby(group::RecordSpace space, std::uint64_t learner, std::uint64_t index,
+                                  const Alarms& alarms, group::RecordSink& sink);
 
 }  // namespace quorate::etcd::backup

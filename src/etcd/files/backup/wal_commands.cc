@@ -33,9 +33,6 @@ constexpr std::uint32_t kLastOfAuth = 1299;
 constexpr std::uint32_t kFirstOfVersions = 1300;  // start of the requests that set the cluster version or member names
 constexpr std::uint32_t kLastOfVersions = 9999;
 
-constexpr std::string_view kStartOnceMore =
-    ": restart this etcd member, wait until it is serving, stop it with SIGTERM, and import again";
-
 Buffer command(store::CommandKind kind, ByteView request, std::uint64_t decided = 0) {
   return group::encode_command({.kind = std::to_underlying(kind), .request = {}, .time = {}, .decided = decided},
                                request);
@@ -83,11 +80,33 @@ std::string salt_of(const EtcdEntry& entry, const Header& header) {
 }
 
 std::unexpected<Error> cannot_convert(const EtcdEntry& entry, const std::string& what) {
-  return fail(ErrorCode::invalid,
-              "entry " + std::to_string(entry.index) + " of etcd's log " + what + std::string(kStartOnceMore));
+  return fail(ErrorCode::invalid, "entry " + std::to_string(entry.index) + " of etcd's log " + what);
+}
+
+enum class Puts : std::uint8_t { none, direct, only_nested };
+
+Puts puts_of(const wire::TxnRequest& txn) {
+  bool has_nested = false;
+  for (const bool branch : {true, false}) {
+    wire::RequestOp op;
+    for (wire::TxnFields ops = txn.branch(branch); ops.next(op);) {
+      if (op.kind == wire::RequestOp::Kind::put) {
+        return Puts::direct;
+      }
+      has_nested = has_nested || (op.kind == wire::RequestOp::Kind::txn && puts_of(op.txn) != Puts::none);
+    }
+  }
+  return has_nested ? Puts::only_nested : Puts::none;
 }
 
 }  // namespace
+
+bool changes_alarms(const EtcdEntry& entry) {
+  ByteView request;
+  wire::AlarmRequest alarm;
+  return !entry.changes_members && codec::read_fields<kAlarm>(entry.data, request) &&
+         wire::read_request(request, alarm) && alarm.action != wire::AlarmRequest::get;
+}
 
 bool EtcdCommands::is_corrupt() const { return has_alarm(wire::AlarmRequest::corrupt); }
 
@@ -125,11 +144,15 @@ Result<std::optional<Buffer>> EtcdCommands::convert(const EtcdEntry& entry) {
   switch (number) {
     case kPut: return no_space ? std::nullopt : std::optional(command(header.caller, store::CommandKind::put, request));
     case kDeleteRange: return command(header.caller, store::CommandKind::delete_range, request);
-    case kTxn:
-      if (no_space) {
-        return cannot_convert(entry, "is a transaction during the NOSPACE alarm");
+    case kTxn: {
+      wire::TxnRequest txn;
+      const Puts refused = no_space && wire::read_request(request, txn) ? puts_of(txn) : Puts::none;
+      if (refused == Puts::only_nested) {  // whether it was refused depends on etcd's version
+        return cannot_convert(entry, "is a nested transaction during the NOSPACE alarm");
       }
-      return command(header.caller, store::CommandKind::txn, request);
+      return refused == Puts::direct ? std::nullopt
+                                     : std::optional(command(header.caller, store::CommandKind::txn, request));
+    }
     case kCompaction: return allowed(store::CommandKind::compact, request);
     case kLeaseGrant: {
       wire::LeaseGrantRequest lease;

@@ -16,6 +16,9 @@
 
 namespace quorate::etcd::backup {
 
+/// True if the entry raises or disarms an alarm.
+[[nodiscard]] bool changes_alarms(const EtcdEntry& entry);
+
 class EtcdCommands {
  public:
   /// `alarms` are the alarms in the database. They are needed because etcd's log also contains requests that an alarm
@@ -23,11 +26,12 @@ class EtcdCommands {
   EtcdCommands(Alarms alarms, HashPassword hash) : alarms_(std::move(alarms)), hash_(hash) {}
 
   /// Converts an etcd log entry to a store command; nullopt if it changes no key, lease, user or role. Fails with
-  /// `invalid` and advice if the entry's effect depends on data that is not imported, or a later etcd version wrote it.
+  /// `invalid` if the entry's effect depends on data that is not imported, or a later etcd version wrote it.
   [[nodiscard]] Result<std::optional<Buffer>> convert(const EtcdEntry& entry);
 
   /// True if the CORRUPT alarm is active after the entries so far.
   [[nodiscard]] bool is_corrupt() const;
+  [[nodiscard]] const Alarms& alarms() const { return alarms_; }
 
  private:
   [[nodiscard]] bool has_alarm(std::int32_t type) const;

@@ -32,6 +32,7 @@ enum class RecordKind : std::uint8_t {
   auth = 0x07,
   user = 0x08,
   role = 0x09,
+  standby = 0x0A,
   revision = 0x10
 };
 
@@ -65,6 +66,7 @@ class RecordKeys {
   [[nodiscard]] Buffer member(NodeId member) const;
   [[nodiscard]] Buffer member_urls(NodeId member) const;
   [[nodiscard]] Buffer version() const { return make(RecordKind::version, {}); }
+  [[nodiscard]] Buffer standby() const { return make(RecordKind::standby, {}); }
   /// The key of an auth record. `name` is the name of the user or role, and empty for the status record.
   [[nodiscard]] Buffer auth(auth::ChangedRecord::Kind kind, ByteView name) const;
   [[nodiscard]] RevisionKey revision(Revision at) const;

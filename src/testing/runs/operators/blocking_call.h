@@ -28,17 +28,21 @@ class BlockingCall {
         [&, incarnation = server.process().incarnation] { return outcome_ || !server.runs(incarnation); });
     return std::exchange(outcome_, {});
   }
+  /// The body of the last response.
+  [[nodiscard]] ByteView body() const { return body_.view(); }
 
  private:
   void on_response(std::uint64_t number, const service::Response& response) {
     if (number == calls_) {
       outcome_ = response.outcome;
+      body_ = response.body;
     }
   }
 
   Cluster& cluster_;
   std::uint64_t calls_ = 0;
   std::optional<service::Outcome> outcome_;
+  Buffer body_;
 };
 
 }  // namespace quorate::sim

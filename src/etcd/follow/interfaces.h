@@ -1,0 +1,117 @@
+#pragma once
+// The calls that the follower's procedures make to etcd, to the standby and to the learner. The command implements
+// these interfaces with gRPC and threads, and the simulator with a model of etcd and a simulated cluster.
+//
+// All calls block. After a failure, a change may or may not take effect. Failures with the codes `io` and `busy` are
+// temporary.
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "etcd/follow/raft_message.h"
+#include "etcd/service/standby_calls.h"
+
+namespace quorate::etcd::follow {
+
+[[nodiscard]] inline bool is_temporary(const Error& error) {
+  return error.code == ErrorCode::io || error.code == ErrorCode::busy;
+}
+
+/// The data of either cluster.
+class ComparedData {
+ public:
+  struct Hash {
+    std::uint32_t hash = 0;
+    std::int64_t compact_revision = 0;
+  };
+  struct Key {
+    std::string key;
+    std::string key_value;  ///< the encoded mvccpb.KeyValue
+    friend bool operator==(const Key&, const Key&) = default;
+  };
+
+  virtual ~ComparedData() = default;
+  /// Maintenance.HashKV.
+  [[nodiscard]] virtual Result<Hash> hash(std::int64_t revision) = 0;
+  /// Returns the first few keys that are not below `from`, in order; none only if there are no more.
+  [[nodiscard]] virtual Result<std::vector<Key>> read_keys(const std::string& from, std::int64_t revision) = 0;
+  /// Describes each lease, user and role in one line. The read is linearizable.
+  [[nodiscard]] virtual Result<std::set<std::string>> list_leases_and_users() = 0;
+};
+
+struct EtcdStatus {
+  std::int64_t revision = 0;  ///< linearizable
+  std::uint64_t commit = 0;   ///< a commit index that includes `revision`
+  std::uint64_t cluster = 0;
+  std::string version{};
+  std::uint64_t database_bytes = 0;
+};
+
+class Etcd : public ComparedData {
+ public:
+  struct Member {
+    std::uint64_t id = 0;
+    std::string name{};  ///< empty if the member has never started; the follower publishes no name
+    std::vector<std::string> peer_urls{};
+    bool is_learner = false;
+  };
+  enum class Process : std::uint8_t {
+    running,
+    silent,   ///< accepts connections, but does not respond
+    stopped,  ///< its host refuses connections
+    unknown,  ///< its host is unreachable
+  };
+
+  [[nodiscard]] virtual Result<EtcdStatus> status() = 0;
+  /// Needs no quorum.
+  [[nodiscard]] virtual Result<std::vector<Member>> members() = 0;
+  [[nodiscard]] virtual Status add_learner(const std::string& peer_url) = 0;
+  [[nodiscard]] virtual Status remove_member(std::uint64_t id) = 0;
+  /// Linearizable.
+  [[nodiscard]] virtual Result<std::vector<store::Alarm>> alarms() = 0;
+  [[nodiscard]] virtual Status set_alarm(store::Alarm alarm, bool is_active) = 0;
+  [[nodiscard]] virtual Process probe(const std::string& peer_url) = 0;
+};
+
+class StandbyCluster : public ComparedData {
+ public:
+  /// The call of etcd/service/standby_calls.h.
+  [[nodiscard]] virtual Result<StandbyStatus> write(std::span<const store::StandbyCommand> commands) = 0;
+  /// Waits for the applier for a moment.
+  virtual void pause() = 0;
+
+  [[nodiscard]] Result<StandbyStatus> status() { return write({}); }
+  [[nodiscard]] Result<StandbyStatus> write_one(const store::StandbyCommand& command) { return write({&command, 1}); }
+};
+
+inline constexpr std::string_view kPromoted = "somebody has promoted the follower to a voter, and it cannot vote";
+
+struct LogStatus {
+  std::uint64_t base_index = 0;  ///< see Spool
+  std::uint64_t last_index = 0;
+  std::uint64_t etcd_commit = 0;
+  std::uint64_t messages = 0;        ///< the number of messages from leaders
+  bool has_space = true;             ///< if false, the learner ignores all messages
+  bool has_unspooled_alarm = false;  ///< an entry after `last_index` raises or disarms an alarm
+  /// Set once the learner has stopped. With the code `io`, a new process can continue. With `foreign`, the learner must
+  /// be removed from etcd; keep passing messages to it until then.
+  std::optional<Error> stop_reason{};
+};
+
+/// The committed entries of etcd's log.
+class EtcdLog {
+ public:
+  virtual ~EtcdLog() = default;
+  [[nodiscard]] virtual LogStatus status() = 0;
+  /// Returns a batch of the entries after index `after`; see Spool::read().
+  [[nodiscard]] virtual Result<std::vector<EtcdEntry>> read(std::uint64_t after) = 0;
+  /// Allows the entries up to `index` to be deleted.
+  [[nodiscard]] virtual Status release(std::uint64_t index) = 0;
+};
+
+}  // namespace quorate::etcd::follow

@@ -1,0 +1,18 @@
+#pragma once
+// A run in which the simulated cluster is the standby of a model of etcd (model_etcd.h). The follower's procedures
+// (etcd/follow) run unchanged. Its process crashes at random calls and disk writes. The operator switches, gives up,
+// disarms the fence, or promotes the learner.
+//
+// The checks:
+//   - The standby applies exactly etcd's changes, and no others until it ends.
+//   - If it has ended, etcd is fenced and has the same revision and leases. Leases then get their full time.
+//   - A comparison reports a difference if and only if the run has corrupted etcd's data.
+//   - If the standby has not ended, etcd ends up without the fence and the learner.
+
+#include "testing/runs/run.h"
+
+namespace quorate::sim {
+
+[[nodiscard]] Product follow_product();
+
+}  // namespace quorate::sim

@@ -1,0 +1,88 @@
+#include "etcd/service/standby_calls.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "codec/field_writer.h"
+#include "codec/proto_fields.h"
+
+namespace quorate::etcd {
+
+using service::Outcome;
+
+std::string encode_standby_request(std::span<const store::StandbyCommand> commands) {
+  codec::FieldWriter request;
+  for (const store::StandbyCommand& command : commands) {
+    request.bytes(1, encode_standby_command(command));
+  }
+  return request.take();
+}
+
+Result<StandbyStatus> decode_standby_status(ByteView response) {
+  ByteView encoded;
+  StandbyStatus status;
+  const bool is_read =
+      codec::read_fields<1, 2, 3, 4>(response, encoded, status.revision, status.compact_revision, status.is_over_quota);
+  std::optional<store::StandbyState> state = store::decode_standby_state(encoded);
+  if (!is_read || !state) {
+    return fail(ErrorCode::invalid, "the standby's response is malformed");
+  }
+  static_cast<store::StandbyState&>(status) = std::move(*state);
+  return status;
+}
+
+void StandbyCalls::serve(const Buffer& request, service::OperatorCall::Done done) {
+  const store::StandbyState& state = context_.store->standby();
+  std::vector<Buffer> commands;
+  for (codec::FieldReader fields(request.view()); fields.next();) {
+    const std::optional<store::StandbyCommand> command = store::decode_standby_command(fields.bytes());
+    if (!command || state.phase == store::StandbyState::Phase::none || command->learner != state.learner) {
+      done(fail(ErrorCode::foreign, "this cluster was not imported from the follower's seed"));
+      return;
+    }
+    commands.push_back(request.slice_of(fields.bytes()));
+  }
+  const auto to = service::ResponseCallback::to<&StandbyCalls::on_response>(this, ++last_call_);
+  calls_[last_call_] = {.done = std::move(done), .waiting = std::max<std::size_t>(commands.size(), 1)};
+  if (commands.empty()) {
+    engine_.barrier_read(service::RequestEngine::ReadConsistency::linearizable, Instant::max(), to);
+  }
+  constexpr std::uint8_t kKind = std::to_underlying(store::CommandKind::standby);
+  for (Buffer& command : commands) {
+    if (command.size() > context_.settings.max_request_bytes) {
+      engine_.write_internal(kKind, std::move(command), to);  // etcd has accepted it, so no limit applies
+    } else {
+      engine_.write(kKind, std::move(command), Instant::max(), to);
+    }
+  }
+}
+
+void StandbyCalls::on_response(std::uint64_t number, const service::Response& response) {
+  Call& call = calls_.at(number);
+  if (call.outcome == Outcome::ok && response.outcome != Outcome::failed) {
+    call.outcome = response.outcome;
+  }
+  if (--call.waiting == 0) {
+    const Call ended = std::move(calls_.extract(number).mapped());
+    ended.done(result_of(ended.outcome));
+  }
+}
+
+Result<std::string> StandbyCalls::result_of(Outcome outcome) const {
+  if (outcome != Outcome::ok) {
+    return fail(ErrorCode::busy, outcome == Outcome::no_space  ? "the standby's disks are full"
+                                 : outcome == Outcome::corrupt ? "the standby has the alarm CORRUPT"
+                                                               : "the standby has no leader, or is overloaded");
+  }
+  const store::Store& store = *context_.store;
+  const std::uint64_t quota = context_.settings.quota_bytes;
+  return codec::FieldWriter()
+      .bytes(1, encode_standby_state(store.standby()))
+      .number_if_set(2, store.revision())
+      .number_if_set(3, store.compact_revision())
+      .flag(4, quota != 0 && store.size_bytes() >= quota)
+      .take();
+}
+
+}  // namespace quorate::etcd
