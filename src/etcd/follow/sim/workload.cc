@@ -110,8 +110,8 @@ class FollowWorkload final : public Workload, private StoreEvents, private follo
   // ---- the follower's process
 
   Status maybe_crash() {
-    if (calls_per_crash_ != 0 &&
-        random_.chance(1, switch_ ? std::min<std::uint64_t>(calls_per_crash_, 60) : calls_per_crash_)) {
+    const std::uint64_t calls = !switch_ ? calls_per_crash_ : switch_->step() == SwitchStep::end ? 8 : 60;
+    if (calls_per_crash_ != 0 && random_.chance(1, calls)) {
       if (random_.chance(1, 2)) {
         disk_.changes_left = random_.between(0, 3);  // it crashes at one of its next disk writes
       } else {
@@ -211,6 +211,7 @@ class FollowWorkload final : public Workload, private StoreEvents, private follo
     if (!is_promoted_ && !discards_log_) {
       cluster_.fail("a follower: it stops without a cause: " + reason.text);
     }
+    cluster_.log_event("the follower leaves: " + reason.text);
     etcd_.set_running(true);
     if (follow::remove_learner(etcd_, state_) && !etcd_.has_learner()) {
       cluster_.trace({"sim.follower_left"});
@@ -247,7 +248,7 @@ class FollowWorkload final : public Workload, private StoreEvents, private follo
 
   void operate_switch() {
     if (!std::exchange(has_decided_, true)) {
-      is_promoted_ = random_.chance(1, 8);
+      is_promoted_ = random_.chance(1, 8) && !discards_log_;  // a voter that needs a snapshot cannot help its removal
       gives_up_ = random_.chance(1, 10);
       return;
     }
@@ -338,7 +339,7 @@ class FollowWorkload final : public Workload, private StoreEvents, private follo
   Result<etcd::StandbyStatus> write(std::span<const etcd::store::StandbyCommand> commands) override {
     QUORATE_TRY(maybe_crash());
     const Server* const server = cluster_.any_server(random_);
-    if (server == nullptr || (calls_per_crash_ != 0 && random_.chance(1, 8))) {
+    if (server == nullptr || (calls_per_crash_ != 0 && random_.chance(1, gives_up_ ? 2 : 8))) {
       return fail(ErrorCode::io, "the standby is unreachable");
     }
     const auto response = std::make_shared<std::optional<Result<std::string>>>();
