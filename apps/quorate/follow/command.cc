@@ -106,7 +106,7 @@ void add_follow_flags(CLI::App& command, FollowFlags& flags) {
   add("--peer-trusted-ca-file", flags.peer_security.ca_file, "FILE", "the CA of etcd's peer certificates");
   add("--compare-interval", flags.compare_seconds, "SECONDS", "time between comparisons")
       ->capture_default_str()
-      ->check(CLI::Range(1, 1'000'000));
+      ->check(CLI::Range(1, 1'000'000).description(""));
   add("--disk-reserve-bytes", flags.reserve_bytes, "BYTES", "stop receiving while less of the disk is free")
       ->capture_default_str()
       ->check(whole_number());
