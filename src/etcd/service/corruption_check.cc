@@ -132,6 +132,32 @@ void CorruptionCheck::on_hash(std::uint64_t member, const service::Response& res
     retry_timer_.arm(clock_.now() + kRetryDelay);
     return;
   }
+  if (std::size_t compared = 0; find_different(*run_, compared).empty()) {
+    finish();
+    return;
+  }
+  const wire::RangeRequest any_key{.key = ByteView("\0", 1),
+                                   .range_end = ByteView("\0", 1),
+                                   .limit = 1,
+                                   .revision = run_->own->revision,
+                                   .serializable = true,
+                                   .count_only = true};
+  run_->tickets.push_back(service_.range(wire::encode_request(any_key), Client::node(clock_.now() + kHashTimeout),
+                                         service::ResponseCallback::to<&CorruptionCheck::on_key_count>(this)));
+}
+
+/// Without any key, a member's hash depends on whether it has compacted at that revision (store/mvcc/hash_job.h). So a
+/// mismatch then proves nothing.
+void CorruptionCheck::on_key_count(std::uint64_t, const service::Response& response) {
+  constexpr std::uint32_t kCount = 4;  // in a RangeResponse
+  std::int64_t count = 0;
+  const bool is_counted = response.outcome == service::Outcome::ok && response.streamed_reply == nullptr &&
+                          codec::read_fields<kCount>(response.body.view(), count);
+  if (is_counted ? count == 0 : response.outcome != service::Outcome::ok) {
+    for (auto& [member, hash] : run_->others) {
+      hash.reset();
+    }
+  }
   finish();
 }
 

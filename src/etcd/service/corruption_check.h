@@ -6,7 +6,7 @@
 //   at start  (--feature-gates=InitialCorruptCheck=true)  A member compares its own data before it is ready.
 //
 // Invariants:
-//   1. Hashes are compared only if both members have compacted up to the same revision.
+//   1. Hashes are compared only if both members have compacted up to the same revision, and some key exists.
 //   2. The CORRUPT alarm stops all writes in the cluster, so it is raised only after two consecutive comparisons find a
 //      mismatch.
 //   3. The alarm names the members that differ from a majority. If no majority agrees, it names member 0, which means
@@ -81,6 +81,7 @@ class CorruptionCheck {
   void request_hashes(const std::vector<NodeId>& members);
   void resend_request(std::uint64_t);
   void on_hash(std::uint64_t member, const service::Response& response);
+  void on_key_count(std::uint64_t, const service::Response& response);
   void finish();
   [[nodiscard]] std::vector<NodeId> find_different(const Run& run, std::size_t& compared) const;
   void raise_alarm(NodeId member);

@@ -6,6 +6,7 @@
 
 #include <gtest/gtest.h>
 
+#include "codec/field_writer.h"
 #include "etcd/service/fake_service_for_test.h"
 #include "etcd/wire/reply.h"
 #include "etcd/wire/request.h"
@@ -28,12 +29,15 @@ class CorruptionCheckTest : public ::testing::Test {
   static service::Response hash(std::uint32_t value, std::int64_t compacted = 30) {
     return {.body = wire::encode_hash_kv_reply(value, compacted, 50)};
   }
-  /// Responds to the hash queries of one comparison, in member order.
-  void compare(std::vector<service::Response> responses) {
+  /// Responds to the hash queries of one comparison, in member order. After a mismatch, the store has `keys` keys.
+  void compare(std::vector<service::Response> responses, std::uint64_t keys = 1) {
     for (const service::Response& response : responses) {
       const std::size_t next = completed_++;
       ASSERT_LT(next, service_.submitted.size());
       service_.respond(next, response);
+    }
+    if (completed_ < service_.submitted.size() && service_.submitted[completed_].what == "range") {
+      service_.respond(completed_++, {.body = codec::FieldWriter().number_if_set(4, keys).take_buffer()});
     }
   }
   std::vector<std::uint64_t> alarmed() {
@@ -83,6 +87,13 @@ TEST_F(CorruptionCheckTest, TheMemberThatDiffersTwiceGetsTheAlarm) {
   compare({hash(17), hash(17), hash(18)});
   EXPECT_TRUE(reports_.at(1).is_alarmed);
   EXPECT_EQ(alarmed(), std::vector<std::uint64_t>{3});
+}
+
+TEST_F(CorruptionCheckTest, HashesOfAStoreWithoutKeysProveNothing) {
+  begin({.interval = 1min});
+  time_.pass(1min);
+  compare({hash(7), hash(7), hash(8)}, /*keys=*/0);
+  EXPECT_TRUE(reports_.at(0).differs.empty());
 }
 
 TEST_F(CorruptionCheckTest, ADifferenceThatIsGoneRaisesNoAlarm) {

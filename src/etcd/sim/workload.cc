@@ -9,7 +9,6 @@
 #include "etcd/sim/check_history.h"
 #include "etcd/sim/check_leases.h"
 #include "etcd/sim/client.h"
-#include "etcd/sim/key_versions.h"
 #include "etcd/sim/model_client.h"
 #include "etcd/sim/restored_node.h"
 #include "etcd/sim/saved_index.h"
@@ -264,9 +263,7 @@ class EtcdWorkload final : public Workload, private StoreEvents {
   }
 
   void on_hashes_compared(const Server& server, GroupId group, const etcd::CorruptionCheck::Report& report) override {
-    // A known false mismatch, from etcd's quirk in hash_job.h: if the hashed revision deleted the last key, the hash
-    // depends on whether a member has already compacted at that revision.
-    if (!report.differs.empty() && !KeyVersions(histories_[group]).state_at(report.revision).empty()) {
+    if (!report.differs.empty()) {
       cluster_.fail("I-04: the corruption check of " + server.name() + " found different hashes in group " +
                     std::to_string(group.value()) + " at revision " + std::to_string(report.revision));
     }
