@@ -101,6 +101,14 @@ class LastingFault {
       if (std::ranges::all_of(cluster_.servers(), is_settled)) {
         return true;
       }
+      // The pause between leader moves doubles with each one, so earlier faults may have made it too long to wait for.
+      const auto has_long_pause = [](const Server* one) {
+        const group::MovePause& pause = one->host().conditions().own().move_pause;
+        return pause.is_active && std::cmp_greater(pause.ticks, kTimeToSettle);
+      };
+      if (std::ranges::any_of(cluster_.servers(), has_long_pause)) {
+        return false;
+      }
       if (i == kTimeToSettle) {
         fail("a detour or a node's trouble does not end");
       }
