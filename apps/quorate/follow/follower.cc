@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <thread>
+#include <tuple>
 #include <utility>
 
 #include <poll.h>
@@ -147,7 +148,7 @@ class Follower {
     }
     if (Result<FollowerState> state = load_state(directory_.files())) {
       state->has_ended = true;
-      (void)save_state(directory_.files(), *state);  // it only spares later commands a call to the standby
+      std::ignore = save_state(directory_.files(), *state);  // it only spares later commands a call to the standby
     }
     say(std::string(kSwitchIsComplete));
     std::_Exit(0);

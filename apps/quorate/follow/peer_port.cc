@@ -11,7 +11,7 @@
 #include <poll.h>
 
 #include "base/text.h"
-#include "codec/endian.h"
+#include "codec/reader.h"
 
 namespace quorate::follow {
 namespace {
@@ -265,7 +265,7 @@ void PeerPort::read_stream(const client::Socket& socket, std::uint64_t leader) {
     std::unique_lock lock(mutex_);
     ByteView rest = bytes;
     while (rest.size() >= kSizeBytes) {
-      const std::uint64_t size = std::byteswap(codec::load<std::uint64_t>(rest.data()));
+      const std::uint64_t size = std::byteswap(codec::Reader(rest).u64());
       if (size > kMaxMessageBytes || leader_ != leader) {
         return;
       }

@@ -1,6 +1,7 @@
 #include "etcd/follow/spool.h"
 
 #include <string>
+#include <tuple>
 #include <utility>
 
 #include "base/assert.h"
@@ -85,7 +86,7 @@ bool Spool::has_space() const {
 /// record of the last index.
 Status Spool::begin_segment(std::uint64_t first) {
   const std::string empty = std::string(kFolder) + "/new";
-  (void)files_->remove(empty);
+  std::ignore = files_->remove(empty);
   QUORATE_TRY(files_->open(empty, env::OpenMode::create_new));
   QUORATE_TRY(files_->rename(empty, path_of(first)));
   QUORATE_TRY(files_->sync_directory(kFolder));

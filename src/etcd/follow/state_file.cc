@@ -2,6 +2,7 @@
 
 #include <memory>
 #include <optional>
+#include <tuple>
 
 #include "codec/crc32c.h"
 #include "codec/field_list.h"
@@ -51,7 +52,7 @@ Status save_state(env::FileSystem& files, const FollowerState& state) {
   codec::Writer out;
   out.u32(codec::crc32c(message));
   out.bytes(message);
-  (void)files.remove(kNewFile);
+  std::ignore = files.remove(kNewFile);
   const Result<std::unique_ptr<env::File>> file = files.open(kNewFile, env::OpenMode::create_new);
   QUORATE_TRY(file);
   QUORATE_TRY((*file)->write(0, out.view()));

@@ -105,9 +105,9 @@ void add_standby_metrics(const store::StandbyState& standby, server::Metrics& me
   metrics.gauge("quorate_standby_lag_entries", "Entries that etcd has committed and the standby has not applied.",
                 static_cast<double>(standby.lag()));
   metrics.gauge("quorate_standby_last_heartbeat_timestamp_seconds", "When the follower last heard from etcd's leader.",
-                static_cast<double>(standby.heartbeat_ms / 1000));
+                static_cast<double>(standby.heartbeat_ms) / 1000);
   metrics.gauge("quorate_standby_last_comparison_timestamp_seconds", "When the standby was last compared with etcd.",
-                static_cast<double>(standby.compared_ms / 1000));
+                static_cast<double>(standby.compared_ms) / 1000);
   metrics.gauge("quorate_standby_etcd_fenced", "1 while the switch has stopped the writes of etcd.",
                 standby.fence_index == 0 ? 0 : 1);
   metrics.gauge("quorate_standby_differs", "1 if a comparison with etcd has found a difference.",
