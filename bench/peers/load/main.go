@@ -63,7 +63,12 @@ func connect() []*clientv3.Client {
 		config := clientv3.Config{Endpoints: []string{all[i%len(all)]}, DialTimeout: 5 * time.Second}
 		if strings.HasPrefix(config.Endpoints[0], "https://") {
 			config.TLS = &tls.Config{InsecureSkipVerify: true} // the certificate was made for this run
-			if pair, err := tls.LoadX509KeyPair(*certFile, *keyFile); err == nil {
+			if *certFile != "" {
+				pair, err := tls.LoadX509KeyPair(*certFile, *keyFile)
+				if err != nil {
+					fmt.Fprintln(os.Stderr, "-cert, -key:", err)
+					os.Exit(1)
+				}
 				config.TLS.Certificates = []tls.Certificate{pair}
 			}
 		}

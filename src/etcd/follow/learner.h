@@ -4,7 +4,7 @@
 // Invariants:
 //   1. It never votes.
 //   2. It acknowledges only entries that are committed and durable in the spool, because a leader never sends an
-//      acknowledged entry again. The exception is in leave().
+//      acknowledged entry again. The exception is in flush().
 //   3. Uncommitted entries are kept only for the current term. They then all come from one leader's log, so their
 //      indexes identify them.
 // Messages may be lost, repeated or reordered. Pure. Owned by the follower.
