@@ -15,7 +15,8 @@ void MultiPaxosCore::handle(const TransferLeadership& input) {
   if (!is_leader() || find_follower(to) == nullptr || !membership().is_voter(to)) {
     return;  // this node is not the leader, or there is no valid target
   }
-  if (!can_transfer_leadership()) {
+  // A named target may reach voters that this node does not. Only the caller can know that.
+  if (input.to.is_none() && !can_transfer_leadership()) {
     trace(TracePoint::transfer_refused, to.value());
     return;
   }

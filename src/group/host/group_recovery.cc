@@ -281,6 +281,7 @@ Result<ReplicaStart> GroupRecovery::make_start(GroupConfig config, wal::Recovere
       .repair_log = std::move(repair.ops),
       .terms_rise = config.factory.ids_identify_prefix,
       .notifies_readers = config.core.notifies_readers,
+      .phase_1_quorum = config.core.quorum_sizes.phase_1,
       .persisted_commit = persisted_commit};
   for (const consensus::PersistedState::Slot& slot : state->log) {
     if (slot.kind != consensus::EntryKind::configuration) {

@@ -44,8 +44,9 @@ struct ReplicaStart {
   std::vector<wal::LogOp> repair_log;
   /// True if terms never decrease along the log: see consensus::CoreFactory::ids_identify_prefix.
   bool terms_rise = false;
-  bool notifies_readers = false;  ///< see consensus::CoreConfig::notifies_readers
-  LogIndex persisted_commit{};    ///< the log is committed up to here: see Replica::persist_commit()
+  bool notifies_readers = false;     ///< see consensus::CoreConfig::notifies_readers
+  std::uint32_t phase_1_quorum = 0;  ///< see quorum::PhaseSizes::phase_1
+  LogIndex persisted_commit{};       ///< the log is committed up to here: see Replica::persist_commit()
   /// The number of the log frame that initialized a bootstrapped or uninitialized replica; otherwise 0. The core's
   /// first write must go into a later batch than that frame.
   std::uint64_t first_frame = 0;

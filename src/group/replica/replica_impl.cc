@@ -33,6 +33,7 @@ ReplicaImpl::ReplicaImpl(ReplicaStart start, HostContext& node, const ReplicaLim
     : CoreDriver(start, node),
       terms_rise_(start.terms_rise),
       notifies_readers_(start.notifies_readers),
+      phase_1_quorum_(start.phase_1_quorum),
       limits_(limits),
       state_machine_(state_machine),
       files_(dynamic_cast<FileStateMachine*>(&state_machine)),
@@ -276,10 +277,24 @@ void ReplicaImpl::transfer_leadership(NodeId to) {
     }
     to = std::ranges::max(members, {}, &MemberProgress::match).node;
   }
-  if (!cannot_lead(to)) {
+  if (!cannot_lead(to) && (to.is_none() || could_be_elected(to))) {
     transfer_to_ = to;
     schedule_iteration_end();
   }
+}
+
+/// If phase 1 needs more voters than phase 2, a transfer to a node that reaches too few of them would depose a working
+/// leader and elect nobody. A node that sends no gossip is assumed to have the same links as this one.
+bool ReplicaImpl::could_be_elected(NodeId node) const {
+  if (phase_1_quorum_ == 0) {
+    return true;
+  }
+  const peer::Gossip* const gossip = node_.mesh->gossip_of(node);
+  const auto is_reached = [&](NodeId voter) {
+    return gossip != nullptr ? voter == node || gossip->find(voter) != nullptr
+                             : voter == self_ || node_.mesh->is_up(voter);
+  };
+  return std::cmp_greater_equal(std::ranges::count_if(status().membership.voters, is_reached), phase_1_quorum_);
 }
 
 bool ReplicaImpl::has_disk_pressure() const { return node_.conditions != nullptr && node_.conditions->has_pressure(); }

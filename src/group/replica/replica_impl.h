@@ -142,6 +142,7 @@ class ReplicaImpl final : public CoreDriver,
   void propose_batches();
   /// True if proposals must wait, so that a slow follower can catch up.
   [[nodiscard]] bool must_throttle();
+  [[nodiscard]] bool could_be_elected(NodeId node) const;
   void on_throttle_timer(std::uint64_t);
   void on_readers_timer(std::uint64_t);
   void resume_apply(std::uint64_t);
@@ -198,6 +199,7 @@ class ReplicaImpl final : public CoreDriver,
 
   const bool terms_rise_;
   const bool notifies_readers_;
+  const std::uint32_t phase_1_quorum_;
   const ReplicaLimits& limits_;
   StateMachine& state_machine_;
   FileStateMachine* files_;  ///< the same state machine, if it is file-based; null after stop()

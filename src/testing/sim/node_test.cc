@@ -3,6 +3,7 @@
 #include "node/node.h"
 
 #include <map>
+#include <set>
 
 #include <gtest/gtest.h>
 
@@ -310,6 +311,77 @@ TEST_P(NodeWithoutProduct, ItsHealthNamesTheServiceWithoutALeader) {
   EXPECT_EQ(report.services[0].name + " " + report.services[1].name, "members sums");
   EXPECT_TRUE(report.services[1].leader.is_none());
   EXPECT_EQ(std::ranges::count(report.peers, false, &health::PeerReport::is_linked), 2);
+}
+
+/// Five members of a protocol with flexible quorums: an election needs four of them, and a commit two.
+class FlexibleQuorums : public testing::Test {
+ protected:
+  struct DaemonWithDetours final : Daemon {
+    using Daemon::Daemon;
+    Status open() override {
+      node::NodeOptions options = draw_node_options();
+      options.host.mesh.gossips = options.host.mesh.uses_detours = true;
+      QUORATE_TRY(open_node(std::move(options)));
+      return node().start();
+    }
+  };
+  static constexpr Duration kTimeout = std::chrono::milliseconds(100);
+
+  static bool has_flexible_quorums(const consensus::Protocol* one) { return one->cores.supports_quorum_sizes; }
+
+  FlexibleQuorums() {
+    cluster_.services.emplace_back([](Server&, node::Node& node) { return std::make_unique<Sums>(node); });
+    for (const std::vector<NodeId> members = cluster_.initial_members(); cluster_.servers().size() < 5;) {
+      cluster_.start(cluster_.add<DaemonWithDetours>(cluster_.next_identity(members, true)));
+    }
+    cluster_.run_for(20 * kTimeout);
+  }
+  void SetUp() override {
+    ASSERT_NE(leader(), 0U) << result_.violation << cluster_.describe();
+    transfer_to(1);
+    ASSERT_EQ(leader(), 1U);
+  }
+  void transfer_to(std::uint32_t member) {
+    cluster_.leader_of(kFirstSum)->host().replica(kFirstSum).transfer_leadership(NodeId(member));
+    cluster_.run_for(20 * kTimeout);
+  }
+  /// Cuts all links but these, each of which has the smaller number first.
+  void keep_links(const std::set<std::pair<std::uint32_t, std::uint32_t>>& links) {
+    for (std::uint32_t from = 1; from <= 5; ++from) {
+      for (std::uint32_t to = 1; to <= 5; ++to) {
+        if (from != to && !links.contains(std::minmax(from, to))) {
+          cluster_.network().block(from, to);
+        }
+      }
+    }
+    cluster_.run_for(50 * kTimeout);
+  }
+  std::uint32_t leader() {
+    const Server* const server = cluster_.leader_of(kFirstSum);
+    return server == nullptr ? 0 : server->number();
+  }
+
+  RunResult result_;
+  Cluster cluster_{{.node_count = 5,
+                    .factory = (*std::ranges::find_if(protocols::ordered(), has_flexible_quorums))->cores,
+                    .core = {.heartbeat_interval = kTimeout / 5,
+                             .election_timeout = kTimeout,
+                             .quorum_sizes = {.phase_1 = 4, .phase_2 = 2}},
+                    .service = {.steady_link_after = kTimeout, .election_timeout = kTimeout},
+                    .log = {.segment_bytes = 1U << 16}},
+                   Random(1),
+                   result_};
+};
+
+TEST_F(FlexibleQuorums, ALeaderThatReachesTooFewVotersGivesWayToOneThatReachesAll) {
+  keep_links({{1, 2}, {2, 3}, {3, 4}, {3, 5}, {4, 5}});
+  EXPECT_TRUE(leader() == 2 || leader() == 3) << leader();
+}
+
+TEST_F(FlexibleQuorums, LeadershipIsNotTransferredToAMemberThatCannotBeElected) {
+  keep_links({{1, 2}});
+  transfer_to(2);
+  EXPECT_EQ(leader(), 1U);
 }
 
 }  // namespace
