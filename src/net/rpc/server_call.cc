@@ -117,7 +117,7 @@ void ServerCall::handle_header(std::string_view name, std::string_view value, co
     }
   } else if (name == "grpc-encoding") {
     encoding_ = value == "identity" ? std::string_view() : value;
-  } else if (method_ != nullptr && name != "te" && name != "user-agent" && !name.ends_with("accept-encoding")) {
+  } else if (method_ != nullptr && name != "te" && !name.ends_with("accept-encoding")) {
     add_metadata(name, value);
   }
 }

@@ -328,6 +328,14 @@ TEST_F(ServerTest, PassesMetadataAndDeadline) {
   EXPECT_EQ(response(wrong).status(), "13");
 }
 
+// TiKV's API tells client-go from the other clients by it.
+TEST_F(ServerTest, KeepsTheUserAgent) {
+  connect();
+  client().unary("/test.Service/Hold", "x", {{"user-agent", "grpc-go/1.75.0"}});
+  wire->run();
+  EXPECT_EQ(handler.held.at(0)->metadata("user-agent"), "grpc-go/1.75.0");
+}
+
 TEST_F(ServerTest, EndsCallsAfterTheirDeadline) {
   connect();
   const auto stream = client().unary("/test.Service/Hold", "x", {{"grpc-timeout", "2S"}});
