@@ -14,7 +14,7 @@ def pytest_addoption(parser):
 
 
 def pytest_configure(config):
-    Cluster.has_fixed_timeout = True
+    Cluster.has_fixed_timeout = Cluster.mixes_client_threads = True
     try:
         choose_consensus(config.getoption("--consensus"))
     except ValueError as error:

@@ -98,6 +98,15 @@ def whole_lines(path):
     return text[:text.rfind("\n") + 1]
 
 
+#: The environment of nodes whose loop reads the clients' sockets itself.
+NO_CLIENT_THREADS = {"ETCD_CLIENT_THREADS": "0"}
+
+
+def client_threads_of(number):
+    """The environment that gives a node with this number its client threads: see Cluster.mixes_client_threads."""
+    return {"ETCD_CLIENT_THREADS": "2"} if number % 2 else NO_CLIENT_THREADS
+
+
 class Node:
     def __init__(self, cluster, name, client_port, peer_port, data_dir):
         self.cluster = cluster
@@ -162,10 +171,11 @@ class Node:
     def start(self):
         assert self.process is None or self.process.poll() is not None, f"{self.name} runs already"
         self.log_start = len(self.log())
+        threads = client_threads_of(self.number) if self.cluster.mixes_client_threads else {}
         with open(self.log_path, "ab") as log:
             self.process = subprocess.Popen(
                 self.arguments(), stdin=subprocess.DEVNULL, stdout=log, stderr=log,
-                env={**os.environ, **self.cluster.environment, **self.environment})
+                env={**threads, **os.environ, **self.cluster.environment, **self.environment})
         return self
 
     @property
@@ -257,6 +267,9 @@ class Cluster:
 
     #: True in modules of tests (conftest.py). Many of them run at once, and most need a leader that stays although the disk stalls.
     has_fixed_timeout = False
+    #: True in modules of tests: the nodes with odd numbers have client threads, and the others have none, on any machine.
+    #: ETCD_CLIENT_THREADS in the environment sets the number for all nodes instead.
+    mixes_client_threads = False
 
     def __init__(self, directory, size=3, extra_flags=(), data_dirs=None, binary=BINARY, environment=None,
                  consensus=None, is_strict=False, tls_flags=(), node_type=Node):

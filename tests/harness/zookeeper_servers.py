@@ -8,7 +8,7 @@ import subprocess
 
 from kazoo.client import KazooClient
 
-from processes import BINARY, FIXED_TIMEOUT, Cluster, free_ports, wait_for, whole_lines
+from processes import BINARY, FIXED_TIMEOUT, Cluster, client_threads_of, free_ports, wait_for, whole_lines
 
 #: Of the password "secret".
 SUPER_USER = "-Xmx1g -Dzookeeper.DigestAuthenticationProvider.superDigest=super:lK75jTNcA+U9vtVEw5vB51mj/w4="
@@ -31,6 +31,7 @@ class Server:
         self.folder = folder
         self.java_flags = java_flags
         self.port = port
+        self.number = number
         (folder / "data").mkdir(parents=True)
         (folder / "zoo.cfg").write_text(f"tickTime=2000\ndataDir={folder}/data\nclientPort={port}\n{settings}")
         if number is not None:
@@ -40,9 +41,10 @@ class Server:
 
     def start(self, *flags):
         timeout = [FIXED_TIMEOUT] if Cluster.has_fixed_timeout else []
+        threads = client_threads_of(self.number or 1) if Cluster.mixes_client_threads else {}
         with open(self.folder / "log", "ab") as log:
             self.process = subprocess.Popen([BINARY, "serve", f"--zookeeper-config={self.folder}/zoo.cfg", *timeout, *self.flags, *flags],
-                                            stdout=log, stderr=log, env={**os.environ, "SERVER_JVMFLAGS": self.java_flags})
+                                            stdout=log, stderr=log, env={**threads, **os.environ, "SERVER_JVMFLAGS": self.java_flags})
 
     def log(self):
         return whole_lines(self.folder / "log")

@@ -7,7 +7,7 @@ import subprocess
 
 import pytest
 
-from processes import Cluster
+from processes import NO_CLIENT_THREADS, Cluster
 
 COUNTER = pathlib.Path(__file__).with_name("allocation_count.c")
 PUTS = 20_000
@@ -44,7 +44,7 @@ def test_allocations_of_a_put_under_load(tmp_path):
     library = tmp_path / "allocation_count.so"
     subprocess.run(["cc", "-O2", "-shared", "-fPIC", "-o", library, COUNTER], check=True)
     counts = {}
-    with Cluster(tmp_path / "cluster", environment={"LD_PRELOAD": str(library)}) as cluster:
+    with Cluster(tmp_path / "cluster", environment={"LD_PRELOAD": str(library), **NO_CLIENT_THREADS}) as cluster:
         for node in cluster.nodes:
             counts[node.name] = Counted(tmp_path / f"{node.name}.count")
             node.environment = {"ALLOCATION_COUNT": str(counts[node.name].path)}

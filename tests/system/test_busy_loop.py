@@ -8,7 +8,7 @@ import pytest
 
 from certificates import Authority
 from etcd_client import Client
-from processes import Cluster, wait_for
+from processes import NO_CLIENT_THREADS, Cluster, wait_for
 
 FOR_EVERY_PROTOCOL = False  # src/group/stalls_test.cc has all protocols
 
@@ -22,7 +22,7 @@ def test_a_busy_leader_stays_and_a_hung_one_is_replaced(tmp_path, has_tls):
         authority = Authority(tmp_path)
         authority.issue("server", "server")
         tls_flags = [*authority.flags("server"), "--peer-auto-tls"]
-    with Cluster(tmp_path / "cluster", environment={"LD_PRELOAD": str(library)}, tls_flags=tls_flags) as cluster:
+    with Cluster(tmp_path / "cluster", environment={"LD_PRELOAD": str(library), **NO_CLIENT_THREADS}, tls_flags=tls_flags) as cluster:
         leader = cluster.start().wait_linked().leader()
         with contextlib.closing(Client(leader.endpoint)) as client:
             term = client.status().raftTerm

@@ -50,7 +50,7 @@ def test_a_node_that_replaces_another_is_ready_only_after_the_repairs(tmp_path):
             wait_for(lambda: new.get("/livez")[0] == 200, 60, "the new node answers")
             sign = wait_for(lambda: [node for node, is_good in signs if is_good()], 60, "a good sign")
             ranges = wait_for(lambda: cluster.ask("list", at=sign[:1]), 60, "a list")
-            assert all(new.name in set(one["voters"]) - set(one["pending"]) for one in ranges), ranges
+            assert all(new.name in set(one["voters"]) - set(one["pending"]) for one in ranges), f"{sign[0].name}: {ranges}"
             wait_for(lambda: all(node.get(READY)[0] == 200 for node in cluster.running), 60, "all nodes are ready")
         assert RawClient(cluster).everything() == pairs
 

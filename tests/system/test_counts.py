@@ -15,7 +15,7 @@ import time
 import pytest
 
 from etcd_client import Client
-from processes import consensus, wait_for
+from processes import NO_CLIENT_THREADS, Cluster, consensus, wait_for
 
 PUTS = 400
 KEY_BYTES = 8
@@ -27,6 +27,12 @@ TIMERS = 0.1
 RECORD_BYTES = KEY_BYTES + VALUE_BYTES + 48
 #: The head of its frame, the end of its batch, and the zeros after it.
 LOG_BYTES = 64
+
+
+@pytest.fixture
+def cluster(tmp_path):
+    with Cluster(tmp_path / "cluster", environment=NO_CLIENT_THREADS) as made:
+        yield made.start()
 
 
 @dataclasses.dataclass

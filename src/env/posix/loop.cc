@@ -30,6 +30,8 @@ constexpr std::uint32_t kNoSlot = 0xFFFFFFFF;
 constexpr Duration kForever = Duration::max();
 // If a timer is overdue by more than this, the process is assumed to have been suspended.
 constexpr Duration kSuspended = std::chrono::milliseconds(10);
+// If a timer is overdue by more than this, sources get on_stall(). That may block, so a busy loop must not cause it.
+constexpr Duration kStalled = std::chrono::milliseconds(250);
 // After timers have run for this long, the sockets are read before more timers fire.
 constexpr Duration kLongTimers = std::chrono::milliseconds(50);
 
@@ -84,8 +86,8 @@ struct EventLoop::State {
   void run_deferred();
   void write_streams();
   [[nodiscard]] bool has_work() const {
-    return !requested.empty() || !deferred.empty() || !flushes.empty() || !behind_writes.empty() ||
-           stopping.load(std::memory_order_relaxed);
+    return !requested.empty() || !deferred.empty() || !flushes.empty() || !last_flushes.empty() ||
+           !behind_writes.empty() || stopping.load(std::memory_order_relaxed);
   }
   [[nodiscard]] Source* find(SourceId id) const {
     const auto slot = static_cast<std::uint32_t>(id);
@@ -104,6 +106,8 @@ struct EventLoop::State {
   std::vector<Callback<>> deferred;
   std::vector<SourceId> requested, requested_now;  // sources that called request_ready()
   std::vector<SourceId> flushes, flushes_now;      // sources that requested on_iteration_end()
+  std::vector<SourceId> last_flushes;
+  std::vector<SourceId> stall_watchers;
   std::vector<std::function<void()>> behind_writes, behind_writes_now;
   std::vector<std::function<void()>> posted_now;
 };
@@ -148,11 +152,17 @@ void EventLoop::run_once(Duration longest) {
   state.run_requested();
   state.run_posted();
   if (!state.timers.empty()) {
-    if (now() - state.timers.earliest() > kSuspended) {
+    const Duration overdue = now() - state.timers.earliest();
+    if (overdue > kSuspended) {
       // The process was suspended, and events may have arrived since epoll_wait returned. Read the sockets before
       // firing timers. Otherwise the node would close connections as idle although their bytes have arrived.
       state.wait(Duration::zero());
       state.dispatch();
+    }
+    for (std::size_t i = 0; overdue > kStalled && i < state.stall_watchers.size(); ++i) {
+      if (Source* const source = find(state.stall_watchers[i])) {
+        source->on_stall();
+      }
     }
     state.fire_timers(began);  // a timer that this iteration arms for now() fires only after the iteration's writes
   }
@@ -254,6 +264,8 @@ void EventLoop::State::run_deferred() {
 
 void EventLoop::State::write_streams() {
   flushes_now.swap(flushes);
+  flushes_now.insert(flushes_now.end(), last_flushes.begin(), last_flushes.end());
+  last_flushes.clear();
   for (const SourceId id : flushes_now) {
     if (Source* source = find(id); source != nullptr) {
       source->on_iteration_end();
@@ -309,11 +321,15 @@ void EventLoop::detach(SourceId source) {
   ++state_->slots[slot].use;
   state_->slots[slot].next_free = state_->free_slot;
   state_->free_slot = slot;
+  std::erase(state_->stall_watchers, source);
 }
+
+void EventLoop::watch_stalls(SourceId source) { state_->stall_watchers.push_back(source); }
 
 Source* EventLoop::find(SourceId source) const { return state_->find(source); }
 void EventLoop::request_ready(SourceId source) { state_->requested.push_back(source); }
 void EventLoop::request_flush(SourceId source) { state_->flushes.push_back(source); }
+void EventLoop::request_last_flush(SourceId source) { state_->last_flushes.push_back(source); }
 
 Watchdog& EventLoop::watchdog() { return state_->watchdog; }
 std::uint64_t EventLoop::wakeups() const { return state_->task_queue->wakeups(); }

@@ -48,6 +48,8 @@ class Source {
   virtual void on_ready(Readiness readiness) = 0;
   /// Called at the end of the loop iteration, once after each request_flush(), to write the buffered output.
   virtual void on_iteration_end() {}
+  /// See EventLoop::watch_stalls().
+  virtual void on_stall() {}
 };
 
 class EventLoop final : public env::Loop, public env::Clock, public TaskRunner {
@@ -87,6 +89,9 @@ class EventLoop final : public env::Loop, public env::Clock, public TaskRunner {
   [[nodiscard]] Status watch(SourceId source, int descriptor);
   /// Unregisters the source, which is never called again. The caller must then close the source's descriptor, if any.
   void detach(SourceId source);
+  /// Calls on_stall() whenever the loop has stood still for long, before the overdue timers fire. A source whose input
+  /// is read by another thread can then fetch it, so that no timer mistakes the loop's silence for a client's.
+  void watch_stalls(SourceId source);
   /// The source, or null if it was detached.
   [[nodiscard]] Source* find(SourceId source) const;
   /// Calls on_ready(readable) in the next loop iteration. A source uses this if it left some of its input unread.
@@ -94,6 +99,8 @@ class EventLoop final : public env::Loop, public env::Clock, public TaskRunner {
   /// Calls on_iteration_end() after this iteration's deferred work. A request from inside on_iteration_end() is served
   /// in the next iteration at the latest.
   void request_flush(SourceId source);
+  /// Like request_flush(), but the call comes after those that request_flush() has asked for.
+  void request_last_flush(SourceId source);
 
   [[nodiscard]] Watchdog& watchdog();
   /// How often post() had to wake the loop.

@@ -74,6 +74,21 @@ void TcpStream::start(env::StreamEvents& events) {
   }
 }
 
+void TcpStream::pass_on(std::unique_ptr<TcpStream> stream, env::AcceptEvents& events) {
+  const EventLoop& loop = stream->loop_;
+  const SourceId id = stream->id_;
+  const std::string remote = stream->name_;
+  env::StreamEvents& stream_events = events.on_accepted(std::move(stream), remote);
+  if (TcpStream* const kept = find(loop, id)) {
+    kept->start(stream_events);
+  }
+}
+
+int TcpStream::release_descriptor() {
+  state_ = State::closed;
+  return std::exchange(descriptor_, -1);
+}
+
 void TcpStream::give_up(env::CloseReason reason, std::string detail) {
   limit_timer_.cancel();
   state_ = State::closing;

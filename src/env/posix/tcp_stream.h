@@ -68,6 +68,10 @@ class TcpStream final : public env::Stream, private Source {
   void give_up(env::CloseReason reason, std::string detail);
   /// For accepted streams: starts delivering events to `events`.
   void start(env::StreamEvents& events);
+  /// Gives an accepted stream to `events`, and starts it unless they have destroyed it.
+  static void pass_on(std::unique_ptr<TcpStream> stream, env::AcceptEvents& events);
+  /// For accepted streams, instead of start(): returns the socket, for the constructor of a stream on another loop.
+  [[nodiscard]] int release_descriptor();
 
  private:
   enum class State : std::uint8_t { resolving, connecting, open, closing, closed };

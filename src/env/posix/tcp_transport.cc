@@ -111,7 +111,7 @@ class TcpTransport::Listener final : private Source {
       remote.size = sizeof remote.storage;
       const int accepted = accept_one(remote);
       if (accepted >= 0) {
-        adopt(accepted, remote);
+        TcpStream::pass_on(std::make_unique<TcpStream>(loop_, blocks_, accepted, remote.text()), events_);
       } else if (errno == EMFILE || errno == ENFILE) {
         if (!shed_one()) {
           retry_.arm(loop_.now() + kRetryAccept);
@@ -127,17 +127,6 @@ class TcpTransport::Listener final : private Source {
   int accept_one(SocketAddress& remote) {
     const auto no_fork = delay_forks();
     return own_descriptor(::accept4(descriptor_.get(), remote.get(), &remote.size, SOCK_NONBLOCK | SOCK_CLOEXEC));
-  }
-
-  void adopt(int accepted, const SocketAddress& remote) {
-    std::string name = remote.text();
-    auto stream = std::make_unique<TcpStream>(loop_, blocks_, accepted, name);
-    TcpStream* const raw = stream.get();
-    const SourceId id = raw->id();
-    env::StreamEvents& events = events_.on_accepted(std::move(stream), name);
-    if (TcpStream::find(loop_, id) == raw) {  // false if on_accepted() has already destroyed the stream
-      raw->start(events);
-    }
   }
 
   /// Called when no descriptor is left. Closes the reserved descriptor, then accepts and closes a connection, so that

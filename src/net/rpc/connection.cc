@@ -80,6 +80,8 @@ class SniffingConnection final : public Connection {
     return (http2_ != nullptr ? http2_->held_bytes() : 0) + (http1_ != nullptr ? http1_->held_bytes() : 0);
   }
 
+  std::size_t queued_bytes() const override { return http2_ != nullptr ? http2_->queued_bytes() : 0; }
+
  private:
   /// Reports why the connection is ending, for metrics. Always returns false, for check_timeouts() to return.
   [[nodiscard]] bool ended(std::string_view reason) {

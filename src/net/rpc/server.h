@@ -276,6 +276,8 @@ class Connection {
   [[nodiscard]] virtual bool wants_flush() const = 0;
   /// The memory held by requests, and by responses not yet passed to the Output. Takes constant time.
   [[nodiscard]] virtual std::size_t held_bytes() const = 0;
+  /// The part of held_bytes() that is responses of HTTP/2.
+  [[nodiscard]] virtual std::size_t queued_bytes() const { return 0; }
 };
 
 }  // namespace quorate::rpc

@@ -1,6 +1,7 @@
 #include "net/rpc/server_call.h"
 
 #include <algorithm>
+#include <cstring>
 #include <optional>
 #include <utility>
 
@@ -83,6 +84,28 @@ std::string_view ServerCall::metadata(std::string_view key) const {
     if (all.substr(entry.name_begin, entry.name_size) == key) {
       return all.substr(entry.value_begin, entry.value_size);
     }
+  }
+  return {};
+}
+
+// Each entry is the sizes of its name and its value, in two bytes each, and then both.
+void ServerCall::append_metadata(std::string& text) const {
+  for (const Entry& entry : entries_) {
+    const std::uint16_t sizes[] = {entry.name_size, entry.value_size};
+    text.append(reinterpret_cast<const char*>(sizes), sizeof sizes);
+    text.append(metadata_, entry.name_begin, std::size_t{entry.name_size} + entry.value_size);
+  }
+}
+
+std::string_view ServerCall::find_metadata(std::string_view text, std::string_view key) {
+  while (!text.empty()) {
+    std::uint16_t sizes[2];
+    std::memcpy(sizes, text.data(), sizeof sizes);
+    text.remove_prefix(sizeof sizes);
+    if (text.substr(0, sizes[0]) == key) {
+      return text.substr(sizes[0], sizes[1]);
+    }
+    text.remove_prefix(std::size_t{sizes[0]} + sizes[1]);
   }
   return {};
 }

@@ -46,6 +46,11 @@ class ServerCall final : public Call {
   void resume_messages() override;
   void finish(Code code, std::string_view text) override;
 
+  /// Appends all metadata to `text`, for a proxy of this call.
+  void append_metadata(std::string& text) const;
+  /// Like metadata(), for what append_metadata() has written.
+  [[nodiscard]] static std::string_view find_metadata(std::string_view text, std::string_view key);
+
  private:
   friend class Http2Session;
 

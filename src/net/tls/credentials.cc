@@ -208,6 +208,7 @@ Result<std::unique_ptr<Credentials>> Credentials::load(Settings settings) {
 }
 
 Status Credentials::refresh() {
+  const std::lock_guard lock(mutex_);
   std::string now = fingerprint();
   if (now == seen_) {
     return {};
@@ -219,7 +220,13 @@ Status Credentials::refresh() {
   return {};
 }
 
+std::shared_ptr<const LoadedFiles> Credentials::for_server() const {
+  const std::lock_guard lock(mutex_);
+  return files_;
+}
+
 Result<std::shared_ptr<const LoadedFiles>> Credentials::for_client() {
+  const std::lock_guard lock(mutex_);
   if (files_->client == nullptr) {
     Result<SslContext> client = make_client_context(settings_);
     QUORATE_TRY(client);

@@ -6,9 +6,10 @@
 //      only on restart.
 //   2. If changed files are unusable, the previous ones stay in use, and the error is returned once.
 //   3. A change invalidates all session tickets, so every client is checked against the new files.
-// This class does file I/O, so after load() only the handshake thread uses it.
+// This class does file I/O, so after load() only handshake threads use it. Thread-safe.
 
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
@@ -35,7 +36,7 @@ class Credentials {
   /// Reads the files again if one has changed. After an error the previously loaded ones stay in use.
   [[nodiscard]] Status refresh();
 
-  [[nodiscard]] std::shared_ptr<const LoadedFiles> for_server() const { return files_; }
+  [[nodiscard]] std::shared_ptr<const LoadedFiles> for_server() const;
   /// Returns the current files, including the client context, which the first call creates.
   [[nodiscard]] Result<std::shared_ptr<const LoadedFiles>> for_client();
 
@@ -46,6 +47,7 @@ class Credentials {
   [[nodiscard]] Result<std::shared_ptr<LoadedFiles>> read_files(bool for_client_too) const;
 
   const Settings settings_;
+  mutable std::mutex mutex_;
   std::string seen_;  ///< the fingerprint of the files that were read last
   std::shared_ptr<LoadedFiles> files_;
 };

@@ -12,7 +12,7 @@ constexpr int kWorkerNiceness = 5;  // added to the process's niceness, so that 
 
 }  // namespace
 
-HandshakeWorker::HandshakeWorker(std::unique_ptr<Credentials> credentials, std::shared_ptr<posix::TaskRunner> loop,
+HandshakeWorker::HandshakeWorker(std::shared_ptr<Credentials> credentials, std::shared_ptr<posix::TaskRunner> loop,
                                  Reports reports)
     : credentials_(std::move(credentials)),
       loop_(std::move(loop)),

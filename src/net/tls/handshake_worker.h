@@ -64,7 +64,7 @@ class Handshake {
 
 class HandshakeWorker {
  public:
-  HandshakeWorker(std::unique_ptr<Credentials> credentials, std::shared_ptr<posix::TaskRunner> loop, Reports reports);
+  HandshakeWorker(std::shared_ptr<Credentials> credentials, std::shared_ptr<posix::TaskRunner> loop, Reports reports);
 
   /// Runs one handshake step on the bytes received.
   void run(const std::shared_ptr<Handshake>& handshake, std::string bytes);
@@ -74,7 +74,7 @@ class HandshakeWorker {
   [[nodiscard]] Session::Progress step(Handshake& handshake, ByteView bytes);
   [[nodiscard]] Status begin(Handshake& handshake);
 
-  const std::unique_ptr<Credentials> credentials_;  ///< used only by the worker
+  const std::shared_ptr<Credentials> credentials_;  ///< not used on the loop
   const std::shared_ptr<posix::TaskRunner> loop_;
   const std::shared_ptr<const Reports> reports_;
   std::optional<posix::WorkerThread> worker_;  ///< started by the first handshake

@@ -59,7 +59,7 @@ void TlsStream::begin_handshake(bool is_server) {
 }
 
 void TlsStream::take_step() {
-  if (received_.size() > kMaxEarlyBytes || context_.early_bytes > kMaxEarlyBytesOfAll) {
+  if (received_.size() > kMaxEarlyBytes || context_.early_bytes > kMaxEarlyBytesOfAll / context_.shares) {
     end(env::CloseReason::local, "too many bytes before the end of the handshake");
   } else if (!received_.empty() && !handshake_->is_running()) {
     context_.handshakes.run(handshake_, take_received());
@@ -113,6 +113,10 @@ bool TlsStream::become_open(State state) {
 }
 
 void TlsStream::on_timer(std::uint64_t /*token*/) {
+  if (has_peer_closed_) {
+    end_unless_paused();
+    return;
+  }
   keepalive_.reset();
   if (state_ == State::handshaking && !waits_for_client()) {
     await_response();
@@ -180,6 +184,13 @@ void TlsStream::receive(ByteView bytes) {
   if (!failure.empty()) {
     end(env::CloseReason::reset, std::move(failure));
   } else if (session_->has_ended()) {
+    has_peer_closed_ = true;
+    end_unless_paused();
+  }
+}
+
+void TlsStream::end_unless_paused() {
+  if (!is_paused_) {
     end(env::CloseReason::remote, "closed by the other side");
   }
 }
@@ -229,8 +240,12 @@ std::size_t TlsStream::unsent_bytes() const {
 }
 
 void TlsStream::set_reading(bool reads) {
+  is_paused_ = !reads;
   if (inner_ != nullptr) {
     inner_->set_reading(reads);
+    if (reads && has_peer_closed_) {
+      timer_.arm(context_.clock.now());  // on_closed must not run inside this call
+    }
   }
 }
 

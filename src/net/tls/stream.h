@@ -9,6 +9,7 @@
 // 1. The bytes of one send() are encrypted immediately, in as few records as possible.
 // 2. Event handlers may destroy the stream. on_closed is the last one.
 // 3. An open stream without traffic holds no buffer.
+// 4. As with TCP, the peer's graceful close is not reported while reading is paused.
 // Owned by its user, on the loop. An accepted stream is owned by its listener until it is open.
 
 #include <memory>
@@ -36,6 +37,7 @@ struct StreamContext {
   posix::ReceiveBlocks& blocks;
   posix::Watchdog& watchdog;
   std::size_t& early_bytes;  ///< total bytes buffered until handshakes complete
+  std::size_t shares = 1;    ///< the number of transports that divide the limits of one port among themselves
 };
 
 class TlsStream;
@@ -104,6 +106,7 @@ class TlsStream final : public env::Stream, public env::StreamEvents, private Ha
   void receive(ByteView bytes);
   void send_to_inner(std::string bytes);
   void on_timer(std::uint64_t token);
+  void end_unless_paused();
   /// Closes the inner stream, and notifies the owner.
   void end(env::CloseReason reason, std::string description);
 
@@ -112,6 +115,8 @@ class TlsStream final : public env::Stream, public env::StreamEvents, private Ha
   env::StreamEvents* events_ = nullptr;
   std::string remote_;
   State state_;
+  bool is_paused_ = false;        ///< see set_reading()
+  bool has_peer_closed_ = false;  ///< close_notify has arrived
   std::shared_ptr<Handshake> handshake_;
   std::string received_;  ///< bytes received during the handshake
   posix::Watchdog::Registration keepalive_;

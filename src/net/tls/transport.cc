@@ -25,7 +25,7 @@ class TlsTransport::Listener final : public env::AcceptEvents, public AcceptingO
       : context_(context), events_(events), accepts_plaintext_(accepts_plaintext) {}
 
   env::StreamEvents& on_accepted(std::unique_ptr<env::Stream> stream, std::string_view remote) override {
-    if (streams_.size() >= kMaxHandshakes && !drop_oldest()) {
+    if (streams_.size() >= kMaxHandshakes / context_.shares && !drop_oldest()) {
       stream.reset();
       return nobody_;
     }
@@ -76,7 +76,7 @@ class TlsTransport::Listener final : public env::AcceptEvents, public AcceptingO
   std::vector<std::unique_ptr<TlsStream>> streams_;  ///< the oldest first
 };
 
-TlsTransport::TlsTransport(posix::EventLoop& loop, env::Transport& below, std::unique_ptr<Credentials> credentials,
+TlsTransport::TlsTransport(posix::EventLoop& loop, env::Transport& below, std::shared_ptr<Credentials> credentials,
                            Reports reports)
     : inner_(below),
       handshakes_(std::move(credentials), loop.shared_task_runner(), std::move(reports)),

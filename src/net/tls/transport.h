@@ -24,7 +24,7 @@ class TlsTransport final : public env::Transport {
  public:
   static constexpr std::size_t kMaxHandshakes = 512;
 
-  TlsTransport(posix::EventLoop& loop, env::Transport& below, std::unique_ptr<Credentials> credentials,
+  TlsTransport(posix::EventLoop& loop, env::Transport& below, std::shared_ptr<Credentials> credentials,
                Reports reports);
   ~TlsTransport() override;
   TlsTransport(const TlsTransport&) = delete;
@@ -32,6 +32,8 @@ class TlsTransport final : public env::Transport {
 
   /// Sets how addresses without env::kTlsPrefix are treated. Affects only later calls of connect() and listen().
   void treat_plain_addresses(const PlainAddresses& how) { plain_addresses_ = how; }
+  /// Divides the limits for handshakes by `transports`, which serve one port together. Call it before listen().
+  void share_limits(std::size_t transports) { context_.shares = transports; }
 
   [[nodiscard]] std::unique_ptr<env::Stream> connect(std::string_view address, env::StreamEvents& events) override {
     return connect_through(inner_, address, events);
@@ -60,7 +62,7 @@ class TlsTransport final : public env::Transport {
   posix::ReceiveBlocks blocks_;
   HandshakeWorker handshakes_;
   std::size_t early_bytes_ = 0;
-  const StreamContext context_;
+  StreamContext context_;
   std::vector<std::unique_ptr<Listener>> listeners_;
 };
 

@@ -29,22 +29,20 @@ TikvPort::TikvPort(const server::ServiceContext& context, const RangesSettings& 
           {.name = context.member.name, .address = settings.key_space.address, .has_tls = settings.listen->is_secure()},
           settings.serves_etcd_api ? context.client_api() : nullptr,
           server::client_limits_of(context.clients).max_message_bytes),
+      transport_(loop_, context.clients.threads,
+                 threads::GrpcPort{tikv::port_limits(server::client_limits_of(context.clients)), api_, api_.http()}),
       clients_(tikv::port_limits(server::client_limits_of(context.clients)), api_, api_.http(), loop_, loop_,
-               kMaxTikvConnections, &context.client_memory),
-      transport_(std::make_unique<posix::TcpTransport>(loop_)) {}
+               kMaxTikvConnections, &context.client_memory) {}
 
 Status TikvPort::listen() {
   const server::Url& url = *settings_.listen;
   if (url.is_secure()) {
-    server::TlsTransportOrError tls =
-        server::add_tls(settings_.tls, loop_, *transport_, log_, "rejected connection of a TiKV client",
-                        [this] { clients_.count_rejected_handshake(); });
-    QUORATE_TRY(tls);
-    tls_ = std::move(*tls);
-    QUORATE_TRY(tls_->listen(url.transport_address(), clients_));
-  } else {
-    QUORATE_TRY(transport_->listen(url.address(), clients_));
+    QUORATE_TRY(transport_.load_tls(settings_.tls,
+                                    server::logged_tls_reports(log_, "rejected connection of a TiKV client",
+                                                               [this] { clients_.count_rejected_handshake(); })));
   }
+  QUORATE_TRY(transport_.listen(url.address(), url.is_secure() ? threads::Security::tls : threads::Security::plaintext,
+                                clients_));
   const std::string service(service_name(settings_.key_space.kind));
   log_.info("listening", {{"service", service}, {url.is_secure() ? "clients with TLS" : "clients", url.address()}});
   if (!url.is_loopback() && !settings_.tls.needs_client_certificate()) {
@@ -56,10 +54,7 @@ Status TikvPort::listen() {
 }
 
 void TikvPort::begin_graceful_stop() {
-  transport_.reset();
-  if (tls_ != nullptr) {
-    tls_->stop_accepting();
-  }
+  transport_.stop_accepting();
   clients_.shut_down();
   api_.begin_graceful_stop();
 }

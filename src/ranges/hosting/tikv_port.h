@@ -10,12 +10,11 @@
 #include <utility>
 #include <vector>
 
-#include "env/posix/tcp_transport.h"
-#include "net/tls/transport.h"
 #include "ranges/hosting/flags.h"
 #include "ranges/tikv/api.h"
 #include "server/hosted_service.h"
 #include "server/listen/client_listener.h"
+#include "server/listen/client_transport.h"
 
 namespace quorate::ranges {
 
@@ -80,9 +79,8 @@ class TikvPort final : private tikv::Ranges {
   posix::EventLoop& loop_;
   server::EventLog& log_;
   tikv::Api api_;
-  std::unique_ptr<tls::TlsTransport> tls_;  ///< outlives the connections; null: the port has no TLS
+  server::ClientTransport transport_;
   server::ClientListener clients_;
-  std::unique_ptr<posix::TcpTransport> transport_;  ///< null once the port has stopped accepting connections
 };
 
 }  // namespace quorate::ranges

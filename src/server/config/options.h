@@ -81,6 +81,7 @@ struct ClientOptions {
   std::vector<Url> advertise_urls;
   bool skips_long_sockets = false;  ///< skip unix sockets whose path is too long, with a warning
   TlsOptions tls;
+  std::optional<std::uint32_t> threads;  ///< the client threads of each API; none: by the number of usable cores
   std::uint32_t max_request_bytes = 1'572'864;
   std::uint64_t max_memory_bytes = 1U << 30;
   std::uint32_t max_concurrent_streams = 65'536;

@@ -37,6 +37,16 @@ Flag::Setter set_cors(std::vector<std::string>& origins) {
   };
 }
 
+Flag::Setter set_thread_count(std::optional<std::uint32_t>& count) {
+  return [&count](std::string_view flag, std::string_view value) {
+    constexpr std::uint32_t kMaxThreads = 64;
+    count = parse_number<std::uint32_t>(value);
+    return value == "auto" || (count && *count <= kMaxThreads)
+               ? Status()
+               : bad_value(flag, value, "must be auto, or a number from 0 to " + std::to_string(kMaxThreads));
+  };
+}
+
 Flags port_flags(ClientOptions& clients, PeerOptions& peers) {
   return {
       flag("listen-client-urls", "http://localhost:2379",
@@ -53,6 +63,9 @@ Flags port_flags(ClientOptions& clients, PeerOptions& peers) {
           .common(),
       flag("listen-metrics-urls", "", "additional URLs that serve only /metrics, /health, /livez and /readyz",
            clients.metrics_urls),
+      {"client-threads", "auto",
+       "threads for the sockets, TLS and HTTP/2 of each client API; auto: none below 4 usable cores, and at most 4",
+       set_thread_count(clients.threads)},
       flag("max-request-bytes", "1572864", "maximum size of a write request, in bytes", clients.max_request_bytes)
           .at_least_one(),
       flag("max-client-memory-bytes", "1073741824",

@@ -14,7 +14,7 @@ constexpr Duration kTimeoutCheckInterval = std::chrono::seconds(1);
 }  // namespace
 
 /// One client connection: receives the stream's events, and sends the session's output.
-class ClientConnection : public env::StreamEvents, public rpc::Output, private rpc::ClientMemory::Holder {
+class ClientConnection : public threads::Client, private rpc::ClientMemory::Holder {
  public:
   ClientConnection(ClientListener& listener, std::unique_ptr<env::Stream> stream, std::string_view remote)
       : listener_(listener), remote_(remote), stream_(std::move(stream)) {
@@ -88,6 +88,13 @@ class ClientConnection : public env::StreamEvents, public rpc::Output, private r
   }
   void on_stream_reset(std::string_view reason) override { ++listener_.reset_streams_[reason]; }
 
+  void replace_session(std::unique_ptr<rpc::Connection> session) override { session_ = std::move(session); }
+  void count_traffic(std::size_t received_bytes, std::size_t sent_bytes) override {
+    listener_.received_bytes_ += received_bytes;
+    listener_.sent_bytes_ += sent_bytes;
+    count_memory();
+  }
+
   /// Writes the output of the loop iteration. False if this connection has ended.
   bool flush() {
     if (gone_ || session_ == nullptr) {
@@ -157,7 +164,7 @@ ClientListener::~ClientListener() {
   connections_.clear();
 }
 
-env::StreamEvents& ClientListener::on_accepted(std::unique_ptr<env::Stream> stream, std::string_view remote) {
+threads::Client& ClientListener::on_accepted(std::unique_ptr<env::Stream> stream, std::string_view remote) {
   if (connections_.size() >= max_connections_) {
     ++ended_connections_["too_many_connections"];
     stream.reset();  // closes it; the connection object is destroyed at the end of the loop iteration

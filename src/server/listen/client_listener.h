@@ -22,6 +22,7 @@
 #include "env/transport.h"
 #include "net/rpc/client_memory_limit.h"
 #include "net/rpc/server.h"
+#include "net/threads/listener.h"
 #include "node/health/report.h"
 
 namespace quorate::server {
@@ -31,7 +32,7 @@ class ClientConnection;
 /// Creates the server side of the client protocol for one connection.
 using ConnectionMaker = std::function<std::unique_ptr<rpc::Connection>(rpc::Output& output)>;
 
-class ClientListener : public env::AcceptEvents {
+class ClientListener : public threads::Listener {
  public:
   /// `memory` is null only in programs that are not a node.
   ClientListener(ConnectionMaker make, env::Loop& loop, const env::Clock& clock, std::size_t max_connections,
@@ -43,7 +44,7 @@ class ClientListener : public env::AcceptEvents {
   ClientListener(const ClientListener&) = delete;
   ClientListener& operator=(const ClientListener&) = delete;
 
-  env::StreamEvents& on_accepted(std::unique_ptr<env::Stream> stream, std::string_view remote) override;
+  threads::Client& on_accepted(std::unique_ptr<env::Stream> stream, std::string_view remote) override;
 
   /// Sends GOAWAY to every client. Clients disconnect once their calls have completed.
   void shut_down();

@@ -10,21 +10,15 @@
 
 namespace quorate::server {
 
-ClientPort::ClientPort(const ServiceContext& context, rpc::Handler& handler, rpc::HttpHandler& http,
-                       ConnectionMaker own_protocol)
+ClientPort::ClientPort(const ServiceContext& context, rpc::Handler& handler, rpc::HttpHandler& http)
     : options_(context.clients),
       data_dir_(context.member.data_dir),
       loop_(*context.resources.loop),
       log_(context.log),
       memory_(context.client_memory),
       browsers_(options_, http, log_),
-      clients_(
-          [this, &handler, limits = client_limits_of(options_), own = std::move(own_protocol)](rpc::Output& output) {
-            std::unique_ptr<rpc::Connection> connection = own ? own(output) : nullptr;
-            return connection ? std::move(connection) : rpc::Connection::make(limits, handler, browsers_, output);
-          },
-          loop_, loop_, kMaxClientConnections, &memory_),
-      transport_(std::make_unique<posix::TcpTransport>(loop_)) {}
+      transport_(loop_, options_.threads, threads::GrpcPort{client_limits_of(options_), handler, browsers_}),
+      clients_(client_limits_of(options_), handler, browsers_, loop_, loop_, kMaxClientConnections, &memory_) {}
 
 ClientPort::~ClientPort() = default;
 
@@ -46,13 +40,13 @@ Status ClientPort::listen_for_monitoring(const std::vector<Url>& urls, rpc::Http
 }
 
 Status ClientPort::open_tls() {
-  if (tls_ == nullptr) {
-    Result<std::unique_ptr<tls::TlsTransport>> tls =
-        add_client_tls(options_, data_dir_, loop_, *transport_, log_, [this] { clients_.count_rejected_handshake(); });
-    QUORATE_TRY(tls);
-    tls_ = std::move(*tls);
+  if (transport_.has_tls()) {
+    return {};
   }
-  return {};
+  Result<tls::Settings> settings = client_tls_settings(options_, data_dir_, log_);
+  QUORATE_TRY(settings);
+  return transport_.load_tls(std::move(*settings), logged_tls_reports(log_, "rejected connection on client endpoint",
+                                                                      [this] { clients_.count_rejected_handshake(); }));
 }
 
 Status ClientPort::listen(const std::vector<Url>& urls, ClientListener& clients) {
@@ -73,10 +67,11 @@ Status ClientPort::listen(const std::vector<Url>& urls, ClientListener& clients)
     const bool has_twin = std::ranges::any_of(urls, [&](const Url& other) {
       return other.address() == url.address() && other.is_secure() != url.is_secure();
     });
-    if (!has_twin) {
-      QUORATE_TRY(tls_->listen(url.transport_address(), clients));
-    } else if (url.is_secure()) {
-      QUORATE_TRY(tls_->listen_for_both(url.address(), clients));
+    if (!has_twin || url.is_secure()) {
+      using Security = ClientTransport::Security;
+      const Security security = has_twin ? Security::both : url.is_secure() ? Security::tls : Security::plaintext;
+      QUORATE_TRY(&clients == &clients_ ? transport_.listen(url.address(), security, clients)
+                                        : transport_.listen_on_loop(url.address(), security, clients));
     }
     if (url.is_secure()) {
       log_.info("serving client traffic securely", {{"traffic", "grpc+http"}, {"address", url.address()}});
@@ -90,10 +85,7 @@ Status ClientPort::listen(const std::vector<Url>& urls, ClientListener& clients)
 }
 
 void ClientPort::begin_graceful_stop() {
-  transport_.reset();
-  if (tls_ != nullptr) {
-    tls_->stop_accepting();
-  }
+  transport_.stop_accepting();
   clients_.shut_down();
   if (monitoring_clients_ != nullptr) {
     monitoring_clients_->shut_down();

@@ -7,10 +7,9 @@
 #include <vector>
 
 #include "env/posix/loop.h"
-#include "env/posix/tcp_transport.h"
-#include "net/tls/transport.h"
 #include "server/hosted_service.h"
 #include "server/listen/client_listener.h"
+#include "server/listen/client_transport.h"
 #include "server/listen/cors_and_host_whitelist.h"
 #include "server/listen/unimplemented_handler.h"
 #include "server/logging/event_log.h"
@@ -19,10 +18,7 @@ namespace quorate::server {
 
 class ClientPort {
  public:
-  /// `own_protocol` is called first for each new connection, to serve a custom protocol. If it returns null, the
-  /// connection uses gRPC or HTTP.
-  ClientPort(const ServiceContext& context, rpc::Handler& handler, rpc::HttpHandler& http,
-             ConnectionMaker own_protocol = {});
+  ClientPort(const ServiceContext& context, rpc::Handler& handler, rpc::HttpHandler& http);
   ~ClientPort();
   ClientPort(const ClientPort&) = delete;
   ClientPort& operator=(const ClientPort&) = delete;
@@ -52,10 +48,9 @@ class ClientPort {
   rpc::ClientMemory& memory_;
   UnimplementedHandler no_grpc_;
   BrowserAccess browsers_;
-  std::unique_ptr<tls::TlsTransport> tls_;  ///< outlives the connections; null until listen()
+  ClientTransport transport_;
   ClientListener clients_;
   std::unique_ptr<ClientListener> monitoring_clients_;  ///< the listener of listen_for_monitoring()
-  std::unique_ptr<posix::TcpTransport> transport_;
 };
 
 }  // namespace quorate::server

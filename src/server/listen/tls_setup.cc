@@ -66,8 +66,7 @@ void warn_of_unused_settings(const tls::Settings& settings, const std::vector<Ur
 
 }  // namespace
 
-TlsTransportOrError add_tls(tls::Settings settings, posix::EventLoop& loop, env::Transport& below, EventLog& log,
-                            std::string_view rejection, std::function<void()> rejected) {
+tls::Reports logged_tls_reports(EventLog& log, std::string_view rejection, std::function<void()> rejected) {
   const auto on_rejected = [&log, rejection, count = std::move(rejected)](std::string_view remote,
                                                                           std::string_view reason) {
     count();
@@ -77,15 +76,12 @@ TlsTransportOrError add_tls(tls::Settings settings, posix::EventLoop& loop, env:
     log.warn("failed to reload the changed certificate files; keeping the previous ones",
              {{"error", std::string(reason)}});
   };
-  return make_transport(std::move(settings), loop, below, {.rejected = on_rejected, .bad_files = on_bad_files});
+  return {.rejected = on_rejected, .bad_files = on_bad_files};
 }
 
-TlsTransportOrError add_client_tls(const ClientOptions& options, const std::string& data_dir, posix::EventLoop& loop,
-                                   env::Transport& below, EventLog& log, std::function<void()> rejected) {
+Result<tls::Settings> client_tls_settings(const ClientOptions& options, const std::string& data_dir, EventLog& log) {
   warn_of_unused_settings(options.tls.settings, options.listen_urls, "client-url", "--client-cert-auth", log);
-  const auto settings = with_own_certificate(options.tls, data_dir + "/fixtures/client", options.listen_urls);
-  QUORATE_TRY(settings);
-  return add_tls(*settings, loop, below, log, "rejected connection on client endpoint", std::move(rejected));
+  return with_own_certificate(options.tls, data_dir + "/fixtures/client", options.listen_urls);
 }
 
 TlsTransportOrError add_peer_tls(const PeerOptions& options, const std::string& data_dir, posix::EventLoop& loop,
@@ -95,8 +91,8 @@ TlsTransportOrError add_peer_tls(const PeerOptions& options, const std::string& 
   }
   const auto settings = with_own_certificate(options.tls, data_dir + "/fixtures/peer", options.listen_urls);
   QUORATE_TRY(settings);
-  TlsTransportOrError made =
-      add_tls(for_peers(*settings), loop, below, log, "rejected connection on peer endpoint", [] {});
+  TlsTransportOrError made = make_transport(for_peers(*settings), loop, below,
+                                            logged_tls_reports(log, "rejected connection on peer endpoint", [] {}));
   if (made) {
     (*made)->treat_plain_addresses(options.plain_addresses);
   }

@@ -14,15 +14,16 @@ namespace quorate::server {
 
 using TlsTransportOrError = Result<std::unique_ptr<tls::TlsTransport>>;
 
-/// Loads the certificates and wraps `below` in TLS. A load error names the file. For each rejected connection, the new
-/// transport calls `rejected` and logs `rejection`, which must be a string literal. `log` must outlive the transport.
-[[nodiscard]] TlsTransportOrError add_tls(tls::Settings settings, posix::EventLoop& loop, env::Transport& below,
-                                          EventLog& log, std::string_view rejection, std::function<void()> rejected);
+/// Reports that log the problems of a port. For each rejected connection, they call `rejected` and log `rejection`,
+/// which must be a string literal. `log` must outlive them.
+[[nodiscard]] tls::Reports logged_tls_reports(EventLog& log, std::string_view rejection,
+                                              std::function<void()> rejected);
 
-/// Like add_tls(), for a server's ports. Self-signed certificates are generated in `data_dir`, which must exist.
-[[nodiscard]] TlsTransportOrError add_client_tls(const ClientOptions& options, const std::string& data_dir,
-                                                 posix::EventLoop& loop, env::Transport& below, EventLog& log,
-                                                 std::function<void()> rejected);
+/// The settings of the client URLs. Self-signed certificates are generated in `data_dir`, which must exist.
+[[nodiscard]] Result<tls::Settings> client_tls_settings(const ClientOptions& options, const std::string& data_dir,
+                                                        EventLog& log);
+
+/// Loads the peer certificates and wraps `below` in TLS. An error names the file.
 [[nodiscard]] TlsTransportOrError add_peer_tls(const PeerOptions& options, const std::string& data_dir,
                                                posix::EventLoop& loop, env::Transport& below, EventLog& log);
 

@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "base/name_list.h"
-#include "env/posix/tcp_transport.h"
 #include "server/listen/client_listener.h"
 #include "server/listen/client_port.h"
 #include "server/listen/tls_setup.h"
@@ -102,16 +101,15 @@ struct ZookeeperService::FrontEnd {
       : info(context, settings, group, tree, recovery),
         loop(*context.resources.loop),
         protocol(tree, info, loop, std::move(config)),
+        transport(loop, context.clients.threads, std::nullopt),
         clients([this](rpc::Output& output) { return protocol.accept(output); }, loop, loop, settings.max_connections,
-                &context.client_memory),
-        transport(std::make_unique<posix::TcpTransport>(loop)) {}
+                &context.client_memory) {}
 
   const ZookeeperServerInfo info;
   posix::EventLoop& loop;
   zookeeper::FrontEnd protocol;
-  std::unique_ptr<tls::TlsTransport> tls;  ///< outlives the connections; null if there is no TLS port
+  server::ClientTransport transport;
   server::ClientListener clients;
-  std::unique_ptr<posix::TcpTransport> transport;  ///< null once the port has stopped accepting connections
   ZookeeperMetrics metrics;
   server::UnimplementedHandler no_grpc;
   std::unique_ptr<AdminServer> admin;  ///< null, like admin_port, if the admin server is disabled
@@ -221,18 +219,18 @@ Status ZookeeperService::listen() {
   }
   const std::optional<server::Url>& plain = settings_.listen;
   const std::optional<server::Url>& secure = settings_.secure_listen;
+  using Security = server::ClientTransport::Security;
   const bool is_one_port = plain && secure && plain->address() == secure->address();
   if (secure || settings_.unifies_ports) {
     QUORATE_TRY(open_tls());
   }
   if (plain) {
-    QUORATE_TRY(settings_.unifies_ports || is_one_port
-                    ? front_end_->tls->listen_for_both(plain->address(), front_end_->clients)
-                    : front_end_->transport->listen(plain->address(), front_end_->clients));
+    const Security security = settings_.unifies_ports || is_one_port ? Security::both : Security::plaintext;
+    QUORATE_TRY(front_end_->transport.listen(plain->address(), security, front_end_->clients));
     context_.log.info("listening", {{"service", "zookeeper"}, {"clients", plain->address()}});
   }
   if (secure && !is_one_port) {
-    QUORATE_TRY(front_end_->tls->listen(secure->transport_address(), front_end_->clients));
+    QUORATE_TRY(front_end_->transport.listen(secure->address(), Security::tls, front_end_->clients));
     context_.log.info("listening", {{"service", "zookeeper"}, {"clients with TLS", secure->address()}});
   }
   return settings_.admin_listen ? open_admin_server(*settings_.admin_listen) : Status();
@@ -292,22 +290,16 @@ Status ZookeeperService::open_tls() {
   if (!settings.has_certificate()) {
     return fail(ErrorCode::invalid, "--zookeeper-secure-listen needs a certificate: --cert-file and --key-file");
   }
-  Result<std::unique_ptr<tls::TlsTransport>> tls =
-      server::add_tls(settings, *context_.resources.loop, *front_end_->transport, context_.log,
-                      "rejected connection of a ZooKeeper client", [this] {
-                        front_end_->clients.count_rejected_handshake();
-                        front_end_->protocol.count_failed_handshake();
-                      });
-  QUORATE_TRY(tls);
-  front_end_->tls = std::move(*tls);
-  return {};
+  const auto count_rejected = [this] {
+    front_end_->clients.count_rejected_handshake();
+    front_end_->protocol.count_failed_handshake();
+  };
+  return front_end_->transport.load_tls(
+      settings, server::logged_tls_reports(context_.log, "rejected connection of a ZooKeeper client", count_rejected));
 }
 
 void ZookeeperService::begin_graceful_stop() {
-  front_end_->transport.reset();
-  if (front_end_->tls != nullptr) {
-    front_end_->tls->stop_accepting();
-  }
+  front_end_->transport.stop_accepting();
   front_end_->clients.shut_down();
   if (front_end_->admin_port != nullptr) {
     front_end_->admin_port->begin_graceful_stop();

@@ -46,6 +46,7 @@ class Http2Session {
   void shut_down();
   [[nodiscard]] bool wants_flush() const;
   [[nodiscard]] std::size_t held_bytes() const;
+  [[nodiscard]] std::size_t queued_bytes() const { return queued_total_; }
   [[nodiscard]] std::string_view peer_common_name() const { return output_.peer_common_name(); }
 
  private:

@@ -1,0 +1,34 @@
+#include "env/posix/usable_cores.h"
+
+#include <filesystem>
+#include <fstream>
+
+#include <gtest/gtest.h>
+#include <unistd.h>
+
+namespace quorate::posix {
+namespace {
+
+TEST(UsableCores, TheSmallestQuotaOfACgroupAndItsAncestorsCounts) {
+  const std::filesystem::path root = testing::TempDir() + "usable-cores-" + std::to_string(::getpid());
+  const auto write = [&root](const std::string& path, const std::string& text) {
+    std::filesystem::create_directories((root / path).parent_path());
+    std::ofstream(root / path) << text;
+  };
+  const std::uint32_t all = usable_cores(root);
+  write("proc/self/cgroup", "3:cpuacct,cpu:/old\n2:cpuset:/\n0::/pod/container\n");
+  write("sys/fs/cgroup/pod/container/cpu.max", "max 100000\n");
+  write("sys/fs/cgroup/cpu/old/cpu.cfs_quota_us", "-1\n");
+  write("sys/fs/cgroup/cpu/old/cpu.cfs_period_us", "100000\n");
+  EXPECT_EQ(usable_cores(root), all);
+  write("sys/fs/cgroup/pod/cpu.max", "150000 100000\n");
+  EXPECT_EQ(usable_cores(root), 1U);
+  write("sys/fs/cgroup/pod/cpu.max", "100000000 100000\n");
+  EXPECT_EQ(usable_cores(root), std::min(all, 1000U));
+  write("sys/fs/cgroup/cpu/old/cpu.cfs_quota_us", "10000\n");
+  EXPECT_EQ(usable_cores(root), 1U);
+  std::filesystem::remove_all(root);
+}
+
+}  // namespace
+}  // namespace quorate::posix
