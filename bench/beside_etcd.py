@@ -55,10 +55,6 @@ class EtcdNode(Node):
         ]
 
 
-#: More flags for `quorate serve`.
-more_flags = []
-
-
 def make_tls_flags(directory):
     """Members show each other certificates, and clients may connect with and without."""
     authority = Authority(directory)
@@ -69,7 +65,7 @@ def make_tls_flags(directory):
 def make_cluster(system, directory, has_tls, program=BINARY, flags=()):
     tls_flags = make_tls_flags(directory.with_name("certificates")) if has_tls else []
     if system == "quorate":
-        return Cluster(directory, binary=program, extra_flags=["--quota-backend-bytes=-1", *more_flags, *flags], tls_flags=tls_flags)
+        return Cluster(directory, binary=program, extra_flags=["--quota-backend-bytes=-1", *flags], tls_flags=tls_flags)
     return Cluster(directory, binary=os.environ["QUORATE_PEER_ETCD"], consensus="", node_type=EtcdNode, tls_flags=tls_flags)
 
 
@@ -97,12 +93,12 @@ def scheme_of(cluster):
     return "https" if cluster.tls_flags else "http"
 
 
-def h2load(node, path, body, operations, connections, streams, directory):
+def h2load(node, path, body, operations, connections, streams, directory, threads=1):
     """Many requests with the same body, from a client that takes little CPU. So the rate is the server's."""
     data = directory / "body"
     data.write_bytes(grpc_frame(body))
     result = subprocess.run(
-        ["h2load", f"-n{operations}", f"-c{connections}", f"-m{streams}", "-t1", f"-d{data}", "--npn-list=h2",
+        ["h2load", f"-n{operations}", f"-c{connections}", f"-m{streams}", f"-t{threads}", f"-d{data}", "--npn-list=h2",
          "-H", "content-type: application/grpc", "-H", "te: trailers", f"{scheme_of(node.cluster)}://{node.endpoint}{path}"],
         capture_output=True, text=True, timeout=600)
     match = re.search(r"finished in ([\d.]+)(m?s), ([\d.]+) req/s", result.stdout)
@@ -145,9 +141,9 @@ def gets_go(kind, operations, connections, clients):
         cluster, lambda: load([leader], kind, operations, connections, clients))
 
 
-def h2(path, body, operations, connections, streams):
+def h2(path, body, operations, connections, streams, threads=1):
     return lambda cluster, leader, directory: counted(
-        cluster, lambda: h2load(leader, path, body, operations, connections, streams, directory))
+        cluster, lambda: h2load(leader, path, body, operations, connections, streams, directory, threads))
 
 
 def watch(kind, operations, streams, watchers):
@@ -323,10 +319,8 @@ def peer_version():
 
 def main():
     parser = argparse.ArgumentParser(parents=[common_arguments()])
-    parser.add_argument("--flag", action="append", default=[], help="for `quorate serve`, such as --flag=--heartbeat-interval=50")
     parser.add_argument("--consensus", help="the protocol that Quorate's nodes run, of those of `quorate protocols`")
     arguments = parse(parser)
-    more_flags.extend(arguments.flag)
     try:
         choose_consensus(arguments.consensus)
     except ValueError as error:

@@ -1,6 +1,8 @@
 """Runs a benchmark on two systems in pairs, and prints ratios. The order of the pairs alternates (ABBA)."""
 
 import argparse
+import contextlib
+import copy
 import json
 import os
 import pathlib
@@ -39,6 +41,11 @@ class Row:
         self.most_pairs = most_pairs
         self.flags = list(flags)  # for `quorate serve`
 
+    def with_flags(self, flags):
+        row = copy.copy(self)
+        row.flags = [*flags, *self.flags]
+        return row
+
 
 def client_cpu_seconds():
     """CPU time of the load programs that have ended; the nodes end later."""
@@ -51,11 +58,25 @@ def loop_seconds(cluster):
     return [int(pathlib.Path(f"/proc/{node.process.pid}/schedstat").read_text().split()[0]) / 1e9 for node in cluster.nodes]
 
 
+def client_thread_seconds(cluster):
+    """CPU time of each client thread of Quorate's nodes, by its folder in /proc."""
+    threads = (thread for node in cluster.nodes for thread in pathlib.Path(f"/proc/{node.process.pid}/task").iterdir())
+    seconds = {}
+    for thread in threads:
+        with contextlib.suppress(OSError):  # the thread has ended
+            if (thread / "comm").read_text() == "clients\n":
+                seconds[thread] = int((thread / "schedstat").read_text().split()[0]) / 1e9
+    return seconds
+
+
 def counted(cluster, work):
-    """Runs `work` and adds the CPU per operation in microseconds: of the servers, of the client, and of the busiest event loop."""
+    """Runs `work` and adds the CPU per operation in microseconds: of the servers, the client, the busiest loop and client thread."""
     before, client_before, loops_before = cpu_seconds(cluster), client_cpu_seconds(), loop_seconds(cluster)
+    threads_before = client_thread_seconds(cluster)
     figures = work()
     figures["loop_us"] = 1e6 * max(b - a for a, b in zip(loops_before, loop_seconds(cluster))) / figures["operations"]
+    threads = [seconds - threads_before[thread] for thread, seconds in client_thread_seconds(cluster).items()]
+    figures["thread_us"] = 1e6 * max(threads, default=0) / figures["operations"]
     figures["cpu_us"] = 1e6 * (cpu_seconds(cluster) - before) / figures["operations"]
     figures["client_us"] = 1e6 * (client_cpu_seconds() - client_before) / figures["operations"]
     return figures
@@ -95,6 +116,9 @@ def common_arguments():
     parser.add_argument("--json", help="write every figure to this file")
     parser.add_argument("--alone", action="store_true", help="without the other system beside it")
     parser.add_argument("--before", metavar="PROGRAM", help="an earlier build of quorate, as a third system")
+    parser.add_argument("--flag", action="append", default=[], help="for `quorate serve`, such as --flag=--client-threads=2")
+    parser.add_argument("--before-flag", action="append", default=[], metavar="FLAG",
+                        help="the flags of the third system; without --before, it is this build")
     parser.add_argument("--quick", action="store_true", help="1 pair of a tenth of the operations")
     return parser
 
@@ -124,18 +148,22 @@ def alternate(systems, pairs, run):
 
 def compare(rows, peer, arguments, run_once):
     """Measures each row with run_once(program, row), and prints its figures. `program` is a build of quorate, or None for `peer`."""
-    programs = {"quorate": BINARY, **({"before": arguments.before} if arguments.before else {}), **({} if arguments.alone else {peer: None})}
+    systems = {"quorate": (BINARY, arguments.flag)}
+    if arguments.before or arguments.before_flag:
+        systems["before"] = (arguments.before or BINARY, arguments.before_flag)
+    if not arguments.alone:
+        systems[peer] = (None, [])
     results = {}
     for row in rows:
         if arguments.row and row.name not in arguments.row:
             continue
-        runs = alternate(programs, min(arguments.pairs, row.most_pairs), lambda program: run_once(program, row))
+        runs = alternate(systems, min(arguments.pairs, row.most_pairs), lambda system: run_once(system[0], row.with_flags(system[1])))
         sides = results[row.name] = {"quorate": [], "before": [], peer: []} | runs
         print(f"{row.name}: {row.what}", flush=True)
         for figure in sides["quorate"][0]:
-            if figure != "operations":
+            if figure != "operations" and (figure != "thread_us" or sides["quorate"][0][figure]):
                 ours, earlier, theirs = ([figures[figure] for figures in side] for side in sides.values())
-                line = describe(figure, ours, [] if figure == "loop_us" else theirs)
+                line = describe(figure, ours, [] if figure in ("loop_us", "thread_us") else theirs)
                 print("   " + line + (describe("   beside before:", ours, earlier) if earlier else ""), flush=True)
     if arguments.json:
         pathlib.Path(arguments.json).write_text(json.dumps(results, indent=1))

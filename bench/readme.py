@@ -31,7 +31,9 @@ WARM_UP_FACTOR = 3  # the warm-up for a row of ZooKeeper is as long as this many
 #: Each metric's title, its name in the figures of a run, the factor from that figure to the unit, and the unit.
 METRICS = {"latency": ("median latency", "p50", 1e-3, "ms"),
            "failover": ("time to first write", "p50", 1e-3, "ms"),
-           "throughput": ("throughput", "rate", 1, "writes/s")}
+           "throughput": ("throughput", "rate", 1, "writes/s"),
+           "reads": ("throughput", "rate", 1, "reads/s"),
+           "events": ("throughput", "rate", 1, "events/s")}
 
 
 def progress(text):
@@ -76,17 +78,17 @@ def output_of(*command):
     return subprocess.run(command, capture_output=True, text=True).stdout.strip()
 
 
-def measure(pairs, scale):
+def measure(pairs, scale, measure_rows, versions):
     cpu = re.search(r"^model name\s*: (.*)", pathlib.Path("/proc/cpuinfo").read_text(), re.M)
     return {"commit": output_of("git", "-C", ROOT, "describe", "--always", "--abbrev=8", "--exclude=*", "--dirty"),
             "date": datetime.date.today().isoformat(),
             "machine": {"cpu": cpu[1] if cpu else platform.machine(), "cores": len(os.sched_getaffinity(0)),
                         "memory_gb": round(os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE") / 2**30),
                         "kernel": platform.release(), "fdatasync_us": round(calibrate()), "load_before": round(os.getloadavg()[0], 2)},
-            "baselines": {"etcd": beside_etcd.peer_version(), "ZooKeeper": beside_zookeeper.peer_version()},
+            "baselines": {name: version() for name, version in versions.items()},
             "pairs": pairs,
             "scale": scale,
-            "rows": [*measure_etcd(pairs, scale), *measure_zookeeper(pairs, scale)]}
+            "rows": list(measure_rows(pairs, scale))}
 
 
 def panel_of(row):
@@ -96,7 +98,7 @@ def panel_of(row):
         values = [factor * run[figure] for run in row["runs"][system]]
         return chart.Bar(name, statistics.median(values), min(values), max(values))
 
-    return chart.Panel(f"{row['baseline']} API: {row['workload']}", metric, unit, row["metric"] == "throughput",
+    return chart.Panel(f"{row['baseline']} API: {row['workload']}", metric, unit, figure == "rate",
                        [bar("Quorate", "quorate"), bar(row["baseline"], "baseline")])
 
 
@@ -117,28 +119,32 @@ def table_of(panels):
     return "\n".join(lines)
 
 
-def main():
-    parser = argparse.ArgumentParser(prog="./dev bench readme", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+def main(name, description, measure_rows, versions, svg=None):
+    """measure_rows(pairs, scale) yields a result_of() for each row. `versions` has a function for the version of each baseline."""
+    results_file = "benchmarks.json" if name == "readme" else f"{name}.json"
+    parser = argparse.ArgumentParser(prog=f"./dev bench {name}", description=description, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--pairs", type=int, default=5, help="runs of each system for each row (5)")
     parser.add_argument("--scale", type=float, default=1.0, help="of the number of operations (1)")
-    parser.add_argument("--json", type=pathlib.Path, default=ROOT / "build" / "benchmarks.json", metavar="FILE",
-                        help="where the results of all runs are written (build/benchmarks.json)")
+    parser.add_argument("--json", type=pathlib.Path, default=ROOT / "build" / results_file, metavar="FILE",
+                        help=f"where the results of all runs are written (build/{results_file})")
     parser.add_argument("--from", dest="earlier", type=pathlib.Path, metavar="FILE", help="read the results from this file")
-    parser.add_argument("--svg", type=pathlib.Path, metavar="FILE", help="draw a bar chart")
+    parser.add_argument("--svg", type=pathlib.Path, default=svg, metavar="FILE", help="draw a bar chart")
     arguments = parser.parse_args()
     if arguments.earlier:
         results = json.loads(arguments.earlier.read_text())
     elif not os.environ.get("QUORATE_PEER_LOAD"):
         parser.error("etcd's Go client (bench/peers/load) could not be built")
     else:
-        results = measure(arguments.pairs, arguments.scale)
+        results = measure(arguments.pairs, arguments.scale, measure_rows, versions)
         arguments.json.write_text(json.dumps(results, indent=1) + "\n")
         progress(f"wrote {arguments.json}")
     panels = [panel_of(row) for row in results["rows"]]
     print(table_of(panels), caption_of(results), sep="\n\n")
     if arguments.svg:
         arguments.svg.write_text(chart.draw(panels, caption_of(results)))
+        progress(f"wrote {arguments.svg}")
 
 
 if __name__ == "__main__":
-    main()
+    main("readme", __doc__, lambda pairs, scale: [*measure_etcd(pairs, scale), *measure_zookeeper(pairs, scale)],
+         {"etcd": beside_etcd.peer_version, "ZooKeeper": beside_zookeeper.peer_version})
