@@ -90,6 +90,8 @@ Seeds seeds() {
   const std::string header = R"({"alg":"HS256","typ":"JWT"})";
   const std::string claims = R"({"username":"ro\u00f6t","revision":7,"exp":1800000000,"nbf":1.5,"x":[{},null]})";
   return {join({header, claims}),
+          join({header, R"({"username":"a","revision":1,"exp":7e36,"nbf":-7e36})"}),
+          join({header, R"({"username":"a","revision":.nan})"}),
           signed_token(header, claims),
           key_store(),
           "abcdefghijklmnop.12",

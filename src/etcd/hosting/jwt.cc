@@ -1,7 +1,9 @@
 #include "etcd/hosting/jwt.h"
 
+#include <algorithm>
 #include <array>
 #include <climits>
+#include <cmath>
 #include <fstream>
 #include <iterator>
 #include <utility>
@@ -303,8 +305,12 @@ std::optional<Jwt::CachedToken> Jwt::read_claims(std::string_view head, std::str
       return std::nullopt;
     }
     const auto number = [&claims](const char* name, std::int64_t missing) {
+      constexpr double kMax = 9e18;  // the conversion of a larger number is undefined
       const YAML::Node claim = claims[name];
-      return claim ? static_cast<std::int64_t>(claim.as<double>()) : missing;
+      if (claim && std::isnan(claim.as<double>())) {
+        throw YAML::BadConversion(claim.Mark());
+      }
+      return claim ? static_cast<std::int64_t>(std::clamp(claim.as<double>(), -kMax, kMax)) : missing;
     };
     const std::int64_t revision = number("revision", -1);
     if (revision < 0) {
