@@ -140,7 +140,13 @@ function(quorate_test name directory)
   endif()
   add_test(NAME ${name} COMMAND ${name} WORKING_DIRECTORY ${directory})
   if(NOT CMAKE_CROSSCOMPILING) # an emulator is ten times slower
-    set_tests_properties(${name} PROPERTIES TIMEOUT 300)
+    if(QUORATE_SANITIZE)
+      set(supp suppressions=${PROJECT_SOURCE_DIR}/tests)
+      set_tests_properties(${name} PROPERTIES TIMEOUT 3000
+        ENVIRONMENT "TSAN_OPTIONS=${supp}/tsan.supp;LSAN_OPTIONS=${supp}/lsan.supp")
+    else()
+      set_tests_properties(${name} PROPERTIES TIMEOUT 300)
+    endif()
   endif()
 endfunction()
 

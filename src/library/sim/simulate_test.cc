@@ -343,12 +343,14 @@ TEST(SimulateDeathTest, ACrashPrintsItsSeedAndReachesThePreviousHandler) {
   const auto crash = [&](void (*how)()) { return simulate<Sum>(digit, options, [how] { return how(), 0; }); };
   const char* const report = "crashed in apply\\(\\).\nTo repeat it, set SimulateOptions::seed to 17";
   EXPECT_DEATH(crash([] { std::abort(); }), report);
+#ifndef __SANITIZE_THREAD__  // there, the process dies of the overflow without any handler
   static void (*volatile recurse)() = [] {
     const volatile int after_the_call = 0;
     recurse();
     static_cast<void>(after_the_call + 1);
   };
   EXPECT_DEATH(crash(recurse), report);
+#endif
   EXPECT_EXIT((std::signal(SIGSEGV, [](int) { _exit(42); }), crash([] { std::raise(SIGSEGV); })),
               testing::ExitedWithCode(42), report);
 }
