@@ -172,6 +172,7 @@ inline void Node::restart() {
 inline void Node::reopen() {
   give_to_engine();
   service->shut_down();
+  cluster.loop.end_iteration();  // the shutdown defers work, which must not outlive the service
   store.reset();
   const env::MemoryStoreBehaviour behaviour = records->behaviour;
   records = std::make_unique<env::MemoryRecordStore>(memory, cluster.loop, cluster.loop, entropy);
