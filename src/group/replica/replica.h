@@ -42,7 +42,7 @@ class Replica {
   virtual void note_local_read() {}
 
   /// Transfers leadership to `to` or, if that is none, to the reachable member with the longest log. Does nothing if
-  /// `to` cannot write its log: writes would wait for a transfer that cannot finish.
+  /// `to` cannot write its log, or reaches too few voters for a configured phase-1 quorum.
   virtual void transfer_leadership(NodeId to) = 0;
   /// Notes that an operator wants `node` to lead. Once it does, it does not give way to a preferred or nearer member.
   virtual void note_chosen_leader(NodeId /*node*/) {}
