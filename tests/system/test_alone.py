@@ -17,6 +17,8 @@ def test_the_last_member_goes_on_with_its_data(tmp_path):
     with Cluster(tmp_path / "c") as cluster:
         cluster.start()
         last, *lost = cluster.nodes
+        leader = cluster.leader()
+        next(node for node in lost if node is not leader).kill()  # so that a put commits only when it is on the last member's disk
         with contextlib.closing(Client(last.endpoint)) as client:
             for number in range(20):
                 client.put(b"key", str(number).encode())

@@ -177,6 +177,9 @@ def test_recovery_keeps_the_keys_of_a_missed_merge_and_the_writes_in_the_log(tmp
         for client in clients:
             for key, value in pairs.items():
                 client.put(key, value)
+        cluster.node("n4").pause()  # so that the next write commits only when n3 has it on disk, with all earlier ones
+        clients[0].put(b"a00", b"old")
+        cluster.node("n4").resume()
         cluster.node("n3").kill()  # its record store lacks the last writes
         for client in clients:
             cluster.range("merge", right[client])

@@ -55,11 +55,12 @@ def test_one_survivor_goes_on_and_the_former_members_stop(members, protocol):
     a, b, c = members
     session = Session(a)
     force_save(session, a)
+    b.kill()  # so that the command commits only when it is on c's disk
     session.submit(a)
     expected = c.state()
     c.kill()
     assert "is running" in recover(c)
-    a.kill(), b.kill()
+    a.kill()
     assert [recover(c), recover(c)] == ["ok", "ok"]
     assert c.start().state() == expected
     assert c.call(f"once {session.id} {session.commands} add") == str(session.commands), "the sessions are kept too"
@@ -111,9 +112,10 @@ def test_a_recovery_deletes_a_group_whose_state_has_not_reached_the_survivor(mem
 def test_two_members_without_their_directories_found_no_second_cluster(members):
     start(members, **QUICK)
     a, b, c = members
+    wipe(b)  # first, so that the command commits only when it is on c's disk
     Session(c).submit(c)
     c.kill()
-    wipe(a), wipe(b)
+    wipe(a)
     a.start(timeout_ms=2_000), b.start()
     code, text = a.attempt("submit add")
     assert code == "not_done" and "Options::bootstrap_with_majority" in text
