@@ -123,7 +123,8 @@ Seeds seeds() {
                                  revision(2), "authUsers", "root", codec::FieldWriter().bytes(1, "root").take()});
   const std::string put = codec::FieldWriter().bytes(4, codec::FieldWriter().bytes(1, "a").take()).take();
   const std::string entry = codec::FieldWriter().number(2, 1).number(3, 1).bytes(4, put).take();
-  return {tagged(database, database_of(split(some))), tagged(items, some), tagged(log, tagged(2, entry))};
+  return {tagged(database, database_of(split(some))), tagged(items, some), tagged(log, tagged(2, entry)),
+          tagged(items, join({"key", revision(1), key_value(2)}))};
 }
 
 const Target kTarget("etcd_files", seeds, run);

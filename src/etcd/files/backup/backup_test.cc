@@ -295,6 +295,8 @@ TEST(Backup, AcceptsARaisedRevisionWithoutAKey) {
 TEST(Backup, RefusesUnreadableItems) {
   const std::string value = put_of_k();
   EXPECT_FALSE(import_items({{"short", value}}));
+  EXPECT_FALSE(import_items({{revision_key(1), value}}));
+  EXPECT_FALSE(import_items({{revision_key(2), value}, {revision_key(2) + "t", value}}));
   EXPECT_FALSE(import_items({{revision_key(2), "no message"}}));
   EXPECT_FALSE(import_items({{revision_key(2), ""}}));
   EXPECT_FALSE(import_items({}, {{"lease", {{"12345678", "no message"}}}}));

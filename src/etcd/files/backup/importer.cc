@@ -91,6 +91,10 @@ Status Importer::on_revision(ByteView key, ByteView value) {
   if (!parts.has_value() || !wire::read_key_value(value, kv) || kv.key.empty()) {
     return damaged_backup("the revision after " + std::to_string(stats_.revision) + " is not readable");
   }
+  if (parts->at.main < 2 || (last_.has_value() && parts->at <= last_->at)) {
+    return damaged_backup("revision " + std::to_string(parts->at.main) +
+                          " is out of order; revisions begin at 2, and each has one record for each change");
+  }
   look_for_gap(parts->at);
   if (last_.has_value()) {
     QUORATE_TRY(pass_on_last(parts->at.main != last_->at.main));
