@@ -61,7 +61,7 @@ void KvReads::serve(service::Request& request) {
     context_.trace(service::TracePoint::read_fetches, request.number);
     request.stage = service::Stage::fetching;
     if (kind == ReadKind::hash_kv) {
-      context_.requests.forget_deadline(request);  // hash_kv reads every record, so its duration is unbounded
+      context_.requests.forget_deadline(request);  // hash_kv visits every version, so its duration is unbounded
     }
     return;
   }

@@ -244,26 +244,29 @@ TEST(Reads, AsksOtherMembersForTheirStateOnlyIfAllKnowTheQuestion) {
   EXPECT_TRUE(hash.ok());
 }
 
-TEST(Reads, HashKvEndsWhileClientsWrite) {
+TEST(Reads, HashKvEndsWhileClientsWriteAndHasNoTimeout) {
+  constexpr int kVersions = 50'000;  // several slices
   Cluster cluster;
   cluster.elect(1);
-  cluster.put(1, "a", std::string(600'000, 'a'));
+  for (int i = 0; i < kVersions; ++i) {
+    cluster.put(1, "a", "v");
+    if (i % 500 == 0) {
+      cluster.settle();
+    }
+  }
   cluster.settle();
-  cluster[1].reopen();  // with nothing in memory
-  cluster.elect(1);
-  cluster.wait_for_catch_up(1);
-  cluster[1].records->behaviour.lookup_delay = 1s;  // at most
-  const Submitted& hash = cluster.submit(
-      [&](service::ResponseCallback to) { return cluster[1].service->hash_kv(Buffer(), Instant::max(), to); });
+  const Submitted& hash = cluster.submit([&](service::ResponseCallback to) {
+    return cluster[1].service->hash_kv(Buffer(), cluster.loop.now() + 1ms, to);
+  });
   for (int i = 0; i < 1000 && hash.responses == 0; ++i) {
     cluster.put(1, "b", std::to_string(i));
-    cluster.pass(10ms);
+    cluster.pass(1ms);
   }
   ASSERT_TRUE(hash.ok());
-  EXPECT_GT(hash.response.revision, 3) << "there were writes meanwhile";
+  EXPECT_GT(hash.response.revision, kVersions + 2) << "there were writes meanwhile";
 }
 
-TEST(Reads, WorkOnAllRecordsMayTakeLongerThanARequest) {
+TEST(Reads, APhysicalCompactionMayTakeLongerThanARequest) {
   Cluster cluster;
   cluster.elect(1);
   for (const char* key : {"a", "b", "c"}) {
@@ -273,15 +276,6 @@ TEST(Reads, WorkOnAllRecordsMayTakeLongerThanARequest) {
   cluster[1].reopen();  // with nothing in memory
   cluster.elect(1);
   cluster.wait_for_catch_up(1);
-  cluster[1].records->behaviour.lookup_delay = 10min;  // at most
-  const Submitted& hash = cluster.submit(
-      [&](service::ResponseCallback to) { return cluster[1].service->hash_kv(Buffer(), Instant::max(), to); });
-  cluster.pass(10s);
-  EXPECT_EQ(hash.responses, 0);
-  cluster.pass(10min);
-  EXPECT_TRUE(hash.ok());
-
-  cluster[1].records->behaviour.lookup_delay = {};
   const Buffer all = wire::encode_request(wire::RangeRequest{.key = "a", .range_end = "x"});
   Submitted& range =
       cluster.submit([&](service::ResponseCallback to) { return cluster[1].service->range(all, Instant::max(), to); });

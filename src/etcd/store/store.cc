@@ -161,7 +161,7 @@ StoreImpl::StoreImpl(GroupId group, env::RecordStore& records, StoreOptions limi
       writes_(mvcc_, make_reader(), scan_source(), read_bound(), write_buffer_, observer, stats_),
       compactor_(mvcc_),
       saver_(group, mvcc_, write_buffer_, records, limits.saved_index, stats_),
-      hash_job_(mvcc_, reads_.reader(), compactor_.last()),
+      hash_job_(mvcc_, compactor_.last()),
       members_(write_buffer_, observer, limits.version),
       auth_store_(write_buffer_, mvcc_.leases(), observer),
       alarms_(write_buffer_),

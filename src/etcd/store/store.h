@@ -180,7 +180,7 @@ class Store : public group::StateMachine {
   /// further command is applied.
   [[nodiscard]] virtual group::WorkStatus read_txn(ByteView request, Reply& reply, Callback<> ready) = 0;
   [[nodiscard]] virtual std::shared_ptr<IncrementalScan> scan_txn(Buffer request) = 0;
-  /// Serves a HashKVRequest at `revision` (0: current); the reply has the encoded body. It reads all records. For a
+  /// Serves a HashKVRequest at `revision` (0: current); the reply has the encoded body. It reads no record. For a
   /// large store it returns `pending`, continues with each compact_step(), and calls `ready` at the end.
   [[nodiscard]] virtual group::WorkStatus hash_kv(std::int64_t revision, Reply& reply, Callback<> ready) = 0;
 

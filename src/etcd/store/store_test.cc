@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "codec/crc32c.h"
+#include "codec/field_writer.h"
 #include "etcd/store/store_world_for_test.h"
 
 namespace quorate::etcd::store {
@@ -122,45 +124,54 @@ TEST(Store, hashes_at_the_compacted_revision_as_before_the_compaction) {
   EXPECT_EQ(world.hash_kv(8).failure, Failure::compacted);
 }
 
-/// No record is in memory afterwards.
-void restart_with_slow_engine(World& world) {
-  world.collect_all();
-  world.start();
-  world.records.pending_percent = 100;
+/// The hash as etcd computes it, from the bytes of the records. Each is one put, in the order of their revisions.
+std::uint32_t hash_of_puts(const std::vector<std::string>& keys) {
+  std::uint32_t hash = codec::crc32c("key");
+  std::map<std::string, std::pair<std::uint64_t, std::uint64_t>> created_and_version;
+  std::uint64_t revision = 1;
+  for (const std::string& key : keys) {
+    auto& [created, version] = created_and_version.try_emplace(key, ++revision, 0).first->second;
+    codec::FieldWriter key_value;
+    key_value.bytes(1, key).number(2, created).number(3, revision).number(4, ++version).bytes(5, "v");
+    hash = codec::crc32c(EtcdRevisionKey({static_cast<std::int64_t>(revision), 0}, false).view(), hash);
+    hash = codec::crc32c(key_value.take(), hash);
+  }
+  return hash;
 }
 
-TEST(Store, hashes_many_compacted_records_with_few_reads_of_the_engine) {
+TEST(Store, hashes_many_keys_and_versions_in_slices_without_reading_them) {
   World world;
-  for (int i = 0; i < 20'000; ++i) {
-    world.put(std::to_string(i), "v");
+  std::vector<std::string> keys;
+  for (int i = 0; i < 80'000; ++i) {
+    world.put(keys.emplace_back(i % 2 == 0 ? "5hot" : std::to_string(i)), "v");
   }
-  const auto before = hash_of(world, 0);
-  world.compact(world.store->revision());
-  while (world.step(1000)) {
-  }
-  restart_with_slow_engine(world);
+  world.collect_all();
+  world.start();
+  world.records.pending_percent = 100;  // and none arrives
   world.begin_hash_kv();
   int steps = 0;
   for (; world.step(SIZE_MAX); ++steps) {
-    world.records.arrive();
-    if (steps == 0) {
-      world.range({.key = "1", .range_end = "11"});  // consumes the records that were read for the hash
-    }
+    ASSERT_LE(steps, 15) << "the service pauses after each step";
   }
-  EXPECT_LE(steps, 5) << "the service pauses after each step";
-  EXPECT_EQ(hash_of(world, 0), before);
+  EXPECT_EQ(hash_of(world, 0), hash_of_puts(keys));
 }
 
-TEST(Store, hashes_again_if_a_compaction_comes_during_a_read_of_the_engine) {
+TEST(Store, hashes_again_if_a_compaction_comes_between_two_slices) {
   World world;
-  world.put("a", "1");
-  world.put("b", "2");
+  for (int i = 0; i < 10'000; ++i) {
+    world.put("a", "v");
+  }
   const auto before = hash_of(world, 0);
-  restart_with_slow_engine(world);
+  world.put("b", "v");
   world.begin_hash_kv();
-  world.compact(1);
-  world.step(1000);
-  EXPECT_EQ(hash_of(world, 0), before);
+  world.compact(5000);
+  while (world.step(1000)) {
+  }
+  const auto after = hash_of(world, 0);
+  EXPECT_NE(after, before);
+  world.collect_all();
+  world.start();
+  EXPECT_EQ(hash_of(world, 0), after);
 }
 
 }  // namespace

@@ -83,12 +83,6 @@ RecordView view_of(const Buffer& record) {
   return *view;
 }
 
-Revision revision_of(ByteView record_key) {
-  QUORATE_ASSERT(record_key.size() == kRevisionKeyBytes, "a revision's key has its one length", record_key.size());
-  return {codec::load<std::int64_t, std::endian::big>(record_key.data() + kSpaceBytes + 1),
-          static_cast<std::int64_t>(codec::load<std::uint32_t, std::endian::big>(record_key.data() + kSpaceBytes + 9))};
-}
-
 NewRecord NewRecord::make(const RevisionKey& key, const wire::KeyValue& kv, bool tombstone) {
   const std::size_t size = kRevisionKeyBytes + 1 + wire::key_value_size(kv);
   NewRecord record;

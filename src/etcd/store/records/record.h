@@ -118,7 +118,6 @@ struct RecordView {
 [[nodiscard]] inline ByteView pair_of(const Buffer& record) {
   return record.empty() ? ByteView() : record.view().substr(1);
 }
-[[nodiscard]] Revision revision_of(ByteView record_key);
 
 /// A revision's key as etcd stores and hashes it: main, '_', sub, both numbers big-endian, and 't' for a tombstone.
 class EtcdRevisionKey {

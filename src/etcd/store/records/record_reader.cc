@@ -64,57 +64,12 @@ group::WorkStatus RecordReader::finish(Callback<> ready) {
   for (const Revision at : used_) {
     if (const auto held = held_.find(at); held != held_.end()) {
       held_bytes_ -= held->second.value.size();
-      if (!held->second.is_of_page) {
-        cache_.insert(at, held->second.value);
-      }
+      cache_.insert(at, held->second.value);
       held_.erase(held);
     }
   }
   used_.clear();
   return group::WorkStatus::done;
-}
-
-bool RecordReader::is_in_memory(Revision at) const {
-  Buffer ignored;
-  return recent_.find(at) != nullptr || held_.contains(at) || cache_.find(at, ignored);
-}
-
-void RecordReader::read_ahead(Revision from, std::int64_t last, std::size_t max_bytes, Callback<> ready) {
-  QUORATE_ASSERT(!ahead_, "one page is read ahead at a time", from.main);
-  ahead_ = ready;
-  const RevisionKey first = keys_.revision(from);
-  const RevisionKey after = keys_.revision({last + 1, 0});
-  records_.read_page_async(records_.scan({first.data(), first.size()}, {after.data(), after.size()}), max_bytes,
-                           Callback<Result<env::RecordPage>>::to<&RecordReader::on_page>(this));
-}
-
-void RecordReader::read_ahead(std::span<const Revision> revisions, Callback<> ready) {
-  QUORATE_ASSERT(!ahead_, "one page is read ahead at a time", revisions.size());
-  std::vector<Buffer> missing;
-  for (const Revision at : revisions) {
-    if (!is_in_memory(at)) {
-      const RevisionKey key = keys_.revision(at);
-      missing.push_back(Buffer::copy_of({key.data(), key.size()}));
-    }
-  }
-  ahead_ = ready;
-  records_.read_async(std::move(missing), Callback<Result<env::RecordPage>>::to<&RecordReader::on_page>(this));
-}
-
-/// Keeps the records of a page that was read ahead. A read error is ignored here: the caller then reads its record
-/// individually and gets the error.
-void RecordReader::on_page(std::uint64_t, Result<env::RecordPage> page) {
-  if (page.has_value()) {
-    const Buffer bytes = Buffer::adopt(std::move(page->bytes));
-    std::size_t at = 0;
-    for (const env::RecordPage::Sizes& sizes : page->sizes) {
-      hold(revision_of(bytes.view().substr(at, sizes.key)), {bytes.slice(at + sizes.key, sizes.value), round_, true});
-      at += sizes.key + sizes.value;
-    }
-    drop_old(round_);
-  }
-  const Callback<> ready = std::exchange(ahead_, {});
-  ready();
 }
 
 void RecordReader::on_arrived(std::uint64_t number) {

@@ -14,11 +14,9 @@
 
 #include <cstdint>
 #include <map>
-#include <span>
 #include <vector>
 
 #include "base/callback.h"
-#include "base/result.h"
 #include "env/record_store.h"
 #include "etcd/store/records/recent_records.h"
 #include "etcd/store/records/record.h"
@@ -46,14 +44,6 @@ class RecordReader {
   /// Ends the attempt. Returns `done` if it was complete. Otherwise `ready` will be called once.
   group::WorkStatus finish(Callback<> ready);
 
-  /// True if the record is in memory, so that read() returns it immediately.
-  [[nodiscard]] bool is_in_memory(Revision at) const;
-  /// Prefetching for sequential readers. Loads about `max_bytes` of records, from `from` through main revision `last`,
-  /// in one engine read, then calls `ready`. Only one such read may be in flight.
-  void read_ahead(Revision from, std::int64_t last, std::size_t max_bytes, Callback<> ready);
-  /// Like the above, for exactly these revisions, which must be ascending. It may call `ready` synchronously.
-  void read_ahead(std::span<const Revision> revisions, Callback<> ready);
-
  private:
   struct Round {
     Callback<> ready;
@@ -63,12 +53,10 @@ class RecordReader {
   struct Held {
     Buffer value;
     std::uint64_t round = 0;
-    bool is_of_page = false;  ///< `value` points into a page of records; caching it would pin the whole page
   };
 
   void on_arrived(std::uint64_t round);
   void on_late(std::uint64_t) {}
-  void on_page(std::uint64_t, Result<env::RecordPage> page);
   void hold(Revision at, Held held);
   void drop_old(std::uint64_t newest_round);
 
@@ -83,7 +71,6 @@ class RecordReader {
   std::uint64_t round_ = 0;  ///< number of the current attempt
   std::map<Revision, Held> held_;
   std::size_t held_bytes_ = 0;
-  Callback<> ahead_;            ///< the callback of the read_ahead() in flight, if any
   std::vector<Revision> used_;  ///< the fetched records that the caller has read since begin()
   std::size_t missed_ = 0;
   bool keep_all_ = false;

@@ -94,29 +94,6 @@ TEST_F(RecordReaderTest, records_stay_in_memory_for_an_attempt_that_keeps_all) {
   EXPECT_EQ(reader_.finish({}), group::WorkStatus::done);
 }
 
-TEST_F(RecordReaderTest, a_page_read_ahead_needs_no_further_look_ups) {
-  EXPECT_FALSE(reader_.is_in_memory({2, 0}));
-  reader_.read_ahead({2, 0}, 1 + kRecords, 1 << 20, to(7));
-  EXPECT_TRUE(readies_.empty()) << "never inside the call";
-  records_.arrive();
-  EXPECT_EQ(readies_, std::vector<std::uint64_t>{7});
-  reader_.begin();
-  for (std::int64_t main = 2; main < 2 + kRecords; ++main) {
-    Buffer value;
-    ASSERT_EQ(reader_.read({main, 0}, value), State::value) << main;
-    EXPECT_EQ(value.view(), std::to_string(main));
-  }
-  EXPECT_EQ(reader_.finish({}), group::WorkStatus::done);
-  EXPECT_FALSE(reader_.is_in_memory({2, 0})) << "a page does not stay in memory for one of its records";
-}
-
-TEST_F(RecordReaderTest, a_recent_record_is_in_memory) {
-  const std::int64_t next = 20'000;
-  recent_.append({next, 0}, Buffer::copy_of(std::string(100, 'v')));
-  EXPECT_TRUE(reader_.is_in_memory({next, 0}));
-  EXPECT_FALSE(reader_.is_in_memory({next + 1, 0}));
-}
-
 TEST(ValueCache, is_bounded_and_forgets_the_oldest) {
   ValueCache cache(64 * 100);
   const Buffer value = Buffer::copy_of(std::string(100, 'v'));
