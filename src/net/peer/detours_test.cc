@@ -105,6 +105,28 @@ TEST_F(DetourTest, OnlyASteadyDirectConnectionReplacesIt) {
   EXPECT_EQ(node(1).link(NodeId(3)).losses, 1U);
 }
 
+TEST_F(DetourTest, GossipGrowsLinearlyWithTheNumberOfPeers) {
+  const auto idle_bytes_per_link = [this](std::uint64_t count) {
+    nodes.clear();
+    for (std::uint64_t self = 1; self <= count; ++self) {
+      MeshConfig with = config(NodeId(self), self, {});
+      with.gossips = true;
+      for (std::uint64_t other = 1; other <= count; ++other) {
+        if (other != self) {
+          with.peers.push_back({NodeId(other), address_of(NodeId(other))});
+        }
+      }
+      nodes.push_back(start(with));
+    }
+    network.run(seconds(3));
+    EXPECT_EQ(node(2).mesh->gossip_of(NodeId(1))->links.size(), count - 1) << "postponed changes are sent";
+    const std::uint64_t before = node(1).link(NodeId(2)).sent_bytes;
+    network.run(seconds(12));
+    return node(1).link(NodeId(2)).sent_bytes - before;
+  };
+  EXPECT_LE(idle_bytes_per_link(49), idle_bytes_per_link(16));
+}
+
 TEST(Gossip, IsReadBackFromAHeartbeat) {
   const Gossip gossip{true, {{NodeId(2), Incarnation(7), std::chrono::microseconds(300), seconds(9), true}}, "well"};
   const Buffer body = encode_heartbeat({.sent_at = 1, .gossip = encode_gossip(gossip)});

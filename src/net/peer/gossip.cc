@@ -20,8 +20,8 @@ Duration duration_of(std::uint64_t microseconds) {
 }  // namespace
 
 const LinkSummary* Gossip::find(NodeId node) const {
-  const auto found = std::ranges::find(links, node, &LinkSummary::node);
-  return found == links.end() ? nullptr : &*found;
+  const auto found = std::ranges::lower_bound(links, node, {}, &LinkSummary::node);
+  return found == links.end() || found->node != node ? nullptr : &*found;
 }
 
 std::string encode_gossip(const Gossip& gossip) {
@@ -58,6 +58,7 @@ std::optional<Gossip> decode_gossip(ByteView bytes) {
     gossip.links.push_back(
         {NodeId(node), Incarnation(incarnation), duration_of(round_trip), duration_of(age), can_relay});
   }
+  std::ranges::sort(gossip.links, {}, &LinkSummary::node);
   return gossip;
 }
 

@@ -1,7 +1,7 @@
 #pragma once
 // A node tells all its peers about itself and its links. This is appended to a heartbeat once per silence limit, and
-// at once after a change. Heartbeats may be lost, so it is always complete. docs/internals/formats/peer.md describes
-// the format. Pure.
+// at once after a change; less often with 16 peers or more. Heartbeats may be lost, so it is always complete.
+// docs/internals/formats/peer.md describes the format. Pure.
 
 #include <optional>
 #include <string>
@@ -26,8 +26,8 @@ struct LinkSummary {
 
 struct Gossip {
   bool uses_detours = false;
-  std::vector<LinkSummary> links{};
-  std::string condition{};  ///< opaque to the links; see Mesh::set_condition()
+  std::vector<LinkSummary> links{};  ///< sorted by node
+  std::string condition{};           ///< opaque to the links; see Mesh::set_condition()
 
   /// Null if the node has no link to `node`.
   [[nodiscard]] const LinkSummary* find(NodeId node) const;

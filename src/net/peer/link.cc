@@ -589,7 +589,7 @@ void Link::send_heartbeat(FrameType type, Instant now) {
   std::string gossip;
   if (context_.config.gossips && now >= next_gossip_) {
     gossip = encode_gossip(context_.mesh->own_gossip());
-    next_gossip_ = now + context_.config.silence_limit;
+    next_gossip_ = now + context_.gossip_slowdown * context_.config.silence_limit;
   }
   const Buffer part = encode_heartbeat({.sent_at = stamp(now),
                                         .echo = echo_,

@@ -66,6 +66,9 @@ struct MeshContext {
   Callback<> gossip_changed{};   ///< sends this node's gossip to all peers at the end of the loop iteration
   const Mesh* mesh = nullptr;
   Detours* detours = nullptr;
+  /// Gossip lists all links, and goes to all peers. A node with many peers therefore sends it less often, so that its
+  /// traffic grows only linearly: its intervals are multiplied by this.
+  Duration::rep gossip_slowdown = 1;
 
   /// Keeps a closed connection, which may still be running its own callback, until the end of the loop iteration.
   void destroy_later(std::unique_ptr<Connection> connection);

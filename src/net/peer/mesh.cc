@@ -18,6 +18,7 @@ constexpr Duration kRefusedLimit = std::chrono::seconds(1);  ///< time for the p
 constexpr std::size_t kRememberedRejections = 16;
 constexpr std::size_t kMaxUnsentEchoBytes = 64U << 10;
 constexpr Version kFirstVersionWithGossip = 3;
+constexpr std::size_t kPeersPerGossipSlowdown = 16;  ///< see MeshContext::gossip_slowdown
 
 Status check_config(const MeshConfig& config) {
   if (config.self.is_none() || config.instance.incarnation.is_none() || config.cluster.is_none()) {
@@ -145,6 +146,7 @@ class NodeMesh final : public Mesh, private env::AcceptEvents, private Connectio
   void revalidate_held(std::uint64_t token);
   void echo_probe(Arrival& arrival, const Frame& frame);
   void schedule_gossip(std::uint64_t token);
+  void on_gossip_changed(std::uint64_t token);
   void send_gossip(std::uint64_t token);
   [[nodiscard]] std::optional<Refusal> validate(const Hello& hello);
   void respond_to_members_request(Arrival& arrival, std::string_view joining);
@@ -177,6 +179,8 @@ class NodeMesh final : public Mesh, private env::AcceptEvents, private Connectio
   Detours detours_{context_, links_};
   std::string condition_;
   bool is_gossip_scheduled_ = false;
+  Instant next_gossip_ = Instant::min();  ///< a change is not sent before this
+  env::Timer gossip_timer_{context_.loop, Callback<>::to<&NodeMesh::send_gossip>(this)};
   std::vector<Arrival> arrivals_;  ///< oldest first
   struct Leaving {
     NodeId node;
@@ -252,18 +256,29 @@ Gossip NodeMesh::own_gossip() const {
                               context_.clock.now() - link->up_since(), link->can_relay()});
     }
   }
+  std::ranges::sort(gossip.links, {}, &LinkSummary::node);
   return gossip;
 }
 
 void NodeMesh::schedule_gossip(std::uint64_t /*token*/) {
   if (context_.config.gossips && !std::exchange(is_gossip_scheduled_, true)) {
-    context_.loop.defer(Callback<>::to<&NodeMesh::send_gossip>(this));
+    context_.loop.defer(Callback<>::to<&NodeMesh::on_gossip_changed>(this));
+  }
+}
+
+void NodeMesh::on_gossip_changed(std::uint64_t /*token*/) {
+  is_gossip_scheduled_ = false;
+  detours_.check_routes();
+  context_.gossip_slowdown = static_cast<Duration::rep>(1 + links_.size() / kPeersPerGossipSlowdown);
+  if (context_.clock.now() >= next_gossip_) {
+    send_gossip(0);
+  } else {
+    gossip_timer_.arm_no_later_than(next_gossip_);
   }
 }
 
 void NodeMesh::send_gossip(std::uint64_t /*token*/) {
-  is_gossip_scheduled_ = false;
-  detours_.check_routes();
+  next_gossip_ = context_.clock.now() + (context_.gossip_slowdown - 1) * context_.config.heartbeat_interval;
   for (const std::unique_ptr<Link>& link : links_) {
     link->send_gossip();
   }
