@@ -280,6 +280,8 @@ void ReplicaImpl::transfer_leadership(NodeId to) {
   if (!cannot_lead(to) && (to.is_none() || could_be_elected(to))) {
     transfer_to_ = to;
     schedule_iteration_end();
+  } else {
+    trace("group.transfer_refused", to.value());
   }
 }
 
