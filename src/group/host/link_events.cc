@@ -42,10 +42,13 @@ void LinkEvents::catch_up(GroupId group) {
 }
 
 GroupId LinkEvents::notify_slice(GroupId first) {
-  for (std::size_t reported = 0; reported < kSliceGroups && !behind_.empty(); ++reported) {
+  std::size_t awake = 0;
+  for (std::size_t notified = 0; notified < kMaxSliceGroups && awake < kSliceGroups && !behind_.empty(); ++notified) {
     const auto found = behind_.lower_bound(first);
     first = (found == behind_.end() ? behind_.begin() : found)->first;
     catch_up(first);
+    const HostedGroups::Hosted* hosted = groups_.find(first);
+    awake += hosted != nullptr && hosted->runtime->is_awake() ? 1U : 0U;
   }
   return first;
 }

@@ -23,7 +23,10 @@ namespace quorate::group {
 
 class LinkEvents {
  public:
+  /// A slice ends after kSliceGroups groups that are awake afterwards, or after kMaxSliceGroups groups. Most ranges
+  /// stay quiesced when a node fails, because another node leads them.
   static constexpr std::size_t kSliceGroups = 256;
+  static constexpr std::size_t kMaxSliceGroups = 4 * kSliceGroups;
   static constexpr Duration kSliceInterval = std::chrono::milliseconds(10);
 
   LinkEvents(HostContext& node, const HostedGroups& groups) : node_(node), groups_(groups) {}
@@ -42,7 +45,7 @@ class LinkEvents {
     bool is_up = false;
   };
 
-  /// Notifies up to kSliceGroups groups, starting at group `first`. Returns the group at which the next slice begins.
+  /// Notifies one slice of groups, starting at group `first`. Returns the group at which the next slice begins.
   GroupId notify_slice(GroupId first);
   void on_timer(std::uint64_t);
   void arm();

@@ -65,7 +65,7 @@ class RouterTest : public testing::Test {
 };
 
 TEST_F(RouterTest, a_dead_node_costs_one_election_for_each_of_its_groups_and_its_return_none) {
-  const std::uint64_t groups = 2 * LinkEvents::kSliceGroups + 50;
+  const std::uint64_t groups = LinkEvents::kMaxSliceGroups + 50;
   start(groups);
   int led = 0;
   for (std::uint64_t group = 1; group <= groups; ++group) {
@@ -90,7 +90,7 @@ TEST_F(RouterTest, a_dead_node_costs_one_election_for_each_of_its_groups_and_its
 }
 
 TEST_F(RouterTest, a_group_gets_its_pending_link_event_before_a_message) {
-  const std::uint64_t groups = LinkEvents::kSliceGroups + 1;
+  const std::uint64_t groups = LinkEvents::kMaxSliceGroups + 1;
   start(groups);
   const std::uint64_t leader = cluster_.leader_of(groups);
   const std::uint64_t follower = leader % 3 + 1;

@@ -74,6 +74,8 @@ class CoreDriver {
   [[nodiscard]] const consensus::Core& core() const { return *core_; }
   [[nodiscard]] GroupId group() const { return group_; }
   [[nodiscard]] bool is_started() const { return started_; }
+  /// False while the core has no timer, because it is quiesced.
+  [[nodiscard]] bool is_awake() const { return timers_.any_armed(); }
   /// An upper bound on the generation of this group's records in the storage engine.
   [[nodiscard]] virtual Generation last_generation() const { return last_generation_; }
   /// True if the replica lost data to disk damage and has not been repaired yet, or if the log record of the repair is
