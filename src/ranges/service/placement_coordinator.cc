@@ -13,6 +13,12 @@ constexpr int kIdleTicksPerElectionTimeout = 4;
 /// After computing a placement plan, wait this long times the number of ranges before the next one. That limits
 /// planning to a small share of the loop's time.
 constexpr Duration kPauseForARange = std::chrono::microseconds(20);
+/// A large cluster thus plans rarely. Its limits on concurrent steps are multiplied by one more for each this many
+/// ranges, so that it takes as many steps per second as a small one.
+constexpr std::size_t kRangesPerLimit = 8192;
+/// Every node gets the whole list of steps, for operators to see. The next list waits this long for each step and node,
+/// which limits that traffic to about 1 MB per second.
+constexpr Duration kPauseForAPublishedStep = std::chrono::microseconds(50);
 
 // Durations, as multiples of the election timeout:
 constexpr int kUntilFirstPlan = 2;  // long enough for every node's heartbeat to arrive
@@ -147,10 +153,6 @@ bool PlacementCoordinator::has_ended(ActiveStep& one) const {
 
 void PlacementCoordinator::add_planned_steps() {
   const std::vector<RangeView> ranges = cluster_.ranges();
-  std::vector<Step> steps;
-  for (const auto& [range, one] : in_progress_) {
-    steps.push_back(one.step);
-  }
   std::vector<NodeView> nodes = cluster_.nodes();
   for (NodeView& node : nodes) {
     const auto failed = failed_transfers_.find(node.id);
@@ -159,7 +161,11 @@ void PlacementCoordinator::add_planned_steps() {
       node.takes_replicas = false;
     }
   }
-  for (Step& step : plan(nodes, ranges, steps, context_.options.placement)) {
+  PlacementOptions options = context_.options.placement;
+  for (std::size_t* limit : {&options.moves_per_node, &options.max_transfers, &options.max_merges}) {
+    *limit *= 1 + ranges.size() / kRangesPerLimit;
+  }
+  for (Step& step : plan(nodes, ranges, steps(), options)) {
     const RangeId range = step.range;
     context_.trace("ranges.step_planned", range, std::to_underlying(step.kind));
     in_progress_.try_emplace(range, ActiveStep{std::move(step), context_.now()});
@@ -170,9 +176,7 @@ void PlacementCoordinator::add_planned_steps() {
 
 void PlacementCoordinator::send_steps() {
   const Instant now = context_.now();
-  std::vector<Step> steps;
   for (auto& [range, one] : in_progress_) {
-    steps.push_back(one.step);
     const NodeId leader = cluster_.leader_of(range);
     const bool is_due = leader != one.sent_to || now >= one.sent_at + kUntilStepIsRepeated * context_.election_timeout;
     if (is_due && range_table_.send(leader, ExecuteStep{one.step})) {
@@ -180,7 +184,19 @@ void PlacementCoordinator::send_steps() {
       one.sent_at = now;
     }
   }
-  cluster_.publish(std::move(steps));
+  if (now >= next_publication_ || in_progress_.empty()) {
+    cluster_.publish(steps());
+    const std::size_t copies = in_progress_.size() * range_table_.table().nodes.size();
+    next_publication_ = now + kPauseForAPublishedStep * static_cast<Duration::rep>(copies);
+  }
+}
+
+std::vector<Step> PlacementCoordinator::steps() const {
+  std::vector<Step> steps;
+  for (const auto& [range, one] : in_progress_) {
+    steps.push_back(one.step);
+  }
+  return steps;
 }
 
 }  // namespace quorate::ranges

@@ -49,6 +49,7 @@ class PlacementCoordinator {
   [[nodiscard]] bool has_ended(ActiveStep& one) const;
   void add_planned_steps();
   void send_steps();
+  [[nodiscard]] std::vector<Step> steps() const;
 
   Context& context_;
   RangeTableService& range_table_;
@@ -57,6 +58,7 @@ class PlacementCoordinator {
   std::optional<Instant> leads_since_;
   std::uint64_t planned_changes_ = 0;  ///< the value of Context::changes when placement last ran
   Instant next_plan_;
+  Instant next_publication_;  ///< the earliest time at which the other nodes get the list of steps again
   bool is_bootstrapping_ = false;
   std::map<NodeId, FailedTransfers> failed_transfers_;  ///< by target
   env::Timer timer_;
