@@ -11,6 +11,9 @@ constexpr char kHandshakeRecord = 0x16;  // the first byte of TLS; no request in
 // Limits for the bytes buffered during a handshake. A client may send a whole request before the server has finished.
 constexpr std::size_t kMaxEarlyBytes = 4U << 20;        // the limit for one client
 constexpr std::size_t kMaxEarlyBytesOfAll = 64U << 20;  // the limit for all clients of a port
+// The chunks of a large batch are encrypted in groups of about this size; a single chunk is not split. Allocators reuse
+// such blocks, but return much larger ones to the system each time.
+constexpr std::size_t kSendBlockBytes = 48U << 10;
 
 }  // namespace
 
@@ -202,10 +205,17 @@ void TlsStream::send(std::span<const Buffer> chunks) {
     waiting_.insert(waiting_.end(), chunks.begin(), chunks.end());
   } else if (state_ == State::open) {
     const std::lock_guard lock(session_mutex_);
-    const Buffer records = session_->encrypt(chunks);
-    if (!records.empty()) {
-      inner_->send({&records, 1});
-    } else if (!session_->failure().empty() && !timer_.is_armed()) {  // on_closed must not run inside send()
+    do {
+      std::size_t count = 0;
+      for (std::size_t bytes = 0; count < chunks.size() && bytes < kSendBlockBytes; ++count) {
+        bytes += chunks[count].size();
+      }
+      if (const Buffer records = session_->encrypt(chunks.first(count)); !records.empty()) {
+        inner_->send({&records, 1});
+      }
+      chunks = chunks.subspan(count);
+    } while (!chunks.empty());
+    if (!session_->failure().empty() && !timer_.is_armed()) {  // on_closed must not run inside send()
       timer_.arm(context_.clock.now());
     }
   }
