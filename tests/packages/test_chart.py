@@ -147,6 +147,15 @@ def test_values_are_checked():
         assert error in helm("template", CHART, *flags, values=values).stderr
 
 
+def test_several_pods_on_a_node_can_be_required_to_spread():
+    def rules(values):
+        members = next(one for one in render(values) if one["kind"] == "StatefulSet")
+        return [(one["whenUnsatisfiable"], one.get("minDomains")) for one in members["spec"]["template"]["spec"]["topologySpreadConstraints"]]
+
+    assert rules({}) == [("ScheduleAnyway", None)] * 2
+    assert rules({"replicas": 9, "minNodes": 3}) == [("ScheduleAnyway", None), ("DoNotSchedule", 3)]
+
+
 def test_only_an_installation_may_create_a_cluster():
     def bootstraps(*arguments):
         return any("-bootstrap-" in one["metadata"]["name"] for one in render(*arguments))

@@ -452,6 +452,25 @@ def test_foreground_announces_and_ends_all(directory, tmp_path):
     assert {row[1] for row in status(directory).values()} == {"down"}
 
 
+def test_the_replicas_of_each_range_are_spread_over_the_hosts(directory):
+    def ask(*words):
+        command = [BINARY, "range", *words, "--key-space=raw", "-w", "json", f"--endpoints={status(directory)['n1'][2]}"]
+        return json.loads(subprocess.run(command, check=True, capture_output=True, text=True).stdout or "null")
+
+    def is_spread():
+        voters = [one["voters"] for one in ask("list")]
+        return "n4" in sum(voters, []) and all(len({hosts[name] for name in one}) == 3 for one in voters)
+
+    assert "needs at least as many --nodes" in dev(directory, "up", "--hosts", "4").stderr
+    assert dev(directory, "up", "--hosts", "3").returncode == 0
+    assert "created with --hosts 3" in dev(directory, "up", "--hosts", "2").stderr
+    assert dev(directory, "up", "--nodes", "4").returncode == 0
+    subprocess.run([BINARY, "range", "split", "--count=8", "--key-space=raw", f"--endpoints={status(directory)['n1'][2]}"], check=True)
+    hosts = {"n1": "h1", "n2": "h2", "n3": "h3", "n4": "h1"}
+    wait_for(lambda: {node["name"]: node["host"] for node in ask("nodes")} == hosts, 60, "the labels")
+    wait_for(is_spread, 60, "n4 takes replicas only from n1")
+
+
 def test_a_larger_cluster_serves_ranges_and_grows(directory):
     def ranges(*words):
         endpoint = status(directory)["n1"][2]

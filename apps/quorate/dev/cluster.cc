@@ -190,6 +190,9 @@ std::vector<std::string> serve_arguments(const Cluster& cluster, const NodePlan&
     arguments.push_back("--tikv-raw-listen=" + node.tikv_address());
     arguments.emplace_back("--range-dead-after=30s");  // short, so that the user can watch a range being repaired
   }
+  if (node.tikv_port != 0 && node.host != 0) {
+    arguments.push_back("--range-host=h" + std::to_string(node.host));
+  }
   if (node.txn_port != 0) {
     arguments.push_back("--tikv-txn-listen=" + node.txn_address());
   }
@@ -219,6 +222,15 @@ Result<Cluster> Cluster::open(const std::string& directory, const ClusterPlan& p
                                         std::to_string(nodes.front().client_port) +
                                         "; delete it with `quorate dev reset`, or choose another --data-dir");
   }
+  const std::uint16_t hosts = cluster.is_new_ ? plan.hosts : std::ranges::max(nodes, {}, &NodePlan::host).host;
+  if (plan.hosts != 0 && plan.hosts != hosts) {
+    return fail(ErrorCode::invalid, "--hosts " + std::to_string(plan.hosts) + ": the cluster was created " +
+                                        (hosts == 0 ? "without --hosts" : "with --hosts " + std::to_string(hosts)) +
+                                        "; delete it with `quorate dev reset`, or choose another --data-dir");
+  }
+  if (cluster.is_new_ && hosts > std::max(size, kMinNodes)) {
+    return fail(ErrorCode::invalid, "--hosts " + std::to_string(hosts) + " needs at least as many --nodes");
+  }
   if (!cluster.is_new_) {
     QUORATE_TRY(check_flags_match_data(cluster, plan.flags));
   }
@@ -241,6 +253,7 @@ Result<Cluster> Cluster::open(const std::string& directory, const ClusterPlan& p
       made->txn_port = 0;
     }
     made->joins = !cluster.is_new_;
+    made->host = static_cast<std::uint16_t>(hosts == 0 ? 0 : 1 + index % hosts);
     nodes.push_back(*made);
   }
   QUORATE_TRY(cluster.folder_.write_nodes(std::move(nodes)));

@@ -31,6 +31,7 @@ struct ClusterPlan {
   bool with_all_apis = false;        ///< a new cluster also serves the ZooKeeper and TiKV APIs
   std::size_t size = 0;              ///< grow the cluster to this many nodes; 0: keep the size (3 if new)
   std::uint16_t first_port = 0;      ///< start of the port range, kPortsOfNode per node; 0: the default ports
+  std::uint16_t hosts = 0;           ///< the nodes of a new cluster take turns on this many hosts; 0: no host labels
 };
 
 inline constexpr int kPortsOfNode = 10;

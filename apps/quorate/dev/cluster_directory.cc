@@ -42,17 +42,18 @@ std::optional<std::vector<NodePlan>> parse_nodes(const std::string& text) {
     NodePlan node;
     fields >> node.name;
     std::vector<std::uint16_t> ports{std::istream_iterator<std::uint16_t>(fields), {}};
-    if (!fields.eof() || ports.size() < 2 || ports.size() > 6 || nodes.size() == kMaxNodes ||
+    if (!fields.eof() || ports.size() < 2 || ports.size() > 7 || nodes.size() == kMaxNodes ||
         node.name != name_of_node(nodes.size())) {
       return std::nullopt;
     }
-    ports.resize(6);
+    ports.resize(7);
     node.client_port = ports[0];
     node.peer_port = ports[1];
     node.zookeeper_port = ports[2];
     node.tikv_port = ports[3];
     node.joins = ports[4] != 0;
     node.txn_port = ports[5];
+    node.host = ports[6];
     nodes.push_back(std::move(node));
   }
   return nodes.empty() || nodes.size() >= kMinNodes ? std::optional(std::move(nodes)) : std::nullopt;
@@ -243,7 +244,8 @@ Status ClusterDirectory::write_nodes(std::vector<NodePlan> nodes) {
   std::string text(kMark);
   for (const NodePlan& node : nodes) {
     std::vector<int> numbers = {node.client_port, node.peer_port,     node.zookeeper_port,
-                                node.tikv_port,   node.joins ? 1 : 0, node.txn_port};
+                                node.tikv_port,   node.joins ? 1 : 0, node.txn_port,
+                                node.host};
     while (numbers.size() > 2 && numbers.back() == 0) {
       numbers.pop_back();
     }

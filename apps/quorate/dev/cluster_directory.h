@@ -3,7 +3,7 @@
 //
 // cluster                 the marker file: a fixed first line, then one line per node with its name, client port and
 //                         peer port; optionally its ZooKeeper port, its RawKV port, 1 if it joined after bootstrap,
-//                         and its TxnKV port
+//                         its TxnKV port, and the number of its host
 // n1/  n1.log  n1.pid     for each node: its data directory, its output, its process id
 // n1.faults               the node's active faults, if any (faults.h)
 // play.log  play.pid      output and process id of the playground server (playground.h)
@@ -35,6 +35,7 @@ struct NodePlan {
   std::uint16_t tikv_port = 0;       ///< 0: the cluster has no ranges
   std::uint16_t txn_port = 0;        ///< 0: the cluster has no transactions over ranges
   bool joins = false;                ///< the node was added to an existing cluster
+  std::uint16_t host = 0;            ///< the node's --range-host is "h1" for 1; 0: it has none
 
   [[nodiscard]] std::string client_url() const;
   [[nodiscard]] std::string peer_url() const;

@@ -290,7 +290,8 @@ int bring_up(const DevOptions& options) {
                                           {.flags = options.node_flags,
                                            .with_all_apis = has_log(options),
                                            .size = options.nodes,
-                                           .first_port = options.port},
+                                           .first_port = options.port,
+                                           .hosts = options.hosts},
                                           notes);
   if (!cluster) {
     return fail_with(cluster.error().text);

@@ -34,6 +34,11 @@ void add_start_flags(CLI::App& command, DevOptions& options, std::vector<NodeFla
                   "number of nodes, 3 to 9; adds nodes to an existing cluster if needed (default: 3)")
       ->check(CLI::Range(kMinNodes, kMaxNodes));
   command
+      .add_option("--hosts", options.hosts,
+                  "label the nodes of a new cluster as if they shared this many machines; the replicas of each range "
+                  "are spread over these hosts (default: no labels)")
+      ->check(CLI::Range(std::size_t{1}, kMaxNodes));
+  command
       .add_option("--port", options.port,
                   "base port for a new cluster: n1 uses N for etcd clients and the web UI, N+1 for peers, N+2 for "
                   "ZooKeeper clients, and N+3 and N+4 for TiKV clients; the playground uses N+5; n2 starts at N+10 "
@@ -107,6 +112,9 @@ std::optional<DevOptions> parse_dev_options(std::span<const std::string> args, i
   }
   if (options.port != 0 && !options.command.empty() && options.command != "up") {
     problem = "--port applies only to a new cluster: quorate dev up --port " + std::to_string(options.port);
+  }
+  if (options.hosts != 0 && !options.command.empty() && options.command != "up") {
+    problem = "--hosts applies only to a new cluster: quorate dev up --hosts " + std::to_string(options.hosts);
   }
   if (problem.empty() && options.directory.empty()) {
     problem = "--data-dir must not be empty";

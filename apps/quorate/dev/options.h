@@ -19,6 +19,7 @@ struct DevOptions {
   std::vector<std::string> node_flags;  ///< flags of `quorate serve` for a new cluster
   std::size_t nodes = 0;                ///< 0: not given
   std::uint16_t port = 0;               ///< 0: not given
+  std::uint16_t hosts = 0;              ///< 0: not given
   std::string fault;                    ///< for `break`: "leader", "link" or "disk"
   std::string format;                   ///< for `status`
   bool follow = false;                  ///< for `logs`

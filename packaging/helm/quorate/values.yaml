@@ -50,6 +50,8 @@ storage: # fixed at installation; to grow a volume, edit its claim
 
 # Pods are spread over zones and nodes as far as possible. If this is true, two never share a node.
 requireSeparateNodes: false
+# For several pods on each large node: they must be spread evenly over at least this many nodes. 0: no requirement.
+minNodes: 0
 nodeSelector: {}
 tolerations: []
 priorityClassName: ""

@@ -30,7 +30,13 @@ spec:
         {{- range list "topology.kubernetes.io/zone" "kubernetes.io/hostname" }}
         - topologyKey: {{ . }}
           maxSkew: 1
+          {{- if and $.Values.minNodes (eq . "kubernetes.io/hostname") }}
+          whenUnsatisfiable: DoNotSchedule
+          minDomains: {{ $.Values.minNodes }}
+          nodeTaintsPolicy: Honor # a node on which no pod may run does not count as an empty one
+          {{- else }}
           whenUnsatisfiable: ScheduleAnyway
+          {{- end }}
           labelSelector:
             matchLabels: {{- include "quorate.selector" $ | nindent 14 }}
         {{- end }}
