@@ -13,3 +13,7 @@ quorate_bench(relay DEPS quorate_env_posix)
 quorate_bench(znode_load LIBS OpenSSL::SSL)
 quorate_bench(bare_server)
 quorate_bench(library_node DEPS quorate::quorate)
+quorate_bench(range_scale DEPS quorate_ranges_sim quorate_consensus_protocols)
+if(NOT QUORATE_SANITIZE) # the server's allocator; the sanitizers use their own
+  target_link_libraries(range_scale PRIVATE ${MIMALLOC_LIBRARY})
+endif()

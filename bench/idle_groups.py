@@ -52,7 +52,13 @@ def start_again(cluster, groups):
 
 
 def wait_even(cluster, groups):
-    wait_for(lambda: time.sleep(0.3) or min(leaders(cluster.nodes)) >= 0.95 * groups // 3, PATIENCE_SECONDS, "even leaders")
+    """Also waits for the last leadership transfers, which are not part of an idle node's cost."""
+    def is_settled():
+        before = leaders(cluster.nodes)
+        time.sleep(0.3 + groups / 25_000)  # longer than placement pauses between two plans
+        return min(before) >= 0.95 * groups // 3 and leaders(cluster.nodes) == before
+
+    wait_for(is_settled, PATIENCE_SECONDS, "even leaders")
 
 
 def idle_cost(cluster, groups, empty_bytes, seconds):
@@ -86,13 +92,14 @@ def restarts(cluster, groups, seconds):
 
 
 def of_ranges(directory, groups, seconds):
-    with RangeCluster(directory, node_type=CountedRangeNode) as cluster:
+    with RangeCluster(directory, extra_flags=["--range-merge-after=1h"], node_type=CountedRangeNode) as cluster:
         empty_bytes = max(node.resident_bytes() for node in cluster.start().nodes)
         began = time.monotonic()
         cluster.split_evenly(groups, PATIENCE_SECONDS)
         seconds_until_led(cluster.nodes, groups)
         figures = {"create_s": time.monotonic() - began}
         wait_even(cluster, groups)
+        figures["balance_s"] = time.monotonic() - began - figures["create_s"]
         figures |= idle_cost(cluster, groups, empty_bytes, seconds) | lose_node(cluster, groups)
         cluster.extra_flags.append("--range-balance=false")  # a transfer of leadership would count as an election
         return figures | restarts(cluster, groups, seconds)

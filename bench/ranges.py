@@ -9,11 +9,12 @@ import argparse
 import os
 import pathlib
 import statistics
+import subprocess
 import sys
 import tempfile
 import time
 
-from pairs import ROOT, cpu_seconds, field_of, print_heading
+from pairs import ROOT, cpu_seconds, field_of, loop_seconds, print_heading
 
 sys.path.insert(0, str(ROOT / "tests" / "harness"))  # first, because its module has the name of this file
 
@@ -21,7 +22,7 @@ import idle_groups  # noqa: E402
 from beside_etcd import EtcdNode  # noqa: E402
 from juicefs import Volume  # noqa: E402
 from processes import Cluster, wait_for  # noqa: E402
-from ranges import GoClient, Load, RangeCluster, RawAndTxnNode, TxnNode, figures_of, go_program, range_finder  # noqa: E402
+from ranges import GoClient, Load, RangeCluster, RangeNode, RawAndTxnNode, TxnNode, figures_of, go_program, range_finder  # noqa: E402
 
 CLIENTS = 300
 FIXED_RANGES = ["--range-split-load=0", "--range-merge-after=1h"]
@@ -117,6 +118,36 @@ def row_nodes(directory, options):
         show(f"{size} nodes", cpu[size])
     for size in (5, 7):
         show(f"{size} nodes / 3 nodes", cpu[size] / cpu[3], f"goal: {3 / size:.2f}, at most {1.2 * 3 / size:.2f}")
+
+
+class NodeOnOneOfThreeHosts(RangeNode):
+    def arguments(self):
+        return [*super().arguments(), f"--range-host=h{self.number % 3}"]
+
+
+def row_hosts(directory, options):
+    """the same load with 1, 2 and 3 nodes on each of three hosts: CPU for each put of the cluster, in microseconds"""
+    loop = {}
+    for count in (1, 2, 3):
+        with RangeCluster(directory / str(count), 3 * count, FIXED_RANGES, node_type=NodeOnOneOfThreeHosts) as cluster:
+            cluster.start().split_evenly(options.load_ranges)
+            wait_balanced(cluster)
+            assert all(len({cluster.node(name).number % 3 for name in one["voters"]}) == 3 for one in cluster.ranges())
+            total, before = int(100_000 * options.scale), loop_seconds(cluster)
+            cpu = cpu_us_per_put(cluster, lambda: put(cluster, clients=CLIENTS * count, total=total))
+            loop[count] = 1e6 / total * max(after - earlier for earlier, after in zip(before, loop_seconds(cluster)))
+        show(f"{count} on a host: the busiest loop", loop[count], f"{loop[count] / loop[1]:.2f} of one; a whole host: {cpu / 3:.1f}")
+
+
+def row_scale(_directory, options):
+    """simulated clusters (range_scale.cc): the mean of a node, and the leader of the range table"""
+    runs = {}
+    for size in options.size or ["10x10000", "30x10000", "100x10000"]:
+        done = subprocess.run([ROOT / "build/release/bench/range_scale", *size.split("x")], check=True, stdout=subprocess.PIPE, text=True)
+        runs[size] = dict(line.split() for line in done.stdout.splitlines())
+    print(f"   {'nodes x ranges':28}" + "".join(f"{size:>12}" for size in runs))
+    for name in runs[size]:
+        print(f"   {name:28}" + "".join(f"{float(figures[name]):12.2f}" for figures in runs.values()))
 
 
 def during(cluster, orders):
@@ -269,22 +300,24 @@ def row_mdtest(directory, options):
         show(f"--threads {threads}: Quorate / etcd", statistics.median(one[0] / one[2] for one in rounds), "goal: at least 2")
 
 
-ROWS = {row.__name__.removeprefix("row_"): row for row in (row_idle, row_dragonboat, row_put, row_nodes, row_split, row_move, row_large,
-                                                           row_transaction, row_reads, row_versions, row_mdtest)}
+ROWS = {row.__name__.removeprefix("row_"): row for row in (row_idle, row_dragonboat, row_put, row_nodes, row_hosts, row_scale, row_split, row_move,
+                                                           row_large, row_transaction, row_reads, row_versions, row_mdtest)}
 
 
 def parse():
     parser = argparse.ArgumentParser(prog="./dev bench ranges", description=__doc__.splitlines()[0])
     parser.add_argument("--row", action="append", choices=ROWS, help="only these rows; mdtest runs only when named")
     parser.add_argument("--ranges", type=int, default=10_000, help="of the row idle")
+    parser.add_argument("--size", action="append", metavar="NODESxRANGES", help="of the row scale; may be repeated")
     parser.add_argument("--peer-groups", type=int, default=1000, help="of the row dragonboat")
-    parser.add_argument("--load-ranges", type=int, default=1000, help="of the rows put and nodes")
+    parser.add_argument("--load-ranges", type=int, default=1000, help="of the rows put, nodes and hosts")
     parser.add_argument("--gigabytes", type=float, default=5, help="of the row large")
     parser.add_argument("--seconds", type=int, default=8, help="for which idle nodes are watched")
     parser.add_argument("--rounds", type=int, default=3, help="of the rows put, transaction, versions and mdtest")
     parser.add_argument("--scale", type=float, default=1, help="of the number of puts")
     parser.add_argument("--quick", action="store_true", help="small sizes, which only show that the rows run")
-    if parser.parse_args().quick:
+    if (given := parser.parse_args()).quick:
+        parser.set_defaults(size=None if given.size else ["5x100"])
         parser.set_defaults(ranges=300, peer_groups=50, load_ranges=50, gigabytes=0.2, seconds=2, rounds=1, scale=0.05)
     return parser.parse_args()
 
