@@ -46,6 +46,7 @@ Seeds seeds() {
       "Server {\n org.apache.zookeeper.server.auth.DigestLoginModule required /* a */ user_a=\"b\\n\";\n};",
       "Server { com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true keyTab=\"k\"; };",
       "export A=\"${B:-c} $D\" \\\n E='f' # g\n",
+      "tickTime=2000555555555555555\nclientPort=2181\n",
       "1h2m3.5s",
       "a=https://[::1]:2380,b=unix://b:1",
       R"({"maxsize": 100, "maxage": 0, "compress": false})",

@@ -291,14 +291,14 @@ class ZookeeperConfig {
 
   Status set_times() {
     ZookeeperSettings& zookeeper = options_.zookeeper;
-    std::int64_t tick = 3000;  // the default if the file has no tickTime; the sample file has 2000
+    std::int32_t tick = 3000;  // the default if the file has no tickTime; the sample file has 2000
     std::int64_t shortest = -1;
     std::int64_t longest = -1;
     QUORATE_TRY(take_number(settings_, "tickTime", tick));
     QUORATE_TRY(take_number(settings_, "minSessionTimeout", shortest));
     QUORATE_TRY(take_number(settings_, "maxSessionTimeout", longest));
-    shortest = shortest < 0 ? kMinSessionTimeoutTicks * tick : shortest;
-    longest = longest < 0 ? kMaxSessionTimeoutTicks * tick : longest;
+    shortest = shortest < 0 ? kMinSessionTimeoutTicks * std::int64_t{tick} : shortest;
+    longest = longest < 0 ? kMaxSessionTimeoutTicks * std::int64_t{tick} : longest;
     constexpr std::int64_t kMax = INT32_MAX;
     if (tick <= 0 || longest > kMax || shortest > longest) {
       return fail(ErrorCode::invalid, "tickTime=" + std::to_string(tick) + ", minSessionTimeout=" +
