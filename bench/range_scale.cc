@@ -10,7 +10,6 @@
 #include <cstdlib>
 #include <ctime>
 #include <iostream>
-#include <optional>
 
 #include <sys/resource.h>
 
@@ -30,7 +29,7 @@ double seconds_of(Duration span) { return std::chrono::duration<double>(span).co
 double cpu_seconds() { return static_cast<double>(std::clock()) / CLOCKS_PER_SEC; }
 void report(std::string_view name, double value) { std::cout << name << ' ' << value << std::endl; }
 
-/// A server with the options that `quorate serve` has by default, and that the simulator would draw at random.
+/// A server with gossip, detours and the adaptive timeout, as `quorate serve` has them. Appends are not deferred.
 class DefaultDaemon final : public sim::Daemon {
  public:
   using Daemon::Daemon;

@@ -14,7 +14,7 @@ import sys
 import tempfile
 import time
 
-from pairs import ROOT, cpu_seconds, field_of, loop_seconds, print_heading
+from pairs import ROOT, counted, cpu_seconds, field_of, print_heading
 
 sys.path.insert(0, str(ROOT / "tests" / "harness"))  # first, because its module has the name of this file
 
@@ -133,16 +133,15 @@ def row_hosts(directory, options):
             cluster.start().split_evenly(options.load_ranges)
             wait_balanced(cluster)
             assert all(len({cluster.node(name).number % 3 for name in one["voters"]}) == 3 for one in cluster.ranges())
-            total, before = int(100_000 * options.scale), loop_seconds(cluster)
-            cpu = cpu_us_per_put(cluster, lambda: put(cluster, clients=CLIENTS * count, total=total))
-            loop[count] = 1e6 / total * max(after - earlier for earlier, after in zip(before, loop_seconds(cluster)))
-        show(f"{count} on a host: the busiest loop", loop[count], f"{loop[count] / loop[1]:.2f} of one; a whole host: {cpu / 3:.1f}")
+            figures = counted(cluster, lambda: put(cluster, clients=CLIENTS * count, total=int(100_000 * options.scale)))
+        loop[count] = figures["loop_us"]
+        show(f"{count} on a host: the busiest loop", loop[count], f"{loop[count] / loop[1]:.2f} of one; a whole host: {figures['cpu_us'] / 3:.1f}")
 
 
 def row_scale(_directory, options):
     """simulated clusters (range_scale.cc): the mean of a node, and the leader of the range table"""
     runs = {}
-    for size in options.size or ["10x10000", "30x10000", "100x10000"]:
+    for size in options.size or (["5x100"] if options.quick else ["10x10000", "30x10000", "100x10000"]):
         done = subprocess.run([ROOT / "build/release/bench/range_scale", *size.split("x")], check=True, stdout=subprocess.PIPE, text=True)
         runs[size] = dict(line.split() for line in done.stdout.splitlines())
     print(f"   {'nodes x ranges':28}" + "".join(f"{size:>12}" for size in runs))
@@ -316,8 +315,7 @@ def parse():
     parser.add_argument("--rounds", type=int, default=3, help="of the rows put, transaction, versions and mdtest")
     parser.add_argument("--scale", type=float, default=1, help="of the number of puts")
     parser.add_argument("--quick", action="store_true", help="small sizes, which only show that the rows run")
-    if (given := parser.parse_args()).quick:
-        parser.set_defaults(size=None if given.size else ["5x100"])
+    if parser.parse_args().quick:
         parser.set_defaults(ranges=300, peer_groups=50, load_ranges=50, gigabytes=0.2, seconds=2, rounds=1, scale=0.05)
     return parser.parse_args()
 

@@ -462,6 +462,7 @@ def test_the_replicas_of_each_range_are_spread_over_the_hosts(directory):
         return "n4" in sum(voters, []) and all(len({hosts[name] for name in one}) == 3 for one in voters)
 
     assert "needs at least as many --nodes" in dev(directory, "up", "--hosts", "4").stderr
+    assert "has no ranges" in dev(directory, "up", "--hosts", "3", "--consensus", "paxos").stderr
     assert dev(directory, "up", "--hosts", "3").returncode == 0
     assert "created with --hosts 3" in dev(directory, "up", "--hosts", "2").stderr
     assert dev(directory, "up", "--nodes", "4").returncode == 0

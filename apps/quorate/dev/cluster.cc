@@ -228,6 +228,9 @@ Result<Cluster> Cluster::open(const std::string& directory, const ClusterPlan& p
                                         (hosts == 0 ? "without --hosts" : "with --hosts " + std::to_string(hosts)) +
                                         "; delete it with `quorate dev reset`, or choose another --data-dir");
   }
+  if (cluster.is_new_ && hosts != 0 && !plan.with_all_apis) {
+    return fail(ErrorCode::invalid, "--hosts labels the nodes for ranges, and this --consensus has no ranges");
+  }
   if (cluster.is_new_ && hosts > std::max(size, kMinNodes)) {
     return fail(ErrorCode::invalid, "--hosts " + std::to_string(hosts) + " needs at least as many --nodes");
   }

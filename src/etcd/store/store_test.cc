@@ -162,13 +162,14 @@ TEST(Store, hashes_again_if_a_compaction_comes_between_two_slices) {
     world.put("a", "v");
   }
   const auto before = hash_of(world, 0);
-  world.put("b", "v");
+  world.collect_all();
+  world.start();  // forgets the cached hash
   world.begin_hash_kv();
   world.compact(5000);
   while (world.step(1000)) {
   }
   const auto after = hash_of(world, 0);
-  EXPECT_NE(after, before);
+  EXPECT_NE(after, before) << "the compacted versions are left out";
   world.collect_all();
   world.start();
   EXPECT_EQ(hash_of(world, 0), after);
