@@ -12,7 +12,11 @@ namespace quorate::ranges {
 
 std::vector<Step> plan(std::span<const NodeView> nodes, std::span<const RangeView> ranges,
                        std::span<const Step> in_progress, const PlacementOptions& options) {
-  placement::ProjectedCluster layout(nodes, ranges, in_progress, options);
+  PlacementOptions scaled = options;
+  for (std::size_t* limit : {&scaled.moves_per_node, &scaled.max_transfers, &scaled.max_merges}) {
+    *limit *= 1 + ranges.size() / options.ranges_per_limit;
+  }
+  placement::ProjectedCluster layout(nodes, ranges, in_progress, scaled);
   const bool is_repaired = placement::repair(layout);
   placement::drain_leaders(layout);
   placement::relieve_full_disks(layout);

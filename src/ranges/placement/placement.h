@@ -23,7 +23,10 @@ struct PlacementOptions {
   std::size_t moves_per_node = 64;  ///< max concurrent moves to one node; fewer if the ranges are large
   std::size_t max_transfers = 256;  ///< max concurrent leadership transfers
   std::size_t max_merges = 16;      ///< max concurrent merges
-  bool balances = true;             ///< false: steps only for repair and drain
+  /// The three limits above are multiplied by one more for each this many ranges; at least 1. A large cluster plans
+  /// rarely, and so takes as many steps per second as a small one.
+  std::size_t ranges_per_limit = 8192;
+  bool balances = true;  ///< false: steps only for repair and drain
 };
 
 /// A member of the cluster that serves ranges.

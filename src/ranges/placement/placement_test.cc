@@ -287,7 +287,8 @@ TEST(Placement, NeedsAllNodesWhileARangeIsNotReportedOrHasNoLeader) {
 
 TEST(Placement, PlansForAHundredThousandRanges) {
   ModelCluster cluster = cluster_on_first_three(10, 100'000);
-  EXPECT_EQ(cluster.plan().size(), 7 * cluster.options.moves_per_node + cluster.options.max_transfers);
+  EXPECT_EQ(cluster.plan().size(), 13 * (7 * cluster.options.moves_per_node + cluster.options.max_transfers))
+      << "the limits grow with the number of ranges";
 }
 
 }  // namespace

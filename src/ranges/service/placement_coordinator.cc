@@ -13,9 +13,6 @@ constexpr int kIdleTicksPerElectionTimeout = 4;
 /// After computing a placement plan, wait this long times the number of ranges before the next one. That limits
 /// planning to a small share of the loop's time.
 constexpr Duration kPauseForARange = std::chrono::microseconds(20);
-/// A large cluster thus plans rarely. Its limits on concurrent steps are multiplied by one more for each this many
-/// ranges, so that it takes as many steps per second as a small one.
-constexpr std::size_t kRangesPerLimit = 8192;
 /// Every node gets the whole list of steps, for operators to see. The next list waits this long for each step and node,
 /// which limits that traffic to about 1 MB per second.
 constexpr Duration kPauseForAPublishedStep = std::chrono::microseconds(50);
@@ -161,11 +158,7 @@ void PlacementCoordinator::add_planned_steps() {
       node.takes_replicas = false;
     }
   }
-  PlacementOptions options = context_.options.placement;
-  for (std::size_t* limit : {&options.moves_per_node, &options.max_transfers, &options.max_merges}) {
-    *limit *= 1 + ranges.size() / kRangesPerLimit;
-  }
-  for (Step& step : plan(nodes, ranges, steps(), options)) {
+  for (Step& step : plan(nodes, ranges, steps(), context_.options.placement)) {
     const RangeId range = step.range;
     context_.trace("ranges.step_planned", range, std::to_underlying(step.kind));
     in_progress_.try_emplace(range, ActiveStep{std::move(step), context_.now()});

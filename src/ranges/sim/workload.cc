@@ -59,6 +59,9 @@ KeySpaceOptions draw_key_space(const sim::RunSettings& settings) {
   if (settings.operator_kind == sim::OperatorKind::none && random.chance(1, 7)) {
     options.placement.replicas = random.chance(1, 2) ? 1 : 5;
   }
+  if (random.chance(1, 5)) {
+    options.placement.ranges_per_limit = random.between(2, 8);
+  }
   return options;
 }
 
