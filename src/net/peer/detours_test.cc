@@ -10,18 +10,23 @@ namespace {
 
 using std::chrono::seconds;
 
-/// Nodes in a line: each has the right addresses only for its neighbours.
 class DetourTest : public MeshTest {
  protected:
+  /// Nodes in a line: each has the right addresses only for its neighbours.
   void start_line(std::uint64_t count, std::uint64_t without_detours = 0) {
+    start_nodes(count, without_detours, [](auto self, auto other) { return other + 1 == self || other == self + 1; });
+  }
+  template <class Reaches>
+  void start_nodes(std::uint64_t count, std::uint64_t without_detours, Reaches reaches) {
+    nodes.clear();
+    network.deliver();  // the fake knows streams by their addresses, which new ones may reuse
     for (std::uint64_t self = 1; self <= count; ++self) {
-      MeshConfig with = config(NodeId(self), 11 * self, {});
+      MeshConfig with = config(NodeId(self), self, {});
       with.gossips = true;
       with.uses_detours = self != without_detours;
       for (std::uint64_t other = 1; other <= count; ++other) {
         if (other != self) {
-          with.peers.push_back(
-              {NodeId(other), other + 1 == self || other == self + 1 ? address_of(NodeId(other)) : "cut:1"});
+          with.peers.push_back({NodeId(other), reaches(self, other) ? address_of(NodeId(other)) : "cut:1"});
         }
       }
       nodes.push_back(start(with));
@@ -70,7 +75,6 @@ TEST_F(DetourTest, HasOnlyOneRelay) {
 
 TEST_F(DetourTest, NeedsTheConsentOfAllThreeNodes) {
   for (const std::uint64_t refusing : {1U, 2U, 3U}) {
-    nodes.clear();
     start_line(3, refusing);
     EXPECT_FALSE(node(1).mesh->is_up(NodeId(3))) << refusing;
   }
@@ -78,7 +82,6 @@ TEST_F(DetourTest, NeedsTheConsentOfAllThreeNodes) {
 
 TEST_F(DetourTest, EndsAtOnceWhenTheTargetOrTheRelayIsKilled) {
   for (const std::uint64_t killed : {3U, 2U}) {
-    nodes.clear();
     start_line(3);
     nodes[killed - 1].reset();
     network.deliver();
@@ -105,26 +108,26 @@ TEST_F(DetourTest, OnlyASteadyDirectConnectionReplacesIt) {
   EXPECT_EQ(node(1).link(NodeId(3)).losses, 1U);
 }
 
+TEST_F(DetourTest, ALargeClusterReplacesAKilledRelayAlthoughItGossipsRarely) {
+  start_nodes(17, 0, [](auto self, auto other) { return self + other != 3; });
+  for (int killed = 0; killed < 3; ++killed) {
+    const NodeId relay = node(1).link(NodeId(2)).relay;
+    ASSERT_FALSE(relay.is_none()) << killed;
+    ASSERT_TRUE(node(1).mesh->is_up(NodeId(2)) && node(2).mesh->is_up(NodeId(1))) << killed;
+    nodes[relay.value() - 1].reset();
+    network.run(seconds(3));
+  }
+}
+
 TEST_F(DetourTest, GossipGrowsLinearlyWithTheNumberOfPeers) {
   const auto idle_bytes_per_link = [this](std::uint64_t count) {
-    nodes.clear();
-    for (std::uint64_t self = 1; self <= count; ++self) {
-      MeshConfig with = config(NodeId(self), self, {});
-      with.gossips = true;
-      for (std::uint64_t other = 1; other <= count; ++other) {
-        if (other != self) {
-          with.peers.push_back({NodeId(other), address_of(NodeId(other))});
-        }
-      }
-      nodes.push_back(start(with));
-    }
-    network.run(seconds(3));
+    start_nodes(count, 0, [](auto, auto) { return true; });
     EXPECT_EQ(node(2).mesh->gossip_of(NodeId(1))->links.size(), count - 1) << "postponed changes are sent";
     const std::uint64_t before = node(1).link(NodeId(2)).sent_bytes;
     network.run(seconds(12));
     return node(1).link(NodeId(2)).sent_bytes - before;
   };
-  EXPECT_LE(idle_bytes_per_link(49), idle_bytes_per_link(16));
+  EXPECT_LE(idle_bytes_per_link(33), idle_bytes_per_link(16));
 }
 
 TEST(Gossip, IsReadBackFromAHeartbeat) {

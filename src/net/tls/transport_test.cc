@@ -207,6 +207,17 @@ TEST_F(TlsTransportTest, AWaitingClientMakesRoomForTheNext) {
   EXPECT_TRUE(run_until([&] { return idle.front().closed.has_value(); }));
 }
 
+TEST_F(TlsTransportTest, TheThreadsOfAPortShareTheLimitOfHandshakes) {
+  server->share_limits(TlsTransport::kMaxHandshakes / 4);
+  ASSERT_TRUE(server->listen("tls:127.0.0.1:0", echo));
+  std::deque<StreamEnd> idle(5);
+  for (StreamEnd& one : idle) {
+    one.stream = client->connect(address(), one);
+  }
+  EXPECT_TRUE(run_until([&] { return idle.front().closed.has_value(); }));
+  EXPECT_EQ(server->handshakes(), 4U);
+}
+
 TEST_F(TlsTransportTest, AStreamMayEndDuringItsHandshake) {
   ASSERT_TRUE(server->listen("tls:127.0.0.1:0", echo));
   for (int iterations = 0; iterations < 8; ++iterations) {

@@ -148,6 +148,18 @@ TEST_F(ClientThreads, TheLimitOfConnectionsAndOfMemoryHold) {
             (ClientListener::Reasons{{"NO_ERROR", 0}, {"client_memory_limit", 1}, {"too_many_connections", 1}}));
 }
 
+TEST_F(ClientThreads, AResponseIsSentIfTheLoopClosesItsConnectionInTheSameBatch) {
+  Remote& remote = connect();
+  const auto answered = remote.client.unary(kHoldPath, "");
+  remote.client.open(kChatPath);
+  run();
+  std::exchange(handler_.held, {}).at(0)->finish(rpc::Code::ok);
+  send(*handler_.streams.at(0), kMemoryBytes + 1);
+  settle();
+  EXPECT_EQ(remote.events, nullptr);
+  EXPECT_EQ(remote.client.response(answered).status(), "0");
+}
+
 TEST_F(ClientThreads, IncompleteRequestsCountAsMemory) {
   Remote& remote = connect();
   for (int i = 0; i < 12; ++i) {
