@@ -2,6 +2,8 @@
 
 import base64
 import contextlib
+import pathlib
+import re
 import socket
 import struct
 
@@ -46,13 +48,17 @@ def frame(kind, flags, stream, content=b""):
     return len(content).to_bytes(3, "big") + struct.pack(">BBI", kind, flags, stream) + content
 
 
-def grpc_call(path, content, ends):
-    """A call from a client whose window is 0, so that it takes no answer."""
+def grpc_call(path, content, ends, count=1):
+    """`count` calls from a client whose window is 0, so that it takes no answer."""
     fields = [(":method", "POST"), (":scheme", "http"), (":path", path), (":authority", "a"), ("content-type", "application/grpc")]
     head = b"".join(b"\0%c%s%c%s" % (len(name), name.encode(), len(value), value.encode()) for name, value in fields)
-    body = b"".join(frame(0, 0, 1, content[at:at + 16384]) for at in range(0, len(content), 16384))
+
+    def call(stream):
+        body = b"".join(frame(0, 0, stream, content[at:at + 16384]) for at in range(0, len(content), 16384))
+        return frame(1, 4, stream, head) + body + frame(0, 1, stream) * ends
+
     settings = frame(4, 0, 0, struct.pack(">HI", 4, 0)) + frame(4, 1, 0)  # the server's windows apply once they are acknowledged
-    return b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + settings + frame(1, 4, 1, head) + body + frame(0, 1, 1) * ends
+    return b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + settings + b"".join(call(2 * i + 1) for i in range(count))
 
 
 def incomplete_grpc(node):
@@ -120,6 +126,21 @@ def test_a_client_of_zookeeper_that_reads_nothing_is_cut_off(node):
         link.sendall(data(struct.pack(">ii", 1, 4) + text("/large") + b"\0") * 30)
     wait_for(lambda: cut_offs(node) > before, 30, "a cut-off")
     await_release(node, links)
+
+
+@pytest.mark.parametrize("is_serializable", [False, True])
+def test_a_burst_of_reads_is_cut_off_before_its_responses_are_built(node, is_serializable):
+    def peak_bytes():
+        return 1024 * int(re.search(r"VmHWM:\s+(\d+)", pathlib.Path(f"/proc/{node.process.pid}/status").read_text())[1])
+
+    Client(node.endpoint).put(b"large", bytes(PART))
+    before, peak_before = cut_offs(node), peak_bytes()
+    request = pb.RangeRequest(key=b"large", serializable=is_serializable).SerializeToString()
+    calls = grpc_call("/etcdserverpb.KV/Range", struct.pack(">BI", 0, len(request)) + request, True, count=250)
+    links = [sent(node.client_port, calls) for _ in range(HOLDERS)]
+    wait_for(lambda: cut_offs(node) >= before + HOLDERS, 30, "the cut-offs")
+    await_release(node, links)
+    assert peak_bytes() - peak_before < 150 * PART
 
 
 def test_answered_requests_hold_nothing(node):

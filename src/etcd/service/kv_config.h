@@ -2,6 +2,7 @@
 // Settings of the key-value service of one group.
 
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
 
 #include "service/service_config.h"
@@ -14,6 +15,8 @@ struct KvConfig : service::ServiceConfig {
   std::int64_t min_lease_ttl = 2;          ///< seconds; the leader raises shorter TTLs to this
   Duration progress_interval = std::chrono::minutes(10);
   Duration auth_token_ttl = std::chrono::minutes(5);  ///< how long an unused simple token stays valid
+  /// After building this many bytes of responses, reads wait for the next loop iteration. At least 1.
+  std::size_t read_burst_bytes = 8U << 20;
 };
 
 }  // namespace quorate::etcd

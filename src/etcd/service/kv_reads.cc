@@ -32,6 +32,31 @@ std::int64_t revision_to_hash(const store::Store& store, ByteView bytes, service
 }  // namespace
 
 void KvReads::serve(service::Request& request) {
+  if (!is_burst_over()) {
+    serve_now(request);
+    return;
+  }
+  request.stage = service::Stage::fetching;
+  postponed_.push_back(request.number);
+  timer_.arm_no_later_than(context_.clock.now());
+}
+
+void KvReads::begin_burst(std::uint64_t) {
+  burst_bytes_ = 0;
+  for (; !postponed_.empty() && !is_burst_over(); postponed_.pop_front()) {
+    resume(postponed_.front());
+  }
+  if (!postponed_.empty()) {
+    timer_.arm(context_.clock.now());
+  }
+}
+
+void KvReads::shut_down() {
+  timer_.cancel();
+  large_.shut_down();
+}
+
+void KvReads::serve_now(service::Request& request) {
   const ReadRequest read = read_of(request);
   const ReadKind kind = read.kind;
   store::Reply reply{.failure = check_read(*context_.store, read), .revision = context_.store->revision()};
@@ -40,7 +65,7 @@ void KvReads::serve(service::Request& request) {
     return;
   }
   group::WorkStatus progress = group::WorkStatus::done;
-  const Callback<> ready = Callback<>::to<&KvReads::on_fetched>(this, request.number);
+  const Callback<> ready = Callback<>::to<&KvReads::resume>(this, request.number);
   const ByteView bytes = read.bytes;
   switch (kind) {
     case ReadKind::range: progress = context_.store->range(bytes, reply, ready); break;
@@ -65,13 +90,15 @@ void KvReads::serve(service::Request& request) {
     }
     return;
   }
+  burst_bytes_ += reply.body.size();
   context_.finish(request, KvContext::response_of(std::move(reply)));
 }
 
-void KvReads::on_fetched(std::uint64_t number) {
+/// A read whose records have arrived is not postponed, because they might be evicted meanwhile.
+void KvReads::resume(std::uint64_t number) {
   if (service::Request* request = context_.requests.find(number);
       request != nullptr && request->stage == service::Stage::fetching) {
-    serve(*request);
+    serve_now(*request);
   }
 }
 

@@ -31,6 +31,25 @@ TEST(Reads, ReadsOfALoopIterationShareARound) {
   EXPECT_FALSE(last.response.body.empty());
 }
 
+TEST(Reads, ALoopIterationBuildsFewLargeResponses) {
+  KvConfig config;
+  config.read_burst_bytes = 3000;
+  Cluster cluster(1, config);
+  cluster.elect(1);
+  cluster.put(1, "a", std::string(1000, 'v'));
+  cluster.settle();
+  for (int i = 0; i < 10; ++i) {
+    cluster.range(1, "a", true);
+  }
+  const auto reads = std::span(cluster.submitted).last(10);
+  const auto served = [&] { return std::ranges::count_if(reads, &Submitted::ok); };
+  EXPECT_EQ(served(), 3);
+  cluster[1].service->abandon(reads[5]->ticket);
+  cluster.pass(10ms);
+  EXPECT_EQ(served(), 9);
+  EXPECT_EQ(reads[5]->responses, 0);
+}
+
 TEST(Reads, SerializableOnesNeedNoLeader) {
   Cluster cluster;
   cluster.elect(1);

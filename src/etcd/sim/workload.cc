@@ -214,6 +214,7 @@ class EtcdWorkload final : public Workload, private StoreEvents {
       options.store.max_read_keys = random_.between(1, 8);
       options.store.max_read_bytes = std::size_t{1} << random_.between(6, 12);
       options.store.max_events = random_.between(1, 4);
+      options.service.read_burst_bytes = options.store.max_read_bytes;
     }
     if (checks_corruption_) {
       options.corruption_check = kCorruptionCheck;

@@ -102,6 +102,15 @@ TEST_F(Slices, a_range_in_a_command_sees_the_earlier_operations_only) {
   EXPECT_GE(run(CommandKind::txn, txn.put(true, {.key = "k2"}).bytes), 2 * kCallsOfOnePass);
 }
 
+TEST_F(Slices, a_put_that_copies_a_large_previous_value_ends_the_slice) {
+  fill(std::string(kWork * 256, 'v'));
+  TxnBuilder txn;
+  for (int i = 0; i < 5; ++i) {
+    txn.put(true, {.key = key(i), .ignore_value = true});
+  }
+  EXPECT_GE(run(CommandKind::txn, txn.bytes), 4);
+}
+
 TEST_F(Slices, the_previous_pairs_of_a_deletion_are_not_joined) {
   const std::string value(1000, 'v');
   fill(value);

@@ -11,6 +11,10 @@
 namespace quorate::etcd::store {
 namespace {
 
+/// Bytes that a command copies are charged at a higher rate than kBytesPerUnit. They stay in memory until the end of
+/// the loop iteration, and a chunk of them may hold many small pairs.
+constexpr std::size_t kCopiedBytesPerUnit = 256;
+
 /// A placeholder for a response that was too large to build. It reports a size above the limit, so the sender fails the
 /// call.
 class OversizedReply final : public group::StreamedReply {
@@ -26,7 +30,8 @@ class OversizedReply final : public group::StreamedReply {
 
 using wire::RequestOp;
 
-bool apply_put(Mvcc& mvcc, View& view, const wire::PutRequest& request, bool wants_reply, Buffer& previous) {
+bool apply_put(Mvcc& mvcc, View& view, const wire::PutRequest& request, bool wants_reply, Buffer& previous,
+               group::Work& work) {
   const KeyEntry* entry = nullptr;
   if (request.ignore_value || request.ignore_lease || request.prev_kv) {
     entry = mvcc.find_live(request.key);
@@ -35,6 +40,7 @@ bool apply_put(Mvcc& mvcc, View& view, const wire::PutRequest& request, bool wan
       !view.read_value(entry->latest(), previous)) {
     return false;
   }
+  work.spend(previous.size() / kCopiedBytesPerUnit);
   const ByteView value = request.ignore_value && entry != nullptr ? view_of(previous).kv.value : request.value;
   mvcc.put(request.key, value, request.ignore_lease && entry != nullptr ? entry->lease() : request.lease);
   return true;
@@ -98,8 +104,6 @@ RangeInCommand::RangeInCommand(RangeScan::Source source, const wire::RangeReques
 
 group::WorkStatus RangeInCommand::run(group::Work& work, std::uint64_t max_bytes, Callback<> ready) {
   constexpr std::uint64_t kMaxUnits = UINT64_MAX / kKeysPerUnit;
-  // Chunks are charged at a higher rate than kBytesPerUnit, because a chunk may hold many small pairs.
-  constexpr std::size_t kChunkBytesPerUnit = 256;
   const std::uint64_t allowed = std::clamp<std::uint64_t>(work.left, 1, kMaxUnits) * kKeysPerUnit;
   group::Work keys{allowed};
   group::WorkStatus progress = scan_->prepare(keys, ready);
@@ -110,7 +114,7 @@ group::WorkStatus RangeInCommand::run(group::Work& work, std::uint64_t max_bytes
     progress = scan_->read(chunk, ready);
     if (progress == group::WorkStatus::done) {
       read_bytes_ += chunk.size();
-      work.spend(1 + chunk.size() / kChunkBytesPerUnit);
+      work.spend(1 + chunk.size() / kCopiedBytesPerUnit);
       chunks_.push_back(std::move(chunk));
       progress = work.is_used_up() ? group::WorkStatus::paused : progress;
     }
@@ -231,7 +235,7 @@ group::WorkStatus Txn::run_op(group::Work& work) {
     case RequestOp::Kind::range: return run_range(op.range, reply, work);
     case RequestOp::Kind::put: {
       Buffer previous;
-      if (!apply_put(mvcc_, view_, op.put, builds_reply(), previous)) {
+      if (!apply_put(mvcc_, view_, op.put, builds_reply(), previous, work)) {
         fetch_ahead(frames_.back().ops);
         return group::WorkStatus::pending;
       }

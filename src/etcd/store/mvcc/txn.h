@@ -21,7 +21,7 @@ namespace quorate::etcd::store {
 /// Applies a put. Returns false, and changes nothing, if the previous value is still being fetched. `previous` receives
 /// the previous record if the request needs it.
 [[nodiscard]] bool apply_put(Mvcc& mvcc, View& view, const wire::PutRequest& request, bool wants_reply,
-                             Buffer& previous);
+                             Buffer& previous, group::Work& work);
 
 /// Deletes the live keys of a range.
 class Deletion {

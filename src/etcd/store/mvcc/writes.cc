@@ -7,7 +7,7 @@
 
 namespace quorate::etcd::store {
 
-group::WorkStatus Writes::put(ApplyTask& task) {
+group::WorkStatus Writes::put(ApplyTask& task, group::Work& work) {
   wire::PutRequest request;
   if (!wire::read_request(task.command.request, request)) {
     return task.fail(Failure::malformed);
@@ -26,7 +26,7 @@ group::WorkStatus Writes::put(ApplyTask& task) {
     return task.fail(Failure::key_not_found);
   }
   Buffer previous;
-  if (!apply_put(mvcc_, view_, request, task.wants_reply, previous)) {
+  if (!apply_put(mvcc_, view_, request, task.wants_reply, previous, work)) {
     return group::WorkStatus::pending;
   }
   if (task.wants_reply) {

@@ -26,7 +26,7 @@ class Writes {
   /// The caller must call reader().begin() before each call of put() or another command, and reader().finish() after
   /// it.
   [[nodiscard]] RecordReader& reader() { return view_.reader(); }
-  [[nodiscard]] group::WorkStatus put(ApplyTask& task);
+  [[nodiscard]] group::WorkStatus put(ApplyTask& task, group::Work& work);
   [[nodiscard]] group::WorkStatus delete_range(ApplyTask& task, group::Work& work);
   [[nodiscard]] group::WorkStatus txn(ApplyTask& task, group::Work& work);
   /// Applies a LeaseGrant. `min_ttl` is the minimum TTL for old log entries; see StoreOptions::min_lease_ttl.
