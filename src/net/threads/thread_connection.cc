@@ -163,7 +163,8 @@ void ThreadConnection::report() {
   }
   side_.emit_lazily(report_, change);
   side_.events_.weight += report_.held_bytes - std::min(report_.held_bytes, last.held_bytes);
-  side_.is_urgent_ |= is_in_lockstep();  // the loop may be waiting to close the connection
+  const bool is_http1 = session_ == nullptr && side_.grpc_;
+  side_.is_urgent_ |= is_in_lockstep() || is_http1;  // the loop may be waiting to close the connection
   report_.taken_bytes = report_.received_bytes = report_.sent_bytes = 0;
 }
 
