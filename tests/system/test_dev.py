@@ -470,6 +470,9 @@ def test_the_replicas_of_each_range_are_spread_over_the_hosts(directory):
     hosts = {"n1": "h1", "n2": "h2", "n3": "h3", "n4": "h1"}
     wait_for(lambda: {node["name"]: node["host"] for node in ask("nodes")} == hosts, 60, "the labels")
     wait_for(is_spread, 60, "n4 takes replicas only from n1")
+    assert status(directory)["n4"][1] == "learner"
+    assert dev(directory, "stop", "n3").returncode == 0
+    assert "No majority" not in dev(directory, "break", "link", "n4").stdout
 
 
 def test_a_larger_cluster_serves_ranges_and_grows(directory):

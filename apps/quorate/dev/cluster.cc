@@ -313,7 +313,8 @@ NodeState Cluster::state(const NodePlan& node) const {
     state.listens = client::connect_to({"127.0.0.1", node.client_port}, kHttpTimeoutMs).has_value();
     return state;
   }
-  state.is_leader = metrics && metrics->body.find("\netcd_server_is_leader 1") != std::string::npos;
+  state.is_leader = metrics->body.contains("\netcd_server_is_leader 1");
+  state.is_learner = metrics->body.contains("\netcd_server_is_learner 1");
   const auto health = http_get({"127.0.0.1", node.client_port}, "/health", kHttpTimeoutMs);
   state.ready = health && health->status == 200;
   return state;

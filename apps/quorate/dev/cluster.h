@@ -24,6 +24,7 @@ struct NodeState {
   bool is_reachable = false;  ///< the node's HTTP port responds
   bool ready = false;         ///< the node serves linearizable reads
   bool is_leader = false;
+  bool is_learner = false;  ///< false if the node does not respond
 };
 
 struct ClusterPlan {

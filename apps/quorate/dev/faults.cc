@@ -88,11 +88,14 @@ std::vector<NodePlan> healthy_nodes(const Cluster& cluster) {
   return nodes;
 }
 
+/// A learner that is down counts as a voter, because it cannot be asked.
 bool has_linked_majority(const Cluster& cluster) {
+  std::vector<NodePlan> voters = cluster.nodes();
+  std::erase_if(voters, [&](const NodePlan& node) { return cluster.state(node).is_learner; });
   const auto is_linked = [&](const NodePlan& node) {
     return cluster.running_pid(node) != 0 && !cluster.faults(node).link;
   };
-  return 2 * std::ranges::count_if(cluster.nodes(), is_linked) > std::ssize(cluster.nodes());
+  return 2 * std::ranges::count_if(voters, is_linked) > std::ssize(voters);
 }
 
 /// Returns the current leader. If an election is in progress, waits for its result.

@@ -38,6 +38,9 @@ std::string role_of(const NodeState& state) {
   if (state.is_leader) {
     return "leader";
   }
+  if (state.is_learner) {
+    return "learner";
+  }
   return state.ready ? "follower" : "no-leader";
 }
 

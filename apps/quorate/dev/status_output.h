@@ -10,7 +10,7 @@ namespace quorate::dev {
 /// True if the cluster's protocol has a log. Without one, the cluster serves the write-once register, not the etcd API.
 [[nodiscard]] bool keeps_log(const Cluster& cluster);
 
-/// "leader", "follower", "no-leader", "starting", "frozen" or "down".
+/// "leader", "follower", "learner", "no-leader", "starting", "frozen" or "down".
 [[nodiscard]] std::string role_of(const NodeState& state);
 
 /// Prints one line per node (pid, role, URLs, data directory), then the active faults.
