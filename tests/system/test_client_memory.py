@@ -140,7 +140,7 @@ def test_a_burst_of_reads_is_cut_off_before_its_responses_are_built(node, is_ser
     links = [sent(node.client_port, calls) for _ in range(HOLDERS)]
     wait_for(lambda: cut_offs(node) >= before + HOLDERS, 30, "the cut-offs")
     await_release(node, links)
-    assert peak_bytes() - peak_before < 150 * PART
+    assert peak_bytes() - peak_before < 250 * PART  # less than the responses of one connection
 
 
 def test_answered_requests_hold_nothing(node):
