@@ -13,13 +13,13 @@ using Version = std::uint32_t;
 
 /// A made-up future version for upgrade tests: it has one more field and one more command. It exists only in programs
 /// built with QUORATE_NEXT_VERSION. Such a program can run as the current version or as this one.
-inline constexpr Version kNextVersion = 4;
+inline constexpr Version kNextVersion = 5;
 
 /// The newest version that this program supports. Version 0 means a program that predates version numbers.
 #ifdef QUORATE_NEXT_VERSION
 inline constexpr Version kNewestVersion = kNextVersion;
 #else
-inline constexpr Version kNewestVersion = 3;
+inline constexpr Version kNewestVersion = 4;
 #endif
 
 }  // namespace quorate
