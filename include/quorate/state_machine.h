@@ -56,7 +56,7 @@ using Path = std::filesystem::path;
 struct Step {
   /// Identifies the command within its group. Indexes are positive and strictly increasing, but may have gaps.
   std::uint64_t index = 0;
-  /// The leader's wall-clock time when it logged the command. It never goes backward.
+  /// The time when the command was logged, by the clocks of a majority. It never goes backward.
   std::chrono::system_clock::time_point time{};
   /// 64 random bits, generated for each command. Do not use them as a secret.
   std::uint64_t random = 0;

@@ -40,7 +40,8 @@ Node::Node(NodeOptions options, const group::Environment& environment, NodeEvent
       records_(std::make_unique<env::RemappingStore>(environment.records)),
       listed_transport_(options_.auto_join ? std::make_unique<ServerListTransport>(*this, environment.transport)
                                            : nullptr),
-      environment_{environment.clock,
+      clock_(environment.clock, options_.identity.self, [this] { return clock_sources(); }),
+      environment_{clock_,
                    environment.loop,
                    environment.entropy,
                    environment.files,
@@ -48,7 +49,7 @@ Node::Node(NodeOptions options, const group::Environment& environment, NodeEvent
                    *records_,
                    environment.traces},
       events_(events),
-      context_{options_.identity.self, options_.core.election_timeout, environment.clock, environment.loop,
+      context_{options_.identity.self, options_.core.election_timeout, clock_, environment.loop,
                [&events](const Notice& notice) { events.on_notice(notice); }},
       cloned_disk_guard_(context_, options_.host.mesh, environment.files, options_.advice_for_copy),
       history_(environment.clock),
@@ -315,6 +316,13 @@ bool Node::learn_members() {
     return status.membership.contains(context_.self) || status.is_changing_members;
   };
   return service::report_members(member_sync_.members().stored_urls(), context_.self, *host_) || any_group(counts_self);
+}
+
+MajorityClock::Sources Node::clock_sources() const {
+  if (host_ == nullptr || !groups_.contains(membership_group_)) {
+    return {};
+  }
+  return {host_->status(membership_group_).membership.voters, host_->links()};
 }
 
 void Node::on_members_restored() {

@@ -31,6 +31,7 @@
 #include "node/health_monitor.h"
 #include "node/history/node_history.h"
 #include "node/identity.h"
+#include "node/majority_clock.h"
 #include "node/member_sync.h"
 #include "node/new_member_discovery.h"
 #include "node/publishing/publisher.h"
@@ -224,6 +225,7 @@ class Node final : private group::HostEvents {
   [[nodiscard]] Error removal_error() const;
   /// True if the predicate `is_so` holds for the status of any running group.
   [[nodiscard]] bool any_group(const std::function<bool(const consensus::CoreStatus&)>& is_so) const;
+  [[nodiscard]] MajorityClock::Sources clock_sources() const;
   void report_recovery() const;
   void start_services();
   void on_part_ready();
@@ -233,6 +235,7 @@ class Node final : private group::HostEvents {
   NodeOptions options_;
   const std::unique_ptr<env::RemappingStore> records_;
   const std::unique_ptr<ServerListTransport> listed_transport_;  ///< null without NodeOptions::auto_join
+  MajorityClock clock_;
   const group::Environment environment_;
   NodeEvents& events_;
   const NodeContext context_;

@@ -11,6 +11,7 @@
 #include "base/bytes.h"
 #include "base/ids.h"
 #include "base/version.h"
+#include "env/clock.h"
 #include "service/lease_expiry_times.h"
 #include "service/request_table.h"
 #include "service/response.h"
@@ -51,6 +52,8 @@ class ServiceState {
   /// True if the service throttles its clients while the applied index is far behind the commit index.
   /// If false, RequestEngine refuses writes in that state (ServiceConfig::max_unapplied_entries).
   [[nodiscard]] virtual bool slows_clients() const { return false; }
+  /// The time for the header of a new command. A service whose state expires by that time must choose `earliest`.
+  [[nodiscard]] virtual WallTime command_time(const env::MajorityTime& now) const { return now.latest; }
   /// Called on the leader when it appends a command. Returns a value that is stored in the command
   /// (CommandHeader::decided). Replicas apply the command with that value instead of their local settings, which may
   /// differ.

@@ -98,7 +98,7 @@ void WriteRouter::propose(Request& request) {
       request.local_only ? request.term.value() : context_.state.decide(request.operation, request.bytes.view());
   const group::CommandHeader header{.kind = request.operation,
                                     .request = {context_.self, context_.incarnation, request.number},
-                                    .time = context_.clock.wall(),
+                                    .time = context_.state.command_time(context_.clock.majority_time()),
                                     .decided = decided};
   request.request_id = context_.requests.new_request_id(request);
   if (!context_.replica->propose(request.request_id, group::encode_command(header, request.bytes.view()), {})) {
@@ -257,7 +257,7 @@ void WriteRouter::on_forwarded(NodeId from, Incarnation incarnation, const Item&
   }
   const group::CommandHeader header{.kind = item.detail,
                                     .request = {from, incarnation, item.number},
-                                    .time = context_.clock.wall(),
+                                    .time = context_.state.command_time(context_.clock.majority_time()),
                                     .decided = context_.state.decide(item.detail, item.bytes)};
   const RequestId request_id = context_.requests.new_request_id();
   if (!context_.replica->propose(request_id, group::encode_command(header, item.bytes), from)) {

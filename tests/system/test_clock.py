@@ -10,6 +10,9 @@ import pytest
 
 from etcd_client import Client, pb
 from processes import Cluster, wait_for
+from ranges import RangeCluster
+from raw_client import RawClient
+from zookeeper_tree import Tree
 
 CLOCK_SOURCE = pathlib.Path(__file__).resolve().parent / "nemesis" / "clock_step.c"
 TEN_YEARS = 10 * 365 * 86400
@@ -27,16 +30,20 @@ class WallClock:
         self.offset[:] = struct.pack("<q", seconds)
 
 
+def clocks_of(cluster, folder):
+    """{node: its clock}, for nodes that have not started yet."""
+    library = folder / "clock_step.so"
+    subprocess.run(["cc", "-shared", "-fPIC", "-O2", "-o", library, CLOCK_SOURCE, "-ldl"], check=True)
+    for node in cluster.nodes:
+        node.environment = {"LD_PRELOAD": str(library), "QUORATE_TEST_CLOCK": str(folder / f"{node.name}.clock")}
+    return {node: WallClock(folder / f"{node.name}.clock") for node in cluster.nodes}
+
+
 @pytest.fixture
 def clocks(tmp_path):
     """(running cluster, {node: its clock})"""
-    library = tmp_path / "clock_step.so"
-    subprocess.run(["cc", "-shared", "-fPIC", "-O2", "-o", library, CLOCK_SOURCE, "-ldl"], check=True)
     with Cluster(tmp_path / "cluster") as cluster:
-        made = {}
-        for node in cluster.nodes:
-            made[node] = WallClock(tmp_path / f"{node.name}.clock")
-            node.environment = {"LD_PRELOAD": str(library), "QUORATE_TEST_CLOCK": str(tmp_path / f"{node.name}.clock")}
+        made = clocks_of(cluster, tmp_path)
         yield cluster.start(), made
 
 
@@ -71,3 +78,30 @@ def test_a_jump_of_the_wall_clock_has_no_influence(clocks):
     time.sleep(1.5)  # one and a half election timeouts
     assert client.status().raftTerm == term and cluster.leader() is leader
     assert client.lease_keep_alive(6).TTL == 0
+
+
+def test_only_a_majority_of_the_clocks_expires_raw_keys(tmp_path):
+    with RangeCluster(tmp_path / "cluster", 3, ["--range-balance=false"], consensus="") as cluster:
+        clock_of = clocks_of(cluster, tmp_path)
+        client = RawClient(cluster.start().wait_linked())
+        leader = cluster.node(cluster.ranges()[0]["leader"])
+        pairs = {}
+        for seconds in (0, TEN_YEARS, -TEN_YEARS, 1):
+            clock_of[leader].set(seconds)
+            pairs[b"%d" % seconds] = b"x"
+            client.put(b"%d" % seconds, b"x", ttl=3600)
+            assert client.everything() == pairs
+        for node in set(cluster.nodes) - {leader}:
+            clock_of[node].set(2 * TEN_YEARS)
+        wait_for(lambda: not client.everything(), 60, "the keys expire")
+
+
+def test_a_leader_with_a_slow_clock_does_not_backdate_znodes(tmp_path):
+    """The TTL of a znode counts from its mtime."""
+    with Cluster(tmp_path / "cluster") as cluster:
+        tree, clock_of = Tree(cluster), clocks_of(cluster, tmp_path)
+        cluster.start()
+        clock_of[cluster.nodes[tree.leader()]].set(-TEN_YEARS)
+        with tree.client() as client:
+            client.retry(client.ensure_path, "/a")
+            assert client.retry(client.exists, "/a").last_modified > time.time() - TEN_YEARS / 2

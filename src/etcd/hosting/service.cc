@@ -91,7 +91,7 @@ Status EtcdService::open() {
   index_files_ = posix::PosixFiles::open(context_.member.data_dir + "/engine", loop).value_or(nullptr);
   sent_ = std::make_unique<history::SentMessages>(loop, context_.protocol.describe_message);
   service_ = KvService::make(kv_config_of(options_, node_.options()), id, self, context_.resources.instance.incarnation,
-                             loop, loop, node_.environment().traces);
+                             node_.environment().clock, loop, node_.environment().traces);
   const store::SavedIndexOptions saved_index{
       .files = index_files_.get(), .on_failed_save = Callback<const Error&>::to<&EtcdService::on_failed_save>(this)};
   store_ = store::Store::make(id, node_.environment().records, store_options_of(options_, node_.options(), saved_index),

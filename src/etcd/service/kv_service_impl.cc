@@ -420,7 +420,7 @@ void KvServiceImpl::on_auth_changed(ByteView logged_out) {
 }
 
 void KvServiceImpl::on_token(ByteView user, ByteView token, WallTime since) {
-  const std::chrono::milliseconds age(context_.clock.wall().unix_ms - since.unix_ms);
+  const std::chrono::milliseconds age(context_.clock.majority_time().earliest.unix_ms - since.unix_ms);
   tokens_.add(user, token, age, context_.clock.now());
 }
 

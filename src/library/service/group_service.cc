@@ -89,6 +89,7 @@ class GroupServiceImpl final : public GroupService, private service::ServiceStat
     return kind == kOperationsKind ? std::optional<Version>(0) : std::nullopt;
   }
   [[nodiscard]] bool slows_clients() const override { return true; }
+  [[nodiscard]] WallTime command_time(const env::MajorityTime& now) const override { return now.earliest; }
   [[nodiscard]] std::uint64_t decide(std::uint8_t /*kind*/, ByteView /*request*/) const override {
     return environment_.entropy.next();
   }

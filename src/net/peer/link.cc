@@ -533,13 +533,14 @@ void Link::handle_heartbeat(const Frame& frame) {
     return;
   }
   is_busy_ = heartbeat->is_keepalive;
+  Duration max_delay = context_.config.silence_limit;
   const std::uint64_t elapsed = stamp(now) - heartbeat->echo;
   if (heartbeat->echo != 0 && heartbeat->echo <= stamp(now) && heartbeat->held <= elapsed) {
     last_acknowledged_ = std::max(last_acknowledged_, now - Duration(static_cast<Duration::rep>(elapsed)));
     if (challenged_at_ && has_responded_since(*challenged_at_)) {
       end_challenge();
     }
-    status_.round_trip = Duration(static_cast<Duration::rep>(elapsed - heartbeat->held));
+    max_delay = status_.round_trip = Duration(static_cast<Duration::rep>(elapsed - heartbeat->held));
     status_.round_trips.add(status_.round_trip);
     round_trips_.add(status_.round_trip);
     timeout_.on_delay(now, status_.round_trip);
@@ -549,6 +550,9 @@ void Link::handle_heartbeat(const Frame& frame) {
       status_.clock_offset =
           std::chrono::milliseconds(std::clamp(ahead, -kMaxOffsetMs, kMaxOffsetMs)) + status_.round_trip / 2;
     }
+  }
+  if (heartbeat->wall_ms && !heartbeat->is_keepalive) {
+    status_.clock = ClockReading{{static_cast<std::int64_t>(*heartbeat->wall_ms)}, now, max_delay};
   }
   echo_ = heartbeat->sent_at;
   echo_since_ = now;

@@ -89,6 +89,13 @@ struct MeshConfig {
 /// Histogram bucket bounds for round-trip times, in nanoseconds: 0.1 ms to 3.3 s.
 inline constexpr auto kRoundTripBounds = doubling_bounds<16>(100'000);
 
+/// A reading of a peer's wall clock. It is tied to our monotonic clock, so it stays valid if our wall clock jumps.
+struct ClockReading {
+  WallTime wall;
+  Instant received_at;
+  Duration max_delay{};  ///< the peer read its clock at most this long before `received_at`
+};
+
 /// The state of a link for log lines, status and metrics.
 struct LinkStatus {
   NodeId node;
@@ -101,6 +108,7 @@ struct LinkStatus {
   Histogram round_trips{kRoundTripBounds};
   /// The peer's wall clock minus ours, with an error of up to half a round trip; none: not known.
   std::optional<Duration> clock_offset;
+  std::optional<ClockReading> clock{};  ///< from the last heartbeat; it is kept while the link is down
   std::uint64_t sent_bytes = 0;
   std::uint64_t received_bytes = 0;
   std::uint64_t dropped_frames = 0;    ///< not sent: link down, queue full or message too long

@@ -176,15 +176,15 @@ void evaluate_clocks(const ClusterSummary& summary, std::vector<Finding>& findin
     if (peer.clock_offset) {
       const double seconds = std::chrono::duration<double>(std::chrono::abs(*peer.clock_offset)).count();
       const std::string clock = "the clock of member " + peer.name;
-      findings.push_back({.urgency = Urgency::later,
-                          .kind = "clock_differs",
-                          .headline = clock + " is " + decimal_text(seconds) + " s " +
-                                      (*peer.clock_offset < Duration() ? "behind" : "ahead of") + " that of " +
-                                      node.name,
-                          .impact = "timestamps in the members' logs cannot be compared; the data is not affected",
-                          .advice = "synchronize the clocks (NTP) of both machines",
-                          .resolved_message = clock + " is in sync again",
-                          .member = peer.node});
+      findings.push_back(
+          {.urgency = Urgency::later,
+           .kind = "clock_differs",
+           .headline = clock + " is " + decimal_text(seconds) + " s " +
+                       (*peer.clock_offset < Duration() ? "behind" : "ahead of") + " that of " + node.name,
+           .impact = "timestamps in the members' logs cannot be compared; data expires by the clocks of a majority",
+           .advice = "synchronize the clocks (NTP) of both machines",
+           .resolved_message = clock + " is in sync again",
+           .member = peer.node});
     }
   }
 }

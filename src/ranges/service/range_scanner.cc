@@ -34,8 +34,9 @@ Instant RangeScanner::check(RangeId range) {
     return Instant::max();
   }
   const Instant now = context_.now();
-  const Instant due = std::min(tracked.split.next_scan(state, now, tracked.rescan_after),
-                               next_expiry_scan(state, now, context_.clock.wall(), tracked.rescan_after));
+  const Instant due =
+      std::min(tracked.split.next_scan(state, now, tracked.rescan_after),
+               next_expiry_scan(state, now, context_.clock.majority_time().earliest, tracked.rescan_after));
   if (due > now) {
     return due;
   }
@@ -70,7 +71,8 @@ void RangeScanner::on_measurement(std::uint64_t range, Result<Measurement> measu
     return;
   }
   const bool will_split = tracked->split.should_split(descriptor.id, *measurement);
-  const bool has_more_to_do = will_split || leaves_expired_keys(measurement->measured, context_.clock.wall());
+  const bool has_more_to_do =
+      will_split || leaves_expired_keys(measurement->measured, context_.clock.majority_time().earliest);
   tracked->rescan_after =
       context_.now() + (has_more_to_do ? context_.options.measure_after : context_.options.cold_after);
   if (will_split) {

@@ -5,6 +5,7 @@
 
 #include "base/injected_bug.h"
 #include "ranges/service/key_space_extension.h"
+#include "ranges/service/policy/key_expiry.h"
 
 namespace quorate::ranges {
 namespace {
@@ -129,9 +130,12 @@ void RequestHandler::hold(std::vector<Ticket>& list, Ticket ticket) {
 }
 
 void RequestHandler::propose(Waiting& waiting, LocalRange& range) {
-  const group::CommandHeader header{.kind = kRequestCommand,
-                                    .request = {context_.self, context_.incarnation, waiting.ticket},
-                                    .time = context_.clock.wall()};
+  const std::optional<WallTime> time = command_time(waiting.request.operation, context_.clock.majority_time());
+  if (!time) {
+    return;  // the next sweep tries again
+  }
+  const group::CommandHeader header{
+      .kind = kRequestCommand, .request = {context_.self, context_.incarnation, waiting.ticket}, .time = *time};
   const Buffer request = encode_request(waiting.request);
   if (range.replica->propose(RequestId(waiting.ticket), group::encode_command(header, request.view()), NodeId())) {
     waiting.stage = Stage::proposed;

@@ -22,6 +22,21 @@ std::vector<Pair> stored_pairs(const RangeStateMachine& state_machine) {
   return pairs;
 }
 
+/// True if the command's time is so far from the true time `now` that a key may expire early.
+static bool shortens_ttl(const AppliedCommand& applied, WallTime now) {
+  constexpr std::int64_t kDayMs = 86'400'000;
+  const std::int64_t ahead_ms = applied.time.unix_ms - now.unix_ms;
+  const Operation& write = applied.request.operation;
+  if (const auto* const put = std::get_if<Put>(&write)) {
+    return ahead_ms < -kDayMs && std::ranges::any_of(put->pairs, [](const Pair& pair) { return pair.ttl_s != 0; });
+  }
+  if (const auto* const swap = std::get_if<CompareAndSwap>(&write)) {
+    return ahead_ms > kDayMs || (ahead_ms < -kDayMs && swap->pair.ttl_s != 0);
+  }
+  const auto* const measured = std::get_if<Measured>(&write);
+  return measured != nullptr && !measured->expired.empty() && ahead_ms > kDayMs;
+}
+
 /// Watches the state machines of one server.
 struct RangeObserver::Watcher final : RangeWatcher {
   Watcher(RangeObserver& whose, Server& watched) : observer(whose), server(watched) {}
@@ -174,6 +189,9 @@ void RangeObserver::on_command_applied(Server& server, const AppliedCommand& app
   copy_check_.on_command_applied(applied);
   if (is_new) {
     check_copies_soon(applied.after.descriptor.id);
+  }
+  if (shortens_ttl(applied, sim::wall_time_at(cluster_.now()))) {
+    cluster_.fail("RG-10: " + text_of(applied.request) + " has the time of the one clock that is wrong");
   }
   cluster_.check(judge.on_command_applied(applied));
   if (const auto* operation = std::get_if<mvcc::Operation>(&applied.request.operation); operation && is_new) {

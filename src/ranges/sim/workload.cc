@@ -130,6 +130,9 @@ class RangeWorkload final : public sim::Workload {
     if (settings_.operator_kind != sim::OperatorKind::product || !misses_split(settings_)) {
       operator_.start(time);
     }
+    if (!settings_.has(kTransactions) && clock_random_.chance(1, 8)) {
+      jump_clock(cluster_.servers()[clock_random_.between(0, cluster_.servers().size() - 1)]->number());
+    }
     audit_later(0);
   }
 
@@ -245,6 +248,15 @@ class RangeWorkload final : public sim::Workload {
     cluster_.schedule(timeout(), Callback<>::to<&RangeWorkload::audit_later>(this));
   }
 
+  /// Makes the clock of one server jump by a year in either direction, for as long as the clients work.
+  void jump_clock(std::uint64_t server) {
+    const bool goes_on = cluster_.now() < end_;
+    cluster_.set_clock(cluster_.server(server), !goes_on ? 0 : clock_random_.chance(1, 2) ? kYearInMs : -kYearInMs);
+    if (goes_on) {
+      cluster_.schedule(3 * timeout(), Callback<>::to<&RangeWorkload::jump_clock>(this, server));
+    }
+  }
+
   /// Runs until `missing` has returned an empty text for `stays` election timeouts in a row. Fails the run if something
   /// is still missing after `limit` election timeouts.
   void await(const std::string& what, int limit, int stays, const std::function<std::string()>& missing) {
@@ -264,6 +276,7 @@ class RangeWorkload final : public sim::Workload {
   Cluster& cluster_;
   const sim::RunSettings& settings_;
   sim::Random random_;
+  sim::Random clock_random_ = sim::Random(settings_.seed).split("jumping clock");
   RangeObserver ranges_;
   std::vector<std::unique_ptr<KeySpaceClients>> clients_;
   Operator operator_;

@@ -179,7 +179,7 @@ RangeReader::RangeReader(env::RecordStore& records, const env::Clock& clock, env
 // ---- reads --------------------------------------------------------------------------------------------------
 
 void RangeReader::read(const RangeStateMachine& state_machine, Request request, Callback<Reply&&> done) {
-  Read read{std::move(request), done, clock_.wall()};
+  Read read{std::move(request), done, clock_.majority_time().earliest};
   if (!begin(state_machine, read) || (is_short_read(read.request) && read_inline(read))) {
     read.cursor.reset();
     done(std::move(read.reply));
@@ -416,7 +416,7 @@ void RangeReader::measure(const RangeStateMachine& state_machine, std::uint64_t 
   const Descriptor& range = state_machine.state().descriptor;
   measurings_.emplace(++last_number_,
                       Measuring{state_machine.records().scan(range.start, range.end, {.fills_cache = false}),
-                                Measurer(state_machine.state(), clock_.wall(), part_bytes), done});
+                                Measurer(state_machine.state(), clock_.majority_time().earliest, part_bytes), done});
   measure_next_page(last_number_);
 }
 

@@ -145,7 +145,9 @@ void SafePointManager::tick(std::uint64_t) {
   if (is_writing_) {
     return;
   }
-  const std::uint64_t time_ms = oracle_.time_ms();
+  const std::uint64_t time_ms = QUORATE_INJECTED_BUG(safe_point_follows_one_clock)
+                                    ? static_cast<std::uint64_t>(shared_.context.clock.wall().unix_ms)
+                                    : oracle_.time_ms();
   const SafePointPlan plan = plan_safe_point(state, shared_.options, time_ms);
   if (round_ != nullptr) {
     if (round_->is_done()) {
@@ -154,7 +156,7 @@ void SafePointManager::tick(std::uint64_t) {
   } else if (plan.safe_point != 0) {
     round_ = std::make_unique<ResolveLocksRound>(shared_, resolver_, plan.safe_point,
                                                  Callback<>::to<&SafePointManager::tick_soon>(this));
-  } else if (oracle_.knows_other_clocks() || QUORATE_INJECTED_BUG(safe_point_follows_one_clock)) {
+  } else if (oracle_.knows_other_clocks()) {
     // A clock that is far ahead would expire all service safe points.
     if (plan.txn_safe_point != 0) {
       write(RaiseTxnSafePoint{plan.txn_safe_point, time_ms});

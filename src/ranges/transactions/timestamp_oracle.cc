@@ -221,34 +221,17 @@ std::uint64_t TimestampOracle::time_ms() const {
 }
 
 WallTime TimestampOracle::wall() const {
-  const Instant now = context_.now();
-  const WallTime own = context_.clock.wall();
-  if (skew_guard_.observe(now, own)) {
-    std::vector<std::int64_t> offsets_ms;
-    for (const peer::LinkStatus& link : context_.node.host().links()) {
-      if (link.up && link.clock_offset) {
-        offsets_ms.push_back(*link.clock_offset / std::chrono::milliseconds(1));
-      }
-    }
-    const GroupId range_table = range_table_group(context_.options.kind);
-    if (!offsets_ms.empty() ||
-        (context_.node.host().has_group(range_table) &&
-         context_.node.host().status(range_table).membership.voters == std::vector{context_.self})) {
-      skew_guard_.compare(now, std::move(offsets_ms));
-    }
-  }
-  return QUORATE_INJECTED_BUG(timestamps_follow_one_clock) ? own : skew_guard_.time(now, own);
+  return QUORATE_INJECTED_BUG(timestamps_follow_one_clock) ? context_.clock.wall()
+                                                           : context_.clock.majority_time().earliest;
 }
 
-bool TimestampOracle::knows_other_clocks() const {
-  static_cast<void>(wall());
-  return skew_guard_.is_compared();
-}
+bool TimestampOracle::knows_other_clocks() const { return context_.clock.majority_time().has_majority; }
 
 Duration TimestampOracle::lead() const {
   const auto end_ms = static_cast<std::int64_t>(std::min(shared_.state().timestamp_window.end_ms, kLastTimeMs));
-  return knows_other_clocks() ? duration_of_ms(static_cast<std::uint64_t>(skew_guard_.lead_ms(context_.now(), end_ms)))
-                              : Duration();
+  const env::MajorityTime now = context_.clock.majority_time();
+  const std::int64_t lead_ms = end_ms - now.latest.unix_ms;
+  return now.has_majority && lead_ms > 0 ? duration_of_ms(static_cast<std::uint64_t>(lead_ms)) : Duration();
 }
 
 /// Sets the cluster's time. Until this node is registered in the range table, the time is marked as untrusted, because

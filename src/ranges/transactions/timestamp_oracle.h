@@ -17,7 +17,6 @@
 #include <optional>
 #include <vector>
 
-#include "ranges/transactions/clock_skew_guard.h"
 #include "ranges/transactions/cluster_clock.h"
 #include "ranges/transactions/transaction_context.h"
 
@@ -33,7 +32,7 @@ class TimestampOracle {
 
   /// The cluster's time, estimated locally without asking another node.
   [[nodiscard]] std::uint64_t time_ms() const;
-  /// False until this node has compared its wall clock with another node's. Until then time_ms() may be far off.
+  /// False until this node knows the wall clocks of a majority. Until then time_ms() may be far off.
   [[nodiscard]] bool knows_other_clocks() const;
   /// How far the cluster's timestamps run ahead of most nodes' wall clocks.
   [[nodiscard]] Duration lead() const;
@@ -82,7 +81,6 @@ class TimestampOracle {
   std::map<std::uint64_t, std::vector<Ticket>> rounds_;
   std::deque<Ticket> confirmed_;  ///< calls whose ReadIndex round is done; may include calls that have since ended
   ClusterClock clock_;
-  mutable ClockSkewGuard skew_guard_{context_.now(), context_.clock.wall(), 2 * context_.election_timeout};
   TimestampWindow seen_;  ///< the reserved timestamp window as last read from the range table, to detect changes
   NodeId leader_;         ///< the range table's leader when the calls were last dispatched
   mvcc::Timestamp highest_ = 0;

@@ -24,7 +24,8 @@ void ContainerManager::check() {
 
 std::vector<std::string> ContainerManager::find_ended() const {
   const Tree& tree = store_.tree();
-  const std::int64_t now = context_.clock.wall().unix_ms;
+  const env::MajorityTime time = context_.clock.majority_time();
+  const std::int64_t now = time.has_majority ? time.earliest.unix_ms : 0;
   std::vector<std::string> paths;
   const auto add_if = [&](std::int64_t owner, const auto& has_ended) {
     for (const NodeIndex node : tree.owned_by(owner)) {

@@ -8,9 +8,13 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
+#include <optional>
+#include <variant>
 
 #include "base/time.h"
+#include "env/clock.h"
 #include "ranges/store/range_state.h"
+#include "ranges/store/request.h"
 
 namespace quorate::ranges {
 
@@ -29,6 +33,24 @@ namespace quorate::ranges {
 /// True if the scan result `measured` lists only some of the expired keys, so the next scan should follow soon.
 [[nodiscard]] inline bool leaves_expired_keys(const Measured& measured, WallTime wall) {
   return measured.next_expiry_s != 0 && !measured.expired.empty() && measured.next_expiry_s <= wall.unix_ms / 1000;
+}
+
+/// The time for the header of a write, chosen so that no key expires early. Returns nullopt if there is no such time:
+/// the write must then wait until more clocks are known or agree.
+[[nodiscard]] inline std::optional<WallTime> command_time(const Operation& write, const env::MajorityTime& now) {
+  constexpr std::int64_t kMaxDisagreementMs = 5000;
+  const auto* const put = std::get_if<Put>(&write);
+  const auto* const swap = std::get_if<CompareAndSwap>(&write);
+  const auto* const measured = std::get_if<Measured>(&write);
+  const auto has_ttl = [](const Pair& pair) { return pair.ttl_s != 0; };
+  const bool starts_ttl =
+      (put != nullptr && std::ranges::any_of(put->pairs, has_ttl)) || (swap != nullptr && has_ttl(swap->pair));
+  const bool expires = swap != nullptr || (measured != nullptr && !measured->expired.empty());
+  if (((starts_ttl || expires) && !now.has_majority) ||
+      (starts_ttl && expires && now.latest.unix_ms - now.earliest.unix_ms > kMaxDisagreementMs)) {
+    return std::nullopt;
+  }
+  return expires ? now.earliest : now.latest;
 }
 
 }  // namespace quorate::ranges
