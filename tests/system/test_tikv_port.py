@@ -3,6 +3,7 @@
 import pathlib
 import random
 import re
+import shutil
 import subprocess
 import time
 
@@ -182,3 +183,30 @@ def test_nonsense_in_transactions_harms_no_other_client(tmp_path):
         assert call(node, "KvPrewrite", context + put).startswith(varint(4 << 3))
         assert call(node, "KvGet", context + field(2, b"other") + field(3, client.timestamp())).endswith(b"value")
         assert node.stop() == 0
+
+
+def test_a_rebuilt_cluster_refuses_the_clients_of_the_former_one(tmp_path):
+    with RangeCluster(tmp_path / "c", 1) as cluster:
+        (node,) = cluster.nodes
+
+        def call(path, request):
+            with grpc.insecure_channel(node.tikv_address) as channel:
+                return decode(channel.unary_unary(path)(request, timeout=20))
+
+        def id_after_start():
+            cluster.start()
+            return decode(call("/pdpb.PD/GetMembers", b"")[1][0])[1][0]
+
+        former = id_after_start()
+        node.stop()
+        assert id_after_start() == former
+        node.kill()
+        shutil.rmtree(node.data_dir)
+        current = id_after_start()
+        assert current != former
+        for path, number, rest, text in (("/pdpb.PD/GetAllStores", 1, b"", "mismatch cluster id"),
+                                         ("/tikvpb.Tikv/RawPut", 35, field(2, b"k") + field(3, b"v"), "does not match the TiKV cluster"),
+                                         ("/tikvpb.Tikv/SplitRegion", 35, field(2, b"k") + field(4, 1), "does not match the TiKV cluster")):
+            call(path, field(1, field(number, current)) + rest)
+            with pytest.raises(grpc.RpcError, match=text):
+                call(path, field(1, field(number, former)) + rest)

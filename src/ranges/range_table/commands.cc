@@ -27,6 +27,8 @@ std::optional<RangeTableCommand> decode_bootstrap_first_range(ByteView bytes) {
   for (codec::FieldReader field(bytes); field.next();) {
     if (field.is_varint(1)) {
       found.voters.emplace_back(field.value());
+    } else if (field.is_varint(2)) {
+      found.founding_id = field.value();
     }
   }
   if (found.voters.empty() || !std::ranges::is_sorted(found.voters)) {
@@ -99,6 +101,7 @@ Buffer encode_range_table_command(const RangeTableCommand& command) {
               for (const NodeId voter : one.voters) {
                 out.number(1, voter.value());
               }
+              out.number_if_set(2, one.founding_id);
             },
             [&](const ReportDescriptors& one) {
               for (const Descriptor& range : one.ranges) {

@@ -22,7 +22,8 @@ struct SetDraining {
 };
 /// Creates the first range, which covers all keys, unless a range exists.
 struct BootstrapFirstRange {
-  std::vector<NodeId> voters{};  ///< the range's initial voters, sorted by id
+  std::vector<NodeId> voters{};   ///< the range's initial voters, sorted by id
+  std::uint64_t founding_id = 0;  ///< see RangeTable::founding_id
 };
 struct ReportDescriptors {
   std::vector<Descriptor> ranges{};

@@ -54,7 +54,9 @@ struct RangeTable {
   std::set<RangeId> gone;      ///< ranges that no longer exist: merged into a neighbour, or replaced
   std::set<RangeId> replaced;  ///< gone ranges that had lost their majority
   std::map<NodeId, NodeEntry> nodes;
-  RangeId next_id{};              ///< none until the first id is allocated
+  RangeId next_id{};  ///< none until the first id is allocated
+  /// A random number that is chosen with the first range. 0 if that happened before cluster version 4.
+  std::uint64_t founding_id = 0;
   TransactionState transactions;  ///< empty in a raw key space
 
   /// The entry that should contain `key`; null before the first range exists. For a moment after a split, the entry may

@@ -97,6 +97,7 @@ RangeId RangeTableStateMachine::apply_command(RangeTableCommand& command) {
                    },
                    [&](BootstrapFirstRange& one) {
                      if (range_table.ranges.empty()) {
+                       live_.range_table.founding_id = one.founding_id;  // allocate_ids() saves it
                        set_entry({.descriptor = {.id = allocate_ids(1),
                                                  .version = 1,
                                                  .voters = std::move(one.voters),
@@ -211,7 +212,8 @@ RangeId RangeTableStateMachine::allocate_ids(std::uint64_t count) {
     return {};
   }
   const RangeId first = std::exchange(next, RangeId(next.value() + count));
-  save(kNextIdRecord, 0, codec::FieldWriter().number(1, next.value()).take());
+  save(kNextIdRecord, 0,
+       codec::FieldWriter().number(1, next.value()).number_if_set(2, live_.range_table.founding_id).take());
   return first;
 }
 
@@ -269,6 +271,7 @@ Status RangeTableStateMachine::load(ByteView key, ByteView value, State& state) 
     state.applied = LogIndex(number);
   } else if (kind == kNextIdRecord) {
     state.range_table.next_id = RangeId(number);
+    is_valid = is_valid && codec::read_fields<2>(value, state.range_table.founding_id);
   } else if (kind == kRangeRecord) {
     is_valid = is_valid && load_range(RangeId(id), value, state.range_table);
   } else if (kind == kTransactionsRecord) {
@@ -307,6 +310,9 @@ void RangeTableStateMachine::adopt_restored() {
 void RangeTableStateMachine::hash_into(Hasher& hasher) const {
   const RangeTable& range_table = live_.range_table;
   hasher.add(range_table.next_id);
+  if (range_table.founding_id != 0) {
+    hasher.add(range_table.founding_id);
+  }
   for (const auto& [start, entry] : range_table.ranges) {
     hasher.add(encode_entry(entry));
   }

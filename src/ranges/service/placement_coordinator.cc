@@ -8,6 +8,8 @@
 namespace quorate::ranges {
 namespace {
 
+constexpr Version kFoundingIdVersion = 4;
+
 constexpr int kTicksPerElectionTimeout = 20;
 constexpr int kIdleTicksPerElectionTimeout = 4;
 /// After computing a placement plan, wait this long times the number of ranges before the next one. That limits
@@ -99,6 +101,12 @@ void PlacementCoordinator::bootstrap_first_range() {
   const std::size_t wanted = std::min(context_.options.placement.replicas, membership.all_nodes().size());
   if (is_bootstrapping_ || found.voters.size() < (has_waited ? wanted / 2 + 1 : wanted)) {
     return;
+  }
+  if (range_table_.cluster_version() >= kFoundingIdVersion) {
+    found.founding_id = context_.node.environment().entropy.next();
+  } else if (!has_waited && peer::lowest_version(context_.node.options().host.mesh.version,
+                                                 context_.node.host().links()) >= kFoundingIdVersion) {
+    return;  // the cluster version is about to rise
   }
   found.voters.resize(std::min(found.voters.size(), wanted));
   is_bootstrapping_ = true;

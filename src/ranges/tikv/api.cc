@@ -229,7 +229,7 @@ void Api::serve_etcd(rpc::Call& call, Buffer message) {
 }
 
 void Api::query_regions(rpc::Call& call, ByteView message) {
-  if (const std::optional<Refusal> refusal = check_pd_request(message, context_.cluster)) {
+  if (const std::optional<Refusal> refusal = check_pd_request(message, context_.pd_cluster())) {
     open_streams_.erase(&call);
     call.finish(refusal->code, refusal->text);
     return;

@@ -49,17 +49,25 @@ struct Context {
   Ranges& ranges;
   env::Loop& loop;
   const env::Clock& clock;
-  ClusterId cluster;
+  ClusterId cluster;  ///< the id that members use; clients get pd_cluster()
   NodeId self;
   KeySpaceKind kind;
   ByteCount requests{};  ///< counts the bytes of the request messages that are still in memory
   UnreadResponses responses{};
   bool is_stopping = false;
+
+  /// PD's cluster id, which differs for each founding and after --force-new-cluster. None until this node knows a
+  /// range.
+  [[nodiscard]] ClusterId pd_cluster() const {
+    const RangeTable& table = ranges.range_table();
+    return table.ranges.empty() ? ClusterId() : ClusterId(cluster.value() ^ table.founding_id);
+  }
 };
 
 /// The version of TiKV and PD that this server reports. Clients enable features based on it.
 inline constexpr std::string_view kTikvVersion = "8.5.0";
 inline constexpr std::string_view kStopping = "quorate: this node is stopping";
+inline constexpr std::string_view kNoClusterId = "quorate: this node does not know its cluster id yet";
 inline constexpr std::string_view kNotRead = "quorate: the client has not read its earlier responses";
 
 }  // namespace quorate::ranges::tikv

@@ -102,6 +102,7 @@ struct ResponseOptions {
 struct DecodedCommand {
   Request request{};
   NodeId store{};             ///< the node that the client addressed; none if unspecified
+  ClusterId cluster{};        ///< the cluster that the client addressed; none if unspecified
   std::size_t keys = 0;       ///< total number of entries in the request's repeated fields
   Duration lock_wait{};       ///< how long a pessimistic lock request may wait for another transaction's lock
   bool does_nothing = false;  ///< the command is a no-op, and succeeds without being sent to a range

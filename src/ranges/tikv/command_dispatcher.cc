@@ -9,6 +9,7 @@
 
 #include "base/name_list.h"
 #include "base/text.h"
+#include "ranges/tikv/pd_responses.h"
 #include "ranges/tikv/raw_messages.h"
 #include "ranges/tikv/txn_requests.h"
 
@@ -89,7 +90,9 @@ void CommandDispatcher::submit(Slot& slot) {
   decoded->request.read.is_sliced = slot.is_sliced;
   const std::size_t weight = 1 + decoded->keys / kKeysLikeCommand;
   weight_ += weight - std::exchange(slot.weight, weight);
-  if (decoded->does_nothing) {
+  if (const auto refusal = check_store_cluster(decoded->cluster, context_.pd_cluster())) {
+    end_call(slot, refusal->code, refusal->text);
+  } else if (decoded->does_nothing) {
     respond(slot, {});
   } else if (!decoded->store.is_none() && decoded->store != context_.self) {
     redirect(slot, store_not_match(decoded->store, context_.self));

@@ -9,6 +9,7 @@
 #include "codec/proto_fields.h"
 #include "ranges/mvcc/key_encoding.h"
 #include "ranges/tikv/command.h"
+#include "ranges/tikv/pd_responses.h"
 
 namespace quorate::ranges::tikv {
 namespace {
@@ -27,6 +28,10 @@ DestroyRangeHandler::~DestroyRangeHandler() {
 }
 
 void DestroyRangeHandler::serve(rpc::Call& call, ByteView message) {
+  if (const auto refusal = check_store_cluster(requested_cluster(message), context_.pd_cluster())) {
+    call.finish(refusal->code, refusal->text);
+    return;
+  }
   constexpr std::uint64_t kApiV2 = 2;
   ByteView context, from, to;
   std::uint64_t api = 0;

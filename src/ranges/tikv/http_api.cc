@@ -260,7 +260,7 @@ std::string HttpApi::safe_timestamps() const {
 std::string HttpApi::members() const {
   const std::vector<PdMemberUrl> all = pd_.member_urls();
   json::Object object;
-  object.add("header", json::Object().number("cluster_id", context_.cluster.value()).done());
+  object.add("header", json::Object().number("cluster_id", context_.pd_cluster().value()).done());
   object.add("members", json::list(all, full_member_json));
   if (const auto found = std::ranges::find(all, pd_.leader(), &PdMemberUrl::id); found != all.end()) {
     object.add("leader", full_member_json(*found)).add("etcd_leader", full_member_json(*found));

@@ -56,9 +56,9 @@ std::optional<Refusal> Pd::check(PdCall kind, ByteView message) const {
     if (is_raw != (context_.kind == KeySpaceKind::raw)) {
       return Refusal{rpc::Code::invalid_argument, std::string(wrong_port_text(context_.kind))};
     }
-    return std::nullopt;
+    return check_store_cluster(requested_cluster(message), context_.pd_cluster());
   }
-  std::optional<Refusal> refusal = check_pd_request(message, context_.cluster);
+  std::optional<Refusal> refusal = check_pd_request(message, context_.pd_cluster());
   const bool is_for_any_cluster = kind == PdCall::members && refusal && refusal->code == rpc::Code::failed_precondition;
   return is_for_any_cluster ? std::nullopt : std::move(refusal);
 }
@@ -67,6 +67,12 @@ bool Pd::try_respond(PdCall kind, rpc::Call& call, ByteView message, bool is_las
   if ((kind == PdCall::scan_regions || kind == PdCall::batch_scan_regions) && context_.responses.is_full(call)) {
     call.finish(rpc::Code::resource_exhausted, kNotRead);
     return true;
+  }
+  if (kind == PdCall::members && context_.pd_cluster().is_none()) {  // a client keeps the id in this response
+    if (is_last) {
+      call.finish(rpc::Code::unavailable, kNoClusterId);
+    }
+    return is_last;
   }
   std::optional<std::string> response = responses_.respond(kind, message, is_last);
   if (response) {

@@ -97,11 +97,29 @@ std::optional<Refusal> check_pd_request(ByteView message, ClusterId cluster) {
   if (!codec::read_fields<1>(message, header) || !codec::read_fields<1>(header, requested)) {
     return Refusal{rpc::Code::invalid_argument, std::string(kMalformed)};
   }
+  if (requested != 0 && cluster.is_none()) {
+    return Refusal{rpc::Code::unavailable, std::string(kNoClusterId)};
+  }
   if (requested != 0 && requested != cluster.value()) {  // clients match on PD's error text
     return Refusal{rpc::Code::failed_precondition, "mismatch cluster id, need " + std::to_string(cluster.value()) +
                                                        " but got " + std::to_string(requested)};
   }
   return std::nullopt;
+}
+
+std::optional<Refusal> check_store_cluster(ClusterId requested, ClusterId cluster) {
+  if (requested.is_none() || requested == cluster) {
+    return std::nullopt;
+  }
+  return cluster.is_none()
+             ? Refusal{rpc::Code::unavailable, std::string(kNoClusterId)}
+             : Refusal{rpc::Code::invalid_argument, "the cluster id of the request does not match the TiKV cluster"};
+}
+
+ClusterId requested_cluster(ByteView message) {
+  ByteView context;
+  std::uint64_t id = 0;
+  return codec::read_fields<1>(message, context) && codec::read_fields<35>(context, id) ? ClusterId(id) : ClusterId();
 }
 
 std::string pd_error(ClusterId cluster, std::string_view text) {
@@ -128,8 +146,7 @@ std::vector<std::string> split_keys_of(PdCall kind, ByteView message, KeySpaceKi
   return keys;
 }
 
-PdResponses::PdResponses(const Context& context, PdMember self)
-    : context_(context), self_(std::move(self)), header_(pd_header(context.cluster)) {}
+PdResponses::PdResponses(const Context& context, PdMember self) : context_(context), self_(std::move(self)) {}
 
 std::optional<std::string> PdResponses::respond(PdCall kind, ByteView message, bool is_last) const {
   constexpr std::uint64_t kPdServesTimestamps = 1;  // PD itself, not a separate TSO service
@@ -138,7 +155,7 @@ std::optional<std::string> PdResponses::respond(PdCall kind, ByteView message, b
   static_cast<void>(codec::read_fields<2, 2>(message, key, id));
   switch (kind) {
     case PdCall::members: return members(is_last);
-    case PdCall::cluster_info: return header_ + FieldWriter().number(2, kPdServesTimestamps).take();
+    case PdCall::cluster_info: return header() + FieldWriter().number(2, kPdServesTimestamps).take();
     case PdCall::region: return region(context_.ranges.locate(key), is_last);
     case PdCall::previous_region: return previous_region(key, is_last);
     case PdCall::region_by_id: return region_by_id(RangeId(id), is_last);
@@ -151,12 +168,12 @@ std::optional<std::string> PdResponses::respond(PdCall kind, ByteView message, b
     case PdCall::split_and_scatter: return split_result(kind, message);
     case PdCall::store_split: return store_split_result(message);
     // Placement spreads new ranges by itself, so scattering is always reported as finished.
-    case PdCall::scatter: return header_ + FieldWriter().number(2, kAllDone).take();
-    case PdCall::get_operator: return header_ + FieldWriter().number(2, id).bytes(3, "scatter-region").take();
+    case PdCall::scatter: return header() + FieldWriter().number(2, kAllDone).take();
+    case PdCall::get_operator: return header() + FieldWriter().number(2, id).bytes(3, "scatter-region").take();
     case PdCall::get_metadata: break;  // no keys: they would name PD's microservices, or resource groups
     case PdCall::etcd_members: return etcd_members();
   }
-  return header_;
+  return header();
 }
 
 std::vector<PdMemberUrl> PdResponses::member_urls() const {
@@ -184,7 +201,7 @@ std::string PdResponses::etcd_members() const {
     response.bytes(
         2, FieldWriter().number(1, one.id.value()).bytes(2, one.name).bytes(3, one.url).bytes(4, one.url).take());
   }
-  return header_ + response.take();
+  return header() + response.take();
 }
 
 /// Lists all members, so that clients can fail over to another node. If a response names no leader, client-go asks the
@@ -199,19 +216,19 @@ std::optional<std::string> PdResponses::members(bool is_last) const {
   if (named.empty() && !is_last) {
     return std::nullopt;
   }
-  return header_ + response.bytes_if_set(3, named).bytes_if_set(4, named).take();
+  return header() + response.bytes_if_set(3, named).bytes_if_set(4, named).take();
 }
 
 /// Builds a GetRegion response. If the range is still unknown at the last attempt, the response has no region, which
 /// makes the client retry.
 std::optional<std::string> PdResponses::region(const std::optional<RangeView>& view, bool is_last) const {
   if (!view) {
-    return is_last ? std::optional(header_) : std::nullopt;
+    return is_last ? std::optional(header()) : std::nullopt;
   }
   FieldWriter response;
   response.bytes(2, encode_region(*view->descriptor))
       .bytes(3, encode_peer(reported_leader_of(*view, context_.ranges.nodes())));
-  return header_ + response.take();
+  return header() + response.take();
 }
 
 /// `range` must not be the first.
@@ -232,7 +249,7 @@ std::optional<RangeView> PdResponses::range_before(const RangeView& range) const
 /// The region before the one that contains `key`.
 std::optional<std::string> PdResponses::previous_region(ByteView key, bool is_last) const {
   const std::optional<RangeView> view = context_.ranges.locate(key);
-  return view && view->descriptor->start.empty() ? header_ : region(view ? range_before(*view) : view, is_last);
+  return view && view->descriptor->start.empty() ? header() : region(view ? range_before(*view) : view, is_last);
 }
 
 /// Responds to a batch of lookups. A region that is not known has the id 0, which makes the client retry. So has one
@@ -240,7 +257,7 @@ std::optional<std::string> PdResponses::previous_region(ByteView key, bool is_la
 std::string PdResponses::query_regions(ByteView message) const {
   const std::vector<NodeView> nodes = context_.ranges.nodes();
   std::set<RangeId> listed;
-  std::string response = header_;
+  std::string response = header();
   const auto list = [&](const std::optional<RangeView>& view) -> std::uint64_t {
     if (view && response.size() < kMaxScanBytes && listed.insert(view->descriptor->id).second) {
       FieldWriter entry;
@@ -266,7 +283,7 @@ std::string PdResponses::query_regions(ByteView message) const {
   });
   return is_valid && lookups <= kMaxLookups
              ? response + ids.take()
-             : pd_error(context_.cluster,
+             : pd_error(context_.pd_cluster(),
                         "quorate: QueryRegion takes at most " + std::to_string(kMaxLookups) + " keys and ids");
 }
 
@@ -282,7 +299,7 @@ std::optional<std::string> PdResponses::region_by_id(RangeId id, bool is_last) c
 std::optional<std::string> PdResponses::scan_regions(PdCall kind, ByteView message, bool is_last) const {
   const auto [intervals, limit] = scanned_by(kind, message);
   const std::vector<NodeView> nodes = context_.ranges.nodes();
-  std::string response = header_;
+  std::string response = header();
   std::int32_t count = 0;
   ByteView key;  // the keys before it are covered
   for (const auto& [start, end] : intervals) {
@@ -309,13 +326,13 @@ std::optional<std::string> PdResponses::scan_regions(PdCall kind, ByteView messa
 std::optional<std::string> PdResponses::store(NodeId id, bool is_last) const {
   const std::vector<const NodeEntry*> nodes = member_entries();
   if (const auto node = std::ranges::find(nodes, id, &NodeEntry::id); node != nodes.end()) {
-    return header_ + FieldWriter().bytes(2, encode_store(**node)).take();
+    return header() + FieldWriter().bytes(2, encode_store(**node)).take();
   }
   if (!is_last) {
     return std::nullopt;
   }
   // Clients recognize a permanently removed store by PD's error text.
-  return pd_error(context_.cluster, "invalid store ID " + std::to_string(id.value()) + ", not found");
+  return pd_error(context_.pd_cluster(), "invalid store ID " + std::to_string(id.value()) + ", not found");
 }
 
 std::string PdResponses::all_stores() const {
@@ -323,7 +340,7 @@ std::string PdResponses::all_stores() const {
   for (const NodeEntry* node : member_entries()) {
     response.bytes(2, encode_store(*node));
   }
-  return header_ + response.take();
+  return header() + response.take();
 }
 
 /// Returns only current members. The range table also lists former members, and after --force-new-cluster their
@@ -345,7 +362,7 @@ std::string PdResponses::split_result(PdCall kind, ByteView message) const {
       response.number(scatters ? 4 : 3, entry->descriptor.id.value());
     }
   }
-  return header_ + response.take();
+  return header() + response.take();
 }
 
 /// The response lists the range that ends at each split key, and then the range that begins at the last split key.

@@ -61,6 +61,10 @@ struct Refusal {
 void finish_with(rpc::Call& call, const Error& error);
 /// Refuses a request to PD that is malformed, or for another cluster.
 [[nodiscard]] std::optional<Refusal> check_pd_request(ByteView message, ClusterId cluster);
+/// Refuses a request to a store whose kvrpcpb.Context names another cluster, as TiKV does. It may name none.
+[[nodiscard]] std::optional<Refusal> check_store_cluster(ClusterId requested, ClusterId cluster);
+/// The cluster id in the kvrpcpb.Context of a request to a store.
+[[nodiscard]] ClusterId requested_cluster(ByteView message);
 /// A PD response with only an error in its header.
 [[nodiscard]] std::string pd_error(ClusterId cluster, std::string_view text);
 /// The encoded ResponseHeader, which is the first field of every PD response.
@@ -90,6 +94,7 @@ class PdResponses {
   [[nodiscard]] NodeId leader() const;
 
  private:
+  [[nodiscard]] std::string header() const { return pd_header(context_.pd_cluster()); }
   [[nodiscard]] std::optional<std::string> members(bool is_last) const;
   [[nodiscard]] std::optional<std::string> region(const std::optional<RangeView>& view, bool is_last) const;
   [[nodiscard]] std::optional<RangeView> range_before(const RangeView& range) const;
@@ -106,7 +111,6 @@ class PdResponses {
 
   const Context& context_;
   const PdMember self_;
-  const std::string header_;
 };
 
 }  // namespace quorate::ranges::tikv

@@ -38,10 +38,10 @@ std::vector<std::uint64_t> RequestReader::all_numbers(ByteView part, std::uint32
 
 Result<DecodedCommand> RequestReader::finish(Operation operation) {
   constexpr std::uint64_t kApiV2 = 2;
-  std::uint64_t range = 0, api = 0, store = 0;
+  std::uint64_t range = 0, api = 0, store = 0, cluster = 0;
   ByteView epoch, peer;
   bool is_replica_read = false, is_stale_read = false;
-  read_in<1, 2, 3, 12, 17, 21>(context_, range, epoch, peer, is_replica_read, is_stale_read, api);
+  read_in<1, 2, 3, 12, 17, 21, 35>(context_, range, epoch, peer, is_replica_read, is_stale_read, api, cluster);
   read_in<2>(epoch, decoded_.request.version);
   read_in<2>(peer, store);
   refuse_if(api >= kApiV2, kNoApiV2);
@@ -56,6 +56,7 @@ Result<DecodedCommand> RequestReader::finish(Operation operation) {
     decoded_.request.read.from = is_stale_read && has_timestamp ? ReadFrom::applied_state : ReadFrom::any_replica;
   }
   decoded_.store = NodeId(store);
+  decoded_.cluster = ClusterId(cluster);
   return std::move(decoded_);
 }
 

@@ -79,14 +79,15 @@ void SafePointCalls::serve(SafePointCall kind, rpc::Call& call, ByteView message
   const bool is_etcd = kind == get_key || kind == put_key;
   Update update = decode(kind, message);
   const std::string error = check(update);
-  if (const std::optional<Refusal> refusal = is_etcd ? std::nullopt : check_pd_request(message, context_.cluster)) {
+  if (const std::optional<Refusal> refusal =
+          is_etcd ? std::nullopt : check_pd_request(message, context_.pd_cluster())) {
     call.finish(refusal->code, refusal->text);
   } else if (!error.empty()) {
     is_etcd ? call.finish(rpc::Code::invalid_argument, error)
-            : context_.responses.finish(call, pd_error(context_.cluster, error));
+            : context_.responses.finish(call, pd_error(context_.pd_cluster(), error));
   } else if (const std::optional<std::string> response = read(kind, message)) {
     // PD's response header starts with the same field as etcd's.
-    context_.responses.finish(call, pd_header(context_.cluster) + *response);
+    context_.responses.finish(call, pd_header(context_.pd_cluster()) + *response);
   } else if (waiting_.size() >= kMaxWaiting) {
     call.finish(rpc::Code::resource_exhausted,
                 "quorate: " + std::to_string(kMaxWaiting) + " changes of safe points may wait on a node");
@@ -213,9 +214,9 @@ std::string SafePointCalls::respond(const Waiting& waiting, mvcc::Timestamp resu
   const ServiceSafePoint* lowest = state.service_safe_points.empty() ? nullptr : &state.service_safe_points.front();
   FieldWriter out;
   if (sets_barrier(update.kind) && result > update.at) {
-    return pd_error(context_.cluster, "quorate: the GC barrier " + std::to_string(update.at) +
-                                          " is behind the transaction safe point " + std::to_string(result) +
-                                          " (ErrGCBarrierTSBehindTxnSafePoint)");
+    return pd_error(context_.pd_cluster(), "quorate: the GC barrier " + std::to_string(update.at) +
+                                               " is behind the transaction safe point " + std::to_string(result) +
+                                               " (ErrGCBarrierTSBehindTxnSafePoint)");
   }
   if (sets_barrier(update.kind)) {
     out.bytes(2, encode_barrier(update.name, update.at, update.ttl_s));
@@ -232,7 +233,7 @@ std::string SafePointCalls::respond(const Waiting& waiting, mvcc::Timestamp resu
   } else if (update.kind == update_service_safe_point) {
     out.bytes(2, lowest->name).number_if_set(3, ttl_s_of(*lowest, state)).number(4, lowest->at);
   }
-  return pd_header(context_.cluster) + waiting.before + out.take();
+  return pd_header(context_.pd_cluster()) + waiting.before + out.take();
 }
 
 void SafePointCalls::Waiting::on_updated(std::uint64_t, const Result<mvcc::Timestamp>& result) {

@@ -32,7 +32,7 @@ void TimestampStreams::end_all() {
 }
 
 void TimestampStreams::Stream::on_message(rpc::Call& /*call*/, Buffer message) {
-  if (const std::optional<Refusal> refusal = check_pd_request(message.view(), streams->context_.cluster)) {
+  if (const std::optional<Refusal> refusal = check_pd_request(message.view(), streams->context_.pd_cluster())) {
     finish(refusal->code, refusal->text);
     return;
   }
@@ -73,7 +73,7 @@ void TimestampStreams::Stream::on_timestamps(std::uint64_t requests, const Resul
     finish(rpc::Code::unavailable, "quorate: " + last.error().text);
     return;
   }
-  const std::string header = pd_header(streams->context_.cluster);
+  const std::string header = pd_header(streams->context_.pd_cluster());
   const auto served_end = counts.begin() + static_cast<std::ptrdiff_t>(requests);
   mvcc::Timestamp ts = *last - requested;
   for (auto count = counts.begin(); count != served_end; ++count) {
