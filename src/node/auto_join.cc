@@ -60,7 +60,8 @@ group::JoinResponse AutoJoin::consider(std::string_view question) {
   if (is_name(question)) {
     return {.listed_urls = urls_of(config_.read_list(), question)};
   }
-  return {.join_status = join_status_of(question)};
+  return {.join_status = join_status_of(question),
+          .listed_urls = config_.is_authoritative ? hex(config_.recovery_id) : ""};
 }
 
 JoinStatus AutoJoin::join_status_of(std::string_view urls) {

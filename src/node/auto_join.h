@@ -43,6 +43,7 @@ struct AutoJoinConfig {
   /// stale.
   bool list_decides_addresses = true;
   bool is_authoritative = false;  ///< see server_list.h
+  std::uint64_t recovery_id = 0;  ///< see recovery_id_of(); only an authoritative list uses it
   std::string member_command;  ///< for notices: the command that changes members, without its subcommand and arguments
   /// Called on the loop if this server has no data and the others refuse its links. The owner must then restart the
   /// bootstrap.

@@ -137,10 +137,10 @@ std::vector<Bootstrap::PeerResponse> Bootstrap::read_responses() {
       continue;
     }
     const consensus::Membership& members = response->configuration.membership;
-    PeerResponse& reported = responses.emplace_back(PeerResponse{.outcome = &outcome,
-                                                                 .join_status = response->join_status,
-                                                                 .voters = members.voters.size(),
-                                                                 .cluster = response->cluster});
+    PeerResponse& reported = responses.emplace_back(
+        PeerResponse{.outcome = &outcome, .join_status = response->join_status, .voters = members.voters.size()});
+    // Version 0.4 sends no recovery id, and expects the cluster id.
+    reported.recovery_id = response->listed_urls.empty() ? hex(response->cluster.value()) : response->listed_urls;
     for (const consensus::MemberUrls& member : response->configuration.member_urls) {
       if (!members.contains(member.node)) {
         continue;
@@ -188,8 +188,7 @@ std::optional<BootstrapResult> Bootstrap::decide(const std::vector<PeerResponse>
     const bool is_lost = read_list_ && has_queried_for(kTimeToBootstrap) && has_lost_quorum(responses);
     report(is_lost ? "a majority of the members has lost its data"
                    : "waiting to join the cluster of the other servers, which has data",
-           clearest->outcome->address,
-           is_lost ? advice_for_lost_quorum(clearest->cluster, responses) : advice_for_joining(*clearest));
+           clearest->outcome->address, is_lost ? advice_for_lost_quorum(responses) : advice_for_joining(*clearest));
   }
   if (read_list_ && !QUORATE_INJECTED_BUG(empty_pods_create_a_cluster)) {
     return clearest == nullptr ? decide_on_request(responses) : std::nullopt;
@@ -305,19 +304,18 @@ std::string Bootstrap::advice_for_joining(const PeerResponse& reported) const {
          "(docs/operating/disaster-recovery.md#quorum-loss-in-one-service)";
 }
 
-std::string Bootstrap::advice_for_lost_quorum(ClusterId cluster, const std::vector<PeerResponse>& responses) const {
+std::string Bootstrap::advice_for_lost_quorum(const std::vector<PeerResponse>& responses) const {
   std::vector<std::string> survivors;  // includes the servers that do not respond
   for (const ListedServer& server : servers_) {
-    const auto is_empty_server = [address = group::address_of({NodeId(), server.urls})](const PeerResponse& reported) {
-      return reported.outcome->address == address && reported.join_status == JoinStatus::no_data;
-    };
-    if (server.name != name_ && std::ranges::none_of(responses, is_empty_server)) {
-      survivors.push_back(server.name);
+    const auto reported = std::ranges::find(responses, group::address_of({NodeId(), server.urls}),
+                                            [](const PeerResponse& one) { return one.outcome->address; });
+    if (server.name != name_ && (reported == responses.end() || reported->join_status != JoinStatus::no_data)) {
+      survivors.push_back(server.name + (reported == responses.end() ? "" : "/" + reported->recovery_id));
     }
   }
-  const std::string name = survivors.size() == 1 ? survivors.front() : "NAME";
+  const std::string value = survivors.size() == 1 ? survivors.front() : "NAME/ID";
+  const std::string name = value.substr(0, value.find('/'));
   const std::string which = survivors.size() == 1 ? "" : " (the most up-to-date one of " + join(survivors, ", ") + ")";
-  const std::string value = name + "/" + hex(cluster.value());
   return "restore the lost disks or a backup. Or continue from the data of " + name + which +
          ", which may lack acknowledged writes: add the line `force-new-cluster " + value +
          "` to its members file, and restart it. With the Helm chart: helm upgrade RELEASE CHART --reuse-values --set "

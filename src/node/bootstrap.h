@@ -40,6 +40,12 @@
 
 namespace quorate::node {
 
+/// The id in an order to force a new cluster. It names one data directory in one cluster, so the order is void once it
+/// was carried out, and after any other founding.
+[[nodiscard]] inline std::uint64_t recovery_id_of(ClusterId cluster, std::uint64_t data_dir_id) {
+  return cluster.value() ^ data_dir_id;
+}
+
 /// The result of the bootstrap.
 struct BootstrapResult {
   std::string own_urls;  ///< this server's URLs in the lists of the other servers
@@ -80,7 +86,7 @@ class Bootstrap final : public env::AcceptEvents, private peer::ConnectionOwner 
     std::size_t voters = 0;
     std::vector<std::string> other_members{};  ///< addresses of the other members
     std::vector<std::string> voter_addresses{};
-    ClusterId cluster{};
+    std::string recovery_id{};
   };
 
   void set_servers(ServerList servers);
@@ -98,7 +104,7 @@ class Bootstrap final : public env::AcceptEvents, private peer::ConnectionOwner 
   [[nodiscard]] bool is_unused(const PeerResponse& offer, const std::vector<PeerResponse>& responses) const;
   [[nodiscard]] bool has_queried_for(int election_timeouts) const;
   [[nodiscard]] std::string advice_for_joining(const PeerResponse& reported) const;
-  [[nodiscard]] std::string advice_for_lost_quorum(ClusterId cluster, const std::vector<PeerResponse>& responses) const;
+  [[nodiscard]] std::string advice_for_lost_quorum(const std::vector<PeerResponse>& responses) const;
   /// Logs why this server waits, unless `next` was the last advice. `server` may be empty.
   void report(std::string_view message, const std::string& server, std::string next);
 

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "env/rocksdb/store.h"
 #include "group/conditions/disk_reserve.h"
+#include "node/bootstrap.h"
 #include "server/config/consensus_protocol.h"
 #include "server/config/node_config.h"
 #include "server/data/unused_directory.h"
@@ -103,8 +104,14 @@ Result<std::unique_ptr<Daemon>> Daemon::open(const ServerOptions& options, std::
     log.warn("--force-new-cluster is ignored because the previous start already used it",
              {{"next", "remove the flag; to force a new cluster again, delete '" + options.member.data_dir + "/" +
                            std::string(kForcedStartFile) + "' and restart with the flag"}});
+  } else if (is_forced && !had_data) {
+    // The flag is left over from a former cluster, and must not split this one at a later start either.
+    forces_new_cluster = false;
+    QUORATE_TRY(record_forced_start(*resources->files, resources->directory->cluster()));
+    log.warn("--force-new-cluster is ignored because this member has no data", {{"next", "remove the flag"}});
   }
-  const bool has_forcing_line = had_data && is_forced_by_file(options, resources->directory->cluster(), log);
+  const bool has_forcing_line =
+      had_data && is_forced_by_file(options, resources->directory->cluster(), resources->directory->data_dir_id(), log);
   forces_new_cluster = forces_new_cluster || has_forcing_line;
   if (forces_new_cluster) {
     identity->cluster = ClusterId(posix::SystemEntropy().between(1, UINT64_MAX - 1));
@@ -185,6 +192,7 @@ Result<node::NodeOptions> Daemon::node_options() {
                          .read_list = [&member] { return read_server_list(member); },
                          .list_decides_addresses = !member.server_file->clients_change_members,
                          .is_authoritative = member.server_file->is_authoritative,
+                         .recovery_id = node::recovery_id_of(identity_.cluster, resources_.directory->data_dir_id()),
                          .member_command = "quorate member --endpoints=" + urls_text(options_.clients.listen_urls),
                          .restart_bootstrap = restart_bootstrap};
   }

@@ -1,12 +1,14 @@
 """--force-new-cluster: the last member goes on alone, and grows into a cluster again."""
 
 import contextlib
+import re
 import shutil
+import subprocess
 
 import pytest
 
 from etcd_client import Client, pb
-from processes import Cluster, consensus, wait_for
+from processes import BINARY, Cluster, Node, consensus, wait_for
 
 #: Multi-Paxos changes its members only by a committed entry, and one of three commits nothing alone.
 REFUSES = consensus() == "multipaxos"
@@ -71,3 +73,53 @@ def test_protocols_that_cannot_do_it_say_so(tmp_path):
         node.start()
         wait_for(lambda: node.process.poll() is not None, 20, "refusal")
         assert "not possible with --consensus multipaxos; take a snapshot" in node.log()
+
+
+def test_a_flag_from_a_former_cluster_does_not_split_a_new_one(tmp_path):
+    with Cluster(tmp_path / "c") as cluster:
+        node = cluster.nodes[0]
+        node.extra_flags = ["--force-new-cluster"]
+        cluster.start()
+        node.kill()
+        cluster.start().wait_linked()
+        assert "this is now the only member" not in node.log()
+
+
+class ListedNode(Node):
+    def arguments(self):
+        words = [word for word in super().arguments() if not word.startswith("--initial-cluster=")]
+        return [*words, f"--members-file={self.cluster.directory}/members", "--election-timeout=300", "--heartbeat-interval=30"]
+
+
+@pytest.mark.skipif(consensus() != "raft", reason="one protocol is enough")
+def test_a_line_in_the_members_file_is_valid_for_one_founding(tmp_path):
+    with Cluster(tmp_path / "c", node_type=ListedNode) as cluster:
+        first, *others = cluster.nodes
+        file = cluster.directory / "members"
+        file.write_text(cluster.initial_cluster().replace(",", "\n") + "\n")
+
+        def start_empty(nodes):
+            for node in nodes:
+                node.kill()
+                shutil.rmtree(node.data_dir, ignore_errors=True)
+            for node in nodes:
+                node.start()
+
+        def found():
+            start_empty(cluster.nodes)
+            subprocess.run([BINARY, "member", "bootstrap", file], check=True, timeout=120)
+            cluster.wait_healthy()
+
+        def is_forced_at_restart():
+            cluster.kill_all()
+            first.start()
+            wait_for(lambda: first.get("/version")[0] == 200, 60, "it has started")
+            return "this is now the only member" in first.log()[first.log_start:]
+
+        found()
+        start_empty(others)
+        order = wait_for(lambda: re.search(r"force-new-cluster n1/\w+", others[0].log()), 60, "the advice")[0]
+        file.write_text(f"{file.read_text()}{order}\n")
+        assert is_forced_at_restart()
+        found()
+        assert not is_forced_at_restart()

@@ -83,5 +83,5 @@ restore:
 bootstrap: null
 # Whether an upgrade waits until surplus members are removed, before it stops their pods.
 waitForRemoval: true
-# After a majority of the volumes was lost: POD/CLUSTER-ID, as the pods' logs give it.
+# After a majority of the volumes was lost: POD/ID, as the pods' logs give it.
 forceNewCluster: ""

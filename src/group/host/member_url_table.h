@@ -46,7 +46,9 @@ enum class JoinStatus : std::uint8_t {
 /// The response to a server that has no data and asks to join. It holds only the fields that the service supplies.
 struct JoinResponse {
   JoinStatus join_status = JoinStatus::unknown;
-  std::string listed_urls{};  ///< if the server asked by name: the URLs that this node's configuration lists for it
+  /// If the server asked by name: the URLs that this node's configuration lists for it. If it asked with its URLs, a
+  /// node with a members file puts its hexadecimal recovery id here, because older versions reject further fields.
+  std::string listed_urls{};
 };
 
 /// The response to a node that asks for the members of this cluster.

@@ -17,12 +17,12 @@ constexpr std::string_view kNoBootstrap = "no-bootstrap";
 
 Status read_forced(std::string_view value, MembersFile& file) {
   const std::vector<std::string_view> parts = split(trim(value), '/');
-  const std::uint64_t cluster = parts.size() == 2 ? parse_number<std::uint64_t>(parts.back(), 16).value_or(0) : 0;
-  if (cluster == 0) {
-    return fail(ErrorCode::invalid, "must have the form force-new-cluster NAME/CLUSTER-ID, with a hexadecimal ID");
+  const std::uint64_t id = parts.size() == 2 ? parse_number<std::uint64_t>(parts.back(), 16).value_or(0) : 0;
+  if (id == 0) {
+    return fail(ErrorCode::invalid, "must have the form force-new-cluster NAME/ID, with a hexadecimal ID");
   }
   file.forced_member = parts.front();
-  file.forced_cluster = ClusterId(cluster);
+  file.recovery_id = id;
   return {};
 }
 
@@ -99,7 +99,7 @@ Status apply_members_file(MemberOptions& member) {
   };
   member.server_file = {.read = read,
                         .is_authoritative = true,
-                        .forced_cluster = file->forced_member == member.name ? file->forced_cluster : ClusterId()};
+                        .recovery_id = file->forced_member == member.name ? file->recovery_id : 0};
   return {};
 }
 

@@ -11,8 +11,8 @@ namespace quorate::server {
 
 struct MembersFile {
   std::vector<InitialMember> members;  ///< not empty
-  std::string forced_member;           ///< from the line `force-new-cluster NAME/CLUSTER-ID`; empty if there is none
-  ClusterId forced_cluster;
+  std::string forced_member;           ///< from the line `force-new-cluster NAME/ID`; empty if there is none
+  std::uint64_t recovery_id = 0;
   bool forbids_bootstrap = false;  ///< the line `no-bootstrap`
 };
 

@@ -52,8 +52,8 @@ TEST_F(MembersFileTest, OnlyTheNamedMemberForcesANewCluster) {
   MemberOptions a = member("a");
   MemberOptions b = member("b");
   ASSERT_TRUE(complete_options(a) && complete_options(b));
-  EXPECT_TRUE(a.server_file->forced_cluster.is_none());
-  EXPECT_EQ(b.server_file->forced_cluster, ClusterId(0x1F));
+  EXPECT_TRUE(a.server_file->recovery_id == 0);
+  EXPECT_EQ(b.server_file->recovery_id, 0x1FU);
 }
 
 TEST_F(MembersFileTest, NoOtherFlagMayNameTheMembers) {

@@ -33,8 +33,9 @@ struct ServerFile {
   std::function<std::optional<std::vector<InitialMember>>()> read;
   bool clients_change_members = false;  ///< clients may reconfigure the cluster, so the file may be out of date
   bool is_authoritative = false;        ///< the file is a --members-file; see node/server_list.h
-  /// The file tells this member to force a new cluster from its data, if the data belongs to this cluster.
-  ClusterId forced_cluster{};
+  /// The file tells this member to force a new cluster from its data, if this is its node::recovery_id_of(). 0: it does
+  /// not.
+  std::uint64_t recovery_id = 0;
 };
 
 /// The identity of this member and the location of its data.

@@ -123,7 +123,7 @@ node::ServerList read_server_list(const MemberOptions& options) {
 }
 
 bool queries_peers_before_bootstrap(const MemberOptions& options) {
-  return options.server_file && options.initial_cluster_state == "new" && !options.force_new_cluster &&
+  return options.server_file && options.initial_cluster_state == "new" &&
          (options.initial_cluster.size() > 1 || options.server_file->is_authoritative);
 }
 
@@ -156,9 +156,16 @@ Result<ClusterIdentity> join_or_bootstrap(const ServerOptions& server, const con
   return node::choose_identity(*bootstrapped, theirs, before);
 }
 
-bool is_forced_by_file(const ServerOptions& server, ClusterId cluster, EventLog& log) {
+bool is_forced_by_file(const ServerOptions& server, ClusterId cluster, std::uint64_t data_dir_id, EventLog& log) {
   const MemberOptions& options = server.member;
-  if (!options.server_file || options.server_file->forced_cluster != cluster) {
+  if (!options.server_file || options.server_file->recovery_id == 0) {
+    return false;
+  }
+  if (const std::uint64_t id = node::recovery_id_of(cluster, data_dir_id); options.server_file->recovery_id != id) {
+    log.warn(
+        "force-new-cluster in the members file is ignored",
+        {{"why", "it was already used, or is meant for other data"},
+         {"next", "remove that line; only if a majority is lost now, change it to " + options.name + "/" + hex(id)}});
     return false;
   }
   std::vector<std::string> addresses;
