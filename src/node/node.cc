@@ -10,6 +10,7 @@
 #include "node/damage_report.h"
 #include "node/health/link_refusals.h"
 #include "node/member_group.h"
+#include "node/second_cluster_check.h"
 #include "node/server_list_transport.h"
 #include "node/unlisted_members.h"
 
@@ -70,6 +71,7 @@ Node::~Node() {
   health_.reset();
   publisher_.reset();
   auto_join_.reset();
+  second_cluster_check_.reset();
   unlisted_.reset();
   lookup_.reset();
   for (const auto& service : services_) {
@@ -121,6 +123,7 @@ Status Node::open(std::vector<std::unique_ptr<Service>> services) {
     config.list_decides_addresses = config.list_decides_addresses || listed_transport_->has_only_new_addresses();
     auto_join_ =
         std::make_unique<AutoJoin>(context_, std::move(config), member_sync_, *host_, listed_transport_->inner());
+    second_cluster_check_ = std::make_unique<SecondClusterCheck>(*this, listed_transport_->inner());
   }
   if (listed && listed->is_authoritative) {
     unlisted_ =

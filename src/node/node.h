@@ -45,6 +45,7 @@ class RemappingStore;
 
 namespace quorate::node {
 
+class SecondClusterCheck;
 class ServerListTransport;
 class MemberGroup;
 class UnlistedMembers;
@@ -252,6 +253,7 @@ class Node final : private group::HostEvents {
   std::unique_ptr<UnlistedMembers> unlisted_;   ///< null without an authoritative server list
   std::unique_ptr<NewMemberDiscovery> lookup_;  ///< null if the members are fixed
   std::unique_ptr<Publisher> publisher_;
+  std::unique_ptr<SecondClusterCheck> second_cluster_check_;  ///< null without NodeOptions::auto_join
   std::unique_ptr<HealthMonitor> health_;
   std::unique_ptr<CanStopCheck> stop_check_;  ///< null if no group has a log
   std::size_t waits_for_ = 1;                 ///< number of parts (member sync, services) that are not ready yet

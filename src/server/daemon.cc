@@ -8,6 +8,7 @@
 #include "env/rocksdb/store.h"
 #include "group/conditions/disk_reserve.h"
 #include "node/bootstrap.h"
+#include "node/second_cluster_check.h"
 #include "server/config/consensus_protocol.h"
 #include "server/config/node_config.h"
 #include "server/data/unused_directory.h"
@@ -127,6 +128,10 @@ Result<std::unique_ptr<Daemon>> Daemon::open(const ServerOptions& options, std::
   if (!forces_new_cluster && !is_forced && daemon->node_->must_separate()) {
     daemon.reset();
     return open(options, products, log, true);
+  }
+  if (const std::vector<std::string> others = node::listed_non_members(*daemon->node_); !others.empty()) {
+    QUORATE_TRY(
+        node::check_no_second_cluster(*daemon->node_, query_members(others, options.peers, options.member.name)));
   }
   for (ServiceFrontend* front : daemon->frontends_) {
     QUORATE_TRY(front->listen());

@@ -164,6 +164,36 @@ def test_two_servers_exchange_their_addresses(tmp_path, start):
     wait_for(lambda: all(line in config_of(ensemble.servers[0]) for line in wanted), 60, "the list of servers has both addresses")
 
 
+def test_a_server_does_not_serve_beside_a_second_cluster_of_its_zoo_cfg(tmp_path, start):
+    ensemble = Ensemble(tmp_path, 3)
+    first, *new = ensemble.servers
+    for server in ensemble.servers:
+        server.flags = QUICK
+    start(first)
+    with client(first) as link:
+        link.create("/kept", b"x")
+    first.end(signal.SIGTERM)
+    ensemble.list(3)
+    start(*new)
+    first.start()
+    assert first.process.wait(60) != 0
+    assert "have founded a second cluster" in first.log() and first.log().count("ready to serve client requests") == 1
+
+    for server in new:  # it also notices a cluster that was unreachable at its start
+        server.process.send_signal(signal.SIGSTOP)
+    start(first)
+    for server in new:
+        server.process.send_signal(signal.SIGCONT)
+    assert first.process.wait(60) != 0
+
+    for server in new:  # as the error says
+        server.end()
+        shutil.rmtree(server.folder / "data" / "quorate")
+    start(first)
+    start(*new)
+    ensemble.assert_one_cluster(3)
+
+
 def test_an_operator_for_kubernetes_grows_an_ensemble(tmp_path, start):
     """Each server begins as an observer. Its probe sees that in the dynamic file, removes it, and adds it with a vote."""
     ports = free_ports(9)
