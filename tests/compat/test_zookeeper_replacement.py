@@ -3,6 +3,8 @@
 import contextlib
 import shutil
 import signal
+import socket
+import struct
 import subprocess
 
 import pytest
@@ -265,3 +267,14 @@ def test_a_removed_server_does_not_come_back_by_itself(tmp_path, start):
     shutil.rmtree(third.folder / "data" / "quorate")
     start(third)
     ensemble.assert_one_cluster(3)
+
+
+def test_a_client_that_has_seen_a_later_zxid_is_logged_and_gets_no_session(tmp_path, start):
+    (server,) = Ensemble(tmp_path, 1, "4lw.commands.whitelist=*\n").servers
+    start(server)
+    for _ in range(20):
+        with socket.create_connection(("127.0.0.1", server.port), timeout=60) as link:
+            link.sendall(struct.pack(">iiqiqi16x", 44, 0, 1 << 60, 40_000, 0, 16))
+            assert link.recv(1) == b""
+    assert "zk_global_sessions\t0\n" in ask(server.port, "mntr")
+    wait_for(lambda: "has seen a later zxid" in server.log(), 60, "a warning")

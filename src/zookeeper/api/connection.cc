@@ -427,7 +427,12 @@ void Connection::on_closed(DisconnectReason reason) {
       break;
     case DisconnectReason::session_closed: close_after_output("session_closed", false); break;
     case DisconnectReason::session_moved: close_after_output("session_moved", false); break;
-    case DisconnectReason::behind: close_after_output("client_has_seen_more", false); break;
+    case DisconnectReason::behind:
+      if (front_end_.config_.on_client_ahead) {
+        front_end_.config_.on_client_ahead(output_.remote());
+      }
+      close_after_output("client_has_seen_more", false);
+      break;
     case DisconnectReason::unavailable:
       front_end_.traffic_.failed_requests += in_flight_.size();
       close_after_output("unavailable", false);

@@ -71,6 +71,8 @@ struct FrontEndConfig {
   /// Called when a connection is closed for misbehavior. Malicious clients can trigger this often.
   std::function<void(const BrokenConnection&)> on_broken_connection;
   std::function<void(std::string_view client, std::string_view reason)> on_failed_login;
+  /// Called when a client is refused because it has seen a later zxid than the cluster has.
+  std::function<void(std::string_view client)> on_client_ahead;
   /// Called for each change when a client's write completes. Null if the audit log is disabled.
   std::function<void(std::int64_t session, const std::vector<tree::Identity>& identities, std::int64_t zxid,
                      const AuditEvent& event)>

@@ -193,6 +193,14 @@ Status ZookeeperService::listen() {
     config.on_change = [this](std::int64_t session, const std::vector<tree::Identity>& who, std::int64_t zxid,
                               const AuditEvent& event) { write_audit_line(context_.log, session, who, zxid, event); };
   }
+  config.on_client_ahead = [this, lines = server::LogRateLimiter(1)](std::string_view client) mutable {
+    if (const std::optional<std::uint64_t> suppressed = lines.admit(context_.resources.loop->now())) {
+      context_.log.warn("refusing a ZooKeeper client that has seen a later zxid than this cluster has",
+                        {{"client", std::string(client)},
+                         {"next", "if the cluster was restored or rebuilt, restart the client"},
+                         {"left-out", std::to_string(*suppressed)}});
+    }
+  };
   config.on_too_many_connections = [this](std::string_view address, std::size_t limit) {
     context_.log.warn("too many ZooKeeper client connections from one address; closing new ones",
                       {{"address", std::string(address)},

@@ -38,12 +38,37 @@ ClientConnection::ClientConnection(const ConnectionContext& node, std::uint64_t 
       client_(&client),
       identities_(std::make_shared<const std::string>(tree::Caller::encode(identities))),
       password_(std::move(password)),
-      last_zxid_seen_(request.last_zxid_seen) {
+      last_zxid_seen_(request.last_zxid_seen),
+      requested_session_(request.session) {
   timeout_ = negotiate_session_timeout(node.tree.config(), request.timeout_ms);
   heard_ = requested_ = confirmed_ = node.tree.now();
-  connecting_ = node_.writes.connect(
-      number_,
-      {.session = request.session, .timeout_ms = static_cast<std::int32_t>(timeout_.count()), .password = password_});
+  if (last_zxid_seen_ <= node_.tree.store().zxid()) {
+    propose_connect();
+    return;
+  }
+  // This server may only be lagging, so it catches up before it refuses the client.
+  connecting_ = node_.tree.engine().barrier_read(
+      service::RequestEngine::ReadConsistency::linearizable, Instant::max(),
+      node_.table.callback<&ClientConnection::on_caught_up, const service::Response&>(number_));
+}
+
+void ClientConnection::on_caught_up(const service::Response& response) {
+  connecting_ = 0;
+  if (response.outcome != service::Outcome::ok) {
+    end(DisconnectReason::unavailable);
+  } else if (requested_session_ != 0 && node_.tree.store().find_session(requested_session_) == nullptr) {
+    end(DisconnectReason::session_expired);
+  } else if (last_zxid_seen_ > node_.tree.store().zxid()) {
+    end(DisconnectReason::behind);
+  } else {
+    propose_connect();
+  }
+}
+
+void ClientConnection::propose_connect() {
+  connecting_ = node_.writes.connect(number_, {.session = requested_session_,
+                                               .timeout_ms = static_cast<std::int32_t>(timeout_.count()),
+                                               .password = password_});
 }
 
 void ClientConnection::on_connected(const tree::Reply& reply) {
@@ -53,10 +78,6 @@ void ClientConnection::on_connected(const tree::Reply& reply) {
   }
   session_ = reply.session;
   node_.table.set_session(number_, session_);
-  if (last_zxid_seen_ > node_.tree.store().zxid()) {
-    end(DisconnectReason::behind);
-    return;
-  }
   connect_index_ = node_.tree.store().find_session(session_)->connect_index;
   if (node_.config_node.must_client_wait()) {
     node_.table.defer_connect(number_);

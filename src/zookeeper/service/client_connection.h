@@ -108,6 +108,8 @@ class ClientConnection final : public ZnodeConnection {
   /// The placeholder ticket for writes that wait in collected_ to be submitted. The request engine never issues it.
   static constexpr Ticket kCollected = UINT64_MAX;
 
+  void on_caught_up(const service::Response& response);
+  void propose_connect();
   void on_connected(const tree::Reply& reply);
   void on_synced(const service::Response& response);
   [[nodiscard]] Kind kind_of(std::int32_t operation) const;
@@ -147,6 +149,7 @@ class ClientConnection final : public ZnodeConnection {
   std::shared_ptr<const std::string> identities_;  ///< the client's encoded identities (tree::Caller); never null
   std::string password_;
   std::int64_t last_zxid_seen_ = 0;
+  std::int64_t requested_session_ = 0;  ///< 0: the client wants a new session
   std::int64_t session_ = 0;
   tree::ReadErrors read_errors_ = tree::ReadErrors::as_zookeeper;
   std::uint64_t connect_index_ = 0;
