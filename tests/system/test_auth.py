@@ -416,3 +416,16 @@ def test_a_watch_outlives_its_token(tmp_path):
         auth(root, "RoleAdd", pb.AuthRoleAddRequest(name="other"))
         root.put(b"a", b"1")
         assert next(stream).events[0].kv.value == b"1"
+
+
+def test_a_crash_just_after_auth_enable_gives_strangers_no_backup(tmp_path):
+    with Cluster(tmp_path / "c", 2, ["--bcrypt-cost=4", "--election-timeout=500"]) as cluster:  # so both logs have each committed entry
+        Client(cluster.start().nodes[0].endpoint).put(b"secret", b"1")
+        wait_for(lambda: all(node.metric("etcd_disk_backend_commit_duration_seconds_count") for node in cluster.nodes), 60, "a saved state")
+        enable(cluster)
+        for node in cluster.nodes:
+            cluster.kill_all()
+            node.start()
+            wait_for(lambda: node.get("/version")[0] == 200, 60, "it has started")
+            with pytest.raises(grpc.RpcError):
+                list(Client(node.endpoint).channel.unary_stream("/etcdserverpb.Maintenance/Snapshot")(b"", timeout=60))

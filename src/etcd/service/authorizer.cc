@@ -29,6 +29,7 @@ service::Response Authorizer::check(Subject subject, const Client& client) const
   service::Response response = check_permissions(subject, client);
   const service::Outcome state = service_.catch_up_state();
   const bool is_survivor = state == service::Outcome::waits_for_leader && !service_.store().applied().is_none() &&
+                           !service_.store().has_unapplied_restriction() &&
                            (subject == Subject::members || subject == Subject::maintenance);
   if (response.outcome == service::Outcome::ok && !is_survivor) {
     response.outcome = state;

@@ -10,7 +10,8 @@
 //      (service/members/member_changer.h).
 //   3. A member that has no cluster state yet returns no data.
 //   4. A member without a leader still serves member lists and backups, checked against its local permissions. So its
-//      data can be saved even if the quorum is permanently lost.
+//      data can be saved even if the quorum is permanently lost. The exception is a restarted member whose log
+//      restricts those permissions, because that entry may have been acknowledged.
 // Pure. Owned by the frontend, on the node's loop. The service must not call back after the Authorizer is destroyed.
 
 #include <cstdint>

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "etcd/auth/roles_and_permissions.h"
+#include "etcd/store/standby.h"
 
 namespace quorate::etcd::store {
 
@@ -39,6 +40,22 @@ Result<Command> decode_command(ByteView bytes, quorate::Version runs_as) {
   }
   QUORATE_TRY(group::check_kind(command.header.kind, first_version_of(command.header.kind, command.request), runs_as));
   return command;
+}
+
+bool restricts_access(ByteView bytes) {
+  Result<Command> command = decode_command(bytes);
+  std::optional<StandbyCommand> forwarded;
+  if (command && command->header.kind == std::to_underlying(CommandKind::standby)) {
+    forwarded = decode_standby_command(command->request);
+    command = decode_command(forwarded ? ByteView(forwarded->payload) : ByteView());
+  }
+  if (!command || command->header.kind != std::to_underlying(CommandKind::auth)) {
+    return false;
+  }
+  using enum auth::Operation;
+  const auto operation = static_cast<auth::Operation>(command->request.front());
+  return operation == enable || operation == user_delete || operation == user_change_password ||
+         operation == user_revoke_role;
 }
 
 }  // namespace quorate::etcd::store

@@ -70,4 +70,7 @@ struct Command : group::Command {
 /// the inner kind. `runs_as` is the version that this node runs as.
 [[nodiscard]] Result<Command> decode_command(ByteView bytes, quorate::Version runs_as = kNewestVersion);
 
+/// True if the encoded command enables authentication, or may take a login or the root role away from a user.
+[[nodiscard]] bool restricts_access(ByteView bytes);
+
 }  // namespace quorate::etcd::store

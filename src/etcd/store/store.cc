@@ -93,6 +93,10 @@ class StoreImpl final : public Store {
   std::vector<Alarm> alarms() const override { return alarms_.all(); }
   const StandbyState& standby() const override { return standby_.state(); }
   const auth::AuthState& auth() const override { return auth_store_.state(); }
+  bool has_unapplied_restriction() const override { return applied() < last_restriction_; }
+  void note_unapplied(LogIndex index, ByteView command) override {
+    last_restriction_ = restricts_access(command) ? index : last_restriction_;
+  }
   Failure check_permission(const auth::Caller& caller, CommandKind kind, ByteView request) const override {
     return auth_store_.check_permission(caller, kind, request);
   }
@@ -146,7 +150,8 @@ class StoreImpl final : public Store {
   std::unique_ptr<LoadedState> restoring_;  ///< the state being built from an incoming snapshot
   Generation restoring_generation_;
   std::vector<std::unique_ptr<LoadedState>>
-      retired_;  ///< replaced or abandoned states; their memory is freed in slices
+      retired_;                ///< replaced or abandoned states; their memory is freed in slices
+  LogIndex last_restriction_;  ///< see has_unapplied_restriction()
 };
 
 StoreImpl::StoreImpl(GroupId group, env::RecordStore& records, StoreOptions limits, StoreObserver& observer)

@@ -216,6 +216,8 @@ class Store : public group::StateMachine {
 
   // ---- users and roles
   [[nodiscard]] virtual const auth::AuthState& auth() const = 0;
+  /// True if the log had a command at startup that restricts_access(), and that command is not applied yet.
+  [[nodiscard]] virtual bool has_unapplied_restriction() const { return false; }
   /// Returns `none` if the caller has permission to run this command or transaction in the current state.
   [[nodiscard]] virtual Failure check_permission(const auth::Caller& caller, CommandKind kind,
                                                  ByteView request) const = 0;

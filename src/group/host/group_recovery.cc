@@ -168,6 +168,11 @@ Result<ReplicaStart> GroupRecovery::recover_logged(const GroupConfig& config, St
                                                    wal::RecoveredGroup& recovered, Records records, Origin origin) {
   if (state_machine != nullptr) {
     records.persisted_commit = take_persisted_commit(recovered);
+    for (const wal::LogEntry& entry : recovered.entries) {
+      if (entry.id.index > records.applied && entry.kind == std::to_underlying(consensus::EntryKind::command)) {
+        state_machine->note_unapplied(entry.id.index, entry.payload.view());
+      }
+    }
   }
   if (origin.has_bootstrap_records && never_had_entries(recovered)) {
     records.applied = {};  // the records were written by the parent group, not applied from this log

@@ -62,6 +62,9 @@ class StateMachine {
   /// Rebuilds the in-memory state at startup from the records of `generation`, and returns their applied index.
   /// Blocking. May be called again, for another generation, before anything is applied.
   [[nodiscard]] virtual Result<LogIndex> recover(Generation generation) = 0;
+  /// Called after recover() for each later command in the log, which may or may not be committed. `command` is empty if
+  /// it is damaged, or too old for the log's cache.
+  virtual void note_unapplied(LogIndex /*index*/, ByteView /*command*/) {}
 
   /// Applies one command, or continues it. The state machine reports the result to its observers (service). A call does
   /// at least one unit of work, so that a command finishes even with small limits.
