@@ -38,6 +38,7 @@ class DefaultDaemon final : public sim::Daemon {
   [[nodiscard]] Status open() override {
     node::NodeOptions options = draw_node_options();
     options.host.mesh.gossips = options.host.mesh.uses_detours = options.host.mesh.suspects_early = true;
+    options.host.mesh.checks_history = true;
     options.host.leader_priority = 1;
     QUORATE_TRY(open_node(std::move(options)));
     return node().start();

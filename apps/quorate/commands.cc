@@ -13,6 +13,7 @@
 #include "base/text.h"
 #include "bench/command.h"
 #include "cluster/member_command.h"
+#include "cluster/replicas_command.h"
 #include "cluster/status_command.h"
 #include "cluster/users_command.h"
 #include "consensus/protocols/protocols.h"
@@ -92,6 +93,7 @@ constexpr MainCommand kMainCommands[] = {
     {"doctor", doctor_command, "diagnose a running cluster or the data directories of stopped members"},
     {"ui", ui_command, "serve the web UI locally, using your credentials"},
     {"member", member_command, "list, add, remove and promote members"},
+    {"replicas", replicas_command, "check that the members have the same data"},
     {"users", users_command, "create etcd users from a file, and enable authentication"},
     {"range", range_cli::range_main, "list, split, merge, move and back up TiKV ranges, and drain nodes"},
     {"paxos", paxos_command, "propose and read write-once keys in a cluster with --consensus paxos"},

@@ -101,6 +101,8 @@ typedef struct quorate_state_machine {
 
   /// Null, or whether the state machine has a thread outside the pool. By default only an on-disk one has.
   const bool* own_thread;
+  /// Optional. Computes a hash of the state, which running members compare.
+  bool (*replica_digest)(const void* state, uint64_t* digest, quorate_io* io);
 } quorate_state_machine;
 
 // ---- Nodes

@@ -116,6 +116,8 @@ struct Options {
   /// their directories cannot found a second cluster while another member is down. If true, a majority is enough: set
   /// it only for the first start.
   bool bootstrap_with_majority = false;
+  /// How often a group's leader compares the members' state machines, if they have `replica_digest`. 0 means never.
+  std::chrono::milliseconds compare_interval{600'000};
 };
 
 }  // namespace quorate::v1

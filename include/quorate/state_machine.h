@@ -30,6 +30,11 @@
 ///     static constexpr std::uint32_t version = 2;          // starts at 1 (the default); see Step::version
 ///     std::string digest() const;                          // returns the state in canonical form, for `simulate`
 ///     static constexpr bool own_thread = true;             // a thread outside the pool; the default if on disk
+///     std::uint64_t replica_digest() const;                // a hash of the state, which running members compare
+///
+/// Commands are blocked while `replica_digest` runs, so a large state machine should update its hash in `apply`. Equal
+/// states must have equal hashes, also after `load`: a member whose hash differs from a majority's stops. Increase
+/// `version` when you change the hash function.
 
 #include <chrono>
 #include <cstdint>
@@ -74,6 +79,7 @@ class AnyStateMachine {
   [[nodiscard]] virtual const void* object() const = 0;
   virtual std::string apply(const Step& step, std::string_view command) = 0;
   virtual std::optional<std::string> digest() = 0;
+  virtual std::uint64_t replica_digest() = 0;
   // In-memory state machines. freeze() returns an empty function if the state machine only implements save().
   virtual void save(std::ostream& out) = 0;
   virtual std::function<void(std::ostream&)> freeze() = 0;
@@ -91,6 +97,7 @@ struct StateMachineType {
   std::function<std::unique_ptr<AnyStateMachine>(const Path& directory)> make;  // directory is unused if in memory
   std::string (*check)(std::string_view command) = nullptr;                     // may run on any thread
   bool has_own_thread = false;
+  bool has_replica_digest = false;
 };
 
 // True if the expression Use<M> is valid.
@@ -117,6 +124,8 @@ template <class M>
 using Check = decltype(std::declval<M&>().check(std::string_view()));
 template <class M>
 using Digest = decltype(std::declval<M&>().digest());
+template <class M>
+using ReplicaDigest = decltype(std::declval<M&>().replica_digest());
 template <class M>
 using DeclaredVersion = std::integral_constant<std::uint32_t, M::version>;
 template <class M>
@@ -148,6 +157,10 @@ class Erased final : public AnyStateMachine {
   std::optional<std::string> digest() override {
     if constexpr (has<Digest, M>) return state_machine_.digest();
     return std::nullopt;
+  }
+  std::uint64_t replica_digest() override {
+    if constexpr (has<ReplicaDigest, M>) return state_machine_.replica_digest();
+    return 0;
   }
   void save([[maybe_unused]] std::ostream& out) override {
     if constexpr (has<Freeze, M>) {
@@ -183,6 +196,7 @@ template <class M, class... Arguments>
 StateMachineType state_machine_type(Arguments... arguments) {
   StateMachineType type;
   type.is_on_disk = is_on_disk<M>;
+  type.has_replica_digest = has<ReplicaDigest, M>;
   if constexpr (has<DeclaredVersion, M>) {
     static_assert(M::version >= 1, "the version of a state machine must be at least 1");
     type.version = M::version;

@@ -66,6 +66,28 @@ groups:
           summary: "{{ $labels.instance }} has a damaged log, and is still waiting for repair from its peers."
           runbook: docs/operating/disaster-recovery.md#damaged-log
 
+      - alert: QuorateRollbackRepairStalled
+        expr: quorate_disk_rolled_back > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} was rolled back, and its repair is still waiting."
+          runbook: docs/operating/one-history.md#if-the-repair-waits-for-a-lost-member
+
+      - alert: QuorateHistoryForked
+        expr: quorate_quarantined + quorate_diverged_peers > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has other data than some of its peers."
+          runbook: docs/operating/one-history.md#after-a-fork
+
+      - alert: QuorateReplicasDiffer
+        expr: increase(quorate_replica_mismatches_total[1h]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} took part in a comparison that found different data on the members."
+          runbook: docs/operating/disaster-recovery.md#data-inconsistency
+
       - alert: QuorateClientMemoryExhausted
         expr: increase(quorate_client_memory_cut_offs_total[10m]) > 0
         labels: {severity: warning}

@@ -86,6 +86,7 @@ inline void FakeCore::step(Instant, const consensus::Input& input) {
     std::string operator()(const SendDropped& in) { return "dropped " + text(in.first) + "-" + text(in.last); }
     std::string operator()(const PeerUp& in) { return "up " + std::to_string(in.node.value()); }
     std::string operator()(const PeerSuspected& in) { return "suspected " + std::to_string(in.node.value()); }
+    std::string operator()(const RolledBack&) { return "rolled back"; }
     std::string operator()(const LocalReaders& in) { return in.any ? "readers" : "no readers"; }
     std::string operator()(const PeerDown& in) { return "down " + std::to_string(in.node.value()); }
   };
@@ -98,6 +99,8 @@ inline void FakeCore::step(Instant, const consensus::Input& input) {
 /// A log in memory. A test decides when writes become durable, what must be fetched, and what fails.
 class FakeLog final : public wal::Log {
  public:
+  [[nodiscard]] std::optional<std::uint32_t> checksum_of(GroupId, LogIndex) const override { return std::nullopt; }
+  [[nodiscard]] std::uint64_t durable_position() const override { return 0; }
   explicit FakeLog(Events& events) : events_(events) {}
 
   void set_events(wal::LogEvents* events) override { listener = events; }

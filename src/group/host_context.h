@@ -6,6 +6,7 @@
 // 2. `mesh` is null until the host has started; every sender checks it.
 // Owned by the host, which outlives its replicas; on the node's loop.
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -53,6 +54,14 @@ class ReplicaOwner {
   [[nodiscard]] virtual bool is_log_full() const = 0;
   /// True if `node` has been disconnected for longer than a restart normally takes.
   [[nodiscard]] virtual bool is_away(NodeId node) const = 0;
+  /// Called when `peer` has another history. It closes the link, so no core may be running.
+  virtual void on_fork(NodeId /*peer*/, const peer::Divergence& /*fork*/) {}
+  /// See Host::quarantine().
+  virtual void quarantine(peer::Divergence /*divergence*/) {}
+  /// Stops all replicas permanently, without reporting an error.
+  virtual void stop_replicas() {}
+  /// Called when HostContext::cluster_version has been set.
+  virtual void on_cluster_version() {}
   /// See Replica::note_chosen_leader().
   virtual void on_leader_chosen(GroupId /*group*/, NodeId /*node*/) {}
 };
@@ -62,6 +71,17 @@ struct MessageBuffers {
   std::vector<wal::LogEntry> entries;
   std::vector<Buffer> parts;
   std::string head;
+};
+
+/// The inputs for the checks of lineage/README.md.
+struct HistoryContext {
+  bool is_checked = false;    ///< peer::MeshConfig::checks_history
+  Incarnation incarnation{};  ///< see peer::DiskState::incarnation_of()
+  Duration heartbeat_interval{};
+  Duration election_timeout{};
+  bool is_listening = false;  ///< the node has restarted, and has not tried all of its peers yet
+  bool is_quarantined = false;
+  std::set<NodeId> late_witnesses{};  ///< see LogSummary::has_served_unaware
 };
 
 struct HostContext {
@@ -82,6 +102,8 @@ struct HostContext {
   MessageBuffers message;                  ///< scratch space that all replicas share; empty between messages
   EngineWriter* engine = nullptr;          ///< lets several replicas share one flush of the storage engine
   ConditionMonitor* conditions = nullptr;  ///< null only in tests of a single replica
+
+  HistoryContext history{};
 
   // Shared by the ranges (range_groups.h).
   std::vector<std::vector<consensus::Effect>> spare_effects;  ///< pool of empty vectors, each lent for one core step

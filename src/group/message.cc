@@ -12,6 +12,7 @@ using consensus::EntryKind;
 using wal::LogEntry;
 
 constexpr std::size_t kMinEntryBytes = 2;  // kind and size of an empty payload
+constexpr std::uint64_t kLineageOfMessageField = 1;
 constexpr std::uint8_t kLastKind = static_cast<std::uint8_t>(EntryKind::configuration);
 
 void append_term_runs(std::span<const LogEntry> entries, std::string& out) {
@@ -71,7 +72,7 @@ bool read_payloads(codec::Reader& reader, const Buffer& message, GroupMessage& o
 }  // namespace
 
 void encode_message(ByteView core_bytes, std::span<const LogEntry> entries, std::string& scratch,
-                    std::vector<Buffer>& parts) {
+                    std::vector<Buffer>& parts, ByteView lineage) {
   scratch.clear();
   codec::append_varint(scratch, core_bytes.size());
   scratch.append(core_bytes);
@@ -92,6 +93,11 @@ void encode_message(ByteView core_bytes, std::span<const LogEntry> entries, std:
       parts.push_back(entry.payload);
     }
   }
+  if (!lineage.empty()) {
+    codec::Writer field;
+    codec::write_added_field(field, kLineageOfMessageField, lineage);
+    parts.push_back(field.take_buffer());
+  }
 }
 
 bool decode_message(const Buffer& message, GroupMessage& out, codec::UnknownField* unknown) {
@@ -103,8 +109,16 @@ bool decode_message(const Buffer& message, GroupMessage& out, codec::UnknownFiel
     return false;  // checked before any memory is reserved for the entries
   }
   out.entries.reserve(static_cast<std::size_t>(count));
-  const bool has_entries = count == 0 || (read_ids(reader, count, out) && read_payloads(reader, message, out));
-  return has_entries && codec::skip_added_fields(reader, unknown);
+  if (count != 0 && !(read_ids(reader, count, out) && read_payloads(reader, message, out))) {
+    return false;
+  }
+  codec::AddedFields fields;
+  out.lineage = fields.find(reader, kLineageOfMessageField).value_or(ByteView());
+  const bool is_readable = fields.finish(reader);
+  if (unknown != nullptr && fields.unknown().is_present()) {
+    *unknown = fields.unknown();
+  }
+  return is_readable;
 }
 
 }  // namespace quorate::group

@@ -24,12 +24,13 @@ namespace quorate::group {
 struct GroupMessage {
   ByteView core_bytes;
   std::vector<consensus::Entry> entries;
+  ByteView lineage;  ///< an encoded LineageMessage, or empty
 };
 
 /// Appends the parts of the message on the wire to `parts`: a small header, then the payloads unchanged. The indexes of
 /// `entries` are consecutive. `scratch` belongs to the caller, so that its memory is reused.
 void encode_message(ByteView core_bytes, std::span<const wal::LogEntry> entries, std::string& scratch,
-                    std::vector<Buffer>& parts);
+                    std::vector<Buffer>& parts, ByteView lineage = {});
 
 /// Decodes a received message into `out`, whose memory is reused. Returns false if the bytes are malformed, or have an
 /// unknown critical field, which `unknown` then names. After a failure the content of `out` is undefined.

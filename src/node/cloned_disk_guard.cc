@@ -49,17 +49,17 @@ Status ClonedDiskGuard::check_start() const {
 
 void ClonedDiskGuard::on_link_up() { first_link_at_ = first_link_at_.value_or(context_.clock.now()); }
 
-/// Fails if `peer` has refused this node as a duplicate of a running member. The original member can be refused too, if
+/// Fails if a peer has refused this node as a duplicate of a running member. The original member can be refused too, if
 /// the duplicate reached the peer first. So a node whose first link came up a while ago ignores the refusal.
-Status ClonedDiskGuard::on_peer_rejected(NodeId peer, std::string_view reason) const {
+Status ClonedDiskGuard::on_refused(const peer::Refusal& refusal) const {
   const bool is_established = first_link_at_ && context_.clock.now() - *first_link_at_ >=
                                                     kElectionTimeoutsAsNewcomer * context_.election_timeout;
-  if (is_established || !peer::is_duplicate_refusal(reason, context_.self, peer)) {
+  if (is_established || refusal.code != peer::RefusalCode::duplicate) {
     return {};
   }
   const Status written = write_record();
   return fail(ErrorCode::foreign,
-              health::display_text_of(reason) + ". " + what_to_do(advice_) +
+              health::display_text_of(refusal.text) + ". " + what_to_do(advice_) +
                   (written ? "" : ". Do not start it again; the refusal was not stored: " + written.error().text));
 }
 

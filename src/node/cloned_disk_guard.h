@@ -30,7 +30,7 @@ class ClonedDiskGuard {
   void on_link_up();
   /// Returns an error if the peer's rejection shows that this process is a duplicate of another member and must stop.
   /// In that case the call first records the rejection on disk, which blocks.
-  [[nodiscard]] Status on_peer_rejected(NodeId peer, std::string_view reason) const;
+  [[nodiscard]] Status on_refused(const peer::Refusal& refusal) const;
 
  private:
   [[nodiscard]] std::string record() const;

@@ -2,6 +2,7 @@
 
 #include <chrono>
 
+#include "node/consistency/consistency_check.h"
 #include "node/node.h"
 
 namespace quorate::node {
@@ -99,6 +100,16 @@ void GroupObserver::on_snapshot_event(const group::SnapshotEvent& event) {
                                      {"ms", std::to_string(event.took / std::chrono::milliseconds(1))},
                                      {"why", std::string(event.reason)}});
   service_.on_snapshot_event(event);
+}
+
+void GroupObserver::on_service_message(NodeId from, Buffer message) {
+  if (subject_.stop_check != nullptr && CanStopCheck::is_message(message.view())) {
+    subject_.stop_check->on_message(from, message.view());
+  } else if (subject_.consistency != nullptr && message.view().starts_with(ComparisonChannel::kMarker)) {
+    subject_.consistency->on_message(from, message.view());
+  } else {
+    service_.on_service_message(from, std::move(message));
+  }
 }
 
 }  // namespace quorate::node

@@ -16,6 +16,7 @@
 
 namespace quorate::node {
 
+class ConsistencyCheck;
 class Node;
 
 class GroupObserver final : public group::GroupEvents {
@@ -26,6 +27,7 @@ class GroupObserver final : public group::GroupEvents {
     history::NodeHistory* history = nullptr;      ///< null: the history does not track this group
     std::function<void()> on_members_restored{};  ///< called when a snapshot has restored a membership; may be null
     CanStopCheck* stop_check = nullptr;           ///< null unless this group carries the stop check's messages
+    ConsistencyCheck* consistency = nullptr;      ///< null unless this group carries that check's messages
   };
 
   GroupObserver(const Node& node, Subject subject, const group::StateMachine& state_machine,
@@ -40,13 +42,7 @@ class GroupObserver final : public group::GroupEvents {
   void on_dropped(RequestId id, consensus::Dropped::Outcome outcome) override { service_.on_dropped(id, outcome); }
   void on_term_applied(Term term) override { service_.on_term_applied(term); }
   void on_read_ready(RequestId id) override { service_.on_read_ready(id); }
-  void on_service_message(NodeId from, Buffer message) override {
-    if (subject_.stop_check != nullptr && CanStopCheck::is_message(message.view())) {
-      subject_.stop_check->on_message(from, message.view());
-    } else {
-      service_.on_service_message(from, std::move(message));
-    }
-  }
+  void on_service_message(NodeId from, Buffer message) override;
   [[nodiscard]] bool has_local_readers() const override { return service_.has_local_readers(); }
   void on_reconfiguration_refused(RequestId id, consensus::ReconfigureRefusal reason) override {
     service_.on_reconfiguration_refused(id, reason);

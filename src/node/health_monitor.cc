@@ -7,6 +7,8 @@
 #include "base/injected_bug.h"
 #include "group/conditions/condition_monitor.h"
 #include "group/range_groups.h"
+#include "node/consistency/consistency_check.h"
+#include "node/consistency/history_report.h"
 #include "node/node.h"
 
 namespace quorate::node {
@@ -97,6 +99,13 @@ health::NodeReport HealthMonitor::report() {
       report.services.push_back(describe(*service, groups));
     }
   }
+  if (node_.consistency() != nullptr) {
+    for (auto& [group, finding] : node_.consistency()->findings()) {
+      // The node does not know the service of a range, so the first service reports it.
+      const auto owner = std::ranges::find(report.services, group, &health::ServiceReport::first_group);
+      (owner == report.services.end() ? report.services.front() : *owner).alarms.push_back(std::move(finding));
+    }
+  }
   for (const GroupId group : node_.host().absent_groups()) {
     if (group::is_range(group)) {
       break;  // all remaining groups are ranges, which get no service report of their own
@@ -106,7 +115,10 @@ health::NodeReport HealthMonitor::report() {
     absent.is_hosted = false;
   }
   add_peers(report);
-  if (report.services.front().is_in_repair) {
+  report.history = history_findings(node_);
+  if (!report.history.empty() && report.history.front().member == report.self && !node_.is_ready()) {
+    report.not_ready = report.history.front().headline + "; " + report.history.front().advice;
+  } else if (report.services.front().is_in_repair) {
     report.not_ready = "its log is damaged; waiting for log repair from its peers";
   } else if (node_.host().conditions().drops_data()) {
     report.not_ready = "its disk is full, so it takes no entries; it needs more space to catch up";

@@ -16,8 +16,8 @@ constexpr std::uint8_t kPlacementCommand = 3;
 
 MemberGroup::MemberGroup(Node& node)
     : node_(node),
-      context_(node.options().service, kGroup, node.identity().self, node.options().host.mesh.instance.incarnation,
-               node.environment().clock, node.environment().loop, node.environment().traces, *this),
+      context_(node.options().service, kGroup, node.identity().self, node.incarnation(), node.environment().clock,
+               node.environment().loop, node.environment().traces, *this),
       state_machine_(kGroup, node.environment().records, *this) {}
 
 Status MemberGroup::open() {

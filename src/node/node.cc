@@ -7,6 +7,8 @@
 #include "base/text.h"
 #include "env/remapping_store.h"
 #include "group/range_groups.h"
+#include "node/consistency/consistency_check.h"
+#include "node/consistency/history_report.h"
 #include "node/damage_report.h"
 #include "node/health/link_refusals.h"
 #include "node/member_group.h"
@@ -22,6 +24,7 @@ NodeOptions completed(NodeOptions options) {
   peer::MeshConfig& mesh = options.host.mesh;
   mesh.cluster = identity.cluster;
   mesh.self = options.core.self = identity.self;
+  mesh.checks_history &= options.cores.commits_by_quorum;  // other protocols lose committed entries by design
   mesh.consensus = options.cores.protocol;
   mesh.quorum_sizes = options.core.quorum_sizes = options.service.quorum_sizes = identity.quorum_sizes;
   options.host.member_urls = identity.member_urls();
@@ -38,6 +41,7 @@ health::ServiceReport NodeEvents::describe_absent(GroupId group) const {
 
 Node::Node(NodeOptions options, const group::Environment& environment, NodeEvents& events)
     : options_(completed(std::move(options))),
+      incarnation_(group::Host::incarnation_for(options_.host, environment.files)),
       records_(std::make_unique<env::RemappingStore>(environment.records)),
       listed_transport_(options_.auto_join ? std::make_unique<ServerListTransport>(*this, environment.transport)
                                            : nullptr),
@@ -69,6 +73,7 @@ Node::Node(NodeOptions options, const group::Environment& environment, NodeEvent
 
 Node::~Node() {
   health_.reset();
+  consistency_.reset();
   publisher_.reset();
   auto_join_.reset();
   second_cluster_check_.reset();
@@ -165,10 +170,24 @@ bool Node::must_separate() const {
          options_.cores.uses_members_before_commit && listed_transport_->is_listed_alone();
 }
 
+Status Node::check_quarantine() const {
+  if (!host_->history().quarantine) {
+    return {};
+  }
+  const health::Finding finding = history_findings(*this).front();
+  return fail(ErrorCode::foreign, finding.headline + "; " + finding.advice);
+}
+
 Status Node::start() {
   QUORATE_TRY(cloned_disk_guard_.check_start());
   QUORATE_TRY(host_->start());
   health_ = std::make_unique<HealthMonitor>(*this, events_);
+  for (const health::Finding& finding : history_findings(*this)) {
+    context_.notify({Severity::error, finding.headline, {{"means", finding.impact}, {"do", finding.advice}}});
+  }
+  if (!check_quarantine()) {
+    return {};
+  }
   waits_for_ = services_.size() + 1;
   member_sync_.start([this] { on_part_ready(); });
   if (membership_group_.is_none()) {
@@ -232,7 +251,7 @@ service::GroupContext Node::group_context_of(const GroupSpec& group) {
   return {.config = config,
           .group = group.id,
           .self = context_.self,
-          .incarnation = options_.host.mesh.instance.incarnation,
+          .incarnation = incarnation_,
           .clock = environment_.clock,
           .loop = environment_.loop,
           .records = environment_.records,
@@ -247,6 +266,8 @@ Status Node::start_group(const Service& owner, const GroupSpec& group, group::St
     membership_group_ = group.id;
     member_sync_.set_members(*group.members);
     subject.history = &history_;
+    consistency_ = std::make_unique<ConsistencyCheck>(*this, group.id);
+    subject.consistency = consistency_.get();
     subject.on_members_restored = [this] { on_members_restored(); };
   }
   if (stop_check_ == nullptr) {
@@ -355,9 +376,39 @@ void Node::on_peer_rejected(NodeId peer, std::string_view reason) {
   if (auto_join_ != nullptr) {
     auto_join_->on_peer_rejected();
   }
-  if (const Status goes_on = cloned_disk_guard_.on_peer_rejected(peer, reason); !goes_on) {
+}
+
+void Node::on_refusal(NodeId /*peer*/, const peer::Refusal& refusal, bool is_ours) {
+  if (const Status goes_on = is_ours ? Status() : cloned_disk_guard_.on_refused(refusal); !goes_on) {
     events_.on_failed(goes_on.error());
   }
+  events_.on_refusal(refusal.code, is_ours);
+}
+
+void Node::on_history_event(group::HistoryEvent event, NodeId witness) {
+  switch (event) {
+    case group::HistoryEvent::rolled_back:
+      context_.notify({Severity::error,
+                       "this member's disk was rolled back",
+                       {{"witness", name_of(witness)},
+                        {"means", "it waits for all voters, and is then repaired from the most recent log"}}});
+      return;
+    case group::HistoryEvent::repaired:
+      context_.notify({Severity::warning,
+                       "the rollback of this member's disk is repaired",
+                       {{"means", "it has caught up; writes that only rolled-back disks had are lost"}}});
+      history_.add(history::EventKind::recovery, "a rollback of the disk was repaired");
+      return;
+    case group::HistoryEvent::must_restart:
+      const Status sound = check_quarantine();
+      events_.on_must_restart(
+          sound ? Error{ErrorCode::busy, "this member's disk was rolled back, and its repair needs another start"}
+                : sound.error());
+  }
+}
+
+bool Node::has_all_groups() const {
+  return waits_for_ == 0 && std::ranges::all_of(services_, &Service::has_all_groups);
 }
 
 void Node::on_link_event(NodeId peer, peer::LinkEvent event) {

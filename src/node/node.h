@@ -27,6 +27,7 @@
 #include "group/host/host.h"
 #include "node/auto_join.h"
 #include "node/cloned_disk_guard.h"
+#include "node/consistency/comparison_config.h"
 #include "node/group_observer.h"
 #include "node/health_monitor.h"
 #include "node/history/node_history.h"
@@ -46,6 +47,7 @@ class RemappingStore;
 namespace quorate::node {
 
 class SecondClusterCheck;
+class ConsistencyCheck;
 class ServerListTransport;
 class MemberGroup;
 class UnlistedMembers;
@@ -59,11 +61,14 @@ struct NodeOptions {
   consensus::CoreConfig core;
   service::ServiceConfig service;
   std::size_t cache_bytes = 96U << 20;  ///< for the cached records of all state machines together
+  ComparisonConfig comparison{};
   /// Set if the servers in the operator's list join automatically. Otherwise only operators add members.
   std::optional<AutoJoinConfig> auto_join{};
   std::string advice_after_removal{};  ///< appended to the error when a removed member is restarted
   /// Appended to the error when a node runs on a copy of a running member's directory.
   std::string advice_for_copy = "delete it, or begin a separate cluster from a backup";
+  std::string advice_for_quarantine{};  ///< how to save a quarantined member's data, and how it rejoins
+  std::string advice_for_lost_voter{};  ///< what to do if the repair of a rollback waits for a member that is lost
 };
 
 /// Callbacks from a node to its owner. Called on the loop.
@@ -75,6 +80,10 @@ class NodeEvents {
   virtual void on_ready() {}
   /// Called when the node has hit a fatal error. The node is still running, so destroy it only after this call returns.
   virtual void on_failed(const Error& reason) = 0;
+  /// Like on_failed(), but the node should be opened again at once. See group::HistoryEvent::must_restart.
+  virtual void on_must_restart(const Error& reason) { on_failed(reason); }
+  /// Called for each refused handshake. `is_ours`: this node has refused the peer.
+  virtual void on_refusal(peer::RefusalCode /*code*/, bool /*is_ours*/) {}
   /// Called once, when this node has been removed from the cluster.
   virtual void on_removed(std::string_view reason) = 0;
   virtual void on_link_event(NodeId /*peer*/, peer::LinkEvent /*event*/) {}
@@ -118,6 +127,8 @@ class Node final : private group::HostEvents {
   /// After open(): true if the operator's list has only this server, and the stored membership has other members. The
   /// caller must then discard this Node and open a new one, with HostConfig::force_new_cluster and a new cluster id.
   [[nodiscard]] bool must_separate() const;
+  /// After open(): fails with ErrorCode::foreign if the node is quarantined. Once started, it only reports its health.
+  [[nodiscard]] Status check_quarantine() const;
   /// Listens for peers, and starts the groups and the services. Fails with ErrorCode::foreign if this directory was
   /// refused as a copy (cloned_disk_guard.h).
   [[nodiscard]] Status start();
@@ -160,6 +171,8 @@ class Node final : private group::HostEvents {
 
   [[nodiscard]] const NodeOptions& options() const { return options_; }
   [[nodiscard]] const ClusterIdentity& identity() const { return options_.identity; }
+  /// Identifies this process in requests and commands; see peer::DiskState::incarnation_of().
+  [[nodiscard]] Incarnation incarnation() const { return incarnation_; }
   /// The node's environment. Its record store can remap the records of groups with ids of 2^32 and above
   /// (env/remapping_store.h).
   [[nodiscard]] const group::Environment& environment() const { return environment_; }
@@ -191,6 +204,8 @@ class Node final : private group::HostEvents {
   [[nodiscard]] bool is_unlisted(NodeId member) const;
   /// Checks whether `member` can safely stop now. Call only after start(). See CanStopCheck::start_check().
   void check_stop(NodeId member, CanStopCheck::Done done);
+  /// Null until the membership group is started, and if the protocol has no log.
+  [[nodiscard]] ConsistencyCheck* consistency() const { return consistency_.get(); }
 
   /// True once member sync and every service have reported that they are ready, until the node stops.
   [[nodiscard]] bool is_ready() const { return waits_for_ == 0 && !is_stopping_; }
@@ -212,6 +227,9 @@ class Node final : private group::HostEvents {
   // group::HostEvents
   void on_stopped(const Error& reason) override { events_.on_failed(reason); }
   void on_peer_rejected(NodeId peer, std::string_view reason) override;
+  void on_refusal(NodeId peer, const peer::Refusal& refusal, bool is_ours) override;
+  void on_history_event(group::HistoryEvent event, NodeId witness) override;
+  [[nodiscard]] bool has_all_groups() const override;
   void on_link_event(NodeId peer, peer::LinkEvent event) override;
   void on_leader_moved(GroupId group, NodeId to, std::string_view reason) override;
   void on_removed(std::string_view reason) override;
@@ -234,6 +252,7 @@ class Node final : private group::HostEvents {
   void on_group_removed(std::uint64_t group);
 
   NodeOptions options_;
+  const Incarnation incarnation_;
   const std::unique_ptr<env::RemappingStore> records_;
   const std::unique_ptr<ServerListTransport> listed_transport_;  ///< null without NodeOptions::auto_join
   MajorityClock clock_;
@@ -255,6 +274,7 @@ class Node final : private group::HostEvents {
   std::unique_ptr<Publisher> publisher_;
   std::unique_ptr<SecondClusterCheck> second_cluster_check_;  ///< null without NodeOptions::auto_join
   std::unique_ptr<HealthMonitor> health_;
+  std::unique_ptr<ConsistencyCheck> consistency_;
   std::unique_ptr<CanStopCheck> stop_check_;  ///< null if no group has a log
   std::size_t waits_for_ = 1;                 ///< number of parts (member sync, services) that are not ready yet
   bool is_stopping_ = false;

@@ -39,6 +39,9 @@ class Service {
   /// to be removed at once, `member` is none.
   [[nodiscard]] virtual std::optional<std::string> needs(NodeId /*member*/) const { return std::nullopt; }
 
+  /// False while the service may still start a group that has existed before. Called only after it is ready.
+  [[nodiscard]] virtual bool has_all_groups() const { return true; }
+
   /// The service-specific part of the health report. The node adds the name, and the state of its groups.
   [[nodiscard]] virtual health::ServiceReport health() const = 0;
   /// True while any request is in progress.

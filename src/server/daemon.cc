@@ -8,12 +8,15 @@
 #include "env/rocksdb/store.h"
 #include "group/conditions/disk_reserve.h"
 #include "node/bootstrap.h"
+#include "node/consistency/consistency_check.h"
 #include "node/second_cluster_check.h"
 #include "server/config/consensus_protocol.h"
 #include "server/config/node_config.h"
+#include "server/data/rejoin.h"
 #include "server/data/unused_directory.h"
 #include "server/listen/tls_setup.h"
 #include "server/members/can_stop.h"
+#include "server/members/compare_calls.h"
 #include "server/members/identity_resolution.h"
 #include "server/members/members_port.h"
 #include "server/members/server_file_bootstrap.h"
@@ -96,6 +99,10 @@ Result<std::unique_ptr<Daemon>> Daemon::open(const ServerOptions& options, std::
   }
   Result<NodeResources> resources = open_node_resources(options.member, *identity, **protocol, log);
   QUORATE_TRY(resources);
+  if (is_rejoin_requested(options.member.data_dir)) {
+    QUORATE_TRY(rejoin(options.member.data_dir, *resources->files));
+    log.warn("this member rejoins; its quarantined data was moved to a subdirectory of the data directory");
+  }
   const bool is_forced = options.member.force_new_cluster;
   const Result<bool> is_repeated = repeats_forced_start(*resources->files, resources->directory->cluster(), is_forced);
   QUORATE_TRY(is_repeated);
@@ -184,6 +191,8 @@ Result<node::NodeOptions> Daemon::node_options() {
   options.cores = protocol_.cores;
   options.host.mesh.instance = resources_.instance;
   options.host.force_new_cluster = forces_new_cluster_;
+  options.host.commits_forced_change = forces_new_cluster_ && protocol_.keeps_log() &&
+                                       !protocol_.cores.uses_members_before_commit && identity_.quorum_sizes.fit(1);
   options.host.records_quarantined =
       std::ranges::any_of(*names, [](const std::string& name) { return name.starts_with(kQuarantined); });
   if (const MemberOptions& member = options_.member; member.server_file) {
@@ -248,6 +257,7 @@ Status Daemon::open_services() {
         .needs_root = false,
         .serve = [this](const Buffer&, const service::OperatorCall::Done& done) { done(load_report()); }};
     calls[std::string(kCanStopCall)] = can_stop_call(*node_);
+    add_compare_calls(*node_, calls);
     for (ServiceFrontend* front : frontends_) {
       front->add_operator_calls(calls);
     }
@@ -350,6 +360,14 @@ void Daemon::on_failed(const Error& reason) {
   loop_.stop();
 }
 
+/// Reopening closes all client connections, sessions and watches, and a node serves nothing until it has caught up.
+void Daemon::on_must_restart(const Error& reason) {
+  log_.error("this node stops serving, and restarts", {{"why", reason.text}});
+  next_action_ = NextAction::reopen;
+  node_->shut_down();
+  loop_.stop();
+}
+
 /// Logs a link event in etcd's words, which scripts wait for: docs/operating/monitoring.md#log-lines-for-scripts.
 void Daemon::on_link_event(NodeId peer, peer::LinkEvent update) {
   const Field self{"local-member-id", hex(identity_.self.value())};
@@ -435,6 +453,12 @@ std::string Daemon::metrics_text() const {
   }
   const group::Host& host = node_->host();
   const consensus::CoreConfig& core = node_->options().core;
+  if (const node::ConsistencyCheck* check = node_->consistency(); check != nullptr) {
+    metrics.counter("quorate_replica_comparisons_total", "Completed comparisons in which this member took part.",
+                    static_cast<double>(check->comparisons()));
+    metrics.counter("quorate_replica_mismatches_total", "Comparisons that confirmed a difference between replicas.",
+                    static_cast<double>(check->mismatches()));
+  }
   add_client_memory_metrics(metrics, client_memory_);
   add_node_metrics(metrics, {.self = identity_.self,
                              .version = core.version,
@@ -447,6 +471,7 @@ std::string Daemon::metrics_text() const {
                              .election_timeout = core.election_timeout,
                              .damaged_places = host.recovery().damage.size(),
                              .groups_in_repair = host.groups_in_repair(),
+                             .history = host.history(),
                              .traces = traces_});
   return metrics.text();
 }
@@ -455,6 +480,9 @@ std::string Daemon::metrics_text() const {
 
 /// Polls the flag that the signal handler sets, since a handler cannot safely do more.
 void Daemon::watch_for_stop(std::uint64_t) {
+  if (node_->host().history().quarantine && is_rejoin_requested(options_.member.data_dir)) {
+    next_action_ = NextAction::reopen;
+  }
   if (stop_requested_ || is_removed_ || next_action_ != NextAction::exit) {
     begin_graceful_stop();
   } else {

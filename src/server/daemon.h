@@ -44,6 +44,7 @@ class Daemon final : private node::NodeEvents, private TraceSink {
   enum class NextAction : std::uint8_t {
     exit,
     restart_bootstrap,  ///< this server is in the server list but has no data; it asks its peers again for its id
+    reopen,             ///< after the node was quarantined, or was asked to rejoin
     wait_until_added,   ///< this listed server was removed, and may be added again
   };
 
@@ -60,6 +61,7 @@ class Daemon final : private node::NodeEvents, private TraceSink {
   void on_notice(const node::Notice& notice) override { log_.log_notice(notice); }
   void on_ready() override;
   void on_failed(const Error& reason) override;
+  void on_must_restart(const Error& reason) override;
   void on_removed(std::string_view reason) override;
   void on_link_event(NodeId peer, peer::LinkEvent update) override;
   [[nodiscard]] history::Reading read_syncs() override;

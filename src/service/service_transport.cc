@@ -135,10 +135,11 @@ void ServiceTransport::flush(NodeId node, Session& session) {
 }
 
 bool ServiceTransport::note_incarnation(NodeId from, Session& session, Incarnation incarnation, codec::Reader items) {
-  if (incarnation < session.seen_of) {
+  // On a new link the incarnation may be lower, because the peer's disk may have been rolled back.
+  if (incarnation < session.seen_of && !session.incarnation.is_none()) {
     return false;
   }
-  if (incarnation > session.seen_of) {
+  if (incarnation != session.seen_of) {
     session.seen_of = incarnation;
     session.seen = SequenceWindow{};
   }
@@ -152,6 +153,7 @@ bool ServiceTransport::note_incarnation(NodeId from, Session& session, Incarnati
         send(from, refusal);
       }
     }
+    session.held_for = incarnation;
     drop_held(session);
     events_.on_reachable(from);
   }

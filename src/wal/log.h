@@ -170,6 +170,9 @@ class Log {
   /// The term at an index, if the log has an entry there, durable or not.
   [[nodiscard]] virtual std::optional<Term> term_of(GroupId group, LogIndex index) const = 0;
 
+  /// The CRC-32C of the payload at an index, if the log has an entry there.
+  [[nodiscard]] virtual std::optional<std::uint32_t> checksum_of(GroupId group, LogIndex index) const = 0;
+
   /// Returns the first index of the longest suffix of the group's log with at most `max_entries` entries and about
   /// `max_bytes` of payload. If no entry fits, returns the index after the last entry.
   [[nodiscard]] virtual LogIndex tail_begin(GroupId group, std::uint64_t max_entries,
@@ -202,6 +205,8 @@ class Log {
   /// The total number of frames, including those that recovery read. The first durable_frames() of them are durable.
   [[nodiscard]] virtual std::uint64_t added_frames() const = 0;
   [[nodiscard]] virtual std::uint64_t durable_frames() const = 0;
+  /// The place where the last durable frame ends. It rises with each write, and does not fall in a crash.
+  [[nodiscard]] virtual std::uint64_t durable_position() const = 0;
   /// Bytes queued but not durable. The host refuses proposals above a limit.
   [[nodiscard]] virtual std::size_t unsynced_bytes() const = 0;
   [[nodiscard]] virtual const LogStats& stats() const = 0;

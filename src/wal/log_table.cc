@@ -222,6 +222,12 @@ std::optional<Term> LogTable::term_of(GroupId group, LogIndex index) const {
   return slot == nullptr ? std::nullopt : std::optional(slot->term);
 }
 
+std::optional<std::uint32_t> LogTable::checksum_of(GroupId group, LogIndex index) const {
+  const Group* found = find(group);
+  const EntrySlot* slot = found == nullptr ? nullptr : found->entries.find(index);
+  return slot == nullptr ? std::nullopt : std::optional(slot->checksum);
+}
+
 bool LogTable::is_payload_of(GroupId group, EntryId id, ByteView payload) const {
   const Group* found = find(group);
   const EntrySlot* slot = found == nullptr ? nullptr : found->entries.find(id.index);

@@ -68,6 +68,7 @@ class LogTable {
   [[nodiscard]] Buffer state_of(GroupId group) const;
   [[nodiscard]] std::uint64_t groups_with_entries() const { return groups_with_entries_; }
   [[nodiscard]] std::optional<Term> term_of(GroupId group, LogIndex index) const;
+  [[nodiscard]] std::optional<std::uint32_t> checksum_of(GroupId group, LogIndex index) const;
   [[nodiscard]] bool is_payload_of(GroupId group, EntryId id, ByteView payload) const;
   [[nodiscard]] LogIndex tail_begin(GroupId group, std::uint64_t max_entries, std::uint64_t max_bytes) const;
   [[nodiscard]] bool cached(GroupId group, LogIndex first, LogIndex last, std::size_t max_bytes,

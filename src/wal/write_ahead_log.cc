@@ -33,6 +33,8 @@ constexpr std::size_t kKeptBatches = 2;
 constexpr std::size_t kVerifiedAtOnce = 256U << 10;
 constexpr Duration kVerifyPause = std::chrono::milliseconds(10);
 
+std::uint64_t position_after(const SegmentFile& segment) { return (segment.header.sequence << 32) + segment.end; }
+
 }  // namespace
 
 WriteAheadLog::WriteAheadLog(env::FileSystem& files, env::Loop& loop, env::Clock& clock, std::string directory,
@@ -57,6 +59,7 @@ Status WriteAheadLog::recover(env::FileSystem& files, env::Entropy& entropy, con
   pinned_from_ = tail->first_damaged == 0 || QUORATE_INJECTED_BUG(damage_forgotten_before_noted) ? kNoSegment
                                                                                                  : tail->first_damaged;
   durable_serial_ = liveness_.last_serial();
+  durable_position_ = position_after(segments_.active());
   index_.evict(durable_serial_);
   segments_.prepare(kept_from_);
   stats_.live_segments = segments_.live_count();
@@ -230,6 +233,7 @@ void WriteAheadLog::on_written(std::uint64_t, Status status) {
   }
   if (batch->has_frames()) {
     durable_serial_ = batch->last_serial();
+    durable_position_ = position_after(segments_.active());
     index_.evict(durable_serial_);
   }
   // A "mark" is a batch without frames, written only to prove that the previous batch is durable. A mark does not need

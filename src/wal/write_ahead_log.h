@@ -37,6 +37,9 @@ class WriteAheadLog final : public Log {
   void end_batch_of(std::uint64_t frame) override;
   [[nodiscard]] Buffer state_of(GroupId group) const override { return index_.state_of(group); }
   [[nodiscard]] std::optional<Term> term_of(GroupId group, LogIndex index) const override;
+  [[nodiscard]] std::optional<std::uint32_t> checksum_of(GroupId group, LogIndex index) const override {
+    return index_.checksum_of(group, index);
+  }
   [[nodiscard]] LogIndex tail_begin(GroupId group, std::uint64_t max_entries, std::uint64_t max_bytes) const override {
     return index_.tail_begin(group, max_entries, max_bytes);
   }
@@ -50,6 +53,7 @@ class WriteAheadLog final : public Log {
   void damage_recorded() override { pinned_from_ = kNoSegment; }
   [[nodiscard]] std::uint64_t added_frames() const override { return liveness_.last_serial(); }
   [[nodiscard]] std::uint64_t durable_frames() const override { return durable_serial_; }
+  [[nodiscard]] std::uint64_t durable_position() const override { return durable_position_; }
   [[nodiscard]] std::size_t unsynced_bytes() const override { return unsynced_bytes_; }
   [[nodiscard]] const LogStats& stats() const override { return stats_; }
 
@@ -130,6 +134,7 @@ class WriteAheadLog final : public Log {
   std::uint64_t kept_from_ = 1;
   std::uint64_t pinned_from_ = kNoSegment;  ///< the first damaged segment; kept until damage_recorded() is called
   std::uint64_t durable_serial_ = 0;
+  std::uint64_t durable_position_ = 0;
   std::size_t unsynced_bytes_ = 0;
 
   /// False while a "mark" is needed: an empty batch that proves to recovery that the batch before it was durable.

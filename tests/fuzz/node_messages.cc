@@ -19,6 +19,7 @@
 #include "etcd/store/records/version_record.h"
 #include "etcd/store/saved_index/format.h"
 #include "group/host/member_url_table.h"
+#include "group/lineage/lineage_message.h"
 #include "group/message.h"
 #include "group/repair/payload_repair_message.h"
 #include "group/snapshot/message.h"
@@ -55,6 +56,7 @@ void decode_platform(ByteView input) {
   QUORATE_ROUND_TRIP(input, group::decode_payload_repair_message, group::encode_payload_repair_message);
   QUORATE_ROUND_TRIP(input, group::decode_members_reply, group::encode_members_reply);
   QUORATE_ROUND_TRIP(input, service::decode_member_change, service::encode_member_change);
+  (void)group::decode_lineage_message(input);
   group::GroupMessage message;
   (void)group::decode_message(Buffer::copy_of(input), message);
   codec::Reader reader(input);

@@ -33,6 +33,9 @@ CASES = {
         ("etcd_disk_wal_fsync_duration_seconds_bucket", 'le="1.024"', "0+100x15", "0+1000x15"),
         ("etcd_disk_wal_fsync_duration_seconds_bucket", 'le="+Inf"', "0+100x15", "0+1000x15")]),
     "QuorateLogRepairStalled": (11, N1, [("quorate_groups_in_repair", "", "1x11", "0x8 1x3")]),
+    "QuorateRollbackRepairStalled": (11, N1, [("quorate_disk_rolled_back", "", "1x11", "0x8 1x3")]),
+    "QuorateHistoryForked": (1, N1, [("quorate_quarantined", "", "0 1", "0 0"), ("quorate_diverged_peers", "", "0 0", "0 0")]),
+    "QuorateReplicasDiffer": (15, N1, [("quorate_replica_mismatches_total", "", "0x12 1x3", "0x15")]),
     "QuorateClientMemoryExhausted": (15, N1, [("quorate_client_memory_cut_offs_total", "", "0x12 1x3", "0 1x15")]),
     "QuorateEtcdQuotaNearlyFull": (11, {}, [
         ("etcd_mvcc_db_total_size_in_bytes", "", "81x11", "79x11"), ("etcd_server_quota_backend_bytes", "", "100x11", "100x11"),

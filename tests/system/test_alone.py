@@ -10,11 +10,7 @@ import pytest
 from etcd_client import Client, pb
 from processes import BINARY, Cluster, Node, consensus, wait_for
 
-#: Multi-Paxos changes its members only by a committed entry, and one of three commits nothing alone.
-REFUSES = consensus() == "multipaxos"
 
-
-@pytest.mark.skipif(REFUSES, reason="multipaxos cannot do it")
 def test_the_last_member_goes_on_with_its_data(tmp_path):
     with Cluster(tmp_path / "c") as cluster:
         cluster.start()
@@ -43,7 +39,6 @@ def test_the_last_member_goes_on_with_its_data(tmp_path):
             wait_for(last.ready, 20, f"ready again with {flags}")
 
 
-@pytest.mark.skipif(REFUSES, reason="multipaxos cannot do it")
 def test_a_flag_that_was_left_in_place_makes_no_second_cluster(tmp_path):
     with Cluster(tmp_path / "c", 1) as cluster:
         node = cluster.nodes[0]
@@ -63,16 +58,16 @@ def test_a_flag_that_was_left_in_place_makes_no_second_cluster(tmp_path):
         assert id_after_restart("--force-new-cluster") != forced
 
 
-@pytest.mark.skipif(not REFUSES, reason="only multipaxos refuses")
-def test_protocols_that_cannot_do_it_say_so(tmp_path):
-    with Cluster(tmp_path / "c", 1) as cluster:
+@pytest.mark.skipif(consensus() != "multipaxos", reason="only multipaxos has them")
+def test_flexible_quorums_refuse_it(tmp_path):
+    with Cluster(tmp_path / "c", 3, ["--phase-1-quorum=3", "--phase-2-quorum=1"]) as cluster:
         node = cluster.nodes[0]
         cluster.start()
         node.stop()
         node.extra_flags = ["--force-new-cluster"]
         node.start()
         wait_for(lambda: node.process.poll() is not None, 20, "refusal")
-        assert "not possible with --consensus multipaxos; take a snapshot" in node.log()
+        assert "not possible with --consensus multipaxos and these settings; take a snapshot" in node.log()
 
 
 def test_a_flag_from_a_former_cluster_does_not_split_a_new_one(tmp_path):

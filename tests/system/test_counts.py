@@ -25,8 +25,8 @@ TIMERS = 0.1
 
 #: Beside key and value a record has the origin, the number of the request, and the options of the put.
 RECORD_BYTES = KEY_BYTES + VALUE_BYTES + 48
-#: The head of its frame, the end of its batch, and the zeros after it.
-LOG_BYTES = 64
+#: The head of its frame, the end of its batch, the zeros after it, and the commit index if the put takes 2 ms.
+LOG_BYTES = 64 + 16
 
 
 @pytest.fixture

@@ -31,9 +31,9 @@ def test_each_problem_is_logged_once_and_when_it_ends(tmp_path):
         first, second, third = cluster.nodes
         assert "cluster is healthy" in output_when_well("status", "--endpoints", second.endpoint)
         for node in cluster.nodes:  # it rises when all members have published themselves
-            wait_for(lambda node=node: node.metric("quorate_cluster_version") == 3, 10, f"version 3 on {node.name}")
-        assert "cluster version 3\n" in output_when_well("status", "--endpoints", second.endpoint)
-        assert json.loads(first.get("/version")[1])["quorate"] == "3"
+            wait_for(lambda node=node: node.metric("quorate_cluster_version") == 4, 10, f"version 4 on {node.name}")
+        assert "cluster version 4\n" in output_when_well("status", "--endpoints", second.endpoint)
+        assert json.loads(first.get("/version")[1])["quorate"] == "4"
 
         third.kill()
         for node in (first, second):

@@ -21,6 +21,7 @@
 #include "server/command_line/command_line.h"
 #include "server/command_line/output.h"
 #include "server/config/options.h"
+#include "server/data/rejoin.h"
 #include "server/members/can_stop.h"
 
 namespace quorate {
@@ -341,6 +342,18 @@ int set(ClusterClient& cluster, const MemberOptions& options) {
                                          "); run `quorate member list` to see the current state");
 }
 
+int rejoin(const std::string& data_dir) {
+  const Result<std::string> aside = server::request_rejoin(data_dir);
+  if (!aside) {
+    return print_error(kMemberCommand, aside.error().text);
+  }
+  std::printf(
+      "the member rejoins now, or at its next start; it serves once all voters run and none is quarantined\n"
+      "its quarantined data moves to '%s'; delete that when you no longer need it\n",
+      aside->c_str());
+  return 0;
+}
+
 }  // namespace
 
 int member_command(std::span<const std::string> arguments) {
@@ -380,9 +393,16 @@ int member_command(std::span<const std::string> arguments) {
   set_app->add_option("--wait", options.timeout, "seconds to wait for lagging members to catch up")
       ->capture_default_str()
       ->check(CLI::Range(1, 86'400));
+  std::string data_dir;
+  CLI::App* rejoin_app =
+      app.add_subcommand("rejoin", "move a quarantined member's data aside, so that it gets the majority's");
+  rejoin_app->add_option("--data-dir", data_dir, "data directory of the member, which may be running")->required();
   file_commands.add_to(app);
   if (const std::optional<int> ended = parse_command_line(app, arguments)) {
     return *ended;
+  }
+  if (*rejoin_app) {
+    return rejoin(data_dir);
   }
   if (file_commands.is_chosen()) {
     return file_commands.run();

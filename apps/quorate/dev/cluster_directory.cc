@@ -106,7 +106,8 @@ Result<posix::Descriptor> lock_folder(const std::string& path) {
 bool is_name_of_node_data(std::string_view name) {
   constexpr std::string_view kNames[] = {"log",          "engine", "met_lives",    "met_lives.new",
                                          "identity.new", "member", "refused_copy", "forced_start"};
-  return std::ranges::find(kNames, name) != std::end(kNames) || name.starts_with("engine.damaged-");
+  return std::ranges::find(kNames, name) != std::end(kNames) || name.starts_with("engine.damaged-") ||
+         name.starts_with("quarantined-");
 }
 
 /// Deletes files and keeps the first error.

@@ -93,6 +93,14 @@ void check_files(const StoppedDirectory& directory, std::vector<Finding>& findin
          .impact = "at startup, the member quarantines it and fetches the data from its peers",
          .advice = "check the disk, then start the member while a majority of the others is running"});
   }
+  if (directory.is_quarantined) {
+    findings.push_back({.urgency = Urgency::now,
+                        .kind = std::string(health::kQuarantineFinding),
+                        .headline = "the member in " + quoted(directory) + " is quarantined",
+                        .impact = "it neither serves nor votes. It may have acknowledged writes that the others lack",
+                        .advice = "run `quorate member rejoin --data-dir " + directory.path +
+                                  "`, which keeps the data: docs/operating/one-history.md#after-a-fork"});
+  }
   if (!directory.old_records.empty()) {
     findings.push_back({.urgency = Urgency::later,
                         .kind = "old_records",

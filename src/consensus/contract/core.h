@@ -64,6 +64,9 @@ struct CoreConfig {
   /// If true, even a change of a single voter goes through joint consensus. This ensures that a majority of the old
   /// voters has every entry that precedes the change. Ignored unless CoreFactory::ids_identify_prefix is set.
   bool always_joint = false;
+  /// The payload of this replica's no-op entries. It is random, so that two leaders differ even if a rollback of disks
+  /// lets them use the same term.
+  Buffer noop_payload{};
 };
 
 /// Describes data that a replica has lost through disk damage, beyond what a crash may lose. This record survives

@@ -135,8 +135,18 @@ struct LocalReaders {
   bool any = false;
 };
 
+/// The node's disk was rolled back, so the replica may have lost any number of its last writes. It continues as with
+/// PersistedState::uncertain_tail. It must not know a leader.
+struct RolledBack {
+  /// The highest term that the voters have reported since this node started. No lost promise that still counts is
+  /// higher. Protocols without a log ask the voters themselves.
+  Term highest_term{};
+  /// Undoes an earlier input: the lost writes belong to another branch of a forked history.
+  bool is_withdrawn = false;
+};
+
 using Input = std::variant<TimerFired, Receive, Propose, Reconfigure, TransferLeadership, Read, Persisted, Applied,
                            SnapshotTaken, SnapshotOffered, SnapshotReceived, SnapshotSent, SendDropped, PeerUp,
-                           PeerDown, PeerSuspected, LocalReaders>;
+                           PeerDown, PeerSuspected, LocalReaders, RolledBack>;
 
 }  // namespace quorate::consensus

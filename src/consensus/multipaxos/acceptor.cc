@@ -195,6 +195,15 @@ void MultiPaxosCore::put(const Entry& entry) {
   }
 }
 
+/// Promises a ballot above all lost promises, as a restart with an uncertain tail does.
+void MultiPaxosCore::handle(const RolledBack& input) {
+  uncertain_tail_ = !input.is_withdrawn;
+  if (uncertain_tail_) {
+    adopt_ballot(next_ballot(std::max(input.highest_term, state_.promised), NodeId()), NodeId(),
+                 RoleCause::higher_message);
+  }
+}
+
 /// Resolves the uncertainty about a damaged log tail (P-06). The tail may have held promises or acceptances that others
 /// rely on. At its restart, this node raised its promised ballot above all of those. So the current leader ran phase 1
 /// later, and did not rely on this replica. Everything that earlier leaders proposed lies before `own_from`, the first

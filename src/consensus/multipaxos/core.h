@@ -66,6 +66,7 @@ class MultiPaxosCore final : public consensus::LeaderBasedCore<MultiPaxosCore, T
   void handle(const consensus::SnapshotSent& input);
   void handle(const consensus::SendDropped& input);
   void handle(const consensus::PeerUp& input);
+  void handle(const consensus::RolledBack& input);
 
   // ---- core.cc: messages. admit returns false if the message is stale or its sender must not send it.
   [[nodiscard]] bool admit(NodeId from, const Message& message);

@@ -237,7 +237,7 @@ void MultiPaxosCore::become_leader() {
     change_role(Role::leader, config_.self, RoleCause::promised);
     leader_contact_ = LeaderContact::none;
     leader_state_->own_from = leader_state_->last.next();
-    put({.id = {leader_state_->own_from, state_.promised}, .kind = EntryKind::noop, .payload = {}});
+    put({.id = {leader_state_->own_from, state_.promised}, .kind = EntryKind::noop, .payload = config_.noop_payload});
     leader_state_->last = leader_state_->own_from;
   }
   update_followers();
@@ -259,7 +259,7 @@ void MultiPaxosCore::propose_recovered_values() {
       put(found->second.entry);
     } else if (own.is_none()) {
       trace(TracePoint::gap_filled, slot.value());
-      put({.id = {slot, state_.promised}, .kind = EntryKind::noop, .payload = {}});
+      put({.id = {slot, state_.promised}, .kind = EntryKind::noop, .payload = config_.noop_payload});
     }
     if (changes_.contains(slot)) {
       trace(TracePoint::change_found, slot.value());

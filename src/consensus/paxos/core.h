@@ -52,6 +52,7 @@ class PaxosCore final : public consensus::CellCore {
   void handle(const consensus::Reconfigure& input);
   void handle(const consensus::Persisted& input);
   void handle(const consensus::PeerUp& input);
+  void handle(const consensus::RolledBack& input);
   /// Ignores all other inputs: they are about logs, snapshots and leaders.
   template <class Other>
   void handle(const Other& /*input*/) {}

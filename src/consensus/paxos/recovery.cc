@@ -32,6 +32,17 @@ constexpr std::size_t kBytesPerResponse = 256U << 10;
 
 // ---- the recovering node ----------------------------------------------------------------------------------
 
+void PaxosCore::handle(const RolledBack& input) {
+  if (input.is_withdrawn || is_uncertain() || !is_voter(config_.self)) {
+    return;
+  }
+  uncertain_tail_ = true;
+  begin_recovery(highest_round_);
+  for (auto& [name, attempt] : attempts_) {
+    begin_round(name, attempt);  // the last round has counted this replica's vote
+  }
+}
+
 /// Starts a recovery with a ballot far above `round`, the highest round that any node is known to have promised.
 void PaxosCore::begin_recovery(std::uint64_t round) {
   recovery_.emplace();

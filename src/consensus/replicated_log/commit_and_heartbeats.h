@@ -33,7 +33,7 @@ void ReplicatedLogCore<Types>::append_proposals(std::span<const Proposal> batch)
 template <class Types>
 void ReplicatedLogCore<Types>::append_noop() {
   output_.write().emplace_back(
-      Put{{.id = {log_.last_index().next(), hard_.term}, .kind = EntryKind::noop, .payload = {}}});
+      Put{{.id = {log_.last_index().next(), hard_.term}, .kind = EntryKind::noop, .payload = config_.noop_payload}});
   log_.append(hard_.term);
   finish_own_append();
 }

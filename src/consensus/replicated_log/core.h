@@ -78,6 +78,7 @@ class ReplicatedLogCore : public LeaderBasedCore<typename Types::Core, Replicate
   void handle(const SendDropped& input);
   void handle(const PeerUp& input);
   void handle(const PeerDown& input);
+  void handle(const RolledBack& input);
   void on_retry_timer() { repair_.request_terms(context()); }
 
   // ---- messages. admit() checks the term, and returns false if the message is stale.
@@ -490,6 +491,16 @@ void ReplicatedLogCore<Types>::handle(const PeerDown& input) {
     Base::handle(input);
   } else if (links_.on_down(input) && quiescence_.on_peer_down(context(), input.node)) {
     shorten_timeout_after_peer_down(input.node);
+  }
+}
+
+template <class Types>
+void ReplicatedLogCore<Types>::handle(const RolledBack& input) {
+  uncertain_tail_ = !input.is_withdrawn;
+  if (input.highest_term > hard_.term) {
+    adopt_term(input.highest_term, NodeId(), RoleCause::higher_message);
+  } else if (campaign_) {
+    become_follower(NodeId(), RoleCause::would_not_be_elected);  // the campaign has counted this replica's vote in full
   }
 }
 

@@ -118,10 +118,9 @@ server::Flags monitoring_flags(EtcdOptions& options) {
                    "how often the leader compares data across all members; a mismatch raises the CORRUPT alarm; 0 "
                    "disables the check",
                    options.corrupt_check_interval),
-      server::flag(
-          "compact-hash-check-time", "1m",
-          "how often the leader compares hashes at the compacted revision; requires the CompactHashCheck feature gate",
-          options.compacted_check_interval),
+      server::flag("compact-hash-check-time", "1m",
+                   "how often the leader compares data after a compaction; requires the CompactHashCheck feature gate",
+                   options.compacted_check_interval),
       server::flag("enable-distributed-tracing", "false",
                    "export a span for each sampled request to an OpenTelemetry collector", tracing.is_on),
       server::flag("distributed-tracing-address", "localhost:4317",

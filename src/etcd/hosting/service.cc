@@ -90,7 +90,7 @@ Status EtcdService::open() {
   // The directory does not exist with an in-memory engine. In that case no index is saved.
   index_files_ = posix::PosixFiles::open(context_.member.data_dir + "/engine", loop).value_or(nullptr);
   sent_ = std::make_unique<history::SentMessages>(loop, context_.protocol.describe_message);
-  service_ = KvService::make(kv_config_of(options_, node_.options()), id, self, context_.resources.instance.incarnation,
+  service_ = KvService::make(kv_config_of(options_, node_.options()), id, self, node_.incarnation(),
                              node_.environment().clock, loop, node_.environment().traces);
   const store::SavedIndexOptions saved_index{
       .files = index_files_.get(), .on_failed_save = Callback<const Error&>::to<&EtcdService::on_failed_save>(this)};
@@ -117,12 +117,6 @@ Status EtcdService::open() {
         std::make_unique<AutoCompaction>(compaction, *service_, loop, loop,
                                          Callback<const AutoCompaction::Report&>::to<&EtcdService::on_compacted>(this));
   }
-  const CorruptionCheckConfig check{
-      .interval = options_.corrupt_check_interval,
-      .compacted_interval = options_.features.compares_compacted() ? options_.compacted_check_interval : Duration()};
-  corruption_ = std::make_unique<CorruptionCheck>(
-      check, *service_, self, loop, loop,
-      Callback<const CorruptionCheck::Report&>::to<&EtcdService::on_data_compared>(this));
   return {};
 }
 
@@ -139,43 +133,10 @@ void EtcdService::on_compacted(std::uint64_t, const AutoCompaction::Report& repo
                      {{"revision", std::to_string(report.revision)}});
 }
 
-void EtcdService::on_data_compared(std::uint64_t, const CorruptionCheck::Report& report) {
-  const server::Field revision{"revision", std::to_string(report.revision)};
-  const server::Field compared{"members compared",
-                               std::to_string(report.compared) + " of " + std::to_string(report.members)};
-  const auto name_of = [this](NodeId member) {
-    return member == CorruptionCheck::kWholeCluster ? "no majority has matching data" : node_.name_of(member);
-  };
-  if (report.differs.empty()) {
-    context_.log.debug("finished peer corruption check", {revision, compared});
-  } else {
-    context_.log.error(
-        "data inconsistency detected between members",
-        {revision,
-         compared,
-         {"differs", join(report.differs, ", ", name_of)},
-         {"next", report.is_alarmed ? "the CORRUPT alarm is raised, and the cluster is read-only: replace the "
-                                      "members that differ, then disarm it (etcdctl alarm disarm)"
-                                    : "the comparison will be repeated before an alarm is raised"}});
-  }
-  if (ready_ && report.is_own_data_bad) {
-    node_.stop_with({ErrorCode::corrupt,
-                     "this member's data differs from the other members'; replace the member "
-                     "(docs/operating/membership.md#lost-disk)"});
-  } else if (ready_) {
-    std::exchange(ready_, {})();
-  }
-}
-
 /// With the InitialCorruptCheck feature gate, the service is ready only after comparing its data with the other
 /// members.
 void EtcdService::start(const std::function<void()>& ready) {
-  if (options_.features.checks_at_start()) {
-    ready_ = ready;
-    corruption_->compare_once();
-  } else {
-    ready();
-  }
+  corruption_ = std::make_unique<CorruptionCheck>(options_, node_, *service_, ready);
 }
 
 Result<ApiConfig> EtcdService::api_config() {

@@ -7,10 +7,10 @@
 #include <vector>
 
 #include "etcd/api/server/api.h"
+#include "etcd/hosting/corruption_check.h"
 #include "etcd/hosting/flags.h"
 #include "etcd/http/http_endpoints.h"
 #include "etcd/service/auto_compaction.h"
-#include "etcd/service/corruption_check.h"
 #include "etcd/service/kv_service.h"
 #include "etcd/service/store_members.h"
 #include "node/history/sent_messages.h"
@@ -53,7 +53,6 @@ class EtcdService final : public server::HostedService {
   [[nodiscard]] std::vector<http::ServiceCheck> check_other_services() const;
   void on_failed_save(std::uint64_t, const Error& error);
   void on_compacted(std::uint64_t, const AutoCompaction::Report& report);
-  void on_data_compared(std::uint64_t, const CorruptionCheck::Report& report);
 
   const server::ServiceContext context_;
   node::Node& node_;
@@ -69,7 +68,6 @@ class EtcdService final : public server::HostedService {
   std::unique_ptr<CorruptionCheck> corruption_;
   std::unique_ptr<StoreMembers> members_;
   std::unique_ptr<FrontEnd> front_end_;
-  std::function<void()> ready_;  ///< set while the initial corruption check runs
 };
 
 }  // namespace quorate::etcd

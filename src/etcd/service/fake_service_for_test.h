@@ -178,9 +178,6 @@ class FakeService final : public KvService {
     return record_call("auth " + std::to_string(static_cast<int>(operation)), auth::encode_request(request), c.deadline,
                        to);
   }
-  Ticket hash_kv_of(NodeId member, Buffer r, Instant d, service::ResponseCallback to) override {
-    return record_call("hash_kv of " + std::to_string(member.value()), r, d, to);
-  }
   void serve_standby_call(const Buffer&, service::OperatorCall::Done) override {}
   SimpleTokens& tokens() override { return known_tokens; }
   Ticket barrier_read(Instant d, service::ResponseCallback to) override {

@@ -62,8 +62,6 @@ class KvService : public store::StoreObserver {
   /// AlarmRequest: GET is a local read; the other actions are replicated.
   virtual Ticket alarm(Buffer request, const Client& client, service::ResponseCallback to) = 0;
   virtual Ticket hash_kv(Buffer request, const Client& client, service::ResponseCallback to) = 0;
-  /// Requests another member's hash, for a corruption check. Fails if that member is unreachable.
-  virtual Ticket hash_kv_of(NodeId member, Buffer request, Instant deadline, service::ResponseCallback to) = 0;
   /// A request of the Auth service. Passwords must already be hashed.
   virtual Ticket auth(auth::Operation operation, const auth::Request& request, const Client& client,
                       service::ResponseCallback to) = 0;

@@ -256,7 +256,7 @@ void KvServiceImpl::serve(service::Request& request) {
   context_.finish(request, KvContext::response_of(std::move(reply)));
 }
 
-/// Members send each other only one kind of query: HashKV, to compare their data.
+/// The only query is HashKV, which members before version 4 send for their corruption checks.
 bool KvServiceImpl::handle_member_query(service::Request& query) {
   query.operation = operation_of_node(ReadKind::hash_kv);
   serve(query);

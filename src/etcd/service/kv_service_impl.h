@@ -43,9 +43,6 @@ class KvServiceImpl final : public KvService, private service::ServiceState {
   Ticket lease_leases(Buffer request, const Client& client, service::ResponseCallback to) override;
   Ticket alarm(Buffer request, const Client& client, service::ResponseCallback to) override;
   Ticket hash_kv(Buffer request, const Client& client, service::ResponseCallback to) override;
-  Ticket hash_kv_of(NodeId member, Buffer request, Instant deadline, service::ResponseCallback to) override {
-    return engine_.query_member(member, std::move(request), deadline, to);
-  }
   Ticket auth(auth::Operation operation, const auth::Request& request, const Client& client,
               service::ResponseCallback to) override;
   void serve_standby_call(const Buffer& request, service::OperatorCall::Done done) override {

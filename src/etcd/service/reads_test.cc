@@ -247,22 +247,6 @@ TEST(Reads, HashKvAndAlarmsAreLocal) {
           .ok());
 }
 
-/// Version 1 added the query. An older member would not even read the items after it.
-TEST(Reads, AsksOtherMembersForTheirStateOnlyIfAllKnowTheQuestion) {
-  Cluster cluster;
-  cluster.elect(1);
-  cluster.wait_for_catch_up(2);
-  const auto submit = [&](service::ResponseCallback to) {
-    return cluster[1].service->hash_kv_of(NodeId(2), Buffer(), Instant::max(), to);
-  };
-  cluster[1].known_cluster_version = 0;
-  EXPECT_EQ(cluster.submit(submit).response.outcome, service::Outcome::timed_out_connection);
-  cluster[1].known_cluster_version = 1;
-  const Submitted& hash = cluster.submit(submit);
-  cluster.pass(100ms);
-  EXPECT_TRUE(hash.ok());
-}
-
 TEST(Reads, HashKvEndsWhileClientsWriteAndHasNoTimeout) {
   constexpr int kVersions = 50'000;  // several slices
   Cluster cluster;

@@ -41,9 +41,6 @@ struct StoreService::Group final : etcd::store::StoreObserver {
     service->on_replaced(revision);
   }
 
-  void on_hashes_compared(std::uint64_t, const etcd::CorruptionCheck::Report& report) {
-    owner.options_.events->on_hashes_compared(owner.server_, id, report);
-  }
   void on_auto_compaction(std::uint64_t, const etcd::AutoCompaction::Report& report) {
     owner.options_.events->on_auto_compaction(owner.server_, id, report.revision);
   }
@@ -53,7 +50,6 @@ struct StoreService::Group final : etcd::store::StoreObserver {
   std::unique_ptr<etcd::KvService> service;
   std::unique_ptr<etcd::store::Store> store;
   std::vector<etcd::store::Event> revision_events;  ///< collects the parts of a large revision
-  std::optional<etcd::CorruptionCheck> corruption_check;
   std::optional<etcd::AutoCompaction> auto_compaction;
 };
 
@@ -70,9 +66,8 @@ Status StoreService::open() {
   const group::Environment& env = node_.environment();
   while (groups_.size() < options_.groups) {
     Group& group = *groups_.emplace_back(std::make_unique<Group>(*this, GroupId(groups_.size() + 1)));
-    group.service =
-        etcd::KvService::make(options_.service, group.id, node_.identity().self,
-                              node_.options().host.mesh.instance.incarnation, env.clock, env.loop, env.traces);
+    group.service = etcd::KvService::make(options_.service, group.id, node_.identity().self, node_.incarnation(),
+                                          env.clock, env.loop, env.traces);
     if (options_.index_disk != nullptr) {
       check_saved_index(env.records, *options_.index_disk, group.id, group, env.traces);
     }
@@ -84,11 +79,6 @@ Status StoreService::open() {
     }
     QUORATE_TRY(node_.start_group(*this, spec, *group.store, group.service->events()));
     group.service->attach(node_.host().replica(group.id), *group.store);
-    if (options_.corruption_check) {
-      group.corruption_check.emplace(
-          *options_.corruption_check, *group.service, node_.identity().self, env.loop, env.clock,
-          Callback<const etcd::CorruptionCheck::Report&>::to<&Group::on_hashes_compared>(&group));
-    }
     if (options_.auto_compaction.is_on()) {
       group.auto_compaction.emplace(
           options_.auto_compaction, *group.service, env.loop, env.clock,
@@ -101,7 +91,6 @@ Status StoreService::open() {
 void StoreService::close() {
   backups_.clear();
   for (const auto& group : groups_) {
-    group->corruption_check.reset();
     group->auto_compaction.reset();
   }
 }

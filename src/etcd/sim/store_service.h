@@ -13,7 +13,6 @@
 #include <vector>
 
 #include "etcd/service/auto_compaction.h"
-#include "etcd/service/corruption_check.h"
 #include "etcd/service/kv_service.h"
 #include "etcd/service/store_members.h"
 #include "etcd/sim/backup_reader.h"
@@ -29,7 +28,6 @@ class StoreEvents {
                          std::span<const etcd::store::Event> events) = 0;
   /// A snapshot replaced the state of a replica.
   virtual void on_replaced(const Server& server, GroupId group, std::int64_t revision) = 0;
-  virtual void on_hashes_compared(const Server& server, GroupId group, const etcd::CorruptionCheck::Report& report) = 0;
   virtual void on_auto_compaction(const Server& server, GroupId group, std::int64_t revision) = 0;
 };
 
@@ -42,8 +40,7 @@ class StoreService final : public Service {
     etcd::KvConfig service{};  ///< the node supplies the fields of service::ServiceConfig
     etcd::store::StoreOptions store{};
     StoreEvents* events = nullptr;
-    std::optional<etcd::CorruptionCheckConfig> corruption_check{};  ///< requires `events`
-    etcd::AutoCompactionConfig auto_compaction{};                   ///< requires `events`
+    etcd::AutoCompactionConfig auto_compaction{};  ///< requires `events`
     Disk* index_disk = nullptr;  ///< if set, the saved key indexes on this disk are checked at the start
   };
 

@@ -27,8 +27,6 @@ constexpr Duration kLeaseCheckInterval = std::chrono::milliseconds(50);
 constexpr Duration kReviveInterval = std::chrono::milliseconds(40);
 constexpr Duration kRestoredPhase = std::chrono::milliseconds(60);
 constexpr Duration kAutoCompactionPeriod = std::chrono::milliseconds(100);
-constexpr etcd::CorruptionCheckConfig kCorruptionCheck{.interval = std::chrono::milliseconds(230),
-                                                       .compacted_interval = std::chrono::milliseconds(170)};
 constexpr std::uint32_t kRestoredClients = 2;
 constexpr std::uint32_t kFirstRestoredClient = 100;
 
@@ -186,7 +184,6 @@ class EtcdWorkload final : public Workload, private StoreEvents {
   void draw_features(Random random) {
     client_settings_.has_watch_options = random.chance(1, 3);
     has_small_steps_ = random.chance(1, 4);
-    checks_corruption_ = random.chance(1, 5);
     compacts_automatically_ = random.chance(1, 8);
     if (random.chance(1, has_small_steps_ ? 2 : 4)) {
       const GroupId group(random.between(1, settings_.groups));
@@ -215,9 +212,6 @@ class EtcdWorkload final : public Workload, private StoreEvents {
       options.store.max_read_bytes = std::size_t{1} << random_.between(6, 12);
       options.store.max_events = random_.between(1, 4);
       options.service.read_burst_bytes = options.store.max_read_bytes;
-    }
-    if (checks_corruption_) {
-      options.corruption_check = kCorruptionCheck;
     }
     options.auto_compaction.period = compacts_automatically_ ? kAutoCompactionPeriod : Duration();
     if (settings_.nodes.mix.flags) {
@@ -261,13 +255,6 @@ class EtcdWorkload final : public Workload, private StoreEvents {
     cluster_.log_event(server.name() + " group " + std::to_string(group.value()) +
                        ": a snapshot brought it to revision " + std::to_string(revision));
     check_safety(safety_.on_replaced(server.number(), group, revision));
-  }
-
-  void on_hashes_compared(const Server& server, GroupId group, const etcd::CorruptionCheck::Report& report) override {
-    if (!report.differs.empty()) {
-      cluster_.fail("I-04: the corruption check of " + server.name() + " found different hashes in group " +
-                    std::to_string(group.value()) + " at revision " + std::to_string(report.revision));
-    }
   }
 
   void on_auto_compaction(const Server& server, GroupId group, std::int64_t revision) override {
@@ -447,7 +434,6 @@ class EtcdWorkload final : public Workload, private StoreEvents {
   ClientSettings client_settings_;
   bool has_small_caches_ = false;
   bool has_small_steps_ = false;  ///< even a few keys need a scan, a streamed response, or events in several parts
-  bool checks_corruption_ = false;
   bool compacts_automatically_ = false;
   /// By host, the disk for saved key indexes. It survives when the data directory or the records are replaced, to test
   /// index files that do not match the records.

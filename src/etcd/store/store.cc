@@ -58,6 +58,8 @@ class StoreImpl final : public Store {
   void adopt_restored() override;
   void abandon_restore() override { retire_loaded(); }
   void hash_into(Hasher& hasher) const override;
+  [[nodiscard]] bool is_comparable() const override { return true; }
+  void open_view(const std::shared_ptr<group::StateView>& view) override;
 
   // ---- Store
   group::WorkStatus range(ByteView request, Reply& reply, Callback<> ready) override {
@@ -275,6 +277,12 @@ bool StoreImpl::compact_step(std::size_t max_records) {
 std::uint64_t StoreImpl::size_bytes() const {
   return size_before_additions_ ? std::min(mvcc_.size_bytes(), *size_before_additions_ + mvcc_.added_bytes())
                                 : mvcc_.size_bytes();
+}
+
+void StoreImpl::open_view(const std::shared_ptr<group::StateView>& view) {
+  const auto compared = std::make_shared<ComparedRecords>(mvcc_);
+  compactor_.report_removals_to(compared);
+  view->name_of = [compared](ByteView key, ByteView& value) { return compared->name_of(key, value); };
 }
 
 void StoreImpl::hash_into(Hasher& hasher) const {

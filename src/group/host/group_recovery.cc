@@ -72,6 +72,13 @@ LogIndex known_commit(LogIndex persisted_commit, const consensus::PersistedState
   return std::min(persisted_commit, state.log.empty() ? state.discarded.index : state.log.back().id.index);
 }
 
+/// Returns the highest index that is known to be committed. A damaged log may have other entries than `note` was for.
+LogIndex noted_commit(EntryId note, const consensus::PersistedState& state) {
+  const bool is_valid = state.loss.kind == consensus::Loss::Kind::none &&
+                        std::ranges::binary_search(state.log, note, {}, &consensus::PersistedState::Slot::id);
+  return std::max(state.applied, is_valid ? note.index : LogIndex());
+}
+
 /// The nodes of every membership that the log still has.
 std::vector<NodeId> members_in(const ReplicaStart& start) {
   std::vector<NodeId> nodes = start.membership.all_nodes();
@@ -173,6 +180,8 @@ Result<ReplicaStart> GroupRecovery::recover_logged(const GroupConfig& config, St
         state_machine->note_unapplied(entry.id.index, entry.payload.view());
       }
     }
+    records.commit_note = take_commit_note(recovered);
+    records.lineage = lineage_in_log_base(recovered.discarded_blob.view()).up_to(recovered.discarded);
   }
   if (origin.has_bootstrap_records && never_had_entries(recovered)) {
     records.applied = {};  // the records were written by the parent group, not applied from this log
@@ -180,13 +189,9 @@ Result<ReplicaStart> GroupRecovery::recover_logged(const GroupConfig& config, St
   const bool returns = origin.is_fresh && (config.may_be_uninitialized || is_tombstone(recovered));
   std::vector<wal::LogEntry> lost = lacking(recovered, records.applied);
   wal::RecoveredGroup whole = lost.empty() ? wal::RecoveredGroup() : recovered;
-  const bool is_lost_only_now = recovered.state_lost;
   LogRepair repair =
       repair_log(recovered, records.applied,
                  config_.records_quarantined || config.may_be_uninitialized || has_damaged_files(state_machine));
-  if (config.may_be_uninitialized && !is_lost_only_now && repair.loss.kind == consensus::Loss::Kind::promises) {
-    logged_.note_earlier_damage();
-  }
   const bool is_bootstrapped =
       origin.has_bootstrap_records && (repair.starts_uninitialized || never_had_entries(recovered));
   const bool begins_anew = is_bootstrapped || returns || repair.starts_uninitialized;
@@ -241,10 +246,10 @@ Status GroupRecovery::keep_only_self(const GroupConfig& config, wal::RecoveredGr
     return {};
   }
   if (!config.factory.uses_members_before_commit) {
-    return fail(
-        ErrorCode::invalid,
-        "--force-new-cluster: not possible with --consensus " + std::string(config.factory.protocol) +
-            "; take a snapshot from this member and restore it (docs/operating/disaster-recovery.md#quorum-loss)");
+    return fail(ErrorCode::invalid, "--force-new-cluster: not possible with --consensus " +
+                                        std::string(config.factory.protocol) +
+                                        " and these settings; take a snapshot from this member and restore it "
+                                        "(docs/operating/disaster-recovery.md#quorum-loss)");
   }
   if (is_damaged) {
     return fail(ErrorCode::corrupt,
@@ -287,7 +292,10 @@ Result<ReplicaStart> GroupRecovery::make_start(GroupConfig config, wal::Recovere
       .terms_rise = config.factory.ids_identify_prefix,
       .notifies_readers = config.core.notifies_readers,
       .phase_1_quorum = config.core.quorum_sizes.phase_1,
-      .persisted_commit = persisted_commit};
+      .persisted_commit = persisted_commit,
+      .lineage = records.lineage,
+      .known_commit = noted_commit(records.commit_note, *state),
+      .has_restarted = node_.mesh == nullptr && config_.mesh.instance.incarnation > Incarnation(1)};
   for (const consensus::PersistedState::Slot& slot : state->log) {
     if (slot.kind != consensus::EntryKind::configuration) {
       continue;
@@ -301,7 +309,12 @@ Result<ReplicaStart> GroupRecovery::make_start(GroupConfig config, wal::Recovere
   logged_.claim(config.group);
   watched_.insert(config.group);
   config.core.group = config.group;
-  config.core.incarnation = config_.mesh.instance.incarnation;
+  config.core.incarnation = node_.history.incarnation;
+  if (node_.history.is_checked) {
+    codec::Writer random;
+    random.u64(config_.mesh.instance.start);
+    config.core.noop_payload = random.take_buffer();
+  }
   start.core = consensus::make_core(config.factory, config.core, std::move(*state));
   return start;
 }
@@ -336,7 +349,7 @@ void GroupRecovery::on_repaired(GroupId group, std::span<const wal::LogEntry> en
   if (snapshot) {
     begin_after_snapshot(repairing.whole, *snapshot);
     repairing.records = {snapshot->id.index, snapshot->generation, snapshot->generation,
-                         repairing.records.persisted_commit};
+                         repairing.records.persisted_commit, repairing.records.commit_note};
   }
   for (const wal::LogEntry& entry : entries) {
     const auto at = std::ranges::lower_bound(repairing.whole.entries, entry.id.index, {},
@@ -387,7 +400,7 @@ void GroupRecovery::start_all(bool is_alone) {
 void GroupRecovery::start_added(std::uint64_t number) {
   const GroupId group(number);
   const HostedGroups::Hosted* hosted = groups_.find(group);
-  if (hosted == nullptr || groups_.is_stopped() || hosted->runtime->is_started()) {
+  if (hosted == nullptr || groups_.is_stopped() || hosted->runtime->is_started() || node_.history.is_quarantined) {
     return;  // the group was removed in the same loop iteration, or start_all() has already started it
   }
   members_.learn_logged();

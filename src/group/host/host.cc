@@ -12,10 +12,12 @@
 
 #include "base/assert.h"
 #include "base/injected_bug.h"
+#include "consensus/contract/membership_codec.h"
 #include "group/conditions/leader_mover.h"
 #include "group/host/engine_writer.h"
 #include "group/host/group_recovery.h"
 #include "group/host/group_removals.h"
+#include "group/host/history_guard.h"
 #include "group/host/hosted_groups.h"
 #include "group/host/member_links.h"
 #include "group/host/message_router.h"
@@ -68,6 +70,8 @@ class HostImpl final : public Host, private ReplicaOwner, private wal::LogEvents
   [[nodiscard]] std::vector<GroupId> groups() const override { return groups_.ids(); }
   [[nodiscard]] bool has_group(GroupId group) const override { return groups_.find(group) != nullptr; }
   Status start() override;
+  void quarantine(peer::Divergence divergence) override;
+  [[nodiscard]] HistoryStatus history() const override { return history_.status(); }
   Replica& replica(GroupId group) override;
   CellReplica& cells(GroupId group) override;
   void learn_member_urls(std::span<const consensus::MemberUrls> member_urls) override {
@@ -88,7 +92,7 @@ class HostImpl final : public Host, private ReplicaOwner, private wal::LogEvents
     return node_.mesh == nullptr ? std::vector<peer::LinkStatus>{} : node_.mesh->links();
   }
   [[nodiscard]] bool has_known_incarnation(NodeId member) const override {
-    return router_.has_known_incarnation(member);
+    return incarnations_->find(member) != nullptr;
   }
   [[nodiscard]] const ConditionMonitor& conditions() const override { return conditions_; }
   [[nodiscard]] const wal::LogStats& log_stats() const override { return log_->stats(); }
@@ -122,6 +126,9 @@ class HostImpl final : public Host, private ReplicaOwner, private wal::LogEvents
     return recovery_.payload_repair().replace_payloads(group, snapshot);
   }
   void on_fatal(const Error& reason) override;
+  void stop_replicas() override;
+  void on_fork(NodeId peer, const peer::Divergence& fork) override { history_.on_fork(peer, fork); }
+  void on_cluster_version() override { history_.on_cluster_version(); }
   [[nodiscard]] bool has_backpressure() const override {
     return groups_.is_stopped() || node_.records.stalled() || log_->unsynced_bytes() > config_.max_unsynced_bytes;
   }
@@ -171,6 +178,8 @@ class HostImpl final : public Host, private ReplicaOwner, private wal::LogEvents
   GroupRemovals removals_;
   HostedGroups groups_;
   MemberLinks members_;
+  std::unique_ptr<peer::KnownIncarnations> incarnations_;
+  HistoryGuard history_;
   MessageRouter router_;
   GroupRecovery recovery_;
   ConditionMonitor conditions_;
@@ -178,6 +187,7 @@ class HostImpl final : public Host, private ReplicaOwner, private wal::LogEvents
   env::Timer tick_timer_{node_.loop, Callback<>::to<&HostImpl::on_tick>(this)};
   std::uint64_t noted_log_bytes_ = 0;   ///< LogStats::bytes_written, as far as `conditions_` knows it
   std::map<GroupId, Leaving> leaving_;  ///< groups whose removal is requested but has not begun
+  bool has_failed_ = false;
   bool found_damaged_records_ = false;  ///< damaged records have stopped this host
 };
 
@@ -212,18 +222,28 @@ HostImpl::HostImpl(HostConfig config, Environment environment, HostEvents& event
                 environment.traces, Callback<const Scrubber::Damage&>::to<&HostImpl::on_damage_found>(this)),
       removals_(node_),
       members_(config_, node_, groups_, events),
-      router_(std::move(incarnations), node_, groups_, members_, events),
+      incarnations_(std::move(incarnations)),
+      history_(config_, node_, groups_, *incarnations_, events,
+               [this] { return logged().absent().empty() && groups_in_repair() == 0 && events_.has_all_groups(); }),
+      router_(*incarnations_, history_, node_, groups_, members_, events),
       recovery_(config_, std::move(recovery), node_, groups_, removals_, members_, router_),
       conditions_(config_, node_, environment.files) {
   node_.conditions = &conditions_;
   log_->set_events(this);
+  if (const auto before_rejoin = consensus::decode_configuration(incarnations_->own().member_urls)) {
+    members_.learn_stored(before_rejoin->member_urls);
+  }
 }
 
 Status HostImpl::start() {
   QUORATE_ASSERT(node_.mesh == nullptr, "a host starts once");
   QUORATE_TRY(recovery_.check_tombstones());
+  QUORATE_TRY(history_.start());
   const peer::MeshConfig mesh = members_.prepare_mesh();
   QUORATE_TRY(router_.start(mesh, transport_, recovery_.payload_repair()));
+  if (history_.is_quarantined()) {
+    return {};
+  }
   recovery_.start_all(/*is_alone=*/mesh.peers.empty());
   scrubber_.start();
   recovery_.resume_removals();
@@ -300,6 +320,7 @@ Status HostImpl::add_cells(GroupConfig config, CellStateMachine& state_machine, 
 }
 
 void HostImpl::add(GroupId group, HostedGroups::Hosted hosted) {
+  history_.on_replica_added(*hosted.runtime);
   groups_.add(group, std::move(hosted));
   ranges_ += is_range(group) ? 1U : 0U;
   share_limits();
@@ -396,6 +417,7 @@ void HostImpl::on_durable(GroupId group, WriteSeq write_seq) {
   if (groups_.is_stopped()) {
     return;
   }
+  history_.on_log_written();
   const std::uint64_t log_bytes = log_->stats().bytes_written;
   conditions_.note_written(log_bytes - std::exchange(noted_log_bytes_, log_bytes));
   if (const HostedGroups::Hosted* found = groups_.find(group)) {
@@ -423,15 +445,26 @@ void HostImpl::on_damage_found(std::uint64_t, const Scrubber::Damage& damage) {
   on_fatal(damage.reason);
 }
 
-void HostImpl::on_fatal(const Error& reason) {
-  if (groups_.is_stopped()) {
-    return;
+void HostImpl::quarantine(peer::Divergence divergence) {
+  if (!groups_.is_stopped()) {
+    stop_replicas();
+    history_.quarantine(divergence);
   }
+}
+
+void HostImpl::stop_replicas() {
   scrubber_.stop();
   recovery_.payload_repair().stop();
   engine_.stop();
   removals_.stop();
   groups_.stop();
+}
+
+void HostImpl::on_fatal(const Error& reason) {
+  if (std::exchange(has_failed_, true)) {
+    return;
+  }
+  stop_replicas();
   node_.traces.trace({"group.host_stopped"});
   const Error copy = reason;
   events_.on_stopped(copy);
@@ -443,6 +476,7 @@ Result<std::unique_ptr<Host>> Host::open(HostConfig config, Environment environm
   if (config.mesh.self.is_none() || config.mesh.instance.incarnation.is_none()) {
     return fail(ErrorCode::invalid, "a node needs an id and an incarnation, neither of them 0");
   }
+  config.mesh.checks_history &= config.mesh.version >= peer::kFirstVersionWithHistory;
   fit_to_disk(config, environment.files.space(config.log_directory));
   config.log.recovered_kind = static_cast<std::uint8_t>(consensus::EntryKind::configuration);
   wal::Recovery recovery;
@@ -457,8 +491,26 @@ Result<std::unique_ptr<Host>> Host::open(HostConfig config, Environment environm
   if (!incarnations) {
     return std::unexpected<Error>(std::move(incarnations).error());
   }
+  QUORATE_TRY(HistoryGuard::record_start(config, **log, recovery, **incarnations));
   return std::make_unique<HostImpl>(std::move(config), environment, events, std::move(*log), std::move(*incarnations),
                                     std::move(recovery));
+}
+
+Incarnation Host::incarnation_for(const HostConfig& config, env::FileSystem& files) {
+  if (files.open(config.known_incarnations_file, env::OpenMode::existing)) {
+    if (const auto disk = peer::KnownIncarnations::open(files, config.known_incarnations_file)) {
+      return (*disk)->own().incarnation_of(config.mesh.instance);
+    }
+  }
+  return config.mesh.instance.incarnation;  // the disk is new, or open() reports the error
+}
+
+Status Host::end_quarantine(env::FileSystem& files) {
+  const auto disk = peer::KnownIncarnations::open(files, HostConfig().known_incarnations_file);
+  QUORATE_TRY(disk);
+  (*disk)->own().quarantine.reset();
+  (*disk)->own().may_lack_groups = true;
+  return (*disk)->save_now();
 }
 
 }  // namespace quorate::group

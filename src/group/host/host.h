@@ -159,6 +159,20 @@ class GroupEvents {
   [[nodiscard]] virtual bool has_local_readers() const { return false; }
 };
 
+/// See history_guard.h.
+struct HistoryStatus {
+  std::vector<NodeId> witnesses{};  ///< the peers that have proved a rollback of this disk, until it is repaired
+  std::optional<peer::Divergence> quarantine{};
+  std::vector<std::pair<NodeId, peer::Refusal>> diverged_peers{};  ///< those that have forked or are quarantined
+};
+
+enum class HistoryEvent : std::uint8_t {
+  rolled_back,
+  repaired,
+  /// The replicas have stopped, and the node must be opened again. It is quarantined, or needs another incarnation.
+  must_restart,
+};
+
 /// The events that a host reports to its node. on_stopped() is called when the node must stop; the error says what
 /// failed, what it means and what to do. The host is still running during that call, so destroy it later.
 class HostEvents {
@@ -166,6 +180,12 @@ class HostEvents {
   virtual ~HostEvents() = default;
   virtual void on_stopped(const Error& reason) = 0;
   virtual void on_peer_rejected(NodeId node, std::string_view reason) = 0;
+  /// See peer::MeshEvents::on_refusal().
+  virtual void on_refusal(NodeId /*node*/, const peer::Refusal& /*refusal*/, bool /*is_ours*/) {}
+  /// `witness` is set only for HistoryEvent::rolled_back.
+  virtual void on_history_event(HistoryEvent /*event*/, NodeId /*witness*/) {}
+  /// False while the node may still add a group that it had before its log lost data.
+  [[nodiscard]] virtual bool has_all_groups() const { return true; }
   virtual void on_link_event(NodeId /*node*/, peer::LinkEvent /*event*/) {}
   /// Called when the host begins to transfer a group's leadership on its own.
   virtual void on_leader_moved(GroupId /*group*/, NodeId /*to*/, std::string_view /*reason*/) {}
@@ -184,6 +204,11 @@ class Host {
   [[nodiscard]] static Result<std::unique_ptr<Host>> open(HostConfig config, Environment environment,
                                                           HostEvents& events);
   virtual ~Host() = default;
+  /// The incarnation that a host would use if it were opened now. Blocking.
+  [[nodiscard]] static Incarnation incarnation_for(const HostConfig& config, env::FileSystem& files);
+  /// Prepares a quarantined directory, whose log and records the caller has removed, for a repair by the other members.
+  /// No host may have it open. Blocking.
+  [[nodiscard]] static Status end_quarantine(env::FileSystem& files);
 
   /// Adds a group with its state machine (already constructed over environment.records) and its service. Both must stay
   /// alive until the host is destroyed or the group's removal has finished. Blocking: recovers the group. If the node
@@ -221,6 +246,11 @@ class Host {
   [[nodiscard]] virtual bool has_known_incarnation(NodeId member) const = 0;
   /// Joins the cluster: listens, connects, starts the cores.
   [[nodiscard]] virtual Status start() = 0;
+
+  /// Stops all replicas and closes all links, also for later starts, because this node's data differs from that of a
+  /// majority. The data is kept. HistoryEvent::must_restart follows.
+  virtual void quarantine(peer::Divergence divergence) = 0;
+  [[nodiscard]] virtual HistoryStatus history() const = 0;
 
   /// The replica of a group that add_group() or add_cells() has added.
   [[nodiscard]] virtual Replica& replica(GroupId group) = 0;

@@ -20,9 +20,6 @@ class LoggedGroups {
   [[nodiscard]] wal::RecoveredGroup* find(GroupId group);
   /// Records that all of the group's data in the log was lost to disk damage.
   wal::RecoveredGroup& note_lost(GroupId group);
-  /// Treats the log as having lost frames. Call it if a range is still being repaired after damage that an earlier
-  /// start found: that damage may also have destroyed ranges that were split off from it.
-  void note_earlier_damage() { found_.lost_frames = true; }
   /// Takes the group out of absent(), retired() and half_removed(), because it has a replica now or its removal has
   /// begun.
   void claim(GroupId group);

@@ -12,25 +12,35 @@ namespace {
 
 /// The message that announce_change() sends: a consensus message with no core bytes and no entries.
 constexpr ByteView kReplicaChanged("\0\0", 2);
+constexpr std::size_t kMaxHeldBytes = 64U << 20;
 
 }  // namespace
 
-MessageRouter::MessageRouter(std::unique_ptr<peer::KnownIncarnations> known_incarnations, HostContext& node,
+MessageRouter::MessageRouter(peer::KnownIncarnations& known_incarnations, HistoryGuard& history, HostContext& node,
                              const HostedGroups& groups, MemberLinks& members, HostEvents& events)
-    : known_incarnations_(std::move(known_incarnations)),
+    : known_incarnations_(known_incarnations),
+      history_(history),
       node_(node),
       groups_(groups),
       members_(members),
       events_(events),
       link_events_(node, groups) {
-  known_incarnations_->set_events(Callback<NodeId>::to<&MessageRouter::on_incarnation_recorded>(this),
-                                  Callback<const Error&>::to<&MessageRouter::on_incarnations_failed>(this));
+  known_incarnations_.set_events(Callback<NodeId>::to<&MessageRouter::on_incarnation_recorded>(this),
+                                 Callback<const Error&>::to<&MessageRouter::on_incarnations_failed>(this));
 }
 
 Status MessageRouter::start(const peer::MeshConfig& config, env::Transport& transport, PayloadRepair& repair) {
   repair_ = &repair;
+  self_ = config.self;
+  if (config.checks_history && config.instance.incarnation > Incarnation(1) && !config.peers.empty()) {
+    node_.history.is_listening = true;
+    for (const peer::Peer& peer : config.peers) {
+      untried_.insert(peer.node);
+    }
+    listening_timer_.arm(node_.clock.now() + config.silence_limit);
+  }
   Result<std::unique_ptr<peer::Mesh>> mesh = peer::Mesh::start(config, node_.loop, node_.clock, node_.entropy,
-                                                               transport, *known_incarnations_, *this, node_.traces);
+                                                               transport, known_incarnations_, *this, node_.traces);
   if (!mesh) {
     return std::unexpected<Error>(std::move(mesh).error());
   }
@@ -38,6 +48,39 @@ Status MessageRouter::start(const peer::MeshConfig& config, env::Transport& tran
   node_.mesh = mesh_.get();
   started_at_ = node_.clock.now();
   return {};
+}
+
+void MessageRouter::on_peer_tried(NodeId node) {
+  if (untried_.erase(node) != 0 && untried_.empty()) {
+    listening_timer_.arm(node_.clock.now());
+  }
+}
+
+void MessageRouter::end_listening(std::uint64_t) {
+  node_.history.is_listening = false;
+  untried_.clear();
+  for (HeldMessage& held : std::exchange(held_, {})) {
+    if (mesh_->is_up(held.from)) {  // an earlier message may have shown a fork
+      on_message(held.from, held.channel, held.group, std::move(held.bytes));
+    }
+  }
+}
+
+void MessageRouter::on_refusal(NodeId node, const peer::Refusal& refusal, bool is_ours) {
+  if (!is_ours) {
+    history_.on_refused_by(node, refusal);
+  }
+  events_.on_refusal(node, refusal, is_ours);
+}
+
+peer::Timeline MessageRouter::timeline() {
+  ReplicaImpl* const first = groups_.all().empty() ? nullptr : groups_.all().begin()->second.replica;
+  return first == nullptr ? peer::Timeline() : first->timeline();
+}
+
+bool MessageRouter::is_voter() const {
+  return !history_.is_quarantined() && !groups_.all().empty() &&
+         groups_.all().begin()->second.runtime->core().status().membership.is_voter(self_);
 }
 
 void MessageRouter::start_late(CoreDriver& replica) {
@@ -54,7 +97,9 @@ void MessageRouter::start_late(CoreDriver& replica) {
   }
   for (EarlyMessages::Message& early : early_.take(node_.clock.now(), group)) {
     node_.traces.trace({"group.early_message_delivered", group.value(), early.from.value()});
-    on_message(early.from, peer::Channel::consensus, group, std::move(early.bytes));
+    if (mesh_->is_up(early.from)) {
+      on_message(early.from, peer::Channel::consensus, group, std::move(early.bytes));
+    }
   }
 }
 
@@ -79,6 +124,13 @@ bool MessageRouter::is_down_for(NodeId node, Duration time) const {
 }
 
 void MessageRouter::on_message(NodeId from, peer::Channel channel, GroupId group, Buffer message) {
+  if (node_.history.is_listening) {
+    if (held_bytes_ < kMaxHeldBytes) {
+      held_bytes_ += message.size() + sizeof(HeldMessage);
+      held_.push_back({from, channel, group, Buffer::copy_of(message.view())});
+    }
+    return;
+  }
   const HostedGroups::Hosted* hosted = groups_.find(group);
   const bool has_started = hosted != nullptr && hosted->runtime->is_started();
   if (!has_started && channel == peer::Channel::consensus && is_range(group)) {
@@ -100,9 +152,7 @@ void MessageRouter::on_message(NodeId from, peer::Channel channel, GroupId group
         return;
       }
       if (decode_message(message, received_, &unknown)) {
-        if (received_.entries.empty() ||
-            (!drops_data(*hosted->runtime, message.size()) &&
-             (hosted->replica == nullptr || hosted->replica->admit_entries(message.size())))) {
+        if (admits(*hosted, from, message.size())) {
           hosted->runtime->on_message(from, received_.core_bytes, received_.entries);
         }
         received_.entries.clear();
@@ -140,6 +190,13 @@ void MessageRouter::on_message(NodeId from, peer::Channel channel, GroupId group
   }
 }
 
+bool MessageRouter::admits(const HostedGroups::Hosted& hosted, NodeId from, std::size_t bytes) const {
+  ReplicaImpl* const replica = hosted.replica;
+  return replica == nullptr ||
+         (replica->check_lineage(from, received_) &&
+          (received_.entries.empty() || (!drops_data(*replica, bytes) && replica->admit_entries(bytes))));
+}
+
 /// Heartbeats and votes still arrive, and the leader sends the rest again later.
 bool MessageRouter::drops_data(const CoreDriver& replica, std::size_t bytes) const {
   ConditionMonitor& conditions = *node_.conditions;
@@ -158,12 +215,14 @@ void MessageRouter::on_peer_up(NodeId node, Incarnation incarnation) {
   }
   latest = incarnation;
   early_.drop_from(node);
+  history_.on_peer_up(node);
   link_events_.add(node, incarnation, /*is_up=*/true);
   repair_->on_peer_up(node);
 }
 
 void MessageRouter::on_peer_down(NodeId node, Incarnation incarnation, std::string_view /*reason*/) {
   node_.conditions->on_peer_down(node);
+  std::erase_if(held_, [node](const HeldMessage& held) { return held.from == node; });
   if (incarnation < latest_[node]) {
     node_.traces.trace({"group.peer_down_outdated", node.value(), incarnation.value()});
     return;
@@ -184,7 +243,9 @@ void MessageRouter::on_peer_suspected(NodeId node) {
 }
 
 void MessageRouter::on_incarnation_recorded(std::uint64_t, NodeId node) {
-  if (mesh_ != nullptr && !groups_.is_stopped()) {
+  if (node == self_) {
+    history_.on_saved();
+  } else if (mesh_ != nullptr && !groups_.is_stopped()) {
     mesh_->on_incarnation_recorded(node);
   }
 }

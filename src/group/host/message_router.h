@@ -6,13 +6,18 @@
 //    range is buffered briefly, until its replica starts.
 // 2. A link event of an earlier incarnation of a node never reaches a core.
 // 3. A replica gets the pending link events before any message.
+// 4. After a restart the node listens: it holds all messages until it has tried each peer once, for at most an election
+//    timeout. So it learns of a rollback of its disk before it votes, if a witness is reachable.
 // Owned by the host, on the node's loop.
 
 #include <map>
 #include <memory>
+#include <set>
 #include <string_view>
+#include <vector>
 
 #include "group/host/early_messages.h"
+#include "group/host/history_guard.h"
 #include "group/host/host.h"
 #include "group/host/hosted_groups.h"
 #include "group/host/link_events.h"
@@ -25,7 +30,7 @@ namespace quorate::group {
 
 class MessageRouter final : private peer::MeshEvents {
  public:
-  MessageRouter(std::unique_ptr<peer::KnownIncarnations> known_incarnations, HostContext& node,
+  MessageRouter(peer::KnownIncarnations& known_incarnations, HistoryGuard& history, HostContext& node,
                 const HostedGroups& groups, MemberLinks& members, HostEvents& events);
 
   /// Listens and connects. Sets HostContext::mesh.
@@ -36,12 +41,17 @@ class MessageRouter final : private peer::MeshEvents {
   /// replicas receive a PeerUp input, because a quiesced group would otherwise not notice the change.
   void announce_change(GroupId group);
 
-  /// See Host::has_known_incarnation().
-  [[nodiscard]] bool has_known_incarnation(NodeId node) const { return known_incarnations_->find(node) != nullptr; }
   /// True if the node has had no link for at least `time`.
   [[nodiscard]] bool is_down_for(NodeId node, Duration time) const;
 
  private:
+  struct HeldMessage {
+    NodeId from;
+    peer::Channel channel;
+    GroupId group;
+    Buffer bytes;
+  };
+
   // peer::MeshEvents
   void on_message(NodeId from, peer::Channel channel, GroupId group, Buffer message) override;
   void on_peer_up(NodeId node, Incarnation incarnation) override;
@@ -49,17 +59,29 @@ class MessageRouter final : private peer::MeshEvents {
   void on_peer_suspected(NodeId node) override;
   void on_gossip(NodeId node) override;
   void on_peer_rejected(NodeId node, std::string_view reason) override { events_.on_peer_rejected(node, reason); }
+  void on_refusal(NodeId node, const peer::Refusal& refusal, bool is_ours) override;
+  void on_peer_tried(NodeId node) override;
+  void on_rolled_back(NodeId witness, const peer::SeenStart& seen) override { history_.on_rolled_back(witness, seen); }
+  [[nodiscard]] std::optional<peer::Refusal> on_unknown_witness(NodeId witness, bool is_voter) override {
+    return history_.on_unknown_witness(witness, is_voter);
+  }
+  [[nodiscard]] peer::Timeline timeline() override;
+  [[nodiscard]] bool is_voter() const override;
   void on_link_event(NodeId node, peer::LinkEvent event) override { events_.on_link_event(node, event); }
   void on_removed(std::string_view reason) override { members_.on_removed(reason); }
   [[nodiscard]] Buffer describe_members(std::string_view joining) override { return members_.describe(joining); }
   [[nodiscard]] std::vector<peer::MemberNames> member_names() override { return events_.member_names(); }
 
+  /// True if the core may get `received_`, a message of this size.
+  [[nodiscard]] bool admits(const HostedGroups::Hosted& hosted, NodeId from, std::size_t bytes) const;
   /// True if the disk has no space for the entries or the snapshot that this replica has received.
   [[nodiscard]] bool drops_data(const CoreDriver& replica, std::size_t bytes) const;
+  void end_listening(std::uint64_t);
   void on_incarnation_recorded(std::uint64_t, NodeId node);
   void on_incarnations_failed(std::uint64_t, const Error& reason);
 
-  std::unique_ptr<peer::KnownIncarnations> known_incarnations_;
+  peer::KnownIncarnations& known_incarnations_;
+  HistoryGuard& history_;
   HostContext& node_;
   const HostedGroups& groups_;
   MemberLinks& members_;
@@ -70,6 +92,11 @@ class MessageRouter final : private peer::MeshEvents {
   std::map<NodeId, Incarnation> latest_;  ///< the latest incarnation seen of each node
   std::map<NodeId, Instant> lost_at_;     ///< when the link to each node last went down
   Instant started_at_;
+  NodeId self_;
+  std::set<NodeId> untried_;
+  std::vector<HeldMessage> held_;
+  std::size_t held_bytes_ = 0;
+  env::Timer listening_timer_{node_.loop, Callback<>::to<&MessageRouter::end_listening>(this)};
   GroupMessage received_;  ///< scratch space, reused to avoid allocations
   std::unique_ptr<peer::Mesh> mesh_;
 };

@@ -122,7 +122,7 @@ INSTANTIATE_TEST_SUITE_P(All, DamageTest, protocols::each_ordered(), protocols::
 TEST_P(DamageTest, ADamagedNodeIsRepairedByTheOthers) {
   std::map<Loss::Kind, int> losses;
   int refused = 0;
-  for (int round = 0; round < 160 && !HasFailure(); ++round) {
+  for (int round = 0; round < (losses[Loss::Kind::tail] > 3 ? 160 : 400) && !HasFailure(); ++round) {
     SCOPED_TRACE(round);
     ASSERT_TRUE(cluster_.run_until([this] { return cluster_.all_led(); }));
     write_some();

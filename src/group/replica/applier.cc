@@ -98,6 +98,9 @@ void Applier::run_slice(Work& work, std::vector<consensus::Dropped>& dropped) {
       bytes += entry.payload.size();
       applied_term_ = entry.id.term;
       proposals_.on_applied(entry.id, dropped);
+      if (!views_.empty()) {
+        views_.on_applied(applied_, state_machine_);
+      }
     }
     if (waiting_ == Waiting::record) {
       look_ahead();
@@ -109,6 +112,7 @@ void Applier::run_slice(Work& work, std::vector<consensus::Dropped>& dropped) {
 /// Continues from a new state at `index`. A wake-up requested for the old state may still arrive; it only causes a
 /// harmless early retry.
 void Applier::reset(LogIndex index) {
+  views_.lose_all();
   waiting_ = Waiting::nothing;
   stop_waiting_for_iteration();
   committed_ = index;
@@ -227,6 +231,7 @@ void Applier::on_budget(std::uint64_t) {
 }
 
 void Applier::stop() {
+  views_.lose_all();
   stopped_ = true;
   stop_waiting_for_iteration();
 }

@@ -20,6 +20,7 @@
 #include "env/timer.h"
 #include "group/host_context.h"
 #include "group/replica/proposal_queue.h"
+#include "group/replica/state_views.h"
 #include "group/state_machine/state_machine.h"
 #include "wal/log.h"
 
@@ -62,6 +63,7 @@ class Applier {
   void reset(LogIndex index);
   void stop();
   void release_buffers() { slice_ = std::vector<wal::LogEntry>(); }
+  [[nodiscard]] StateViews& views() { return views_; }
 
   [[nodiscard]] LogIndex committed() const { return committed_; }
   [[nodiscard]] LogIndex applied() const { return applied_; }
@@ -104,6 +106,7 @@ class Applier {
   env::Timer next_iteration_{node_.loop, Callback<>::to<&Applier::on_next_iteration>(this)};
   std::vector<wal::LogEntry> slice_;  ///< the entries being applied; empty between runs
   SliceWork slice_work_;
+  StateViews views_;
 };
 
 }  // namespace quorate::group

@@ -125,7 +125,9 @@ void CoreDriver::give_back_buffers() {
 }
 
 void CoreDriver::on_message(NodeId from, ByteView core_bytes, std::span<const Entry> entries) {
-  handle(Receive{from, core_bytes, entries});
+  if (rollback_ != RollbackRecovery::isolated) {
+    handle(Receive{from, core_bytes, entries});
+  }
 }
 
 void CoreDriver::on_durable(WriteSeq write_seq) {
@@ -157,6 +159,10 @@ void CoreDriver::on_timer(std::uint64_t, TimerKind kind) {
   if (const Duration wait = wait_for_busy_peers(kind); wait > Duration()) {
     trace("group.peer_busy");
     timers_.set({kind, wait, wait});
+    return;
+  }
+  if (kind == TimerKind::election && postpones_campaign()) {
+    timers_.set({kind, node_.history.heartbeat_interval / 2, 3 * node_.history.heartbeat_interval / 2});
     return;
   }
   handle(TimerFired{kind});
@@ -197,6 +203,38 @@ void CoreDriver::schedule_iteration_end() {
 void CoreDriver::on_iteration_end(std::uint64_t) {
   iteration_end_scheduled_ = false;
   end_iteration();
+}
+
+// ---- a disk that was rolled back ----------------------------------------------------------------------------
+
+void CoreDriver::begin_rollback_recovery() {
+  if (core_->status().leader.is_none()) {
+    rollback_ = RollbackRecovery::isolated;
+  }
+}
+
+bool CoreDriver::continue_rollback_recovery() {
+  if (rollback_ == RollbackRecovery::isolated && core_->status().role == Role::leader) {
+    rollback_ = RollbackRecovery::none;  // the only voter needs no message to be elected
+  }
+  if (rollback_ == RollbackRecovery::isolated && started_) {
+    if (const std::optional<Term> term = query_highest_term()) {
+      trace("group.rollback_terms_known", term->value());
+      rollback_ = RollbackRecovery::catching_up;
+      had_uncertain_tail_ = core_->status().uncertain_tail;
+      handle(RolledBack{*term});
+    }
+  }
+  if (rollback_ == RollbackRecovery::catching_up && !core_->status().uncertain_tail) {
+    rollback_ = RollbackRecovery::none;
+  }
+  return rollback_ == RollbackRecovery::none;
+}
+
+void CoreDriver::cancel_rollback_recovery() {
+  if (std::exchange(rollback_, RollbackRecovery::none) == RollbackRecovery::catching_up && !had_uncertain_tail_) {
+    handle(RolledBack{.is_withdrawn = true});
+  }
 }
 
 // ---- losses -----------------------------------------------------------------------------------------------

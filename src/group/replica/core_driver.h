@@ -22,6 +22,7 @@
 #include "consensus/contract/core.h"
 #include "consensus/contract/executor.h"
 #include "group/host_context.h"
+#include "group/lineage/lineage.h"
 #include "group/replica/core_timers.h"
 
 namespace quorate::group {
@@ -50,6 +51,9 @@ struct ReplicaStart {
   /// The number of the log frame that initialized a bootstrapped or uninitialized replica; otherwise 0. The core's
   /// first write must go into a later batch than that frame.
   std::uint64_t first_frame = 0;
+  Lineage lineage{};           ///< up to `discarded`, or to an earlier entry if a repair discards more
+  LogIndex known_commit{};     ///< the log is committed up to here, which the core may not know
+  bool has_restarted = false;  ///< the replica starts with a node that has run before
 };
 
 class CoreDriver {
@@ -67,9 +71,16 @@ class CoreDriver {
   void on_message(NodeId from, ByteView core_bytes, std::span<const consensus::Entry> entries);
   /// Called when the replica's log writes up to `write_seq` are durable.
   virtual void on_durable(WriteSeq write_seq);
-  void on_peer_up(NodeId node, Incarnation incarnation);
+  virtual void on_peer_up(NodeId node, Incarnation incarnation);
   virtual void on_peer_down(NodeId node, Incarnation incarnation);
   void on_peer_suspected(NodeId node) { handle(consensus::PeerSuspected{node}); }
+
+  /// Called when the node's disk was rolled back. A replica that follows a leader already has nothing left to protect.
+  void begin_rollback_recovery();
+  /// Call it at intervals. Returns true if the replica has recovered, or never had to.
+  bool continue_rollback_recovery();
+  /// Lets the replica count in full again; see consensus::RolledBack::is_withdrawn.
+  void cancel_rollback_recovery();
 
   [[nodiscard]] const consensus::Core& core() const { return *core_; }
   [[nodiscard]] GroupId group() const { return group_; }
@@ -87,6 +98,12 @@ class CoreDriver {
   [[nodiscard]] bool has_recorded_loss() const { return log_repair_.empty(); }
 
  protected:
+  enum class RollbackRecovery : std::uint8_t {
+    none,
+    isolated,     ///< the core gets no messages and does not campaign, until all voters have reported their terms
+    catching_up,  ///< the core has got consensus::RolledBack, and its tail is uncertain
+  };
+
   /// Takes ownership of `start.core` and `start.repair_log`.
   CoreDriver(ReplicaStart& start, HostContext& node);
 
@@ -97,6 +114,10 @@ class CoreDriver {
   virtual void end_iteration() = 0;
   /// Called when the replica's lost data has been repaired, and the log has durably recorded that.
   virtual void on_loss_repaired() {}
+  /// The value for consensus::RolledBack::highest_term; none while the voters are still being asked for it.
+  [[nodiscard]] virtual std::optional<Term> query_highest_term() { return Term(); }
+  /// True if an expired election timer must be postponed.
+  [[nodiscard]] virtual bool postpones_campaign() { return false; }
 
   /// Steps the core and processes the resulting effects.
   void handle(const consensus::Input& input);
@@ -130,6 +151,7 @@ class CoreDriver {
   bool handling_ = false;               ///< true while the core runs or its effects are being processed
   bool has_loss_ = false;               ///< the replica lost data to disk damage and is not repaired yet
   std::vector<wal::LogOp> log_repair_;  ///< pending repair operations, written before any other write
+  RollbackRecovery rollback_ = RollbackRecovery::none;
 
  private:
   void begin_input();
@@ -152,6 +174,7 @@ class CoreDriver {
   consensus::Executor executor_;
   std::optional<std::uint64_t> loss_end_frame_;  ///< log frame that records the repair, until it is durable
   bool iteration_end_scheduled_ = false;
+  bool had_uncertain_tail_ = false;  ///< before consensus::RolledBack
 
   // Buffers that every step reuses.
   std::vector<consensus::Effect> effects_;

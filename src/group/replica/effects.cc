@@ -8,7 +8,6 @@
 #include "base/assert.h"
 #include "base/injected_bug.h"
 #include "base/match.h"
-#include "consensus/contract/membership_codec.h"
 #include "group/replica/replica_impl.h"
 
 namespace quorate::group {
@@ -27,6 +26,10 @@ void ReplicaImpl::process_effect(Effect& effect) {
 }
 
 void ReplicaImpl::process_effect(Persist& effect) {
+  if (const LogIndex fork = node_.history.is_checked ? lineage_.find_fork(effect) : LogIndex(); !fork.is_none()) {
+    node_.owner.quarantine({group_, fork});  // a quorum has elected a leader that lacks this entry
+    return;
+  }
   std::vector<LogOp>& ops = node_.log_ops;
   ops.reserve(effect.ops.size());
   LogIndex lowest = kNoIndex;
@@ -35,6 +38,9 @@ void ReplicaImpl::process_effect(Persist& effect) {
   }
   if (lowest != kNoIndex) {
     durable_.on_write(effect.write_seq, lowest);
+  }
+  if (std::optional<LogOp> note = node_.history.is_checked ? lineage_.next_commit_note() : std::nullopt) {
+    ops.push_back(std::move(*note));
   }
   stages_.on_write(effect.write_seq);
   write_log_repair();
@@ -62,6 +68,9 @@ LogOp ReplicaImpl::to_log_op(PersistOp& op, LogIndex& lowest) {
       Match{[](SetState& one) { return LogOp{.kind = LogOp::Kind::set_state, .blob = std::move(one.blob)}; },
             [this, &touches](Put& one) {
               touches(one.entry.id.index);
+              if (std::exchange(last_put_term_, one.entry.id.term) != one.entry.id.term) {
+                exchange_.on_changed();
+              }
               throttle_.on_appended(one.entry.id.index, one.entry.payload.size());
               return LogOp{
                   .kind = LogOp::Kind::put,
@@ -82,7 +91,7 @@ LogOp ReplicaImpl::to_log_op(PersistOp& op, LogIndex& lowest) {
               throttle_.on_discarded(one.id.index);
               return LogOp{.kind = LogOp::Kind::discard_below,
                            .entry = {.id = one.id},
-                           .blob = encode_membership(base_membership_)};
+                           .blob = encode_log_base(base_membership_, lineage_up_to(one.id))};
             },
             [this, &touches](ResetTo& one) {
               touches(LogIndex(1));
@@ -91,11 +100,13 @@ LogOp ReplicaImpl::to_log_op(PersistOp& op, LogIndex& lowest) {
                 return !one.keeps_later || change.first <= one.snapshot.index;
               });
               discarded_ = one.snapshot;
+              lineage_.reset(std::exchange(offered_lineage_, {}).up_to(one.snapshot), one.snapshot);
+              exchange_.on_changed();
               throttle_.on_discarded(one.snapshot.index);
               return LogOp{.kind = one.keeps_later ? LogOp::Kind::discard_below : LogOp::Kind::reset_to,
                            .entry = {.id = one.snapshot},
                            .generation = one.generation,
-                           .blob = encode_membership(one.membership)};
+                           .blob = encode_log_base(one.membership, lineage_up_to(one.snapshot))};
             },
             [](SetCell& one) {
               return LogOp{.kind = LogOp::Kind::set_cell, .key = std::move(one.key), .blob = std::move(one.blob)};
@@ -106,6 +117,9 @@ LogOp ReplicaImpl::to_log_op(PersistOp& op, LogIndex& lowest) {
 void ReplicaImpl::process_effect(Send& effect) { outbox_.send(std::move(effect)); }
 
 void ReplicaImpl::process_effect(Commit& effect) {
+  if (lineage_.on_commit(effect.up_to)) {
+    exchange_.on_changed();
+  }
   stages_.on_commit(effect.up_to);
   applier_.commit(effect.up_to);
   apply();
@@ -179,6 +193,10 @@ void ReplicaImpl::process_effect(RoleChanged& effect) {
   }
   if (proposals_.has_batch()) {
     drop_batch();
+  }
+  exchange_.on_changed();
+  if (!effect.leader.is_none()) {
+    exchange_.on_leader_known();
   }
   trace("group.role_changed", effect.term.value());
   events_.on_role_changed(effect);

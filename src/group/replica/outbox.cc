@@ -85,7 +85,8 @@ Outbox::Attempt Outbox::collect(const Attach& attach, LogIndex& missing) {
 
 void Outbox::pass_to_links(const Send& message) {
   auto& [entries, parts, head] = node_.message;
-  encode_message(message.message.view(), entries, head, parts);
+  encode_message(message.message.view(), entries, head, parts,
+                 node_.mesh == nullptr ? std::string() : lineage_.attachment_for(message.to));
   const bool sent = node_.mesh != nullptr && node_.mesh->send(message.to, peer::Channel::consensus, group_, parts);
   parts.clear();
   if (!message.attach.has_value()) {

@@ -18,13 +18,14 @@
 #include "consensus/contract/effect.h"
 #include "env/timer.h"
 #include "group/host_context.h"
+#include "group/lineage/lineage_exchange.h"
 
 namespace quorate::group {
 
 class Outbox {
  public:
-  Outbox(GroupId group, HostContext& node, const ReplicaLimits& limits, Callback<> wake)
-      : group_(group), node_(node), limits_(limits), next_iteration_(node.loop, wake) {}
+  Outbox(GroupId group, HostContext& node, const ReplicaLimits& limits, LineageExchange& lineage, Callback<> wake)
+      : group_(group), node_(node), limits_(limits), lineage_(lineage), next_iteration_(node.loop, wake) {}
 
   void send(consensus::Send message);
   /// Appends to `out` the entry ranges that could not be sent since the last call.
@@ -57,6 +58,7 @@ class Outbox {
   GroupId group_;
   HostContext& node_;
   const ReplicaLimits& limits_;
+  LineageExchange& lineage_;
   std::vector<PeerQueue> queues_;  ///< one per node whose messages ever had to wait
   std::vector<consensus::SendDropped> dropped_;
   env::Timer next_iteration_;

@@ -16,6 +16,7 @@
 #include "base/version.h"
 #include "consensus/contract/core.h"
 #include "group/replica/record_pins.h"
+#include "group/state_machine/state_view.h"
 
 namespace quorate::group {
 
@@ -65,6 +66,10 @@ class Replica {
   /// Gives `to` a view of the group's records for a backup. This happens in a later loop iteration, when the engine has
   /// everything that is applied now. Needs no leader. `to` is not called if the replica stops first.
   virtual void pin_records(Callback<PinnedRecords> to) = 0;
+  /// See StateMachine::is_comparable().
+  [[nodiscard]] virtual bool is_comparable() const { return false; }
+  /// Fills in `view` when this replica has reached its index.
+  virtual void open_view(const std::shared_ptr<StateView>& view) { view->advance(StateView::Stage::lost); }
 
   /// Persists the commit index `index` in the log. This replica must already have applied that index. The record
   /// precedes everything that is appended later. After a restart the replica immediately applies entries up to `index`,
@@ -89,6 +94,8 @@ class Replica {
   [[nodiscard]] virtual Version cluster_version() const { return 0; }
   /// Sets cluster_version(). Called by the service of the first group, whose state machine stores that version.
   virtual void set_cluster_version(Version /*version*/) {}
+  /// True if the node is quarantined, or this replica recovers from a rollback. Even stale reads must then be refused.
+  [[nodiscard]] virtual bool has_untrusted_state() const { return false; }
   /// The last index known to be committed; never below applied().
   [[nodiscard]] virtual LogIndex committed() const = 0;
   /// The last index that the state machine has applied.

@@ -41,7 +41,10 @@ ReplicaImpl::ReplicaImpl(ReplicaStart start, HostContext& node, const ReplicaLim
       proposals_(start.terms_rise, node.proposed_bytes),
       throttle_(limits.throttle),
       stages_(node.clock, /*is_on=*/!is_range(start.group)),
-      outbox_(start.group, node, limits, Callback<>::to<&ReplicaImpl::report_unsent>(this)),
+      lineage_(start.group, node, start.terms_rise),
+      exchange_(start.group, start.self, node, core_, lineage_, start.has_restarted,
+                Callback<>::to<&ReplicaImpl::campaign_now>(this)),
+      outbox_(start.group, node, limits, exchange_, Callback<>::to<&ReplicaImpl::report_unsent>(this)),
       applier_(start.group, node, limits, state_machine, proposals_, first_applied(start.applied),
                Callback<>::to<&ReplicaImpl::resume_apply>(this)),
       sender_(start.group, start.incarnation, node, limits.snapshots,
@@ -55,6 +58,8 @@ ReplicaImpl::ReplicaImpl(ReplicaStart start, HostContext& node, const ReplicaLim
       discarded_(start.discarded),
       base_membership_(std::move(start.membership)),
       changes_(std::move(start.changes)) {
+  lineage_.reset(std::move(start.lineage), discarded_);
+  lineage_.on_commit(start.known_commit);
   applier_.know_committed(persisted_commit_);
   if (files_ != nullptr) {
     files_->set_owner(this);
@@ -66,6 +71,9 @@ void ReplicaImpl::begin_with(ReplicaStart start) {
                  applier_.applied());
   core_ = std::move(start.core);
   discarded_ = start.discarded;
+  lineage_.reset(start.generation == receiver_.present() ? start.lineage : offered_lineage_.up_to(discarded_),
+                 discarded_);
+  lineage_.on_commit(start.known_commit);
   log_repair_ = std::move(start.repair_log);
   base_membership_ = std::move(start.membership);
   changes_ = std::move(start.changes);
@@ -214,7 +222,13 @@ void ReplicaImpl::on_durable(WriteSeq write_seq) {
   }
 }
 
+void ReplicaImpl::on_peer_up(NodeId node, Incarnation incarnation) {
+  exchange_.forget(node);
+  CoreDriver::on_peer_up(node, incarnation);
+}
+
 void ReplicaImpl::on_peer_down(NodeId node, Incarnation incarnation) {
+  exchange_.forget(node);
   CoreDriver::on_peer_down(node, incarnation);
   if (!stopped_ && is_range(group_)) {  // free the snapshot slots, which other ranges may be waiting for
     sender_.on_peer_down(node);
@@ -222,6 +236,55 @@ void ReplicaImpl::on_peer_down(NodeId node, Incarnation incarnation) {
   }
   if (!stopped_) {
     events_.on_peer_down(node);
+  }
+}
+
+// ---- one history (../lineage/README.md) ---------------------------------------------------------------------
+
+bool ReplicaImpl::check_lineage(NodeId from, const GroupMessage& message) {
+  if (!started_ || !node_.history.is_checked) {
+    return true;
+  }
+  if (!message.lineage.empty() && !exchange_.on_message(from, message.lineage)) {
+    return false;
+  }
+  if (const LogIndex fork = lineage_.find_fork(message.entries); !fork.is_none()) {
+    node_.owner.on_fork(from, {group_, fork});
+    return false;
+  }
+  if (rollback_ == RollbackRecovery::isolated && !exchange_.has_summary_of(from)) {
+    exchange_.query(from);  // this log may not know that member
+  }
+  return !message.core_bytes.empty();
+}
+
+void ReplicaImpl::compare_with(std::span<const NodeId> nodes) {
+  for (const NodeId node : nodes) {
+    exchange_.query(node);
+  }
+}
+
+/// Also asks the voters that have reported, because they may have removed a missing one since.
+std::optional<Term> ReplicaImpl::query_highest_term() {
+  const LineageExchange::VoterReports reports = exchange_.voter_reports();
+  if (!reports.voters.empty() && reports.missing.empty()) {
+    return reports.highest_term;
+  }
+  compare_with(reports.voters);
+  return std::nullopt;
+}
+
+bool ReplicaImpl::postpones_campaign() {
+  return node_.history.is_listening || rollback_ == RollbackRecovery::isolated ||
+         exchange_.must_yield(rollback_ != RollbackRecovery::none);
+}
+
+void ReplicaImpl::write_commit_note() {
+  if (!started_ || !has_recorded_loss()) {
+    return;
+  }
+  if (std::optional<wal::LogOp> note = lineage_.next_commit_note()) {
+    node_.log.append(group_, WriteSeq(0), {std::move(*note)});
   }
 }
 
@@ -343,8 +406,10 @@ bool ReplicaImpl::read_entries(LogIndex first, LogIndex last, std::vector<Entry>
 /// too: that write may have held a vote, and there is no way to find out once the replica is gone.
 Loss ReplicaImpl::loss_without_entries() const {
   const CoreStatus status = core_->status();
-  return worse_of(status.loss, {.kind = status.uncertain_tail ? Loss::Kind::promises : Loss::Kind::tail,
-                                .end = {status.last, term_at(status.last)}});
+  return worse_of(
+      status.loss,
+      {.kind = status.uncertain_tail || rollback_ != RollbackRecovery::none ? Loss::Kind::promises : Loss::Kind::tail,
+       .end = {status.last, term_at(status.last)}});
 }
 
 bool ReplicaImpl::send(NodeId to, peer::Channel channel, Buffer message) {
@@ -356,6 +421,7 @@ bool ReplicaImpl::send(NodeId to, peer::Channel channel, Buffer message) {
 
 void ReplicaImpl::set_cluster_version(Version version) {
   node_.cluster_version = version;
+  node_.owner.on_cluster_version();
   if (node_.mesh != nullptr) {
     node_.mesh->set_cluster_version(version);
   }

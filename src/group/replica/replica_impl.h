@@ -20,6 +20,8 @@
 #include "group/host/engine_writer.h"
 #include "group/host/host.h"
 #include "group/host_context.h"
+#include "group/lineage/lineage_exchange.h"
+#include "group/message.h"
 #include "group/replica/applier.h"
 #include "group/replica/core_driver.h"
 #include "group/replica/durable_watermark.h"
@@ -57,8 +59,17 @@ class ReplicaImpl final : public CoreDriver,
   void stop() override;
   [[nodiscard]] Generation last_generation() const override { return receiver_.last_used(); }
 
+  /// Compares the lineage and the entries of a message with this log. Returns true if the core may get the message.
+  [[nodiscard]] bool check_lineage(NodeId from, const GroupMessage& message);
+  /// Makes these nodes compare their logs with this one.
+  void compare_with(std::span<const NodeId> nodes);
+  /// Stores the commit index, unless an earlier write has done that.
+  void write_commit_note();
+  [[nodiscard]] peer::Timeline timeline() { return lineage_.timeline(); }
+
   void on_snapshot_message(NodeId from, const SnapshotMessage& message);
   void on_durable(WriteSeq write_seq) override;
+  void on_peer_up(NodeId node, Incarnation incarnation) override;
   void on_peer_down(NodeId node, Incarnation incarnation) override;
   /// Node `requester` cannot read `entry` in its own log, and has asked for a copy. True if this replica can make
   /// progress without both that entry and that node. PayloadRepairOwner lists the conditions.
@@ -97,6 +108,8 @@ class ReplicaImpl final : public CoreDriver,
     return send(to, peer::Channel::service, std::move(message));
   }
   void pin_records(Callback<PinnedRecords> to) override;
+  [[nodiscard]] bool is_comparable() const override { return state_machine_.is_comparable(); }
+  void open_view(const std::shared_ptr<StateView>& view) override;
   void persist_commit(LogIndex index) override;
   [[nodiscard]] consensus::CoreStatus status() const override { return core_->status(); }
   [[nodiscard]] std::vector<consensus::MemberProgress> progress() const override { return core_->progress(); }
@@ -109,6 +122,9 @@ class ReplicaImpl final : public CoreDriver,
   [[nodiscard]] bool has_pending_proposals() const override { return proposals_.outstanding() > 0; }
   [[nodiscard]] Version cluster_version() const override { return node_.cluster_version; }
   void set_cluster_version(Version version) override;
+  [[nodiscard]] bool has_untrusted_state() const override {
+    return node_.history.is_quarantined || rollback_ != RollbackRecovery::none;
+  }
   [[nodiscard]] LogIndex committed() const override { return applier_.committed(); }
   [[nodiscard]] LogIndex applied() const override { return applier_.applied(); }
   [[nodiscard]] NodeId self() const override { return self_; }
@@ -123,7 +139,7 @@ class ReplicaImpl final : public CoreDriver,
   [[nodiscard]] LogIndex collectable() const override { return files_ == nullptr ? applied() : files_->saved(); }
   [[nodiscard]] LogIndex writable() const override;
   [[nodiscard]] LogIndex collect(LogIndex limit, env::RecordBatch& batch) override {
-    return state_machine_.collect(limit, batch);
+    return state_machine_.collect(applier_.views().limit_collection(limit), batch);
   }
   void on_written() override { serve_pins(0); }
   [[nodiscard]] bool discard(LogIndex durable) override;
@@ -147,6 +163,12 @@ class ReplicaImpl final : public CoreDriver,
   void on_readers_timer(std::uint64_t);
   void resume_apply(std::uint64_t);
   void report_unsent(std::uint64_t);
+
+  [[nodiscard]] std::optional<Term> query_highest_term() override;
+  [[nodiscard]] bool postpones_campaign() override;
+  void campaign_now(std::uint64_t) { timers_.set({consensus::TimerKind::election}); }
+  /// The lineage that the log's base and a snapshot carry; empty if this node keeps none.
+  [[nodiscard]] Lineage lineage_up_to(EntryId id) { return node_.history.is_checked ? lineage_.up_to(id) : Lineage(); }
 
   // snapshots: snapshot_transfer_and_log_retention.cc
   void send_snapshot(NodeId to, bool replaces_payloads);
@@ -215,6 +237,10 @@ class ReplicaImpl final : public CoreDriver,
   WaitingReads reads_;
   DurableWatermark durable_;
   PutLatencyStages stages_;
+  LogLineage lineage_;
+  LineageExchange exchange_;
+  Lineage offered_lineage_;  ///< of the last snapshot that the core asked for
+  Term last_put_term_;
   Outbox outbox_;
   Applier applier_;
   SnapshotSender sender_;

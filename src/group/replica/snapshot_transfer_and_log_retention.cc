@@ -141,7 +141,11 @@ void ReplicaImpl::on_snapshot_opened(std::uint64_t number, std::shared_ptr<Snaps
   if (!index.is_none() && index >= std::max(min_index, discarded_.index)) {
     const EntryId id{index, term_at(index)};
     QUORATE_ASSERT(!id.term.is_none(), "the log knows the term of a saved state", group_, index);
-    sender_.begin(to, {.id = id, .membership = membership_at(index), .replaces_payloads = replaces_payloads},
+    sender_.begin(to,
+                  {.id = id,
+                   .membership = membership_at(index),
+                   .replaces_payloads = replaces_payloads,
+                   .lineage = lineage_up_to(id)},
                   std::move(file));
   } else if (!replaces_payloads) {
     handle(SnapshotSent{.to = to, .delivered = false, .index = LogIndex()});
@@ -154,7 +158,11 @@ void ReplicaImpl::send_snapshot(NodeId to, bool replaces_payloads) {
   const Term term = term_at(index);
   QUORATE_ASSERT(!term.is_none(), "the log knows the term of the engine's last entry", group_, index);
   const RecordSpace space{group_, receiver_.present()};
-  sender_.begin(to, {.id = {index, term}, .membership = membership_at(index), .replaces_payloads = replaces_payloads},
+  sender_.begin(to,
+                {.id = {index, term},
+                 .membership = membership_at(index),
+                 .replaces_payloads = replaces_payloads,
+                 .lineage = lineage_up_to({index, term})},
                 node_.records.scan(space.first().view(), space.end_key().view()));
 }
 
@@ -170,6 +178,7 @@ void ReplicaImpl::pin_records(Callback<PinnedRecords> to) {
 void ReplicaImpl::serve_pins(std::uint64_t) {
   if (!stopped_ && adopting_.is_none()) {
     pins_.serve({group_, receiver_.present()}, write_progress.written);
+    applier_.views().on_written(write_progress.written, {group_, receiver_.present()}, node_.records);
   }
 }
 
@@ -181,6 +190,14 @@ void ReplicaImpl::process_effect(InstallSnapshot& effect) { wanted_ = effect.id;
 /// accepts only a snapshot that replaces them. It ignores other offers, because after a refusal its next payload
 /// request would only trigger a new offer. It also sticks to one sender, or two could preempt each other forever.
 void ReplicaImpl::on_offer(NodeId from, const SnapshotOffer& offer) {
+  if (started_ && node_.history.is_checked) {
+    const LogIndex fork =
+        lineage_.find_fork(lineage_.summarize(status().last), {.lineage = offer.lineage, .committed = offer.id.index});
+    if (!fork.is_none()) {
+      node_.owner.on_fork(from, {group_, fork});
+      return;
+    }
+  }
   if (started_ || (offer.replaces_payloads && !receiver_.receives_from_other_than(from) &&
                    node_.owner.on_snapshot_offered(group_, offer.id))) {
     receiver_.on_offer(from, offer);
@@ -191,16 +208,27 @@ void ReplicaImpl::on_offer(NodeId from, const SnapshotOffer& offer) {
 /// bypasses the core, because it may come from any member, not only from a leader that has compared the logs.
 bool ReplicaImpl::wants(NodeId from, const SnapshotOffer& offer) {
   if (offer.replaces_payloads) {
+    offered_lineage_ = started_ ? offered_lineage_ : offer.lineage;
     return !started_;
   }
   wanted_ = {};
   handle(SnapshotOffered{from, offer.id});
-  return std::exchange(wanted_, {}) == offer.id;
+  if (std::exchange(wanted_, {}) != offer.id) {
+    return false;
+  }
+  offered_lineage_ = offer.lineage;
+  return true;
 }
 
 bool ReplicaImpl::adopts(const SnapshotReceived& snapshot) {
   if (!started_) {
     return node_.owner.replace_payloads(group_, snapshot);
+  }
+  // The histories may have forked since the offer. The snapshot is then dropped, like the link to its sender.
+  const LogSummary sender{.lineage = offered_lineage_, .committed = snapshot.id.index};
+  if (node_.history.is_checked && (status().role == consensus::Role::leader ||
+                                   !lineage_.find_fork(lineage_.summarize(status().last), sender).is_none())) {
+    return false;
   }
   handle(snapshot);
   return !adopting_.is_none();
@@ -231,6 +259,16 @@ void ReplicaImpl::adopt(EntryId snapshot) {
   applier_.reset(QUORATE_INJECTED_BUG(snapshot_at_wrong_index) ? snapshot.index.next() : snapshot.index);
   trace("group.snapshot_adopted", snapshot.index.value());
   serve_reads();
+}
+
+void ReplicaImpl::open_view(const std::shared_ptr<StateView>& view) {
+  if (stopped_ || !started_ || !adopting_.is_none()) {
+    view->advance(StateView::Stage::lost);
+    return;
+  }
+  applier_.views().add(view);
+  applier_.views().on_applied(applier_.applied(), state_machine_);
+  serve_pins(0);
 }
 
 }  // namespace quorate::group

@@ -29,7 +29,7 @@ struct Encoder {
     begin(one.replaces_payloads ? SnapshotKind::offer_for_payloads : SnapshotKind::offer, one.session);
     writer.varint(one.id.index.value());
     writer.varint(one.id.term.value());
-    writer.sized_bytes(consensus::encode_membership(one.membership).view());
+    writer.sized_bytes(encode_log_base(one.membership, one.lineage).view());
     parts.push_back(writer.take_buffer());
   }
   void operator()(const SnapshotChunkRequest& one) {
@@ -70,11 +70,13 @@ struct Encoder {
 std::optional<SnapshotMessage> decode_offer(codec::Reader& reader, SnapshotOffer offer, codec::UnknownField* unknown) {
   offer.id.index = LogIndex(reader.varint());
   offer.id.term = Term(reader.varint());
-  std::optional<consensus::Membership> membership = consensus::decode_membership(reader.sized_bytes(), unknown);
+  const ByteView base = reader.sized_bytes();
+  std::optional<consensus::Membership> membership = consensus::decode_membership(base, unknown);
   if (!reader.ok() || !membership || offer.id.index.is_none() || offer.id.term.is_none()) {
     return std::nullopt;
   }
   offer.membership = std::move(*membership);
+  offer.lineage = lineage_in_log_base(base);
   return offer;
 }
 

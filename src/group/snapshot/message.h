@@ -25,6 +25,7 @@
 #include "codec/added_fields.h"
 #include "consensus/contract/entry.h"
 #include "env/record_store.h"
+#include "group/lineage/lineage.h"
 
 namespace quorate::group {
 
@@ -40,6 +41,7 @@ struct SnapshotOffer {
   /// True if this offer responds to a PayloadRequest. The receiving replica has not started yet, and the offer does not
   /// come from the sender's core.
   bool replaces_payloads = false;
+  Lineage lineage{};  ///< ends with `id`; empty if the sender keeps none
 };
 
 /// To the sender: all chunks below `next` have arrived, and the chunks in [`next`, `end`) may be sent.

@@ -65,6 +65,7 @@ void SnapshotSender::begin(NodeId to, SnapshotOffer content, Source records) {
   session->id = content.id;
   session->membership = std::move(content.membership);
   session->replaces_payloads = content.replaces_payloads;
+  session->lineage = std::move(content.lineage);
   session->records = std::move(records);
   session->began = now;
   session->progressed = now;
@@ -104,7 +105,8 @@ void SnapshotSender::offer(Session& session) {
   send(session.to, SnapshotOffer{.session = session.number,
                                  .id = session.id,
                                  .membership = session.membership,
-                                 .replaces_payloads = session.replaces_payloads});
+                                 .replaces_payloads = session.replaces_payloads,
+                                 .lineage = session.lineage});
   session.timer.arm(session.offered + limits_.repeat_after);
 }
 

@@ -78,6 +78,7 @@ class SnapshotSender {
     EntryId id;
     consensus::Membership membership;
     bool replaces_payloads = false;  ///< the snapshot is sent in response to a PayloadRequest
+    Lineage lineage;
     Source records;
     std::deque<Chunk> held;  ///< chunks that were read, but that the receiver has not acknowledged
     std::uint64_t first_held = 0;

@@ -23,6 +23,7 @@
 #include "base/time.h"
 #include "env/record_store.h"
 #include "group/state_machine/record_space.h"
+#include "group/state_machine/state_view.h"
 
 namespace quorate::group {
 
@@ -113,6 +114,13 @@ class StateMachine {
   /// read.
   virtual void adopt_restored() = 0;
   virtual void abandon_restore() = 0;
+
+  // ---- the consistency check ----
+  /// True if open_view() may be called.
+  [[nodiscard]] virtual bool is_comparable() const { return false; }
+  /// Describes the current state in `view`. Called between two entries. If it sets StateView::name_of, collect() must
+  /// be able to stop at exactly the current index.
+  virtual void open_view(const std::shared_ptr<StateView>& /*view*/) {}
 
   /// A hash of the whole logical state: equal on all replicas at equal indexes.
   virtual void hash_into(Hasher& hasher) const = 0;

@@ -68,6 +68,12 @@ std::string StateMachine::apply(const v1::Step& step, std::string_view command) 
   return call_c({}, functions_.apply, state_.get(), &converted, command.data(), command.size());
 }
 
+std::uint64_t StateMachine::replica_digest() {
+  std::uint64_t digest = 0;
+  call_c({}, functions_.replica_digest, state_.get(), &digest);
+  return digest;
+}
+
 void StateMachine::save(std::ostream& out) { call_c({.out = &out}, functions_.save, state_.get()); }
 
 std::function<void(std::ostream&)> StateMachine::freeze() {
@@ -131,6 +137,7 @@ StateMachineType state_machine_type<library::c::StateMachine>(quorate_state_mach
   StateMachineType type;
   type.is_on_disk = library::c::is_on_disk(functions);
   type.has_own_thread = functions.own_thread == nullptr ? type.is_on_disk : *functions.own_thread;
+  type.has_replica_digest = functions.replica_digest != nullptr;
   type.version = std::max<std::uint32_t>(functions.version, 1);
   type.check = functions.check == nullptr ? nullptr : library::c::check_command;
   type.make = [functions](const Path& directory) {

@@ -26,6 +26,7 @@ class StateMachine final : public v1::detail::AnyStateMachine {
   [[nodiscard]] const void* object() const override { return this; }
   std::string apply(const v1::Step& step, std::string_view command) override;
   std::optional<std::string> digest() override { return std::nullopt; }
+  std::uint64_t replica_digest() override;
   void save(std::ostream& out) override;
   std::function<void(std::ostream&)> freeze() override;
   void load(std::istream& in) override;

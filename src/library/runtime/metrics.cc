@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "base/text.h"
+#include "node/consistency/consistency_check.h"
 
 namespace quorate::library {
 namespace {
@@ -118,6 +119,10 @@ std::string metrics_of(const Member& member, const posix::PosixFiles& files) {
           host.recovery().damage.size());
   out.add("quorate_groups_in_repair", "Groups whose replica on this member waits for repair by other members.",
           host.groups_in_repair());
+  out.add("quorate_replica_comparisons_total", "Completed comparisons in which this member took part.",
+          member.node().consistency()->comparisons());
+  out.add("quorate_replica_mismatches_total", "Comparisons that confirmed a difference between replicas.",
+          member.node().consistency()->mismatches());
   out.add_times("quorate_log_sync_duration_seconds", "The latency of the log's fsync calls.",
                 files.write_times().syncs);
   return out.text();

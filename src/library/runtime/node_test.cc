@@ -198,6 +198,35 @@ class NodeThreadsOfEachProtocol : public NodeThreads, public testing::WithParamI
 INSTANTIATE_TEST_SUITE_P(All, NodeThreadsOfEachProtocol,
                          testing::Values(Protocol::raft, Protocol::multi_paxos, Protocol::zab));
 
+TEST_P(NodeThreadsOfEachProtocol, AStateMachineWithAChangedValueIsFound) {
+  struct FaultyCounter : Counter {
+    explicit FaultyCounter(bool faulty) : is_faulty(faulty) {}
+    std::string apply(Step step, std::string_view add) {
+      return Counter::apply(step, is_faulty && add == "13" ? "14" : add);
+    }
+    [[nodiscard]] std::uint64_t replica_digest() const { return static_cast<std::uint64_t>(value); }
+    bool is_faulty;
+  };
+  common_.protocol = GetParam();
+  common_.compare_interval = 10ms;
+  std::vector<Group<FaultyCounter>> groups;
+  for (const Member& one : common_.members) {
+    groups.push_back(open(options_of(one.name)).group<FaultyCounter>(1, one.name == "c").value());
+  }
+  const auto is_zero = [this](const std::string& name) {
+    return nodes_.at("a").metrics().contains("\nquorate_replica_" + name + "_total 0\n");
+  };
+  add_once(groups.front(), "1");
+  EXPECT_TRUE(eventually([&] { return !is_zero("comparisons"); }));
+  EXPECT_TRUE(is_zero("mismatches"));
+  add_once(groups.front(), "13");
+  EXPECT_TRUE(eventually([this] {
+    const std::lock_guard lock(mutex_);
+    return log_.contains("c differs from ") && log_.contains(" in the digest of the state machine");
+  }));
+  EXPECT_TRUE(eventually([&] { return !is_zero("mismatches"); }));
+}
+
 TEST_P(NodeThreadsOfEachProtocol, EveryCallWorksFromSeveralThreadsAndTheStateSurvives) {
   constexpr std::uint64_t kEach = 30;
   common_.protocol = GetParam();

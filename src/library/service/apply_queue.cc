@@ -67,6 +67,7 @@ void ApplyQueue::open_state_machine(v1::detail::StateMachineType type, Done<void
     }
     opened_ = std::move(done);
     is_on_disk_ = type.is_on_disk;
+    has_digest_ = type.has_replica_digest;
     queue_.add([this, type = std::move(type), from = StateName{generation_, manifest_.index}]() mutable {
       runner_.start(std::move(type), from);
     });
@@ -189,6 +190,17 @@ void ApplyQueue::after_queued_jobs(Job job) {
 
 void ApplyQueue::run_queries(std::shared_ptr<Queries> queries) {
   queue_.add([this, queries = std::move(queries)] { runner_.read(*queries); });
+}
+
+void ApplyQueue::open_view(const std::shared_ptr<group::StateView>& view) {
+  queue_.add([this, index = enqueued_, weak = std::weak_ptr(view)] {
+    workers_.post(Worker::loop, [weak, digest = runner_.digest_at(index)] {
+      if (const std::shared_ptr<group::StateView> open = weak.lock()) {
+        open->digest = digest.value_or(0);
+        open->advance(digest ? group::StateView::Stage::ready : group::StateView::Stage::lost);
+      }
+    });
+  });
 }
 
 void ApplyQueue::schedule(std::uint64_t) {

@@ -69,6 +69,8 @@ class ApplyQueue final : public group::FileStateMachine, private RunnerEvents, p
   void adopt_restored() override;
   void abandon_restore() override { snapshots_.abandon_receiving(); }
   void hash_into(Hasher& hasher) const override { hasher.add(enqueued_); }
+  [[nodiscard]] bool is_comparable() const override { return has_digest_ && is_running(); }
+  void open_view(const std::shared_ptr<group::StateView>& view) override;
 
   // group::FileStateMachine
   void set_owner(group::FileStateMachineOwner* owner) override;
@@ -119,6 +121,7 @@ class ApplyQueue final : public group::FileStateMachine, private RunnerEvents, p
   StateMachineStatus status_;
   Done<void> opened_;  ///< set while the state machine is being loaded for the first time
   bool is_on_disk_ = false;
+  bool has_digest_ = false;
   v1::Error damage_;  ///< the error to report once the manifest durably records the damage
 
   Generation generation_;

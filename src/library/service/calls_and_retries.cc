@@ -163,10 +163,10 @@ bool Calls::is_held(const Waiting& batch, Instant now) const {
 
 void Calls::send(Waiting& batch) {
   batch.sent = context_.clock.now();
-  if (batch.kind == Kind::local) {
+  if (batch.kind == Kind::local && !context_.replica->has_untrusted_state()) {
     context_.replica->note_local_read();
     note_queued(batch);
-  } else if (batch.kind == Kind::linearizable) {
+  } else if (batch.kind == Kind::local || batch.kind == Kind::linearizable) {
     batch.attempt = engine_.barrier_read(service::RequestEngine::ReadConsistency::linearizable, batch.deadline,
                                          service::ResponseCallback::to<&Calls::on_read_completed>(this, batch.ticket));
   } else if (!is_held(batch, batch.sent) && !waits_for_earlier(batch)) {

@@ -43,6 +43,7 @@ Status Member::start() {
   std::vector<std::unique_ptr<node::Service>> services;
   services.push_back(std::move(groups));
   QUORATE_TRY(node_.open(std::move(services)));
+  QUORATE_TRY(node_.check_quarantine());
   if (is_recovery_ && node_.member_sync().members().status().last.is_none()) {
     return fail(ErrorCode::invalid, "this member has never received any data; recover another member");
   }
@@ -250,25 +251,23 @@ void Member::on_notice(const node::Notice& notice) {
                 : notice.severity == node::Severity::warning ? v1::Severity::warning
                                                              : v1::Severity::error,
                 std::move(line));
-  if (notice.message == "peer rejected" && !stopped_ && shows_lost_directory(notice.fields.back().second)) {
+}
+
+/// Stops the member if a refusal shows that it has lost its data directory. Otherwise members with new directories
+/// could form a second cluster. The second condition covers a member whose data says that it has always been the only
+/// member, although a peer of the same cluster connects to it.
+void Member::on_refusal(peer::RefusalCode code, bool is_ours) {
+  const service::ClusterMembers& members = node_.member_sync().members();
+  const bool is_lost = !is_ours ? code == peer::RefusalCode::other_data_dir
+                                : code == peer::RefusalCode::unknown_node && members.all_ids().size() <= 1 &&
+                                      members.status().membership.all_nodes() == std::vector{node_.identity().self};
+  if (is_lost && !stopped_) {
     const std::string reason =
         "the cluster knows this member with another directory, so it has lost its data; call "
         "Node::remove_member and Node::add_member, and open it empty with Options::join";
     remember_stop(reason);
     on_failed({ErrorCode::foreign, reason});
   }
-}
-
-/// True if a peer's refusal shows that this member has lost its data directory. The member must then stop, or members
-/// with new directories could form a second cluster. The matched texts come from net/peer/handshake.cc. The second
-/// condition covers a member whose data says that it has always been the only member, although a peer of the same
-/// cluster connects to it.
-bool Member::shows_lost_directory(std::string_view refusal) const {
-  const std::string self = hex(node_.identity().self.value());
-  const service::ClusterMembers& members = node_.member_sync().members();
-  return refusal.starts_with("lost data: node " + self + " ") ||
-         (refusal.ends_with(" is not a member that node " + self + " knows") && members.all_ids().size() <= 1 &&
-          members.status().membership.all_nodes() == std::vector{node_.identity().self});
 }
 
 void Member::on_leader(v1::GroupNumber group, NodeId leader) {

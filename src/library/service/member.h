@@ -78,6 +78,7 @@ class Member final : private node::NodeEvents {
   void on_ready() override;
   void on_failed(const Error& reason) override;
   void on_removed(std::string_view reason) override;
+  void on_refusal(peer::RefusalCode code, bool is_ours) override;
   group::JoinResponse on_join_request(std::string_view urls) override;
   [[nodiscard]] std::vector<peer::MemberNames> configured_names() const override { return addresses_.listed_names(); }
   [[nodiscard]] history::Reading read_syncs() override { return owner_.read_syncs(); }
@@ -88,7 +89,6 @@ class Member final : private node::NodeEvents {
   void finish_recovery(std::uint64_t, Status flushed);
   void remember_stop(const std::string& reason);
   void on_leader(v1::GroupNumber group, NodeId leader);
-  [[nodiscard]] bool shows_lost_directory(std::string_view refusal) const;
   void begin_graceful_stop(std::string reason, Duration timeout);
   void end_when_idle(std::uint64_t);
 

@@ -107,6 +107,12 @@ bool MemberGroups::has_data(GroupId id) const {
   return !is_table_current_ || found == groups_.end() || found->second.service != nullptr;
 }
 
+bool MemberGroups::has_all_groups() const {
+  return std::ranges::all_of(table().groups(), [this](const auto& listed) {
+    return !is_hosted(number_of(listed.first)) || running_service(listed.first) != nullptr;
+  });
+}
+
 /// Blocks removals while a new group may be starting. The leader's safety check sees only the groups whose replicas it
 /// already runs. It would miss a group that was just registered, and that group may need the removed member.
 std::optional<std::string> MemberGroups::needs(NodeId member) const {

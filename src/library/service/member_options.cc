@@ -89,6 +89,7 @@ void set_times(const v1::Options& options, node::NodeOptions& node) {
   node.core.notifies_readers = true;
   node.service.request_timeout = options.timeout;
   node.service.steady_link_after = election;
+  node.comparison.interval = options.compare_interval;
   node.host.mesh.reconnect_max = election;
   // Flush the record store often, so that a newly created group is found there after a restart. That is cheap,
   // because the library rarely changes its records.
@@ -158,6 +159,8 @@ Status check_options(const v1::Options& options) {
       check_between<std::int64_t>("session_timeout", options.session_timeout.count(), 1, 3650 * kDaySeconds, " s"));
   QUORATE_TRY(
       check_between<std::int64_t>("close_timeout", options.close_timeout.count(), 1, 1000 * kDaySeconds, " ms"));
+  QUORATE_TRY(check_between<std::int64_t>("compare_interval", options.compare_interval.count(), 0,
+                                          365'000 * kDaySeconds, " ms"));
   QUORATE_TRY(check_between<std::size_t>("state_machine_threads", options.state_machine_threads, 1, 10'000, ""));
   QUORATE_TRY(check_between<std::size_t>("max_command_bytes", options.max_command_bytes, 1, kLargestCommandLimit, ""));
   return check_between<std::uint64_t>("save_after_bytes", options.save_after_bytes, 1, 1ULL << 40, "");
@@ -206,7 +209,11 @@ MemberConfig member_config(const v1::Options& options, node::ClusterIdentity ide
   node.core.campaigns_at_once = node.identity.bootstrapped && node.identity.members.front().id == node.identity.self;
   node.host.mesh.instance = instance;
   node.host.mesh.former_cluster_ids = 1000;  // each recovery adds 1 to the id
-  node.host.mesh.gossips = node.host.mesh.uses_detours = true;
+  node.host.mesh.gossips = node.host.mesh.uses_detours = node.host.mesh.checks_history = true;
+  node.advice_for_quarantine =
+      "to save its data, call Node::recover on a copy of its directory, on a machine that cannot reach the cluster. To "
+      "rejoin, call Node::remove_member and Node::add_member, and open it empty with Options::join";
+  node.advice_for_lost_voter = "If a member is lost, call Node::remove_member, or without a majority Node::recover";
   node.host.leader_priority = options.leader_priority;
   node.host.disk_reserve_bytes = options.disk_reserve_bytes;
   node.host.mesh.cluster_version = 1;  // the library did not exist before version 1

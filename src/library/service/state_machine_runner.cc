@@ -126,6 +126,18 @@ void StateMachineRunner::read(Queries& queries) {
   }
 }
 
+std::optional<std::uint64_t> StateMachineRunner::digest_at(LogIndex index) {
+  if (is_stopped_ || reached_.index > index || type_.version != metadata_.version) {
+    return std::nullopt;
+  }
+  std::optional<std::uint64_t> digest;
+  if (const Status called = call_state_machine("replica_digest", [&] { digest = state_machine_->replica_digest(); });
+      !called) {
+    stop(called.error());
+  }
+  return digest;
+}
+
 void StateMachineRunner::publish() {
   applied_.store(metadata_.index, std::memory_order_relaxed);
   version_.store(metadata_.version, std::memory_order_relaxed);

@@ -47,6 +47,9 @@ class StateMachineRunner {
   /// Applies the operations of one log entry. `replies` holds the calls that wait for them; it may be null.
   void apply(LogIndex index, ByteView entry, Replies* replies);
   void read(Queries& queries);
+  /// The state machine's replica_digest(). All entries up to `index` must have been applied. Returns nullopt if the
+  /// state is ahead of `index`, or if other members may run another version of the state machine.
+  [[nodiscard]] std::optional<std::uint64_t> digest_at(LogIndex index);
   /// Saves the state. All entries up to `index` must have been applied, and be durable in the log. `copy`: for an
   /// on-disk state machine, a directory for copy_to(), or empty.
   void save(LogIndex index, const std::filesystem::path& copy);

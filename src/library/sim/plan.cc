@@ -54,6 +54,7 @@ MemberConfig draw_config(const Plan& plan, const v1::Options& options, node::Clu
   group.first_quiescing_group = plan.quiesces ? 1 : 2;
 
   node::NodeOptions& node = config.node;
+  node.comparison = {.interval = 4 * plan.election_timeout, .pause = {}};
   // Rare heartbeats mean fewer events to simulate.
   node.core.heartbeat_interval = node.host.mesh.heartbeat_interval = plan.election_timeout / 5;
   node.core.window_messages = random.between(1, 16);

@@ -8,7 +8,7 @@
 #include "library/sim/clients.h"
 #include "library/sim/operator.h"
 #include "library/sim/scratch.h"
-#include "testing/sim/faults/lasting_fault.h"
+#include "testing/sim/faults/rolled_back_disks.h"
 
 namespace quorate::library::simulated {
 namespace {
@@ -47,6 +47,11 @@ class ClusterRun {
     }
     if (supervisor_.plan().ends_with_deletion && !cluster_.has_failed()) {
       operator_.delete_group();
+    }
+    // The state machine's checks go on, so no write may be lost.
+    const bool is_whole = !supervisor_.plan().ends_with_recovery && !supervisor_.plan().ends_with_deletion;
+    if (const std::optional<std::uint64_t> choice = supervisor_.rollback_choice(); choice && is_whole) {
+      sim::roll_back_disks(cluster_, sim::Random(*choice), {std::bind_front(&ClusterRun::try_access, this)}, false);
     }
     cluster_.record_event_totals();
   }

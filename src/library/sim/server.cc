@@ -227,6 +227,18 @@ void Server::close() {
   }
 }
 
+std::function<void()> Server::snapshot_disk() {
+  namespace fs = std::filesystem;
+  const fs::path copy = state_machine_root_.string() + "-snapshot";
+  fs::create_directories(state_machine_root_);
+  fs::copy(state_machine_root_, copy, fs::copy_options::recursive | fs::copy_options::copy_symlinks);
+  return [this, copy, roll_back = sim::Server::snapshot_disk()] {
+    roll_back();
+    fs::remove_all(state_machine_root_);
+    fs::rename(copy, state_machine_root_);
+  };
+}
+
 void Server::lose_records() {
   GroupFiles files(group_of(kGroup), {.state_machine_root = state_machine_root_}, disk());
   const Status removed = files.remove_generations(Generation(), Generation(UINT32_MAX));

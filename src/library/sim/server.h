@@ -41,6 +41,7 @@ class Server final : public sim::Server, private MemberOwner {
   }
   void set_engine(const env::MemoryStoreBehaviour& behaviour) override;
   void lose_records() override;
+  [[nodiscard]] std::function<void()> snapshot_disk() override;
 
   /// The running member; null while the process is down or still joining the cluster.
   [[nodiscard]] Member* member() const { return member_.get(); }

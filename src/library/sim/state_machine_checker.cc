@@ -31,6 +31,7 @@ StateMachineChecker::StateMachineChecker(const std::vector<v1::detail::Subject>&
 
 v1::detail::StateMachineType StateMachineChecker::type_for(std::shared_ptr<ProcessState> host) {
   v1::detail::StateMachineType type = kinds_[host->kind].type;
+  type.has_replica_digest = true;
   type.check = [](std::string_view command) { return std::string(number_before(command) == 0 ? "it is wrong" : ""); };
   type.make = [this, host = std::move(host)](const v1::Path& directory) {
     if (++host->state_machines_made > 1) {

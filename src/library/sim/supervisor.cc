@@ -26,8 +26,8 @@ sim::FaultOptions draw_fault_options(const Plan& plan, sim::Random random) {
     options.exclude(sim::needs_fixed_servers);
   }
   // The clients take backups through the API. The others would have to replace the state machine's real directory too.
-  for (const sim::Fault fault : {sim::Fault::take_backup, sim::Fault::change_membership, sim::Fault::lost_directory,
-                                 sim::Fault::old_copy, sim::Fault::cloned_disk}) {
+  for (const sim::Fault fault :
+       {sim::Fault::take_backup, sim::Fault::change_membership, sim::Fault::lost_directory, sim::Fault::cloned_disk}) {
     options.exclude(fault);
   }
   return options;

@@ -34,6 +34,7 @@ class Supervisor final : private sim::ClusterObserver {
   void begin(Duration time);
   [[nodiscard]] bool has_faults() const { return !faults_.have_ended(); }
   [[nodiscard]] std::optional<std::uint64_t> lasting_choice() const { return faults_.lasting_choice(); }
+  [[nodiscard]] std::optional<std::uint64_t> rollback_choice() const { return faults_.rollback_choice(); }
   /// Ends the process now, and starts a new one soon.
   void take_down(Server& server, bool loses_power);
 

@@ -14,9 +14,10 @@ namespace {
 
 constexpr std::string_view kHelloMagic = "quorpeer";
 constexpr std::size_t kMaxRefusalText = 256;
-// The hello's last byte if Hello::offers_link is set. It is a newline so that an HTTP server, if reached by mistake,
+// The byte that stands for Hello::offers_link. It is a newline so that an HTTP server, if reached by mistake,
 // responds immediately.
 constexpr std::uint8_t kOffersLink = '\n';
+constexpr std::uint8_t kHasHistory = 1;
 constexpr std::string_view kDefaultProtocol = "raft";  // the only protocol of the versions that do not send this field
 
 std::string versions(std::uint16_t oldest, std::uint16_t newest) {
@@ -48,8 +49,17 @@ std::string encode_hello(const Hello& hello) {
   writer.u64(hello.instance.data_dir_id);
   writer.u64(hello.instance.start);
   writer.u32(hello.runs_as);
-  if (hello.offers_link) {
-    writer.u8(kOffersLink);
+  if (hello.offers_link || hello.history) {
+    writer.u8(hello.offers_link ? kOffersLink : 0);
+  }
+  if (hello.history) {
+    writer.u8(kHasHistory);
+    writer.varint(hello.history->timeline.index.value());
+    writer.u32(hello.history->timeline.checksum);
+    writer.varint(hello.history->repairs);
+    writer.u64(hello.history->data_dir_id);
+    write_seen_starts(writer, hello.history->seen);
+    writer.u8(hello.history->is_voter ? 1 : 0);
   }
   return writer.take();
 }
@@ -79,6 +89,13 @@ Result<Hello> decode_hello(ByteView body) {
     hello.runs_as = reader.u32();
   }
   hello.offers_link = reader.ok() && reader.remaining() > 0 && reader.u8() == kOffersLink;
+  if (reader.ok() && reader.remaining() > 0 && reader.u8() == kHasHistory) {
+    hello.history = {{LogIndex(reader.varint()), reader.u32()},
+                     reader.varint(),
+                     reader.u64(),
+                     read_seen_starts(reader),
+                     reader.u8() != 0};
+  }
   // Later versions may append fields: ignore the rest.
   if (!reader.ok() || magic != kHelloMagic) {
     return fail(ErrorCode::invalid, "the first message is not a Quorate hello");
@@ -95,6 +112,9 @@ std::string encode_refusal(const Refusal& refusal) {
   writer.bytes(kHelloMagic);
   writer.u8(static_cast<std::uint8_t>(refusal.code));
   writer.sized_bytes(std::string_view(refusal.text).substr(0, kMaxRefusalText));
+  if (refusal.has_divergence()) {
+    write_divergence(writer, refusal.divergence);
+  }
   return writer.take();
 }
 
@@ -104,11 +124,16 @@ Result<Refusal> decode_refusal(ByteView body) {
   Refusal refusal;
   refusal.code = static_cast<RefusalCode>(reader.u8());
   refusal.text = std::string(reader.sized_bytes());
+  if (refusal.has_divergence()) {
+    refusal.divergence = read_divergence(reader);
+  }
   if (!reader.ok() || magic != kHelloMagic || refusal.text.size() > kMaxRefusalText) {
     return fail(ErrorCode::invalid, "not the refusal of a Quorate node");
   }
   // The text is written to logs: remove control characters, so that it cannot end a line or move a cursor.
-  std::replace_if(refusal.text.begin(), refusal.text.end(), [](char c) { return c < 0x20 || c == 0x7F; }, '?');
+  for (std::string* text : {&refusal.text, &refusal.divergence.detail}) {
+    std::ranges::replace_if(*text, [](char c) { return c < 0x20 || c == 0x7F; }, '?');
+  }
   return refusal;
 }
 
@@ -189,7 +214,8 @@ std::optional<Refusal> validate_hello(const Hello& hello, const Hello& self, boo
   return std::nullopt;
 }
 
-std::optional<Refusal> validate_incarnation(const Hello& hello, const ProcessInstance& known, NodeId self) {
+std::optional<Refusal> validate_incarnation(const Hello& hello, const ProcessInstance& known, NodeId self,
+                                            bool checks_ancestry) {
   const std::string node = "node " + hex(hello.from.value());
   if (known.data_dir_id != 0 && hello.instance.data_dir_id != known.data_dir_id &&
       !QUORATE_INJECTED_BUG(accept_other_data_dir)) {
@@ -197,7 +223,7 @@ std::optional<Refusal> validate_incarnation(const Hello& hello, const ProcessIns
                    "lost data: " + node + " was here before with another data directory than it has now, node " +
                        hex(self.value()) + " says; put the right one back, or remove the member and add a new one"};
   }
-  if (QUORATE_INJECTED_BUG(accept_older_incarnation)) {
+  if (checks_ancestry) {
     return std::nullopt;
   }
   const std::string number = std::to_string(hello.instance.incarnation.value());
@@ -220,8 +246,22 @@ Refusal duplicate_refusal(NodeId node, NodeId self) {
                                       " runs in another process, which still answers node " + hex(self.value())};
 }
 
-bool is_duplicate_refusal(std::string_view text, NodeId node, NodeId by) {
-  return text == duplicate_refusal(node, by).text;
+Refusal fork_refusal(NodeId one, NodeId other, const Divergence& fork) {
+  return {RefusalCode::forked,
+          "forked history: nodes " + hex(std::min(one, other).value()) + " and " + hex(std::max(one, other).value()) +
+              " differ at index " + std::to_string(fork.index.value()) + " of group " +
+              std::to_string(fork.group.value()),
+          fork};
+}
+
+Refusal quarantine_refusal(NodeId self, const Divergence& divergence) {
+  return {RefusalCode::quarantined, "quarantined: node " + hex(self.value()) + " has other data than the majority",
+          divergence};
+}
+
+Refusal timeline_refusal(NodeId node, NodeId self) {
+  return {RefusalCode::wrong_cluster, "wrong cluster: the clusters of node " + hex(node.value()) + " and node " +
+                                          hex(self.value()) + " have the same id, but were founded separately"};
 }
 
 std::optional<Refusal> validate_version(const Hello& hello, Version cluster_version) {

@@ -6,20 +6,22 @@
 //    name the other in its hello.
 // 2. A hello and a refusal have the same layout in every version. So any two versions can report to each other why they
 //    are incompatible.
-// 3. An older instance of a node, or one with a different data directory, never replaces an instance that this node has
-//    accepted.
+// 3. An instance with a different data directory never replaces an instance that this node has accepted. An older
+//    instance does so only if it keeps an ancestry, and thus learns from this node's hello that it is old.
 // Pure; docs/internals/formats/peer.md describes the format.
 
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/bytes.h"
 #include "base/ids.h"
 #include "base/result.h"
 #include "base/version.h"
 #include "consensus/quorum/phase_sizes.h"
+#include "net/peer/disk_state.h"
 #include "net/peer/process_instance.h"
 
 namespace quorate::peer {
@@ -28,6 +30,26 @@ inline constexpr std::uint16_t kProtocolVersion = 1;        ///< the version of 
 inline constexpr std::uint16_t kOldestProtocolVersion = 1;  ///< the oldest version that it understands
 inline constexpr std::size_t kMaxHandshakeBytes = 512;      ///< the largest body of a hello or a refusal
 inline constexpr std::size_t kMaxConsensusName = 64;
+
+/// Identifies one founding of a cluster by the first entry that a leader appended to the log of its first group.
+struct Timeline {
+  LogIndex index{};  ///< none: the timeline is not known
+  std::uint32_t checksum = 0;
+
+  [[nodiscard]] bool contradicts(const Timeline& other) const { return index == other.index && *this != other; }
+  friend bool operator==(const Timeline&, const Timeline&) = default;
+};
+
+/// The part of a hello that is sent with MeshConfig::checks_history.
+struct HelloHistory {
+  Timeline timeline{};
+  std::uint64_t repairs = 0;      ///< DiskProgress::repairs of the sender
+  std::uint64_t data_dir_id = 0;  ///< of the receiver, as the sender knows it
+  std::vector<SeenStart> seen{};  ///< the receiver's starts
+  bool is_voter = false;          ///< the sender votes in its first group, and is not quarantined
+
+  friend bool operator==(const HelloHistory&, const HelloHistory&) = default;
+};
 
 struct Hello {
   std::uint16_t version = kProtocolVersion;
@@ -45,6 +67,7 @@ struct Hello {
   Version runs_as = 0;
   /// The sender opened this connection and will use it as the link, no matter which node has the greater id.
   bool offers_link = false;
+  std::optional<HelloHistory> history{};
 
   friend bool operator==(const Hello&, const Hello&) = default;
 };
@@ -65,13 +88,18 @@ enum class RefusalCode : std::uint8_t {
   other_data_dir = 12,   ///< the same node was accepted before with a different data directory
   old_program = 13,      ///< the peer's running version is older than the cluster version
   duplicate = 14,        ///< another process with the same node id is still alive and holds the link
+  forked = 15,           ///< the two nodes have different entries at a committed index
+  quarantined = 16,      ///< the refusing node's data differs from that of a majority
   /// The peer's certificate does not belong to the member that it claims to be.
   wrong_certificate = 20,
 };
 
 struct Refusal {
   RefusalCode code = RefusalCode::version;
-  std::string text;  ///< text for the refused side's log
+  std::string text;         ///< text for the refused side's log
+  Divergence divergence{};  ///< only for `forked` and `quarantined`
+
+  [[nodiscard]] bool has_divergence() const { return code == RefusalCode::forked || code == RefusalCode::quarantined; }
 };
 
 [[nodiscard]] std::string encode_hello(const Hello& hello);
@@ -90,15 +118,19 @@ struct Refusal {
 /// known node may connect. `is_known`: hello.from is a known node.
 [[nodiscard]] std::optional<Refusal> validate_hello(const Hello& hello, const Hello& self, bool is_known);
 
-/// Checks the hello of a node that this node (`self`) last accepted as the instance `known`. The sender must not be
-/// older than `known`.
-[[nodiscard]] std::optional<Refusal> validate_incarnation(const Hello& hello, const ProcessInstance& known,
-                                                          NodeId self);
+/// Checks the hello of a node that this node (`self`) last accepted as the instance `known`. The sender must have the
+/// same data directory. It must not be older than `known`, unless it `checks_ancestry` itself.
+[[nodiscard]] std::optional<Refusal> validate_incarnation(const Hello& hello, const ProcessInstance& known, NodeId self,
+                                                          bool checks_ancestry = false);
 
 /// The refusal that `self` sends to a process of `node` while it has a working link to another process of `node`.
 [[nodiscard]] Refusal duplicate_refusal(NodeId node, NodeId self);
-/// True if `text` is that of duplicate_refusal(node, by).
-[[nodiscard]] bool is_duplicate_refusal(std::string_view text, NodeId node, NodeId by);
+/// The refusal between two nodes whose logs have forked.
+[[nodiscard]] Refusal fork_refusal(NodeId one, NodeId other, const Divergence& fork);
+/// The refusal that the quarantined node `self` sends to all others.
+[[nodiscard]] Refusal quarantine_refusal(NodeId self, const Divergence& divergence);
+/// The refusal that `self` sends to a node of another founding with the same cluster id.
+[[nodiscard]] Refusal timeline_refusal(NodeId node, NodeId self);
 
 /// Checks the hello of a known node: it must not run as a version older than the cluster version.
 [[nodiscard]] std::optional<Refusal> validate_version(const Hello& hello, Version cluster_version);

@@ -8,6 +8,7 @@ namespace {
 
 constexpr std::uint8_t kKeepaliveFlag = 1;
 constexpr std::uint8_t kGossipFlag = 2;
+constexpr std::uint8_t kDiskFlag = 4;
 
 }  // namespace
 
@@ -16,15 +17,20 @@ Buffer encode_heartbeat(const Heartbeat& heartbeat) {
   body.u64(heartbeat.sent_at);
   body.u64(heartbeat.echo);
   body.u64(heartbeat.held);
-  const bool has_flags = heartbeat.is_keepalive || !heartbeat.gossip.empty();
+  const bool has_flags = heartbeat.is_keepalive || !heartbeat.gossip.empty() || heartbeat.disk;
   if (heartbeat.wall_ms || has_flags) {
     body.u64(heartbeat.wall_ms.value_or(0));
   }
   if (has_flags) {
-    body.u8((heartbeat.is_keepalive ? kKeepaliveFlag : 0) | (heartbeat.gossip.empty() ? 0 : kGossipFlag));
+    body.u8((heartbeat.is_keepalive ? kKeepaliveFlag : 0) | (heartbeat.gossip.empty() ? 0 : kGossipFlag) |
+            (heartbeat.disk ? kDiskFlag : 0));
   }
   if (!heartbeat.gossip.empty()) {
     body.sized_bytes(heartbeat.gossip);
+  }
+  if (heartbeat.disk) {
+    body.varint(heartbeat.disk->position);
+    body.varint(heartbeat.disk->repairs);
   }
   return body.take_buffer();
 }
@@ -41,6 +47,9 @@ std::optional<Heartbeat> decode_heartbeat(ByteView body) {
   const std::uint8_t flags = reader.u8();
   heartbeat.is_keepalive = reader.ok() && (flags & kKeepaliveFlag) != 0;
   heartbeat.gossip = (flags & kGossipFlag) != 0 ? reader.sized_bytes() : ByteView();
+  if (const DiskProgress disk{reader.varint(), reader.varint()}; (flags & kDiskFlag) != 0 && reader.ok()) {
+    heartbeat.disk = disk;
+  }
   return heartbeat;
 }
 

@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "base/bytes.h"
+#include "net/peer/disk_ancestry.h"
 
 namespace quorate::peer {
 
@@ -15,6 +16,7 @@ struct Heartbeat {
   std::optional<std::uint64_t> wall_ms{};  ///< the sender's wall clock; older versions do not send it
   bool is_keepalive = false;               ///< true if sent for a busy event loop; the other fields are then 0
   ByteView gossip{};                       ///< see gossip.h; empty in most heartbeats
+  std::optional<DiskProgress> disk{};      ///< of the sender; set if both nodes check their history
 };
 
 [[nodiscard]] Buffer encode_heartbeat(const Heartbeat& heartbeat);

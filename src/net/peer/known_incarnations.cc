@@ -14,12 +14,19 @@ namespace {
 
 constexpr std::string_view kFileMagic = "quorlife";
 constexpr std::uint32_t kVersion = 1;
-// In this file version, added fields (codec/added_fields.h) precede the checksum. Only future releases write it.
+// In this file version, added fields (codec/added_fields.h) precede the checksum.
 constexpr std::uint32_t kVersionWithAddedFields = 2;
+constexpr std::uint64_t kDisksField = 1;
+constexpr std::uint64_t kVersionWithDisks = 4;
+constexpr std::size_t kFramingBytes = 32;  // for the sizes and the number of the added field, and the checksum
+constexpr std::uint8_t kMayLackGroups = 1;
+constexpr std::uint8_t kHasUniqueIncarnations = 2;
+constexpr std::uint8_t kIsQuarantined = 4;
+constexpr std::size_t kMaxOwnBytes = 6000;  // of a DiskState without the members' URLs
 constexpr std::size_t kCopyBytes = std::size_t{16} << 10;
 constexpr std::size_t kHeadBytes = 24;
 constexpr std::size_t kNodeBytes = 32;
-static_assert(kHeadBytes + KnownIncarnations::kMaxNodes * kNodeBytes + sizeof(std::uint32_t) <= kCopyBytes);
+static_assert(kHeadBytes + KnownIncarnations::kMaxNodes * kNodeBytes + kMaxOwnBytes + kFramingBytes <= kCopyBytes);
 
 bool was_never_written(ByteView copy) {
   return std::ranges::all_of(copy, [](char byte) { return byte == '\0'; });
@@ -99,26 +106,64 @@ const ProcessInstance* KnownIncarnations::find(NodeId node) const {
   return found == contents_.instances.end() ? nullptr : &found->second;
 }
 
-bool KnownIncarnations::record(NodeId node, const ProcessInstance& instance) {
+bool KnownIncarnations::record(NodeId node, const ProcessInstance& instance, std::optional<DiskProgress> progress) {
   const ProcessInstance* known = find(node);
   if (known == nullptr || *known != instance) {
     QUORATE_ASSERT(known != nullptr || contents_.instances.size() < kMaxNodes, "a cluster has fewer members", node);
     contents_.instances[node] = instance;
-    if (file_ != nullptr) {
-      waiting_.push_back(node);
+    if (progress) {
+      std::vector<SeenStart>& seen = contents_.seen[node];
+      seen.resize(std::min(seen.size(), kMaxSeenStarts - 1));
+      seen.push_back({instance.incarnation, instance.start, *progress});
+    } else {
+      contents_.seen.erase(node);
     }
+    save(node);
   }
-  const bool waits = std::ranges::count(waiting_, node) + std::ranges::count(in_write_, node) > 0;
-  if (waits && in_write_.empty()) {
-    write();
-  }
-  return !waits;
+  return std::ranges::count(waiting_, node) + std::ranges::count(in_write_, node) == 0;
 }
 
-void KnownIncarnations::forget(NodeId node) { contents_.instances.erase(node); }
+std::vector<SeenStart> KnownIncarnations::seen_starts(NodeId node) const {
+  const auto found = contents_.seen.find(node);
+  return found == contents_.seen.end() ? std::vector<SeenStart>() : found->second;
+}
+
+void KnownIncarnations::note_progress(NodeId node, DiskProgress progress) {
+  if (const ProcessInstance* instance = find(node)) {
+    const std::vector<SeenStart> latest{{instance->incarnation, instance->start, progress}};
+    has_unsaved_progress_ |= std::exchange(contents_.seen[node], latest) != latest;
+  }
+}
+
+void KnownIncarnations::save(NodeId waiting) {
+  if (file_ != nullptr) {
+    waiting_.push_back(waiting);
+    if (in_write_.empty()) {
+      write();
+    }
+  }
+}
+
+void KnownIncarnations::save_progress() {
+  if (has_unsaved_progress_ && in_write_.empty()) {
+    save(NodeId());
+  }
+}
+
+Status KnownIncarnations::save_now() {
+  QUORATE_ASSERT(in_write_.empty(), "one write runs at a time");
+  ++contents_.sequence;
+  return write_both_copies();
+}
+
+void KnownIncarnations::forget(NodeId node) {
+  contents_.instances.erase(node);
+  contents_.seen.erase(node);
+}
 
 void KnownIncarnations::write() {
   in_write_ = std::exchange(waiting_, {});
+  has_unsaved_progress_ = false;
   ++contents_.sequence;
   written_ = encode(contents_);
   written_view_ = written_;
@@ -148,10 +193,55 @@ void KnownIncarnations::on_written(std::uint64_t copy, Status status) {
   }
 }
 
+/// The members' URLs and the seen starts are left out as far as they exceed `max_bytes`.
+std::string KnownIncarnations::encode_disks(const Contents& kept, std::size_t max_bytes) {
+  const DiskState& own = kept.own;
+  codec::Writer writer;
+  writer.u8((own.may_lack_groups ? kMayLackGroups : 0) | (own.has_unique_incarnations ? kHasUniqueIncarnations : 0) |
+            (own.quarantine ? kIsQuarantined : 0));
+  own.ancestry.write(writer);
+  writer.varint(own.witnesses.size());
+  for (const NodeId witness : own.witnesses) {
+    writer.u64(witness.value());
+  }
+  if (own.quarantine) {
+    write_divergence(writer, *own.quarantine);
+  }
+  writer.sized_bytes(writer.size() + own.member_urls.size() <= max_bytes ? own.member_urls : "");
+  for (const auto& [node, starts] : kept.seen) {
+    codec::Writer one;
+    one.u64(node.value());
+    write_seen_starts(one, starts);
+    writer.bytes(writer.size() + one.size() <= max_bytes ? one.view() : ByteView());
+  }
+  return writer.take();
+}
+
+bool KnownIncarnations::decode_disks(ByteView bytes, Contents& kept) {
+  DiskState& own = kept.own;
+  codec::Reader reader(bytes);
+  const std::uint8_t flags = reader.u8();
+  own.may_lack_groups = (flags & kMayLackGroups) != 0;
+  own.has_unique_incarnations = (flags & kHasUniqueIncarnations) != 0;
+  own.ancestry = DiskAncestry::read(reader);
+  for (std::uint64_t left = reader.varint(); left > 0 && reader.ok(); --left) {
+    own.witnesses.emplace_back(reader.u64());
+  }
+  if ((flags & kIsQuarantined) != 0) {
+    own.quarantine = read_divergence(reader);
+  }
+  own.member_urls = reader.sized_bytes();
+  while (reader.ok() && !reader.at_end()) {
+    const NodeId node(reader.u64());
+    kept.seen[node] = read_seen_starts(reader);
+  }
+  return reader.ok();
+}
+
 std::string KnownIncarnations::encode(const Contents& kept) {
   codec::Writer writer;
   writer.bytes(kFileMagic);
-  writer.u32(kVersion);
+  writer.u32(kVersionWithAddedFields);
   writer.u32(static_cast<std::uint32_t>(kept.instances.size()));
   writer.u64(kept.sequence);
   for (const auto& [node, instance] : kept.instances) {
@@ -160,6 +250,14 @@ std::string KnownIncarnations::encode(const Contents& kept) {
     writer.u64(instance.data_dir_id);
     writer.u64(instance.start);
   }
+  const std::string disks = encode_disks(kept, kCopyBytes - writer.size() - kFramingBytes);
+  codec::Writer fields;
+  if (kept.own.quarantine || !kept.own.witnesses.empty()) {  // an older program would vote with this disk
+    codec::write_critical_field(fields, kDisksField, kVersionWithDisks, disks);
+  } else {
+    codec::write_added_field(fields, kDisksField, disks);
+  }
+  writer.sized_bytes(fields.view());
   writer.u32(codec::crc32c(writer.view()));
   return writer.take();
 }
@@ -183,8 +281,10 @@ Result<KnownIncarnations::Contents> KnownIncarnations::decode(ByteView copy) {
       reader.u32() != codec::crc32c(copy.substr(0, summed)) || !reader.ok()) {
     return fail(ErrorCode::corrupt, "a copy is damaged");
   }
-  codec::UnknownField unknown;
-  if (!codec::skip_added_fields(fields, &unknown)) {
+  codec::AddedFields added;
+  const std::optional<ByteView> disks = added.find(fields, kDisksField);
+  if (!added.finish(fields) || (disks && !decode_disks(*disks, kept))) {
+    const codec::UnknownField& unknown = added.unknown();
     return unknown.is_present() ? fail(ErrorCode::newer_format, "a newer program wrote it: there is " + unknown.text())
                                 : fail(ErrorCode::corrupt, "a copy has unreadable fields");
   }

@@ -1,12 +1,13 @@
 #pragma once
 // The last accepted instance (data directory id and incarnation) of each other node, stored on disk. A node that
 // restarts with an empty or outdated data directory has forgotten its votes and acknowledgements, and only other nodes
-// can detect that.
+// can detect that. The file also has the state of this node's own disk (disk_state.h).
 //
 // Invariants:
 // 1. An instance is durable here before its link comes up, and thus before any of its messages is delivered.
 // 2. The file has two copies of its content, written sequentially. An incomplete write or damage in one copy loses no
 //    recorded instance.
+// 3. A start of a peer is forgotten only after that peer has compared it with its ancestry, and recorded the result.
 // Owned by the node's host, on the loop. Format: docs/internals/formats/known_incarnations.md.
 
 #include <cstddef>
@@ -21,13 +22,14 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "env/files.h"
+#include "net/peer/disk_state.h"
 #include "net/peer/process_instance.h"
 
 namespace quorate::peer {
 
 class KnownIncarnations {
  public:
-  static constexpr std::size_t kMaxNodes = 500;  ///< the maximum number of peers at a time
+  static constexpr std::size_t kMaxNodes = 320;  ///< the maximum number of peers at a time
 
   /// Creates a table that is not backed by a file.
   KnownIncarnations() = default;
@@ -45,9 +47,23 @@ class KnownIncarnations {
   /// The last accepted instance of `node`, even if it is not durable yet. Null if there is none.
   [[nodiscard]] const ProcessInstance* find(NodeId node) const;
   /// Records the instance. Returns true if it is durable already. Otherwise `recorded` is called once it is.
-  [[nodiscard]] bool record(NodeId node, const ProcessInstance& instance);
+  /// `progress` is none if one of the two nodes keeps no ancestry.
+  [[nodiscard]] bool record(NodeId node, const ProcessInstance& instance, std::optional<DiskProgress> progress = {});
+  /// The starts of `node` that its disk must have, oldest first.
+  [[nodiscard]] std::vector<SeenStart> seen_starts(NodeId node) const;
+  /// Notes the progress that the last accepted instance reports on an established link. Does not write.
+  void note_progress(NodeId node, DiskProgress progress);
   /// Removes a node that will never connect again.
   void forget(NodeId node);
+
+  /// A change is durable after the next save.
+  [[nodiscard]] DiskState& own() { return contents_.own; }
+  /// Writes everything, and then calls `recorded` for `waiting`. Until then, record() returns false for that node.
+  void save(NodeId waiting);
+  /// Writes everything if note_progress() has changed something, and no write is running.
+  void save_progress();
+  /// Like save(), but blocks. No other write may be running.
+  [[nodiscard]] Status save_now();
 
  private:
   using Incarnations = std::map<NodeId, ProcessInstance>;
@@ -56,9 +72,13 @@ class KnownIncarnations {
   struct Contents {
     std::uint64_t sequence = 0;
     Incarnations instances;
+    std::map<NodeId, std::vector<SeenStart>> seen{};
+    DiskState own{};
   };
 
   [[nodiscard]] static std::string encode(const Contents& kept);
+  [[nodiscard]] static std::string encode_disks(const Contents& kept, std::size_t max_bytes);
+  [[nodiscard]] static bool decode_disks(ByteView bytes, Contents& kept);
   /// Decodes one of the file's two copies. Fails with ErrorCode::newer_format if the copy has a critical field that
   /// this program does not know.
   [[nodiscard]] static Result<Contents> decode(ByteView copy);
@@ -69,6 +89,7 @@ class KnownIncarnations {
   void on_written(std::uint64_t copy, Status status);
 
   Contents contents_;
+  bool has_unsaved_progress_ = false;
   Callback<NodeId> recorded_;
   Callback<const Error&> failed_;
   std::vector<NodeId> waiting_;   ///< nodes whose new incarnation will be recorded by the next file write

@@ -120,7 +120,7 @@ TEST_F(KnownIncarnationsTest, DamageInOneCopyIsRepairedFromTheOther) {
 TEST_F(KnownIncarnationsTest, AddedFieldsOfALaterVersionAreSkippedUnlessTheyAreCritical) {
   for (const bool is_critical : {false, true}) {
     codec::Writer fields;
-    codec::write_added_field(fields, 1, "skipped");
+    codec::write_added_field(fields, 3, "skipped");
     if (is_critical) {
       codec::write_critical_field(fields, 4, 9, "");
     }

@@ -48,6 +48,21 @@ void MeshContext::destroy_later(std::unique_ptr<Connection> connection) {
 
 void MeshContext::clear_ended(std::uint64_t /*token*/) { clear_in_order(ended); }
 
+std::vector<SeenStart> MeshContext::lost_starts(const Hello& hello) const {
+  if (!config.checks_history || !hello.history || hello.history->data_dir_id != config.instance.data_dir_id) {
+    return {};
+  }
+  std::vector<SeenStart> lost = hello.history->seen;
+  std::erase_if(lost, [this](const SeenStart& seen) { return !known_incarnations.own().ancestry.has_lost(seen); });
+  return lost;
+}
+
+void MeshContext::check_ancestry(const Hello& hello) {
+  for (const SeenStart& seen : lost_starts(hello)) {
+    events.on_rolled_back(hello.from, seen);
+  }
+}
+
 Link::Link(MeshContext& context, Peer peer)
     : context_(context),
       peer_(std::move(peer)),
@@ -77,8 +92,9 @@ Duration Link::busy_for() const {
   return is_up() && is_busy_ ? std::max(until - context_.clock.now(), Duration()) : Duration();
 }
 
+/// After a restart both nodes connect at once, because this node waits until it has tried all peers.
 void Link::start() {
-  if (connects_first()) {
+  if (connects_first() || (context_.config.checks_history && context_.config.instance.incarnation > Incarnation(1))) {
     connect(0);
   } else {
     schedule_connect(false);
@@ -97,7 +113,23 @@ void Link::close() {
   state_ = State::closed;
 }
 
+void Link::exclude(const Refusal& refusal) {
+  exclusion_ = refusal;
+  if (state_ == State::recording || state_ == State::accepted || is_up()) {
+    connection_->send(FrameType::refusal, context_.config.instance.incarnation, encode_refusal(refusal));
+    go_down(refusal.text, false);
+  }
+}
+
 Hello Link::own_hello() const {
+  std::optional<HelloHistory> history;
+  if (context_.config.checks_history) {
+    KnownIncarnations& known = context_.known_incarnations;
+    const ProcessInstance* const instance = known.find(peer_.node);
+    history = {context_.events.timeline(), known.own().ancestry.progress().repairs,
+               instance == nullptr ? 0 : instance->data_dir_id, known.seen_starts(peer_.node),
+               context_.events.is_voter()};
+  }
   return Hello{.cluster = context_.config.cluster,
                .from = context_.config.self,
                .to = peer_.node,
@@ -106,7 +138,8 @@ Hello Link::own_hello() const {
                .consensus = context_.config.consensus,
                .quorum_sizes = context_.config.quorum_sizes,
                .runs_as = context_.config.version,
-               .offers_link = !accepted_};
+               .offers_link = !accepted_,
+               .history = std::move(history)};
 }
 
 // Connecting and handshake.
@@ -134,6 +167,7 @@ void Link::connect(std::uint64_t /*token*/) {
 }
 
 void Link::note_unreachable() {
+  context_.events.on_peer_tried(peer_.node);
   if (relay_.is_none()) {
     direct_failed_at_ = context_.clock.now();
   }
@@ -154,6 +188,7 @@ void Link::switch_to_direct(std::uint64_t /*token*/) {
 void Link::on_connected(Connection& /*connection*/) {
   state_ = State::handshaking;
   arm(context_.clock.now() + connection_->response_timeout(context_.config.silence_limit));
+  sent_timeline_ = context_.events.timeline();
   connection_->send(FrameType::hello, context_.config.instance.incarnation, encode_hello(own_hello()));
 }
 
@@ -180,6 +215,7 @@ void Link::handle_handshake(const Frame& frame) {
     connection_->send(FrameType::refusal, context_.config.instance.incarnation, encode_refusal(*refusal));
     report_rejection(refusal->text);
     go_down(refusal->text, true);
+    context_.events.on_refusal(peer_.node, *refusal, true);
     return;
   }
   record_instance(*hello);
@@ -202,18 +238,27 @@ void Link::handle_refusal(const Frame& frame) {
   const bool is_known_process = is_wrong_side && known != nullptr && known->incarnation == frame.sender;
   go_down(is_wrong_side ? waits : refusal->text, repairable);
   has_tried_address_ = !is_known_process;  // if the peer's known process refused, it is alive and will connect to us
+  context_.events.on_refusal(peer_.node, *refusal, false);
   if (refusal->code == RefusalCode::wrong_cluster) {
     context_.events.on_link_event(peer_.node, LinkEvent::other_cluster);
   }
-  if (refusal->code == RefusalCode::removed) {
+  // If the hello lacked the timeline, the peer may belong to a former cluster. The next attempt tells.
+  if (refusal->code == RefusalCode::removed && (accepted_ || sent_timeline_ == context_.events.timeline())) {
     context_.events.on_removed(refusal->text);
   }
 }
 
 std::optional<Refusal> Link::validate_known_peer(const Hello& hello) const {
-  const ProcessInstance* known = context_.known_incarnations.find(peer_.node);
-  if (known != nullptr) {
-    if (std::optional<Refusal> refusal = validate_incarnation(hello, *known, context_.config.self)) {
+  if (const std::optional<Divergence>& own = context_.known_incarnations.own().quarantine) {
+    return quarantine_refusal(context_.config.self, *own);
+  }
+  if (exclusion_ && hello.instance == peer_instance_) {
+    return exclusion_;
+  }
+  if (const ProcessInstance* known = context_.known_incarnations.find(peer_.node)) {
+    const bool checks_ancestry =
+        context_.config.checks_history && hello.history && !context_.known_incarnations.seen_starts(peer_.node).empty();
+    if (std::optional<Refusal> refusal = validate_incarnation(hello, *known, context_.config.self, checks_ancestry)) {
       return refusal;
     }
   }
@@ -301,16 +346,22 @@ void Link::adopt(std::unique_ptr<Connection> connection, const Hello& hello) {
 
 void Link::record_instance(const Hello& hello) {
   state_ = State::recording;
-  peer_instance_ = hello.instance;
+  if (std::exchange(peer_instance_, hello.instance) != hello.instance) {
+    reported_incarnation_ = std::max(reported_incarnation_.next(), hello.instance.incarnation);
+    exclusion_.reset();
+  }
   peer_attempt_ = hello.attempt;
   peer_version_ = hello.runs_as;
-  if (context_.known_incarnations.record(peer_.node, peer_instance_)) {
-    on_incarnation_recorded();
+  peer_disk_.reset();
+  if (context_.config.checks_history && hello.history) {
+    peer_disk_ = {.repairs = hello.history->repairs};
   }
+  context_.check_ancestry(hello);
+  on_incarnation_recorded();
 }
 
 void Link::on_incarnation_recorded() {
-  if (state_ != State::recording || !context_.known_incarnations.record(peer_.node, peer_instance_)) {
+  if (state_ != State::recording || !context_.known_incarnations.record(peer_.node, peer_instance_, peer_disk_)) {
     return;
   }
   connection_->allow_messages(context_.config.max_frame_bytes);
@@ -336,6 +387,7 @@ void Link::handle_accepted(Frame& frame) {
 }
 
 void Link::report_rejection(std::string_view text) {
+  context_.events.on_peer_tried(peer_.node);
   status_.last_error = text;
   if (reported_rejection_ != text) {
     reported_rejection_ = text;
@@ -379,7 +431,8 @@ void Link::come_up() {
   arm(std::min(next_heartbeat_, check_silence(now)));
   trace("peer.link_up", peer_instance_.incarnation.value());
   context_.events.on_link_event(peer_.node, LinkEvent::established);
-  context_.events.on_peer_up(peer_.node, peer_instance_.incarnation);
+  context_.events.on_peer_up(peer_.node, reported_incarnation_);
+  context_.events.on_peer_tried(peer_.node);
 }
 
 /// Sets the frame that another thread sends while this node's loop is blocked. The frame is a heartbeat, so that the
@@ -416,7 +469,7 @@ void Link::go_down(std::string reason, bool backs_off) {
     ++status_.losses;
     down_since_ = context_.clock.now();
     trace("peer.link_down", peer_instance_.incarnation.value());
-    context_.events.on_peer_down(peer_.node, peer_instance_.incarnation, reason);
+    context_.events.on_peer_down(peer_.node, reported_incarnation_, reason);
   }
 }
 
@@ -508,8 +561,12 @@ void Link::handle_established(Frame& frame) {
     case FrameType::hello:          // a duplicate
       trace("peer.repeated_hello");
       return;
-    case FrameType::refusal:  // the peer has accepted a newer connection
-      go_down("closed by the other side", false);
+    case FrameType::refusal:
+      if (decode_refusal(frame.body.view()).value_or(Refusal()).has_divergence()) {
+        handle_refusal(frame);
+      } else {
+        go_down("closed by the other side", false);  // the peer has accepted a newer connection
+      }
       return;
     case FrameType::members_request:
     case FrameType::members: damaged("a members request or response on an established link"); return;
@@ -534,6 +591,9 @@ void Link::handle_heartbeat(const Frame& frame) {
   }
   is_busy_ = heartbeat->is_keepalive;
   Duration max_delay = context_.config.silence_limit;
+  if (heartbeat->disk && peer_disk_) {
+    context_.known_incarnations.note_progress(peer_.node, *heartbeat->disk);
+  }
   const std::uint64_t elapsed = stamp(now) - heartbeat->echo;
   if (heartbeat->echo != 0 && heartbeat->echo <= stamp(now) && heartbeat->held <= elapsed) {
     last_acknowledged_ = std::max(last_acknowledged_, now - Duration(static_cast<Duration::rep>(elapsed)));
@@ -595,11 +655,13 @@ void Link::send_heartbeat(FrameType type, Instant now) {
     gossip = encode_gossip(context_.mesh->own_gossip());
     next_gossip_ = now + context_.gossip_slowdown * context_.config.silence_limit;
   }
+  const DiskProgress disk = context_.known_incarnations.own().ancestry.progress();
   const Buffer part = encode_heartbeat({.sent_at = stamp(now),
                                         .echo = echo_,
                                         .held = echo_ == 0 ? 0 : stamp(now) - stamp(echo_since_),
                                         .wall_ms = static_cast<std::uint64_t>(context_.clock.wall().unix_ms),
-                                        .gossip = gossip});
+                                        .gossip = gossip,
+                                        .disk = peer_disk_ ? std::optional(disk) : std::nullopt});
   batch_.add(Frame{.type = type, .sender = context_.config.instance.incarnation}, {&part, 1});
   request_flush();
 }

@@ -73,6 +73,10 @@ struct MeshContext {
   /// Keeps a closed connection, which may still be running its own callback, until the end of the loop iteration.
   void destroy_later(std::unique_ptr<Connection> connection);
   void clear_ended(std::uint64_t token);
+  /// The starts of this disk that the sender has seen, and that this disk has lost.
+  [[nodiscard]] std::vector<SeenStart> lost_starts(const Hello& hello) const;
+  /// Compares the starts that the sender has seen with this disk's ancestry, and reports a rollback.
+  void check_ancestry(const Hello& hello);
 };
 
 class Link final : public ConnectionOwner {
@@ -84,6 +88,8 @@ class Link final : public ConnectionOwner {
   void set_address(std::string address) { peer_.address = std::move(address); }
   /// Closes the link permanently. The object stays alive at least until the end of the loop iteration.
   void close();
+  /// See Mesh::exclude().
+  void exclude(const Refusal& refusal);
   bool send(Channel channel, GroupId group, std::span<const Buffer> parts);
 
   /// Sends a packet of a detour in a frame of type `relay` or `relayed`. `node` is its target or its origin.
@@ -119,6 +125,7 @@ class Link final : public ConnectionOwner {
 
   [[nodiscard]] const Peer& peer() const { return peer_; }
   [[nodiscard]] bool is_up() const { return state_ == State::up; }
+  [[nodiscard]] bool checks_history() const { return is_up() && peer_disk_.has_value(); }
   [[nodiscard]] Instant up_since() const { return up_since_; }
   [[nodiscard]] Incarnation incarnation() const { return peer_instance_.incarnation; }
   /// See LinkSummary::round_trip.
@@ -149,8 +156,7 @@ class Link final : public ConnectionOwner {
   void switch_to_direct(std::uint64_t token);
   void handle_handshake(const Frame& frame);
   void handle_refusal(const Frame& frame);
-  /// Refuses a peer whose incarnation is older than the last one that this node recorded for it, or whose version is
-  /// below the cluster version.
+  /// Refuses a peer that has lost its disk, has another history, or runs a version below the cluster version.
   [[nodiscard]] std::optional<Refusal> validate_known_peer(const Hello& hello) const;
   void handle_accepted(Frame& frame);
   /// Writes the peer's ProcessInstance to disk. The handshake continues only when that write is durable.
@@ -183,12 +189,16 @@ class Link final : public ConnectionOwner {
   FrameBatch batch_;  ///< the frames of this loop iteration
   bool flush_requested_ = false;
 
-  ProcessInstance peer_instance_;   ///< the newest instance of the peer that did a handshake
-  Version peer_version_ = 0;        ///< the version that the peer's process runs as
-  std::uint64_t peer_attempt_ = 0;  ///< the highest Hello::attempt accepted from `peer_instance_`
-  bool accepted_ = false;           ///< the peer made this connection
-  std::uint64_t attempt_ = 0;       ///< counts connection attempts, both outgoing and accepted
-  bool refused_crossing_ = false;   ///< the peer's last connection was refused because both sides connected at once
+  ProcessInstance peer_instance_;     ///< the newest instance of the peer that did a handshake
+  Version peer_version_ = 0;          ///< the version that the peer's process runs as
+  std::uint64_t peer_attempt_ = 0;    ///< the highest Hello::attempt accepted from `peer_instance_`
+  Timeline sent_timeline_;            ///< in the hello of the last connection that this node made
+  bool accepted_ = false;             ///< the peer made this connection
+  std::uint64_t attempt_ = 0;         ///< counts connection attempts, both outgoing and accepted
+  bool refused_crossing_ = false;     ///< the peer's last connection was refused because both sides connected at once
+  Incarnation reported_incarnation_;  ///< see MeshEvents::on_peer_up()
+  std::optional<DiskProgress> peer_disk_;  ///< from the peer's hello; set if both nodes check their history
+  std::optional<Refusal> exclusion_;       ///< applies to `peer_instance_`
   std::string reported_rejection_;
   std::optional<Instant> challenged_at_;
   Instant last_acknowledged_ = Instant::min();  ///< send time of the latest heartbeat that the peer has acknowledged

@@ -77,6 +77,15 @@ class NodeMesh final : public Mesh, private env::AcceptEvents, private Connectio
 
   void set_peer(Peer peer) override;
   void retire(NodeId node) override;
+  void exclude(NodeId node, const Refusal& refusal) override {
+    if (Link* link = find(node); link != nullptr) {
+      link->exclude(refusal);
+    }
+  }
+  [[nodiscard]] bool checks_history_with(NodeId node) const override {
+    const Link* link = find(node);
+    return link != nullptr && link->checks_history();
+  }
   void set_cluster_version(Version version) override { context_.cluster_version = version; }
   void on_incarnation_recorded(NodeId node) override {
     if (Link* link = find(node); link != nullptr) {
@@ -326,10 +335,19 @@ std::optional<Refusal> NodeMesh::validate(const Hello& hello) {
                    .quorum_sizes = context_.config.quorum_sizes};
   const std::uint64_t age = self.cluster.value() - hello.cluster.value();
   if (age == 0 ? link == nullptr && is_removed(hello.from) : age <= context_.config.former_cluster_ids) {
+    if (hello.history && hello.history->timeline.contradicts(context_.events.timeline())) {
+      return timeline_refusal(hello.from, self.from);
+    }
     return Refusal{RefusalCode::removed, "node " + hex(hello.from.value()) + " was removed from cluster " +
                                              hex(self.cluster.value()) + ": it cannot come back under this id"};
   }
   if (std::optional<Refusal> refusal = validate_hello(hello, self, link != nullptr)) {
+    if (refusal->code == RefusalCode::unknown_node && !context_.lost_starts(hello).empty()) {
+      if (std::optional<Refusal> fork = context_.events.on_unknown_witness(hello.from, hello.history->is_voter)) {
+        return fork;
+      }
+      context_.check_ancestry(hello);
+    }
     return refusal;
   }
   if (link == nullptr) {  // happens only with an injected bug
@@ -364,6 +382,7 @@ void NodeMesh::refuse(Arrival& arrival, const Hello& hello, const Refusal& refus
   } else {
     report_rejection(hello.from, refusal.text);
   }
+  context_.events.on_refusal(hello.from, refusal, true);
 }
 
 /// Sends the member list to a node that is not a member. That is safe: it holds names and addresses, but no user data.

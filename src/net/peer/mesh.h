@@ -6,7 +6,7 @@
 //    peer.
 // 2. Queues are bounded in bytes. Messages beyond the limit are dropped and counted: links do not guarantee delivery.
 // 3. Each pair has one heartbeat. A peer is down after a reset, or after a silence longer than the limit.
-// 4. An instance older than one that this node has ever accepted is refused, even after this node restarts.
+// 4. A peer whose disk is older than this node has seen it learns that before the link comes up, or is refused.
 // 5. All messages of a loop iteration are sent in one write per peer.
 // Either node of a pair may open the connection, directly or through a third member (detours.h).
 // Format: docs/internals/formats/peer.md.
@@ -31,6 +31,7 @@
 #include "env/loop.h"
 #include "env/transport.h"
 #include "net/peer/gossip.h"
+#include "net/peer/handshake.h"
 #include "net/peer/known_incarnations.h"
 #include "net/peer/process_instance.h"
 
@@ -38,6 +39,9 @@ namespace quorate::peer {
 
 /// A keepalive means that the peer's event loop is busy, not dead. It is valid for this many heartbeat intervals.
 inline constexpr int kHeartbeatsPerKeepalive = 3;
+
+/// The first version that supports MeshConfig::checks_history.
+inline constexpr Version kFirstVersionWithHistory = 4;
 
 /// Identifies the component of the receiving node that a message is for.
 enum class Channel : std::uint8_t {
@@ -80,6 +84,8 @@ struct MeshConfig {
   bool suspects_early = false;
   bool gossips = false;       ///< tells the peers about this node's links and condition (gossip.h)
   bool uses_detours = false;  ///< opens, accepts and relays detours; needs `gossips`
+  /// Detects disks that were rolled back, and logs that have forked (group/lineage/README.md).
+  bool checks_history = false;
   Duration reconnect_min = std::chrono::milliseconds(10);
   Duration reconnect_max = std::chrono::milliseconds(1000);
   std::size_t max_frame_bytes = 16U << 20;
@@ -136,6 +142,7 @@ class MeshEvents {
   virtual ~MeshEvents() = default;
   /// Delivers one message. The receiver may slice and keep it, which also keeps its receive block alive.
   virtual void on_message(NodeId from, Channel channel, GroupId group, Buffer message) = 0;
+  /// `incarnation` rises with each new process of the peer, even if its disk was rolled back.
   virtual void on_peer_up(NodeId node, Incarnation incarnation) = 0;
   virtual void on_peer_down(NodeId node, Incarnation incarnation, std::string_view reason) = 0;
   /// Called once per period of silence when a peer is suspected of having failed. See MeshConfig::suspects_early.
@@ -144,6 +151,21 @@ class MeshEvents {
   virtual void on_gossip(NodeId /*node*/) {}
   /// One side refused the other for a reason that an operator must fix (wrong cluster, duplicate id).
   virtual void on_peer_rejected(NodeId node, std::string_view reason) = 0;
+  /// Called for each refusal between this node and `node`. `is_ours`: this node has sent it.
+  virtual void on_refusal(NodeId /*node*/, const Refusal& /*refusal*/, bool /*is_ours*/) {}
+  /// Called when an attempt to reach `node` has had a result: a link, a refusal, or no response.
+  virtual void on_peer_tried(NodeId /*node*/) {}
+  /// Called when the hello of `witness` proves that this node's disk was rolled back, even if that has been repaired.
+  /// The link to it comes up only after a KnownIncarnations::save() for it has finished.
+  virtual void on_rolled_back(NodeId /*witness*/, const SeenStart& /*seen*/) {}
+  /// Called first if that witness is not a known member: it was added in the time that this disk has lost. Returns the
+  /// refusal for it if that proves a fork.
+  [[nodiscard]] virtual std::optional<Refusal> on_unknown_witness(NodeId /*witness*/, bool /*is_voter*/) {
+    return std::nullopt;
+  }
+  /// These two go into HelloHistory.
+  [[nodiscard]] virtual Timeline timeline() { return {}; }
+  [[nodiscard]] virtual bool is_voter() const { return false; }
   /// Reports the outcome of each handshake, for logging.
   virtual void on_link_event(NodeId /*node*/, LinkEvent /*event*/) {}
   /// A peer says that this node was removed from the cluster.
@@ -172,6 +194,11 @@ class Mesh {
   /// Removes a node that is no longer a member. Its link stays up for one silence limit, so that the node can learn of
   /// its removal. After that, its connections are always refused.
   virtual void retire(NodeId node) = 0;
+
+  /// Closes the link, and refuses the peer's present process with `refusal`.
+  virtual void exclude(NodeId /*node*/, const Refusal& /*refusal*/) {}
+  /// True if the link is up, and both nodes have MeshConfig::checks_history.
+  [[nodiscard]] virtual bool checks_history_with(NodeId /*node*/) const { return false; }
 
   /// From now on, peers whose running version is below `version` are refused.
   virtual void set_cluster_version(Version version) = 0;

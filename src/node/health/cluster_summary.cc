@@ -164,11 +164,20 @@ const RefusalCause* ClusterSummary::refusal_of(NodeId member) const {
   return found == refusals_.end() ? nullptr : found->second;
 }
 
-bool ClusterSummary::is_up(NodeId member) const {
-  return !refusals_.contains(member) && std::ranges::any_of(reports_, [&](const NodeReport& node) {
-    const PeerReport* peer = node.find_peer(member);
-    return node.self == member || (peer != nullptr && (peer->is_linked || refusal_on(*peer) != nullptr));
+bool ClusterSummary::is_quarantined(NodeId member) const {
+  return std::ranges::any_of(reports_, [member](const NodeReport& node) {
+    return std::ranges::any_of(node.history, [member](const Finding& finding) {
+      return finding.kind == kQuarantineFinding && finding.member == member;
+    });
   });
+}
+
+bool ClusterSummary::is_up(NodeId member) const {
+  return !is_quarantined(member) && !refusals_.contains(member) &&
+         std::ranges::any_of(reports_, [&](const NodeReport& node) {
+           const PeerReport* peer = node.find_peer(member);
+           return node.self == member || (peer != nullptr && (peer->is_linked || refusal_on(*peer) != nullptr));
+         });
 }
 
 std::string ClusterSummary::name_of(NodeId member) const {

@@ -54,6 +54,7 @@ class ClusterSummary {
   /// The reason why the other members refuse links from `member`; null if they do not.
   [[nodiscard]] const RefusalCause* refusal_of(NodeId member) const;
   [[nodiscard]] bool is_up(NodeId member) const;
+  [[nodiscard]] bool is_quarantined(NodeId member) const;
   [[nodiscard]] std::string name_of(NodeId member) const;
   /// Lists the members' names, such as "n1 and n2".
   [[nodiscard]] std::string names_of(const std::vector<NodeId>& members) const;

@@ -35,6 +35,11 @@ struct Finding {
 /// The kind of the finding that describes a standby of another system. It is the only finding that is not a problem.
 inline constexpr std::string_view kStandbyFinding = "standby";
 
+/// The kinds of the findings in NodeReport::history.
+inline constexpr std::string_view kRollbackFinding = "disk_rolled_back";
+inline constexpr std::string_view kForkFinding = "history_forked";
+inline constexpr std::string_view kQuarantineFinding = "member_quarantined";
+
 /// Sorts the most urgent findings first. Findings of equal urgency keep their order.
 inline void sort_by_urgency(std::vector<Finding>& findings) {
   std::ranges::stable_sort(findings, {}, &Finding::urgency);

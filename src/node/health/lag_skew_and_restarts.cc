@@ -96,6 +96,7 @@ void Trends::complete_restarts(Instant now, NodeReport& report) {
       continue;
     }
     std::map<Incarnation, Instant>& seen = incarnations_[peer.node];
+    seen.erase(seen.upper_bound(peer.incarnation), seen.end());  // its disk may have been rolled back
     seen.try_emplace(peer.incarnation, now);
     while (seen.size() > 1 && now - std::next(seen.begin())->second >= kRestartMemory) {
       seen.erase(seen.begin());

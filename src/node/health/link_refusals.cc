@@ -29,8 +29,7 @@ constexpr RefusalCause kRefusalCauses[] = {
      "check --listen-peer-urls and the names of both machines, or correct the URL: `quorate member update`"},
 };
 
-/// Phrases of the texts on the wire, and their replacements for display. The library matches "lost data: node ID " in
-/// the displayed text (library/service/member.cc).
+/// Phrases of the texts on the wire, and their replacements for display.
 constexpr std::pair<std::string_view, std::string_view> kDisplayPhrases[] = {
     {"same node id twice, or an old copy of its data", "duplicate member ID or stale data directory"},
     {"same node id twice, or a copy of its data", "duplicate member ID or cloned data directory"},

@@ -48,6 +48,7 @@ void each_field(Finding& finding, const auto& visit) {
   visit(4, finding.impact);
   visit(5, finding.advice);
   visit(6, finding.resolved_message);
+  visit(7, finding.member);
 }
 
 void each_field(quorum::VoterWeight& weight, const auto& visit) {
@@ -98,6 +99,7 @@ void each_field(NodeReport& node, const auto& visit) {
   visit(13, node.disk.is_below_reserve);
   visit(14, node.disk.time_left);
   visit(15, node.responds_slowly);
+  visit(16, node.history);
 }
 
 template <class T>

@@ -109,6 +109,7 @@ struct NodeReport {
   bool responds_slowly = false;  ///< it responds much later than its peers, so it does not lead
   std::vector<PeerReport> peers{};
   std::vector<ServiceReport> services{};  ///< the first one owns the cluster's membership
+  std::vector<Finding> history{};         ///< rollbacks, forks and quarantines, of this node and of its peers
 
   // The CLI fills in the next two fields; they are not serialized.
   std::string endpoint{};

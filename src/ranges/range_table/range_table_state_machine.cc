@@ -307,6 +307,18 @@ void RangeTableStateMachine::adopt_restored() {
   observer_.on_replaced();
 }
 
+/// The nodes' records are left out. They may gain fields, which a replica of an older version drops.
+void RangeTableStateMachine::open_view(const std::shared_ptr<group::StateView>& view) {
+  view->name_of = [](ByteView key, ByteView& /*value*/) -> std::string {
+    switch (key.front()) {
+      case kNextIdRecord: return "the next range id";
+      case kRangeRecord: return "the entry of range " + std::to_string(codec::Reader(key.substr(1)).u64());
+      case kTransactionsRecord: return "the timestamps and safe points";
+      default: return {};
+    }
+  };
+}
+
 void RangeTableStateMachine::hash_into(Hasher& hasher) const {
   const RangeTable& range_table = live_.range_table;
   hasher.add(range_table.next_id);

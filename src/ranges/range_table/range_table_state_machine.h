@@ -58,6 +58,8 @@ class RangeTableStateMachine final : public group::StateMachine {
   void adopt_restored() override;
   void abandon_restore() override { restored_ = {}; }
   void hash_into(Hasher& hasher) const override;
+  [[nodiscard]] bool is_comparable() const override { return true; }
+  void open_view(const std::shared_ptr<group::StateView>& view) override;
 
  private:
   struct State {

@@ -123,7 +123,7 @@ void ClusterView::on_resync_request(NodeId from) {
 void ClusterView::on_node_heartbeat(NodeId from, const NodeHeartbeat& heartbeat) {
   Peer& peer = peers_[from];
   const bool is_same_run = heartbeat.incarnation == peer.incarnation;
-  if (heartbeat.incarnation < peer.incarnation || (is_same_run && heartbeat.sequence <= peer.received)) {
+  if (is_same_run && heartbeat.sequence <= peer.received) {
     return;
   }
   const bool follows_on = is_same_run && peer.received != 0 && heartbeat.sequence == peer.received + 1;

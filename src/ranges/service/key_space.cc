@@ -216,6 +216,8 @@ std::optional<std::string> KeySpace::needs(NodeId member) const {
   return ranges::needs(parts_->cluster.nodes(), parts_->cluster.ranges(), member);
 }
 
+bool KeySpace::has_all_groups() const { return parts_->ranges.has_all_replicas(); }
+
 void KeySpace::begin_graceful_stop() {
   parts_->context.is_stopping = true;
   parts_->cluster.set_serving(false);

@@ -89,6 +89,7 @@ class KeySpace {
   /// if the first range cannot be bootstrapped for some time, because other members do not serve ranges.
   void start(const std::function<void()>& ready);
   [[nodiscard]] health::ServiceReport health() const;
+  [[nodiscard]] bool has_all_groups() const;
   [[nodiscard]] std::optional<std::string> needs(NodeId member) const;
   /// Transfers this node's leaderships to other nodes. has_pending_requests() is true until that is done.
   void begin_graceful_stop();

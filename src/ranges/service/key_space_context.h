@@ -19,7 +19,7 @@ struct Context {
       : node(the_node),
         options(std::move(the_options)),
         self(the_node.identity().self),
-        incarnation(the_node.options().host.mesh.instance.incarnation),
+        incarnation(the_node.incarnation()),
         election_timeout(the_node.options().core.election_timeout),
         request_timeout(the_node.options().service.request_timeout),
         clock(the_node.environment().clock),

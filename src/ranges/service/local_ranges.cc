@@ -83,6 +83,14 @@ std::vector<RangeId> LocalRanges::ids() const {
   return ids;
 }
 
+bool LocalRanges::has_all_replicas() const {
+  return follows_range_table_ && std::ranges::all_of(range_table_.ranges, [this](const auto& entry) {
+           const Descriptor& listed = entry.second.descriptor;
+           const LocalRange* local = find(listed.id);
+           return local == nullptr ? !listed.has_member(context_.self) : local->descriptor().version <= listed.version;
+         });
+}
+
 void LocalRanges::index_start(const LocalRange& range) {
   if (!range.state().is_uninitialized() && range.replica != nullptr) {
     RangeId& indexed = by_start_[range.descriptor().start];

@@ -58,6 +58,8 @@ class LocalRanges {
   [[nodiscard]] std::vector<RangeId> ids() const;
   /// True if a split has written a child's records, but the child's replica is not started, so find() misses it.
   [[nodiscard]] bool has_new_children() const { return !new_children_.empty(); }
+  /// True if every range that the table places here has a replica, and the table knows the splits of all replicas.
+  [[nodiscard]] bool has_all_replicas() const;
   [[nodiscard]] LocalCopies& copies() { return copies_; }
 
  private:

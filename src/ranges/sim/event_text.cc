@@ -12,9 +12,9 @@
 namespace quorate::ranges::simulated {
 namespace {
 
-constexpr std::array<std::string_view, 11> kReplyCodeNames = {
-    "done",    "mismatch",   "other version", "outside",     "sealed", "busy",
-    "invalid", "not leader", "no replica",    "unavailable", "unknown"};
+constexpr std::array<std::string_view, 12> kReplyCodeNames = {
+    "done",    "mismatch",   "other version", "outside",     "sealed",  "busy",
+    "invalid", "not leader", "no replica",    "unavailable", "unknown", "no space"};
 
 std::string copy_of(const Buffer& bytes) { return std::string(bytes.view()); }
 std::string words_of(ByteView from, ByteView to) { return "[" + bound_text(from) + "," + bound_text(to) + ")"; }

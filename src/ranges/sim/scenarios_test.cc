@@ -8,6 +8,7 @@
 #include <gtest/gtest.h>
 
 #include "group/state_machine/record_space.h"
+#include "node/consistency/consistency_check.h"
 #include "ranges/sim/scenario_for_test.h"
 #include "testing/sim/faults/logged_payloads.h"
 
@@ -134,6 +135,22 @@ TEST_F(RangeScenario, AKeyThatIsRewrittenAfterTheExpiryScanSurvives) {
   // The result of a scan that has seen an earlier, expired value.
   require("a", Measured{.expired = {bytes("a")}, .measurements = replica(1, "a")->state().measurements});
   EXPECT_EQ(get("a"), "rewritten");
+}
+
+TEST_F(RangeScenario, AComparisonDoesNotWakeAQuiescedRange) {
+  const auto is_quiesced = [&] {
+    return status(1, "a").is_quiesced && status(2, "a").is_quiesced && status(3, "a").is_quiesced;
+  };
+  put("a", "value");
+  await("quiescence", is_quiesced);
+  node::ComparisonReport report;
+  server(2).node().consistency()->compare(group_of(range("a").id), node::ConsistencyCheck::Speed::background,
+                                          [&](const node::ComparisonReport& latest) { report = latest; });
+  await("the result", [&] { return !is_quiesced() || report.outcome != node::ComparisonReport::Outcome::running; });
+  EXPECT_TRUE(is_quiesced());
+  EXPECT_EQ(report.outcome, node::ComparisonReport::Outcome::equal) << report.detail;
+  EXPECT_EQ(report.records, 1U);
+  EXPECT_TRUE(report.absent.empty());
 }
 
 TEST_F(RangeScenario, AQuiescedRangeReplacesACrashedLeaderWithoutARequest) {

@@ -363,6 +363,22 @@ void RangeStateMachine::adopt_restored() {
 
 void RangeStateMachine::abandon_restore() { restored_.reset(); }
 
+/// Only the records of keys are compared. The others may gain fields, which a replica of an older version drops.
+void RangeStateMachine::open_view(const std::shared_ptr<group::StateView>& view) {
+  view->name_of = [space = kind_of(range_)](ByteView key, ByteView& /*value*/) -> std::string {
+    const auto kind = static_cast<records::Kind>(key.front());
+    if (std::ranges::count(records::kinds_of_pairs(space), kind) == 0) {
+      return {};
+    }
+    key.remove_prefix(1);
+    if (space == KeySpaceKind::raw) {
+      return "key " + std::string(key);
+    }
+    const char* const part = kind == records::Kind::pair ? "" : kind == records::Kind::lock ? " (lock)" : " (history)";
+    return "transactional key " + mvcc::decode_bound(key.substr(0, mvcc::encoded_key_size(key))) + part;
+  };
+}
+
 void RangeStateMachine::hash_into(Hasher& hasher) const {
   hasher.add(records::encode_descriptor_record(state_).view());
   hasher.add(records::encode_applied({.estimates = state_}).view());

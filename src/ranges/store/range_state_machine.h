@@ -113,6 +113,8 @@ class RangeStateMachine final : public group::StateMachine {
   void abandon_restore() override;
   /// Reads all key-value pairs of the range, so it may block.
   void hash_into(Hasher& hasher) const override;
+  [[nodiscard]] bool is_comparable() const override { return true; }
+  void open_view(const std::shared_ptr<group::StateView>& view) override;
 
  private:
   /// An applied entry whose changes collect() has not passed to the record store yet.

@@ -34,6 +34,13 @@ node::NodeOptions node_options_of(const ServerOptions& server) {
   node.advice_for_copy = server.member.server_file && !server.member.server_file->is_authoritative
                              ? "to run the copy as a separate ensemble, give it a zoo.cfg without the original servers"
                              : "to run the copy as a separate cluster, start it once with --force-new-cluster";
+  node.advice_for_quarantine =
+      "on its machine, run `quorate member rejoin --data-dir DIR`, which moves its data to DIR/quarantined-1. To read "
+      "and save that data, run `quorate serve --force-new-cluster` on it, with other ports: "
+      "docs/operating/one-history.md#after-a-fork";
+  node.advice_for_lost_voter =
+      "If a member is lost, run `quorate member remove`; without a majority, start the member with the newest data "
+      "with --force-new-cluster: docs/operating/one-history.md";
 
   consensus::CoreConfig& core = node.core;
   core.version = options.run_as_version;
@@ -58,7 +65,7 @@ node::NodeOptions node_options_of(const ServerOptions& server) {
   host.mesh.heartbeat_interval = core.heartbeat_interval;
   host.mesh.silence_limit = core.election_timeout;
   host.mesh.suspects_early = !options.is_election_timeout_given && options.pre_vote;
-  host.mesh.gossips = true;
+  host.mesh.gossips = host.mesh.checks_history = true;
   host.mesh.uses_detours = options.uses_detours;
   host.leader_priority = options.leader_priority;
   host.disk_reserve_bytes = options.disk_reserve_bytes;
@@ -70,6 +77,7 @@ node::NodeOptions node_options_of(const ServerOptions& server) {
   host.log_catch_up_bytes = options.log_catch_up_bytes;
   host.scrub_interval = options.scrub_interval;
   host.snapshot_bytes_per_second = options.snapshot_bytes_per_second;
+  node.comparison.interval = options.compare_interval;
   return node;
 }
 

@@ -106,7 +106,8 @@ struct ReplicationOptions {
   std::uint32_t max_entries_per_append = 1024;
   std::uint64_t snapshot_catchup_entries = 250'000;  ///< log entries that each group retains for lagging members
   std::uint64_t log_catch_up_bytes = 2ULL << 30;     ///< see group::HostConfig
-  std::chrono::nanoseconds scrub_interval = std::chrono::hours(24);  ///< time between checksum scans; 0: never
+  std::chrono::nanoseconds scrub_interval = std::chrono::hours(24);   ///< time between checksum scans; 0: never
+  std::chrono::nanoseconds compare_interval = std::chrono::hours(6);  ///< between comparisons of replicas; 0: never
   std::uint64_t snapshot_bytes_per_second = 0;  ///< total rate limit for outgoing snapshots; 0: no limit
   std::uint64_t log_segment_bytes = 64U << 20;
   std::optional<std::uint64_t> disk_reserve_bytes;  ///< see group::HostConfig

@@ -14,6 +14,7 @@
 #include "env/rocksdb/store.h"
 #include "server/data/disk_space.h"
 #include "server/data/dry_run_file_system.h"
+#include "server/data/rejoin.h"
 #include "server/data/unused_directory.h"
 #include "wal/log.h"
 
@@ -70,6 +71,7 @@ void inspect_files(StoppedDirectory& found) {
       found.foreign_files.push_back(name);
     }
   }
+  found.is_quarantined = is_quarantined(found.path).value_or(false) && !is_rejoin_requested(found.path);
   std::ranges::sort(found.old_records);
   std::ranges::sort(found.foreign_files);
 }

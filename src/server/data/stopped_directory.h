@@ -23,6 +23,7 @@ struct StoppedDirectory {
   std::optional<posix::StoredIdentity> identity;  ///< if unset, see `identity_status`
   Status identity_status;                         ///< not_found: there is no identity
   bool is_empty = false;                          ///< no member has ever used the directory
+  bool is_quarantined = false;                    ///< and no rejoin was requested
   Status log;                                     ///< an error if the log would prevent a node from starting
   std::vector<std::string> log_damage;            ///< damage in the synced part of the log; peers can repair it
   EntryId last_entry;                             ///< the last entry in the first group's log; none: the log is empty

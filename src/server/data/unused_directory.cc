@@ -7,6 +7,7 @@
 #include <system_error>
 
 #include "env/posix/data_directory.h"
+#include "server/data/rejoin.h"
 #include "wal/log_format.h"
 
 namespace quorate::server {
@@ -42,6 +43,9 @@ bool is_unused(const std::string& data_dir) {
   std::error_code error;
   if (std::filesystem::is_symlink(log, error) && !std::filesystem::exists(log + "/owner", error)) {
     return false;  // assume that it is used: the log may be on a disk that is not mounted right now
+  }
+  if (std::filesystem::exists(data_dir + "/" + std::string(kQuarantinedDataPrefix) + "1", error)) {
+    return false;  // a member that rejoins keeps its identity, although its log is empty
   }
   std::filesystem::directory_iterator at(log, error);
   bool is_empty = !error;

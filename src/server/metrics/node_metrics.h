@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "env/posix/files.h"
+#include "group/host/host.h"
 #include "net/peer/mesh.h"
 #include "server/listen/client_listener.h"
 #include "server/metrics/metrics.h"
@@ -31,6 +32,7 @@ struct NodeMetricSources {
   Duration election_timeout{};
   std::uint64_t damaged_places = 0;    ///< damaged locations found in the WAL at startup
   std::uint64_t groups_in_repair = 0;  ///< groups whose local replica is waiting for log repair
+  group::HistoryStatus history{};
   const TraceCounts& traces;
 };
 

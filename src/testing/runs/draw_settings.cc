@@ -118,6 +118,9 @@ RunSettings draw_settings(std::uint64_t seed, consensus::CoreFactory factory, st
   if (random.chance(1, 4)) {  // damage is often unsafe and then skipped, so some runs try all kinds
     faults.require(damages);
   }
+  if (!factory.commits_by_quorum) {
+    faults.exclude(Fault::old_copy);
+  }
   if (!factory.keeps_log()) {
     faults.exclude(needs_log);
   } else if (factory.commits_by_quorum && random.chance(1, 8)) {

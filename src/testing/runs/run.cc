@@ -9,6 +9,7 @@
 #include "testing/runs/operators/server_list_operator.h"
 #include "testing/runs/operators/stateful_set_operator.h"
 #include "testing/sim/core_checks.h"
+#include "testing/sim/faults/rolled_back_disks.h"
 
 namespace quorate::sim {
 namespace {
@@ -45,15 +46,18 @@ class Run {
     }
     safety_phase();
     std::ranges::for_each(workloads_, &Workload::finish);
+    std::vector<TryAccess> products;
+    for (const auto& workload : workloads_) {
+      products.emplace_back(std::bind_front(&Workload::try_access, workload.get()));
+    }
     if (const std::optional<std::uint64_t> choice = faults_.lasting_choice(); choice && !cluster_.has_failed()) {
-      std::vector<TryAccess> products;
-      for (const auto& workload : workloads_) {
-        products.emplace_back(std::bind_front(&Workload::try_access, workload.get()));
-      }
       run_lasting_fault(cluster_, Random(*choice), products);
     }
     if (const std::optional<std::uint64_t> choice = faults_.clone_choice(); choice && !set_operator_) {
       copy_disks(*choice);
+    }
+    if (const std::optional<std::uint64_t> choice = faults_.rollback_choice()) {
+      roll_back_disks(cluster_, Random(*choice), products, /*may_lose_writes=*/settings_.nodes.factory.keeps_log());
     }
     cluster_.record_event_totals();
     return result_;

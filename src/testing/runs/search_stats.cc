@@ -7,9 +7,6 @@ namespace quorate::sim {
 namespace {
 
 constexpr std::uint64_t kRunsForCoverage = 2000;
-/// Trace points that a search with impostors must reach.
-constexpr std::string_view kTracePointsOfImpostors[] = {"peer.refused_other_data_dir",
-                                                        "peer.refused_older_incarnation"};
 
 std::string one_decimal(double value) {
   const auto tenths = static_cast<std::uint64_t>(value * 10 + 0.5);
@@ -99,7 +96,10 @@ std::vector<std::string> SearchStats::coverage_gaps(std::uint64_t min_acknowledg
     require_trace_point("sim.clone_started");
   }
   if (possible_faults_[std::to_underlying(Fault::lost_directory)]) {
-    std::ranges::for_each(kTracePointsOfImpostors, require_trace_point);
+    require_trace_point("peer.refused_other_data_dir");
+  }
+  if (possible_faults_[std::to_underlying(Fault::old_copy)]) {
+    require_trace_point("group.rollback_repaired");
   }
   return missing;
 }

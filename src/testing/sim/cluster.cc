@@ -44,6 +44,11 @@ Cluster::~Cluster() = default;
 
 CoreChecks& Cluster::check_cores() { return *(core_checks_ = std::make_unique<CoreChecks>(*this)); }
 
+void Cluster::end_checks(CoreObserver* successor) {
+  have_checks_ended_ = true;
+  core_checks_->end(successor);
+}
+
 consensus::CoreFactory Cluster::observed(const consensus::CoreFactory& factory) const {
   return core_checks_ == nullptr ? factory : with_observer(factory, *core_checks_);
 }
@@ -146,6 +151,16 @@ void Cluster::on_stopped(Server& server, const Error& reason) {
   }
 }
 
+void Cluster::on_must_restart(Server& server, const Error& reason) {
+  log_event(server.name() + " restarts itself: " + reason.text);
+  queue_.schedule(now(), server.process(), Callback<>::to<&Cluster::restart>(this, server.number()));
+}
+
+void Cluster::restart(std::uint64_t host) {
+  end(server(host), false);
+  start(server(host));
+}
+
 void Cluster::on_removed(Server& server) {
   if (!server.is_leaving) {
     fail("a removal: " + server.name() + " believes that it was removed");
@@ -188,6 +203,8 @@ std::string Cluster::describe() const {
       text += server->is_running() ? " joins" : " is down";
       continue;
     }
+    const group::HistoryStatus history = server->host().history();
+    text += history.quarantine ? " (quarantined)" : history.witnesses.empty() ? "" : " (rolled back)";
     for (const GroupId group : permanent_groups(*server)) {
       text += describe_group(group, server->host().status(group));
     }
@@ -260,7 +277,9 @@ void Cluster::log_detail(const std::string& what) const {
 }
 
 void Cluster::fail(const std::string& violation) {
-  if (!has_failed()) {
+  const bool counts = !have_checks_ended_ || violation.starts_with("I-24") || violation.starts_with("a node") ||
+                      events_at_once_ > kMaxEventsAtOnce;
+  if (!has_failed() && counts) {
     log_event("VIOLATION " + violation.substr(0, violation.find('\n')));
     result_.checker = violation.substr(0, violation.find(':'));
     result_.violation = violation;
@@ -275,6 +294,10 @@ void Cluster::check(const std::string& violation) {
 
 void Cluster::trace(const TraceEvent& event) {
   ++result_.trace_points[event.name];
+  if (!have_checks_ended_ && (event.name == "group.fork_found" || event.name == "group.quarantined")) {
+    fail("I-24: the replicas of group " + std::to_string(event.a) + " differ at index " + std::to_string(event.b) +
+         ", and no disk was rolled back");
+  }
   for (ClusterObserver* observer : observers) {
     observer->on_trace(event);
   }

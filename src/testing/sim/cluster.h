@@ -27,6 +27,7 @@
 namespace quorate::sim {
 
 class CoreChecks;
+class CoreObserver;
 
 /// The interface between a product and the cluster with its faults.
 class ClusterObserver {
@@ -62,6 +63,9 @@ class Cluster final : public TraceSink {
   std::unique_ptr<Narrator> narrator;       ///< null: the run prints nothing
   /// From now on, checks the invariants of all consensus cores at every step.
   CoreChecks& check_cores();
+  /// Ends the checks of the cores and the products, which assume that disks forget nothing. From now on `successor`
+  /// observes the cores, and only I-24 and nodes that fail are violations.
+  void end_checks(CoreObserver* successor);
   /// Destroys all servers. Call it before destroying anything that their processes refer to.
   void remove_servers() { servers_.clear(); }
 
@@ -170,6 +174,7 @@ class Cluster final : public TraceSink {
   // ---- called from inside a server's process, so these functions never destroy that process synchronously
   void on_stopped(Server& server, const Error& reason);
   void on_removed(Server& server);
+  void on_must_restart(Server& server, const Error& reason);
   /// Set by the fault injector. Returns true if an injected fault explains why the server has stopped itself.
   std::function<bool(Server&, const Error&)> is_expected_stop = [](Server&, const Error&) { return false; };
   /// Set by the fault injector. Products call it after a step at which a fault may well expose a bug.
@@ -186,6 +191,7 @@ class Cluster final : public TraceSink {
  private:
   void handle_event(const Event& event);
   void end_removed(std::uint64_t host);
+  void restart(std::uint64_t host);
 
   const NodeSettings settings_;
   Random random_;
@@ -196,6 +202,7 @@ class Cluster final : public TraceSink {
   std::unique_ptr<CoreChecks> core_checks_;
   std::pair<std::int64_t, std::int64_t> clock_offsets_;
   std::uint64_t events_at_once_ = 0;  ///< events since virtual time last advanced
+  bool have_checks_ended_ = false;
   Hasher hasher_;
   std::vector<std::unique_ptr<Server>> servers_;  ///< indexed by host - 1
   std::map<NodeId, std::uint32_t> hosts_of_members_;

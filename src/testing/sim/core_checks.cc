@@ -28,6 +28,13 @@ CoreChecks::CoreChecks(Cluster& cluster)
   cluster.schedule(Duration(), Callback<>::to<&CoreChecks::poll>(this));
 }
 
+void CoreChecks::end(CoreObserver* successor) {
+  has_ended_ = true;
+  of_permanent_groups_.clear();
+  of_ranges_.clear();
+  observers_.assign(successor == nullptr ? 0 : 1, successor);
+}
+
 const CoreChecks::Invariants& CoreChecks::invariants_of(GroupId group) const {
   return group::is_range(group) ? of_ranges_ : of_permanent_groups_;
 }
@@ -126,6 +133,9 @@ void CoreChecks::on_core_chosen(const ReplicaId& replica, const consensus::Chose
     cluster_.narrator->on_core_chosen(replica, chosen, core);
   }
   check(replica.group, [&](Invariant& invariant) { return invariant.on_chosen(replica, chosen, core); });
+  for (CoreObserver* observer : observers_) {
+    observer->on_core_chosen(replica, chosen, core);
+  }
 }
 
 void CoreChecks::on_core_durable(const ReplicaId& replica, WriteSeq write_seq) {
@@ -143,6 +153,9 @@ void CoreChecks::on_core_durable(const ReplicaId& replica, WriteSeq write_seq) {
 
 /// Checks the status of every replica, and then the progress that the leaders have recorded.
 void CoreChecks::poll(std::uint64_t) {
+  if (has_ended_) {
+    return;
+  }
   cluster_.schedule(cluster_.election_timeout() / kPollsPerElectionTimeout, Callback<>::to<&CoreChecks::poll>(this));
   check_impostors();
   const bool has_log = cluster_.settings().factory.keeps_log();

@@ -23,6 +23,8 @@ class CoreChecks final : public CoreObserver {
 
   /// Passes all events on to `observer`, after logs() has recorded them.
   void add(CoreObserver& observer) { observers_.push_back(&observer); }
+  /// Ends all checks. Later events go only to `successor`, if that is not null.
+  void end(CoreObserver* successor);
   [[nodiscard]] const LogTracker& logs() const { return logs_; }
   void on_process_ended(NodeId member);
 
@@ -48,7 +50,8 @@ class CoreChecks final : public CoreObserver {
   LogTracker logs_;
   MembershipTracker memberships_{{}};
   Invariants of_permanent_groups_;
-  const Invariants of_ranges_;
+  Invariants of_ranges_;
+  bool has_ended_ = false;
   std::vector<CoreObserver*> observers_;
 };
 

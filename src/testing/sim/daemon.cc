@@ -26,6 +26,11 @@ node::NodeOptions Daemon::draw_node_options() {
   options.host.mesh.reconnect_max = cluster_.election_timeout();
   options.host.apply_slice_work *= number();  // so that each node applies commands in slices of a different size
   options.host.records_quarantined = active_directory().records_quarantined;
+  if (std::optional<Random> random = random_of_option(settings, "comparison", number())) {
+    options.comparison = {.interval = cluster_.election_timeout() * static_cast<int>(random->between(1, 12)),
+                          .pause = cluster_.election_timeout() / 20,
+                          .slice_records = std::uint64_t{1} << random->between(3, 9)};
+  }
   return options;
 }
 

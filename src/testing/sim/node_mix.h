@@ -6,6 +6,7 @@
 // Owned by the cluster.
 
 #include <cstdint>
+#include <utility>
 #include <vector>
 
 #include "testing/sim/node_settings.h"
@@ -19,6 +20,8 @@ class NodeMix {
 
   /// The settings of an incarnation of `node` that begins now.
   [[nodiscard]] NodeSettings begin(std::uint32_t node);
+  /// Makes all later starts use the newest version. Returns true if a node still runs an older one.
+  bool finish_upgrade() { return std::exchange(last_node_, 0) != 0; }
 
  private:
   [[nodiscard]] Version draw_version(std::uint32_t node);

@@ -87,6 +87,7 @@ struct NodeSettings {
     config.leader_priority = static_cast<std::uint32_t>(
         random->chance(1, 6) ? random_of_option(settings, "priority", node)->between(0, 2) : 1);
   }
+  config.mesh.checks_history = settings.options_seed.has_value();
   config.log = settings.log;
   config.engine_write_interval = settings.engine_write_interval;
   config.engine_flush_interval = settings.engine_flush_interval;

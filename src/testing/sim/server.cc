@@ -94,6 +94,21 @@ NodeDirectory Server::new_directory() { return {cluster_.queue(), random_.split(
 
 NodeDirectory Server::copy_directory() { return directory_->copy(cluster_.queue(), random_.split("copy")); }
 
+std::function<void()> Server::snapshot_disk() {
+  return [this, copy = std::make_shared<NodeDirectory>(copy_directory())] {
+    former_directories_.push_back(std::exchange(directory_, std::make_unique<NodeDirectory>(std::move(*copy))));
+  };
+}
+
+void Server::end_quarantine() {
+  directory_->records = std::make_unique<env::MemoryRecords>();
+  bool is_done = true;
+  for (const std::string& name : disk().list("log").value_or(std::vector<std::string>())) {
+    is_done = is_done && disk().remove("log/" + name);
+  }
+  QUORATE_ASSERT(is_done && disk().sync_directory("log") && group::Host::end_quarantine(disk()), "the disk works");
+}
+
 void Server::copy_disk_of(Server& other) {
   directory_ = std::make_unique<NodeDirectory>(other.copy_directory());
   identity_ = other.identity_;
@@ -132,6 +147,13 @@ void Server::on_failed(const Error& reason) {
   }
 }
 
+void Server::on_must_restart(const Error& reason) {
+  has_stopped = true;
+  if (!has_impostor()) {
+    cluster_.on_must_restart(*this, reason);
+  }
+}
+
 void Server::on_removed(std::string_view /*reason*/) {
   if (is_observed()) {
     cluster_.on_removed(*this);
@@ -140,6 +162,10 @@ void Server::on_removed(std::string_view /*reason*/) {
 
 void Server::trace(const TraceEvent& event) {
   cluster_.trace(event);
+  if (event.name == std::string_view(node::kReplicasDifferTrace)) {
+    cluster_.fail("I-24: the consistency check of " + name() + " found different states in group " +
+                  std::to_string(event.a) + " at log index " + std::to_string(event.b));
+  }
   if (cluster_.is_verbose()) {
     cluster_.log_detail(name() + " trace " + std::string(event.name) + " " + std::to_string(event.a) + " " +
                         std::to_string(event.b));

@@ -2,17 +2,19 @@
 // One simulated host with its disk. Its process runs the real node::Node. A subclass is the program around that node:
 // the daemon (daemon.h), or a program that embeds the library.
 //
-// An impostor is a process with the server's identity but another directory: an empty one (F-D11) or an old copy
-// (F-D12). No check observes an impostor, and the server counts as down while one runs.
+// An impostor is a process with the server's identity but an empty directory (F-D11).
+// No check observes an impostor, and the server counts as down while one runs.
 //
 // Invariant: a server has at most one process at a time, impostors included.
 // Owned by the cluster.
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "env/memory/record_store.h"
 #include "node/node.h"
@@ -65,7 +67,12 @@ class Server : public node::NodeEvents, public TraceSink {
   /// Sets the latencies of the storage threads, for this process and later ones.
   virtual void set_engine(const env::MemoryStoreBehaviour& behaviour) = 0;
 
+  /// Takes a snapshot of the disk. The result rolls the disk back to it, once, while no process runs.
+  [[nodiscard]] virtual std::function<void()> snapshot_disk();
+
   // ---- only while no process runs
+  /// Does what `quorate member rejoin` does.
+  void end_quarantine();
   /// Destroys the data of the state machines, but keeps the log.
   virtual void lose_records() = 0;
   [[nodiscard]] NodeDirectory new_directory();
@@ -79,6 +86,7 @@ class Server : public node::NodeEvents, public TraceSink {
   // node::NodeEvents and TraceSink
   void on_notice(const node::Notice& notice) override;
   void on_failed(const Error& reason) override;
+  void on_must_restart(const Error& reason) override;
   void on_removed(std::string_view reason) override;
   void trace(const TraceEvent& event) override;
 
@@ -131,6 +139,7 @@ class Server : public node::NodeEvents, public TraceSink {
   const std::uint32_t number_;
   std::uint32_t incarnations_ = 0;  ///< incremented at every start and every end
   std::unique_ptr<NodeDirectory> impostor_;
+  std::vector<std::unique_ptr<NodeDirectory>> former_directories_;  ///< events may still refer to them
   peer::ProcessInstance instance_;
 };
 

@@ -130,8 +130,7 @@ bool damages(Fault fault) {
 }
 
 bool needs_fixed_servers(Fault fault) {
-  return damages(fault) || fault == Fault::lost_directory || fault == Fault::old_copy ||
-         fault == Fault::change_membership;
+  return damages(fault) || fault == Fault::lost_directory || fault == Fault::change_membership;
 }
 
 bool is_ambient(Fault fault) {
@@ -141,6 +140,7 @@ bool is_ambient(Fault fault) {
     case Fault::duplicating_network:
     case Fault::replaying_network:
     case Fault::corrupting_network:
+    case Fault::old_copy:
     case Fault::clock_drift:
     case Fault::slow_engine:
     case Fault::cloned_disk:

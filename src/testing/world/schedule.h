@@ -48,7 +48,7 @@ enum class Fault : std::uint8_t {
   damaged_records,      // F-D6: the record store becomes unreadable
   take_backup,          // an operator takes a backup; at the end the cluster is restored from the last one
   lost_directory,       // F-D11: the node runs with an empty directory until an operator puts the right one back
-  old_copy,             // F-D12: like lost_directory, but with an old copy of the directory
+  old_copy,             // F-D12: after the other faults, disks are rolled back (testing/sim/faults/rolled_back_disks.h)
   crash_loop,           // F-P4: incarnations that end during their start or while they catch up
   swizzle,              // F-N10: nodes are cut off one by one, and come back in another order
   scattered_damage,     // F-D6, C-15: all nodes crash, and each loses a different payload of its log

@@ -53,7 +53,8 @@ bool ReplicatedTree::lacks_votes() const {
 }
 
 bool ReplicatedTree::is_read_only() const {
-  return !context_.leadership.has_leader() && !lacks_votes() && now() - attached_ >= config_.read_only_after &&
+  return !context_.leadership.has_leader() && !lacks_votes() && !context_.replica->has_untrusted_state() &&
+         now() - attached_ >= config_.read_only_after &&
          context_.leadership.time_without_leader(now()) >= config_.read_only_after;
 }
 

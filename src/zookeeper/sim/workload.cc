@@ -25,11 +25,12 @@ class OneRequest final : public zookeeper::ZnodeClient {
                                                  const std::string& body) {
     const Duration limit = 10 * cluster.election_timeout();
     zookeeper::ZnodeConnection& connection = tree_of(member).connect({.timeout_ms = 1000, .password = {}}, {}, *this);
-    if (cluster.run_until(limit, [this] { return is_connected_ || is_closed_; }) && !is_closed_) {
+    const auto is_open = [&, process = member.process()] { return !is_closed_ && member.runs(process.incarnation); };
+    if (cluster.run_until(limit, [&] { return is_connected_ || !is_open(); }) && is_open()) {
       connection.submit(1, std::to_underlying(operation), Buffer::copy_of(body));
-      cluster.run_until(limit, [this] { return error_ || is_closed_; });
+      cluster.run_until(limit, [&] { return error_ || !is_open(); });
     }
-    if (!is_closed_) {
+    if (is_open()) {
       connection.close();
     }
     return error_;

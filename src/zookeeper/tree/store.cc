@@ -5,6 +5,7 @@
 
 #include "base/assert.h"
 #include "base/injected_bug.h"
+#include "base/text.h"
 #include "codec/added_fields.h"
 #include "group/state_machine/record_space.h"
 #include "zookeeper/tree/path.h"
@@ -410,6 +411,25 @@ void Store::adopt_restored() {
   collected_ = step_end_ = live_->index;
   unconfirmed_ = {{live_->index, live_->zxid}};
   observer_.on_replaced();
+}
+
+void Store::open_view(const std::shared_ptr<group::StateView>& view) {
+  if (step_end_ < live_->index) {
+    end_step();
+  }
+  view->name_of = [](ByteView key, ByteView& value) -> std::string {
+    switch (static_cast<RecordKind>(key.front())) {
+      case RecordKind::state: return "the last zxid";
+      case RecordKind::node:
+        if (!Quotas::target_of_usage(key.substr(1)).empty()) {
+          value = {};  // a quota's usage is derived from the tree, and is not saved when it changes
+        }
+        return "znode " + std::string(key.substr(1));
+      case RecordKind::children: return "the child counters of " + std::string(key.substr(1));
+      case RecordKind::session: return "session 0x" + bytes_to_hex(key.substr(1));
+    }
+    return {};
+  };
 }
 
 void Store::hash_into(Hasher& hasher) const {

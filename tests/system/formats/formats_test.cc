@@ -39,6 +39,7 @@
 #include "etcd/store/records/record.h"
 #include "etcd/store/records/version_record.h"
 #include "group/host/member_url_table.h"
+#include "group/lineage/lineage_message.h"
 #include "group/message.h"
 #include "group/repair/payload_repair_message.h"
 #include "group/snapshot/message.h"
@@ -273,17 +274,29 @@ void add_peers(std::vector<Format>& formats) {
   formats.push_back({"peer.hello", encode_hello(hello),
                      again([](const Buffer& bytes) { return decode_hello(bytes.view()); },
                            [](const Hello& one) { return encode_hello(one); })});
+  hello.history = {{LogIndex(1), 0xC5}, 2, 0xB1, {{Incarnation(3), 0x57, {4096, 1}}}};
+  formats.push_back({"peer.hello_with_history", encode_hello(hello), formats.back().again});
   formats.push_back({"peer.question", encode_members_request({}), [](const Buffer& bytes) {
                        return is_members_request(bytes.view()) ? encode_members_request({}) : std::string();
                      }});
   formats.push_back({"peer.refusal", encode_refusal({RefusalCode::wrong_node, "wrong node"}),
                      again([](const Buffer& bytes) { return decode_refusal(bytes.view()); },
                            [](const Refusal& one) { return encode_refusal(one); })});
+  formats.push_back({"peer.refusal_with_divergence",
+                     encode_refusal({RefusalCode::quarantined, "q", {GroupId(1), LogIndex(7), "key"}}),
+                     formats.back().again});
   formats.push_back(
       {"peer.heartbeat",
        text(encode_heartbeat({.sent_at = 5'000, .echo = 4'000, .held = 300, .wall_ms = 1'700'000'000'000})),
        again([](const Buffer& bytes) { return decode_heartbeat(bytes.view()); },
              [](const Heartbeat& one) { return text(encode_heartbeat(one)); })});
+  formats.push_back({"peer.heartbeat_with_disk", text(encode_heartbeat({.wall_ms = 1, .disk = DiskProgress{4096, 1}})),
+                     formats.back().again});
+  const group::Lineage lineage{{{LogIndex(1), LogIndex(1), Term(1)}, {LogIndex(2), LogIndex(9), Term(3), 0xC5}}};
+  const group::LogSummary summary{5, lineage, 0xC6, LogIndex(8), lineage.last(), Term(4), {NodeId(1)}, true};
+  formats.push_back({"group.lineage", group::encode_lineage_message({2, summary}),
+                     again([](const Buffer& bytes) { return group::decode_lineage_message(bytes.view()); },
+                           group::encode_lineage_message)});
 }
 
 // ---- services -------------------------------------------------------------------------------------------

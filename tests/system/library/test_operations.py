@@ -238,3 +238,34 @@ def test_the_commands_of_a_session_keep_their_order_when_the_leader_is_killed(me
     wait_for(lambda: other.state()[0] > 0, 60, "the commands begin")
     leader.kill()
     assert caller.process.stdout.readline().decode().split() == ["ok", *map(str, range(1, count + 1))]
+
+
+@pytest.mark.parametrize("is_witness_up", [True, False])
+def test_two_disks_are_rolled_back(members, is_witness_up):
+    start(members, **QUICK)
+    a, b, c = members
+    session = Session(c)
+    for member in (a, b):
+        member.kill()
+        shutil.copytree(files_of(member), f"{files_of(member)}-copy")
+    wait_until_ready(a.start(), b.start())
+    b.kill()  # so that each command is on c's disk
+    c.state()
+    for _ in range(20):
+        session.submit(c)
+    expected = c.state()
+    if not is_witness_up:
+        c.kill()
+    for member in (a, b):
+        wipe(member)
+        shutil.move(f"{files_of(member)}-copy", files_of(member))
+    wait_until_ready(a.start(), b.start())
+    if is_witness_up:
+        assert a.state() == b.state() == c.state() == expected
+        return
+    assert "is quarantined: its history forked" in failure_of(c.start())
+    assert a.state() == b.state() != expected
+    for member in members:
+        member.kill()
+    recover(c)
+    assert c.start(members=listed([c])).state() == expected

@@ -375,7 +375,6 @@ class FollowWorkload final : public Workload, private StoreEvents, private follo
     last_revision_ = std::max(last_revision_, revision);
   }
   void on_replaced(const Server&, GroupId, std::int64_t) override {}
-  void on_hashes_compared(const Server&, GroupId, const etcd::CorruptionCheck::Report&) override {}
   void on_auto_compaction(const Server&, GroupId, std::int64_t) override {}
 
   void check_switch() {

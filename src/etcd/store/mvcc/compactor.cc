@@ -60,6 +60,11 @@ std::size_t Compactor::compact_entry(KeyEntry& entry, std::size_t obsolete, std:
   }
   const std::size_t count = std::min(obsolete, max_records);
   remember_removed(entry, count);
+  for (const auto& weak : compared_) {
+    if (const std::shared_ptr<ComparedRecords> compared = weak.lock()) {
+      compared->before_removal(entry, count);
+    }
+  }
   mvcc_.remove_oldest(entry, count, command_index_);
   return count;
 }

@@ -5,10 +5,12 @@
 // Owned by the store, on the loop.
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <vector>
 
 #include "etcd/store/apply_task.h"
+#include "etcd/store/mvcc/compared_records.h"
 #include "etcd/store/mvcc/mvcc.h"
 
 namespace quorate::etcd::store {
@@ -37,6 +39,10 @@ class Compactor {
   /// version that is obsolete at this revision has been removed.
   [[nodiscard]] std::int64_t pass_revision() const { return pass_revision_; }
   [[nodiscard]] const LastCompaction& last() const { return last_; }
+  void report_removals_to(const std::shared_ptr<ComparedRecords>& compared) {
+    std::erase_if(compared_, [](const auto& one) { return one.expired(); });
+    compared_.push_back(compared);
+  }
 
  private:
   std::size_t compact_entry(KeyEntry& entry, std::size_t obsolete, std::size_t max_records);
@@ -48,6 +54,7 @@ class Compactor {
   std::int64_t pass_revision_ = -1;  ///< the revision with which the current pass began
   std::string pass_key_;             ///< the key at which the pass resumes
   LastCompaction last_;
+  std::vector<std::weak_ptr<ComparedRecords>> compared_;
 };
 
 }  // namespace quorate::etcd::store

@@ -196,6 +196,7 @@ void FaultInjector::start_ambient(const FaultEvent& event) {
     case Fault::corrupting_network: network.corrupt_per_mille = detail(1, 4); break;
     case Fault::cloned_disk: clone_choice_ = detail(0, 999); break;
     case Fault::lasting_fault: lasting_choice_ = detail(0, 999'999); break;
+    case Fault::old_copy: rollback_choice_ = detail(0, 999'999); break;
     case Fault::clock_drift:
       for (Server* server : cluster_.servers()) {
         server->clock.drift_per_million = static_cast<std::int64_t>(detail(0, 20'000)) - 10'000;
@@ -242,7 +243,6 @@ void FaultInjector::inject_at(Server& victim) {
     case Fault::restart: stop_gracefully(victim); break;
     case Fault::pause: pause(victim); break;
     case Fault::lost_directory: lose_directory(victim); break;
-    case Fault::old_copy: copy_directory(victim); break;
     case Fault::clock_jump: jump_clock(victim); break;
     case Fault::reset_links: reset_links(victim); break;
     case Fault::partition:

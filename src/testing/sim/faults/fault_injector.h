@@ -8,7 +8,6 @@
 
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <optional>
 #include <vector>
 
@@ -51,14 +50,10 @@ class FaultInjector {
   [[nodiscard]] std::optional<std::uint64_t> clone_choice() const { return clone_choice_; }
   /// Like clone_choice(), for Fault::lasting_fault.
   [[nodiscard]] std::optional<std::uint64_t> lasting_choice() const { return lasting_choice_; }
+  /// Like clone_choice(), for Fault::old_copy.
+  [[nodiscard]] std::optional<std::uint64_t> rollback_choice() const { return rollback_choice_; }
 
  private:
-  /// A copy of a server's directory, which an impostor will use.
-  struct Copy {
-    NodeDirectory directory;
-    Duration until_noticed{};
-  };
-
   void draw_mix();
   void start_ambient(const FaultEvent& event);
   void next(std::uint64_t);
@@ -95,11 +90,8 @@ class FaultInjector {
   void loop_crashes(Server& server);
   void crash_again(std::uint64_t host);
   void lose_directory(Server& server);
-  void copy_directory(Server& server);
-  void put_back_copy(std::uint64_t host);
   /// True if all other servers know this incarnation, so that they would reject an impostor.
   [[nodiscard]] bool is_known_to_all(const Server& server) const;
-  void begin_impostor(Server& server, NodeDirectory directory, Duration until_noticed);
 
   [[nodiscard]] bool is_active() const { return !healed_ && cluster_.now() < until_; }
   [[nodiscard]] bool can_lose(Server& server) const;
@@ -136,7 +128,7 @@ class FaultInjector {
   bool healed_ = false;
   std::optional<std::uint64_t> clone_choice_;
   std::optional<std::uint64_t> lasting_choice_;
-  std::map<std::uint32_t, Copy> copies_;  ///< by host
+  std::optional<std::uint64_t> rollback_choice_;
   MembershipOperator operator_{cluster_};
   DiskFaults disks_{cluster_};
 };

@@ -1,4 +1,4 @@
-// Process faults: crashes, graceful restarts, pauses, clock jumps, lost data directories, and restored old copies.
+// Process faults: crashes, graceful restarts, pauses, clock jumps, and lost data directories.
 
 #include <algorithm>
 #include <utility>
@@ -110,39 +110,13 @@ void FaultInjector::lose_directory(Server& server) {
   count(&server);
   NodeDirectory empty = server.new_directory();
   empty.incarnation = Incarnation(detail(0, 100));  // as if the directory had seen many starts
-  begin_impostor(server, std::move(empty), duration(4));
-}
-
-/// Copies the server's data directory, and schedules an impostor to run on the copy later. The server is briefly down
-/// while the copy is taken.
-void FaultInjector::copy_directory(Server& server) {
-  if (!can_lose(server)) {
-    return;
-  }
-  count(&server);
-  take_down(server, false, duration(3));
-  later<&FaultInjector::put_back_copy>(milliseconds(detail(300, 1200)), server);
-  copies_.insert_or_assign(server.number(), Copy{server.copy_directory(), duration(4)});
-}
-
-/// Restarts the server on the old copy of its directory. Does nothing if the others could not detect the copy, or could
-/// not continue without the server.
-void FaultInjector::put_back_copy(std::uint64_t host) {
-  Server& server = cluster_.server(host);
-  auto copy = copies_.extract(server.number());
-  if (is_active() && !copy.empty() && can_lose(server) && is_known_to_all(server)) {
-    begin_impostor(server, std::move(copy.mapped().directory), copy.mapped().until_noticed);
-  }
+  take_down(server, false, duration(4));
+  server.begin_impostor(std::move(empty));
 }
 
 bool FaultInjector::is_known_to_all(const Server& server) const {
   return std::ranges::all_of(cluster_.servers(),
                              [&](const Server* other) { return other == &server || other->is_linked_to(server); });
-}
-
-void FaultInjector::begin_impostor(Server& server, NodeDirectory directory, Duration until_noticed) {
-  take_down(server, false, until_noticed);
-  server.begin_impostor(std::move(directory));
 }
 
 }  // namespace quorate::sim

@@ -109,7 +109,7 @@ std::string_view rule_of(std::string_view id) {
       {"I-21", "each node uses the newest membership in its log"},
       {"I-22", "only voters elect a leader"},
       {"I-23", "a membership change that is removed from the log is undone"},
-      {"I-24", "nobody accepts a node that lost its data directory or runs an old copy of it"},
+      {"I-24", "nobody accepts a node that lost its data directory, and rolled-back disks never mix two histories"},
       {"I-37", "a new leader has everything of earlier terms that is ever committed"},
       {"I-38", "no log has an entry of a term that the node has not accepted"},
       {"I-39", "the entries of a term have no gaps, and begin with its leader's first one"},

@@ -1,0 +1,179 @@
+#include "cluster/replicas_command.h"
+
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <random>
+#include <vector>
+
+#include <CLI/CLI.hpp>
+
+#include "base/text.h"
+#include "cluster/client.h"
+#include "codec/field_list.h"
+#include "dev/status_output.h"
+#include "range/client.h"
+#include "server/command_line/command_line.h"
+#include "server/command_line/output.h"
+#include "server/members/compare_calls.h"
+
+namespace quorate {
+namespace {
+
+constexpr std::string_view kCompareCommand = "quorate replicas compare";
+
+class ReplicaComparer {
+ public:
+  ReplicaComparer(const ClusterClient& cluster, const MembershipView& view) : cluster_(cluster), view_(view) {}
+
+  /// Learns the groups of the member at `endpoint`.
+  [[nodiscard]] Status add_member(const std::string& endpoint) {
+    const Result<std::string> response = call(endpoint, service::kInspectMethod, server::kComparableGroupsCall, "");
+    QUORATE_TRY(response);
+    using Groups = std::vector<server::ComparableGroup>;
+    const Groups groups = codec::decode_message<Groups>(*response, server::kComparableGroupsFields).value_or(Groups());
+    for (const server::ComparableGroup& group : groups) {
+      groups_[group.id].name = group.name;
+      groups_[group.id].endpoints.push_back(endpoint);
+    }
+    return {};
+  }
+
+  /// Prints each problem and a summary. Returns true if all replicas of all groups are equal.
+  [[nodiscard]] bool compare_all() {
+    std::size_t equal = 0;
+    std::size_t different = 0;
+    for (auto& [id, group] : groups_) {
+      const Report report = compare(id, group);
+      const std::string absent = join(report.absent, ", ", [this](NodeId one) { return view_.label(one.value()); });
+      const std::string name = group.name + " (group " + std::to_string(id.value()) + ")";
+      if (report.is_mismatch()) {
+        ++different;
+        print_line(name + " at log index " + std::to_string(report.index.value()) + ": " + report.detail +
+                   (report.outcome == Report::Outcome::no_majority ? "; no majority agrees" : ""));
+      } else if (report.outcome != Report::Outcome::equal) {
+        print_line(name + " was not compared: " + report.detail);
+      } else if (!absent.empty()) {
+        print_line(name + " was compared without " + absent + "; the other replicas are equal");
+      } else {
+        ++equal;
+      }
+      ++finished_;
+      records_ += report.records;
+    }
+    print_line("groups: " + std::to_string(equal) + " equal, " + std::to_string(different) + " different, " +
+               std::to_string(finished_ - equal - different) + " incomplete; " + std::to_string(records_) + " records" +
+               (different > 0 ? "\nNext: docs/operating/disaster-recovery.md#data-inconsistency" : ""));
+    return equal == finished_;
+  }
+
+ private:
+  using Report = node::ComparisonReport;
+  struct Group {
+    std::string name;
+    std::vector<std::string> endpoints;  ///< of the members that have a replica
+  };
+
+  /// Tries the group's members in turn as the coordinator. A member that has failed comes last.
+  Report compare(GroupId id, Group& group) {
+    std::ranges::stable_sort(group.endpoints, {}, [this](const std::string& one) { return failures_[one]; });
+    Report report;
+    for (const std::string& endpoint : group.endpoints) {
+      const Result<Report> result = compare_at(endpoint, id, group.name);
+      report = result ? *result : Report{.outcome = Report::Outcome::not_compared, .detail = result.error().text};
+      if (report.outcome != Report::Outcome::not_compared) {
+        break;
+      }
+      ++failures_[endpoint];
+    }
+    return report;
+  }
+
+  Result<Report> compare_at(const std::string& endpoint, GroupId id, const std::string& name) {
+    const std::uint64_t ticket = std::uniform_int_distribution<std::uint64_t>()(random_);
+    const std::string request = codec::FieldWriter().number(1, id.value()).number(2, ticket).take();
+    QUORATE_TRY(call(endpoint, service::kCommandMethod, server::kCompareCall, request));
+    while (true) {
+      const auto response = call(endpoint, service::kInspectMethod, server::kComparisonReportCall, request);
+      QUORATE_TRY(response);
+      const std::optional<Report> report = codec::decode_message<Report>(*response, node::kComparisonReportFields);
+      if (!report) {
+        return fail(ErrorCode::invalid, endpoint + " sent a malformed report");
+      }
+      progress_.report("comparing " + name + ", group " + std::to_string(finished_ + 1) + " of " +
+                       std::to_string(groups_.size()) + "; " + std::to_string(records_ + report->records) + " records");
+      if (report->outcome != Report::Outcome::running) {
+        return *report;
+      }
+    }
+  }
+
+  Result<std::string> call(const std::string& endpoint, std::string_view method, std::string_view name,
+                           std::string_view request) {
+    constexpr int kStepTimeoutMs = 60'000;
+    std::unique_ptr<client::RpcClient> connection = std::move(connections_[endpoint]);  // dropped after an error
+    if (connection == nullptr) {
+      const Result<client::Endpoint> where = client::Endpoint::parse(endpoint, cluster_.security());
+      QUORATE_TRY(where);
+      Result<client::Socket> socket = client::connect_to(*where, cluster_.timeout_ms());
+      QUORATE_TRY(socket);
+      socket->set_timeout(kStepTimeoutMs);
+      connection = std::make_unique<client::RpcClient>(std::move(*socket), *where);
+    }
+    std::string response;
+    QUORATE_TRY(connection->call(method, service::encode_operator_request(name, request), [&](std::string_view one) {
+      response = one;
+      return Status();
+    }));
+    connections_[endpoint] = std::move(connection);
+    return service::decode_operator_response(response);
+  }
+
+  const ClusterClient& cluster_;
+  const MembershipView& view_;
+  std::map<GroupId, Group> groups_;
+  std::map<std::string, std::unique_ptr<client::RpcClient>> connections_;
+  std::map<std::string, int> failures_;
+  std::random_device random_;
+  range_cli::Progress progress_;
+  std::size_t finished_ = 0;
+  std::uint64_t records_ = 0;
+};
+
+}  // namespace
+
+int replicas_command(std::span<const std::string> arguments) {
+  std::string endpoints = dev::default_endpoints();
+  client::Security security;
+  CLI::App app("check that the members have the same data", "quorate replicas");
+  app.require_subcommand(1);
+  CLI::App& compare = *app.add_subcommand("compare", "compare the replicas of all services now");
+  compare
+      .add_option("--endpoints", endpoints,
+                  "comma-separated client endpoints; other members are discovered automatically")
+      ->envname("ETCDCTL_ENDPOINTS")
+      ->capture_default_str();
+  add_security_flags(compare, security);
+  compare.footer(
+      "Each member reads all of its data. A member that differs from a majority stops serving. Exits with 0 if all "
+      "replicas were compared and are equal, and 1 otherwise.");
+  if (const std::optional<int> ended = parse_command_line(app, arguments)) {
+    return *ended;
+  }
+  ClusterClient cluster(endpoints, security);
+  const Result<MembershipView> view = cluster.fetch_view();
+  if (!view || !view->needs_leader()) {
+    return print_error(kCompareCommand, view ? "this check needs a protocol with a log" : view.error().text);
+  }
+  ReplicaComparer comparer(cluster, *view);
+  int exit_code = 0;
+  for (const NodeResponse& member : cluster.query_all()) {
+    if (const Status added = member.view ? comparer.add_member(member.endpoint) : std::unexpected(member.view.error());
+        !added) {
+      exit_code = print_error(kCompareCommand, "cannot list the groups of a member: " + added.error().text);
+    }
+  }
+  return comparer.compare_all() ? exit_code : 1;
+}
+
+}  // namespace quorate

@@ -1,0 +1,171 @@
+#include "group/lineage/lineage_exchange.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "group/message.h"
+
+namespace quorate::group {
+namespace {
+
+bool is_more_recent(EntryId one, EntryId other) {
+  return std::pair(one.term, one.index) > std::pair(other.term, other.index);
+}
+
+}  // namespace
+
+LineageExchange::Peer& LineageExchange::peer_of(NodeId node) {
+  const auto found = std::ranges::find(peers_, node, &Peer::node);
+  return found != peers_.end() ? *found : peers_.emplace_back(Peer{node});
+}
+
+bool LineageExchange::has_summary_of(NodeId node) const {
+  const auto found = std::ranges::find(peers_, node, &Peer::node);
+  return found != peers_.end() && found->has_reported;
+}
+
+void LineageExchange::forget(NodeId node) {
+  std::erase_if(peers_, [node](const Peer& peer) { return peer.node == node; });
+  if (!is_waiting_ || began_without_majority_) {
+    yields_until_.reset();
+  }
+}
+
+// ---- sending ------------------------------------------------------------------------------------------------
+
+LogSummary LineageExchange::summarize() {
+  const consensus::CoreStatus status = core_->status();
+  LogSummary summary = log_.summarize(status.last);
+  summary.version = version_;
+  summary.term = status.term;
+  summary.voters = status.membership.all_nodes();
+  std::erase_if(summary.voters, [&status](NodeId node) { return !status.membership.is_voter(node); });
+  summary.can_lead = status.membership.is_voter(self_) && status.loss.kind == consensus::Loss::Kind::none;
+  return summary;
+}
+
+std::string LineageExchange::encode_summary(Peer& peer, bool wants_summary) {
+  LogSummary summary = summarize();
+  summary.wants_summary = wants_summary;
+  summary.awaits_election = wants_summary && is_waiting_;
+  summary.has_served_unaware =
+      peer.acknowledged == 0 && node_.history.late_witnesses.contains(peer.node) && !core_->status().leader.is_none();
+  return encode_lineage_message({std::exchange(peer.to_acknowledge, 0), std::move(summary)});
+}
+
+std::string LineageExchange::attachment_for(NodeId node) {
+  Peer& peer = peer_of(node);
+  const bool is_due = peer.acknowledged != version_ || ++peer.messages == 0;
+  if (is_due && node_.mesh->checks_history_with(node)) {
+    return encode_summary(peer, false);
+  }
+  return peer.to_acknowledge == 0 ? std::string() : encode_lineage_message({std::exchange(peer.to_acknowledge, 0)});
+}
+
+void LineageExchange::send_summary(NodeId node, bool wants_summary) {
+  if (node_.mesh->checks_history_with(node)) {
+    std::vector<Buffer> parts;
+    encode_message({}, {}, node_.message.head, parts, encode_summary(peer_of(node), wants_summary));
+    (void)node_.mesh->send(node, peer::Channel::consensus, group_, parts);
+  }
+}
+
+// ---- receiving ----------------------------------------------------------------------------------------------
+
+bool LineageExchange::on_message(NodeId from, ByteView bytes) {
+  std::optional<LineageMessage> message = decode_lineage_message(bytes);
+  if (!message) {
+    node_.traces.trace({"group.message_malformed", group_.value(), from.value()});
+    return false;
+  }
+  Peer& peer = peer_of(from);
+  peer.acknowledged = message->acknowledged == 0 ? peer.acknowledged : message->acknowledged;
+  if (!message->summary) {
+    return true;
+  }
+  const LogSummary& other = *message->summary;
+  const LogSummary own = summarize();
+  if (const LogIndex fork = log_.find_fork(own, other); !fork.is_none()) {
+    if (other.has_served_unaware) {
+      log_.on_commit(fork);  // the sender's peers must not overwrite this entry either
+    }
+    node_.owner.on_fork(from, {group_, fork});
+    return false;
+  }
+  const consensus::CoreStatus status = core_->status();
+  peer.to_acknowledge = other.version;
+  peer.has_reported = true;
+  peer.can_lead = other.can_lead;
+  peer.end = other.end;
+  peer.term = std::max(peer.term, other.term);
+  peer.voters = status.leader.is_none() ? other.voters : std::vector<NodeId>();
+  if (other.wants_summary) {
+    send_summary(from, false);
+  }
+  const bool is_asked = other.awaits_election && own.can_lead && is_more_recent(own.end, other.end) &&
+                        status.leader.is_none() && status.role != consensus::Role::candidate;
+  if (is_waiting_ ? preferred_candidates(own).empty() : is_asked) {
+    campaign_();
+  }
+  return true;
+}
+
+// ---- elections ----------------------------------------------------------------------------------------------
+
+std::vector<NodeId> LineageExchange::preferred_candidates(const LogSummary& own) {
+  std::vector<NodeId> nodes;
+  for (const NodeId voter : own.voters) {
+    if (node_.mesh->checks_history_with(voter) && !has_summary_of(voter)) {
+      nodes.push_back(voter);
+    }
+  }
+  for (const Peer& peer : peers_) {  // a more recent log may have voters that this one lacks
+    if (peer.can_lead && is_more_recent(peer.end, own.end) && node_.mesh->checks_history_with(peer.node)) {
+      nodes.push_back(peer.node);
+    }
+  }
+  return nodes;
+}
+
+/// Any majority can elect a leader. If that majority was rolled back and no peer can prove it, the entries that
+/// only the others have would be lost. The wait is limited, because the preferred candidate may be unable to win.
+bool LineageExchange::must_yield(bool is_rolled_back) {
+  if (!yields_) {
+    return false;
+  }
+  const Instant now = node_.clock.now();
+  const LogSummary own = summarize();
+  const std::vector<NodeId> preferred = preferred_candidates(own);
+  is_waiting_ = !preferred.empty() && (is_rolled_back || now < yields_until_.value_or(Instant::max()));
+  if (is_waiting_) {
+    if (!yields_until_) {
+      yields_until_ = now + node_.history.election_timeout;
+      const auto is_linked = [this](NodeId voter) { return voter == self_ || node_.mesh->is_up(voter); };
+      began_without_majority_ = 2 * std::ranges::count_if(own.voters, is_linked) <= std::ssize(own.voters);
+    }
+    node_.traces.trace({"group.campaign_yields", group_.value(), preferred.front().value()});
+    for (const NodeId node : preferred) {
+      query(node);
+    }
+  }
+  return is_waiting_;
+}
+
+LineageExchange::VoterReports LineageExchange::voter_reports() {
+  LogSummary best = summarize();
+  for (const Peer& peer : peers_) {
+    best.term = std::max(best.term, peer.term);
+    if (!peer.voters.empty() && (best.voters.empty() || is_more_recent(peer.end, best.end))) {
+      best.end = peer.end;
+      best.voters = peer.voters;
+    }
+  }
+  VoterReports reports{best.voters, best.voters, best.term};
+  std::erase_if(reports.missing, [this](NodeId voter) {
+    const bool cannot_report = node_.mesh->is_up(voter) && !node_.mesh->checks_history_with(voter);
+    return voter == self_ || has_summary_of(voter) || cannot_report;
+  });
+  return reports;
+}
+
+}  // namespace quorate::group

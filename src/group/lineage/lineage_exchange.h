@@ -1,0 +1,89 @@
+#pragma once
+// Exchanges the summaries of a replica's log with the other replicas, and draws the conclusions from them.
+//
+// Invariants:
+// 1. After the lineage has changed or a link has come up, every message to a peer carries the summary, until that peer
+//    acknowledges it. The receiver compares it before its core sees the message.
+// 2. Otherwise only an occasional message carries it. An idle group sends nothing.
+// 3. In its first election after a restart, a replica lets a connected voter with a more recent log go first.
+// Owned by the replica, on the node's loop. See README.md.
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "consensus/contract/core.h"
+#include "group/lineage/log_lineage.h"
+
+namespace quorate::group {
+
+class LineageExchange {
+ public:
+  /// `campaign` makes the core's election timer fire now. `has_restarted`: the replica starts with a restarted node.
+  LineageExchange(GroupId group, NodeId self, HostContext& node, const std::unique_ptr<consensus::Core>& core,
+                  LogLineage& log, bool has_restarted, Callback<> campaign)
+      : group_(group), self_(self), node_(node), core_(core), log_(log), campaign_(campaign), yields_(has_restarted) {}
+
+  /// Call it when the lineage has a new run, or the role or the term has changed.
+  void on_changed() { ++version_; }
+  void on_leader_known() { yields_ = is_waiting_ = false; }
+  /// Call it when the link to `node` comes up or goes down.
+  void forget(NodeId node);
+
+  /// The encoded LineageMessage for the next message to `node`; usually empty.
+  [[nodiscard]] std::string attachment_for(NodeId node);
+  /// Returns false if the bytes are malformed, or show a fork. The rest of the message must then be dropped.
+  [[nodiscard]] bool on_message(NodeId from, ByteView bytes);
+  /// Sends the summary in a message of its own, and asks for the peer's.
+  void query(NodeId node) { send_summary(node, true); }
+  [[nodiscard]] bool has_summary_of(NodeId node) const;
+
+  /// Called when the election timer expires. Returns true if the campaign must wait (invariant 3).
+  /// If `is_rolled_back`, the wait has no limit.
+  [[nodiscard]] bool must_yield(bool is_rolled_back);
+
+  /// The reports of the voters since this node started. The most recent log decides who the voters are.
+  struct VoterReports {
+    std::vector<NodeId> voters;   ///< empty if no log names any
+    std::vector<NodeId> missing;  ///< the other voters that have not reported
+    Term highest_term;
+  };
+  [[nodiscard]] VoterReports voter_reports();
+
+ private:
+  struct Peer {
+    NodeId node;
+    std::uint64_t acknowledged = 0;    ///< the version that it has checked
+    std::uint64_t to_acknowledge = 0;  ///< its version, until the next message to it
+    std::uint8_t messages = 0;         ///< wraps around; the summary is repeated then
+    bool has_reported = false;         ///< the fields below are from its last summary
+    bool can_lead = false;
+    EntryId end{};
+    Term term{};
+    std::vector<NodeId> voters{};  ///< kept only while this replica has no leader
+  };
+
+  [[nodiscard]] Peer& peer_of(NodeId node);
+  [[nodiscard]] LogSummary summarize();
+  [[nodiscard]] std::string encode_summary(Peer& peer, bool wants_summary);
+  void send_summary(NodeId node, bool wants_summary);
+  /// The connected voters whose logs are more recent than `own`, or not known.
+  [[nodiscard]] std::vector<NodeId> preferred_candidates(const LogSummary& own);
+
+  const GroupId group_;
+  const NodeId self_;
+  HostContext& node_;
+  const std::unique_ptr<consensus::Core>& core_;
+  LogLineage& log_;
+  const Callback<> campaign_;
+  std::uint64_t version_ = 1;
+  std::vector<Peer> peers_;
+  bool yields_;                          ///< invariant 3 still applies
+  bool is_waiting_ = false;              ///< must_yield() has postponed a campaign
+  bool began_without_majority_ = false;  ///< the wait began when no candidate could have won
+  std::optional<Instant> yields_until_;
+};
+
+}  // namespace quorate::group

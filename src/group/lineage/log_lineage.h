@@ -1,0 +1,63 @@
+#pragma once
+// The lineage of one replica's log, and how much of that log the replica knows to be committed.
+//
+// The lineage of the discarded part is stored with the log's base. The rest is derived from the log when it is needed,
+// so appending an entry costs nothing. The commit index is stored lazily, as a part of other writes.
+//
+// Invariant: `committed_runs_` reaches at least to the last discarded entry, and has only committed entries.
+// Owned by the replica, on the node's loop.
+
+#include <optional>
+#include <span>
+
+#include "group/host_context.h"
+#include "group/lineage/lineage_message.h"
+
+namespace quorate::group {
+
+/// Removes the commit index that LogLineage has stored from the cells of `group`, and returns its entry.
+[[nodiscard]] EntryId take_commit_note(wal::RecoveredGroup& group);
+
+class LogLineage {
+ public:
+  LogLineage(GroupId group, const HostContext& node, bool terms_rise)
+      : group_(group), node_(node), terms_rise_(terms_rise) {}
+
+  /// Begins anew, after the entry `discarded`. If `known` ends earlier, the log completes it.
+  void reset(Lineage known, EntryId discarded);
+  /// Returns true if the commit index has entered another term.
+  bool on_commit(LogIndex index);
+  [[nodiscard]] LogIndex committed() const { return committed_.index; }
+  /// The lineage up to the committed entry `id`. Call it before that entry is discarded.
+  [[nodiscard]] Lineage up_to(EntryId id);
+  [[nodiscard]] peer::Timeline timeline() { return up_to(committed_).timeline(); }
+  /// Sets the fields of a summary that describe the log, which ends at `last`.
+  [[nodiscard]] LogSummary summarize(LogIndex last);
+
+  // Each of these returns the first index that shows a fork, or none.
+
+  /// `own` is the result of summarize().
+  [[nodiscard]] LogIndex find_fork(const LogSummary& own, const LogSummary& other) const;
+  /// Looks for received entries that have the id of an entry in the log, but another payload.
+  [[nodiscard]] LogIndex find_fork(std::span<const consensus::Entry> entries) const;
+  /// Looks for operations that would overwrite a committed entry. After a restart, the core knows fewer of those.
+  [[nodiscard]] LogIndex find_fork(const consensus::Persist& write) const;
+
+  /// The log operation that stores the commit index; none if it is stored already, or was stored a moment ago.
+  [[nodiscard]] std::optional<wal::LogOp> next_commit_note();
+
+ private:
+  /// Adds the log's entries up to `last`, or up to the first gap.
+  void extend(Lineage& lineage, LogIndex last) const;
+  [[nodiscard]] bool has_other_payload(EntryId id, std::uint32_t checksum) const;
+
+  const GroupId group_;
+  const HostContext& node_;
+  const bool terms_rise_;
+  Lineage committed_runs_;  ///< may lag behind `committed_`
+  EntryId committed_;
+  LogIndex noted_;  ///< the commit index that the log has
+  Instant next_note_ = Instant::min();
+};
+
+}  // namespace quorate::group

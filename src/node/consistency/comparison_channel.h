@@ -1,0 +1,78 @@
+#pragma once
+// Carries the messages of the consistency check between nodes, and from a node to itself.
+//
+// Invariant: a message is never delivered inside send().
+// Owned by the ConsistencyCheck, on the loop.
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "base/bytes.h"
+#include "env/timer.h"
+#include "node/consistency/comparison_report.h"
+
+namespace quorate::node {
+
+class Node;
+
+/// Consecutive records of a state. Equal states are cut into equal slices.
+struct StateSlice {
+  std::uint64_t hash = 0;
+  std::uint64_t records = 0;
+  bool is_last = false;
+  /// One element for each record. They are sent only in response to `list`.
+  std::vector<std::uint64_t> hashes{};
+  std::vector<std::string> names{};
+};
+
+/// README.md shows the order of the messages.
+struct ComparisonMessage {
+  enum class Kind : std::uint8_t { begin, open, next, list, end, slice, declined };
+
+  Kind kind = Kind::begin;
+  NodeId coordinator{};
+  std::uint64_t attempt = 0;  ///< unique for the coordinator
+  std::uint64_t step = 0;     ///< counts the attempt's requests; a response repeats it
+  GroupId group{};
+  LogIndex index{};
+  std::uint64_t slice_records = 0;  ///< the limit for a slice
+  StateSlice slice{};
+  ComparisonReport verdict{};
+};
+
+class ComparisonChannel {
+ public:
+  using Receiver = Callback<NodeId, const ComparisonMessage&>;
+  /// The first byte of each message. It sets them apart from the messages of the carrier's service.
+  static constexpr char kMarker = static_cast<char>(0xC1);
+
+  /// Uses the service channel of the group `carrier`, which runs on all members.
+  ComparisonChannel(Node& node, GroupId carrier, Receiver receiver);
+
+  /// True if this node runs the cluster's version, and that version has these messages.
+  [[nodiscard]] bool is_open() const;
+  [[nodiscard]] std::uint64_t new_attempt() { return ++last_attempt_; }
+  /// The time that a member has for a response.
+  [[nodiscard]] Duration timeout() const;
+  void send(NodeId to, const ComparisonMessage& message);
+  void on_message(NodeId from, ByteView bytes);
+
+  /// False if `member` is disconnected or has just timed out. Otherwise each of thousands of groups would wait for it.
+  [[nodiscard]] bool is_responsive(NodeId member) const;
+  void on_timeout(NodeId member);
+
+ private:
+  void deliver_own(std::uint64_t);
+
+  Node& node_;
+  const GroupId carrier_;
+  const Receiver receiver_;
+  std::uint64_t last_attempt_;
+  std::map<NodeId, Instant> timed_out_at_;
+  std::vector<ComparisonMessage> own_;
+  env::Timer timer_;
+};
+
+}  // namespace quorate::node

@@ -1,0 +1,307 @@
+#include "testing/sim/faults/rolled_back_disks.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "codec/crc32c.h"
+#include "group/range_groups.h"
+#include "testing/sim/core_checks.h"
+
+namespace quorate::sim {
+namespace {
+
+constexpr int kElectionTimeoutsForRepair = 200;
+
+/// Records the entries that each member commits, without using the lineage that the nodes keep.
+class CommittedEntries final : public CoreObserver {
+ public:
+  explicit CommittedEntries(Cluster& cluster) : cluster_(cluster) {}
+
+  /// Forgets what the member has committed since `time`.
+  void forget(NodeId member, Instant time) {
+    std::erase_if(committed_[member], [time](const auto& one) { return one.second.at >= time; });
+  }
+  void forget_disk(NodeId member) {
+    committed_.erase(member);
+    std::erase_if(written_, [member](const auto& one) { return one.first.id() == member; });
+  }
+  void compare(NodeId one, NodeId other) {
+    for (const auto& [place, value] : committed_[one]) {
+      check(other, place, value, short_name_of(one) + " and " + short_name_of(other) + " both serve, and have");
+    }
+  }
+
+ private:
+  /// A group with an index, or with the name of a cell.
+  using Place = std::pair<GroupId, std::string>;
+  struct Value {
+    Term term;
+    std::uint32_t checksum = 0;
+    Instant at{};
+  };
+
+  void on_core_start(const ReplicaId& replica, const consensus::CoreConfig& /*config*/,
+                     const consensus::PersistedState& state) override {
+    std::erase_if(written_[replica], [&state](const auto& one) {
+      return !std::ranges::binary_search(state.log, EntryId{one.first, one.second.term}, {},
+                                         &consensus::PersistedState::Slot::id);
+    });
+  }
+
+  void on_core_effect(const ReplicaId& replica, const consensus::Effect& effect, const consensus::Core&) override {
+    std::map<LogIndex, Value>& log = written_[replica];
+    if (const auto* write = std::get_if<consensus::Persist>(&effect)) {
+      for (const consensus::PersistOp& op : write->ops) {
+        if (const auto* put = std::get_if<consensus::Put>(&op)) {
+          log[put->entry.id.index] = {put->entry.id.term, codec::crc32c(put->entry.payload.view())};
+        } else if (std::holds_alternative<consensus::ResetTo>(op)) {
+          log.clear();
+        }
+      }
+    } else if (const auto* commit = std::get_if<consensus::Commit>(&effect)) {
+      for (; !log.empty() && log.begin()->first <= commit->up_to; log.erase(log.begin())) {
+        add(replica, std::to_string(log.begin()->first.value()), log.begin()->second);
+      }
+    }
+  }
+
+  void on_core_chosen(const ReplicaId& replica, const consensus::Chosen& chosen, const consensus::Core&) override {
+    add(replica, std::string(chosen.cell.view()), {Term(), codec::crc32c(chosen.value.view())});
+  }
+
+  /// Keeps the first value. If the member commits another one and goes on serving, that differs from the other members.
+  void add(const ReplicaId& replica, std::string name, Value value) {
+    value.at = cluster_.now();
+    committed_[replica.id()].try_emplace({replica.group, std::move(name)}, value);
+  }
+
+  void check(NodeId member, const Place& place, const Value& value, const std::string& who) {
+    const auto found = committed_[member].find(place);
+    if (found != committed_[member].end() &&
+        (found->second.term != value.term || found->second.checksum != value.checksum)) {
+      cluster_.fail("I-24: " + who + " committed different entries at " + place.second + " of group " +
+                    std::to_string(place.first.value()) + cluster_.describe());
+    }
+  }
+
+  Cluster& cluster_;
+  std::map<ReplicaId, std::map<LogIndex, Value>> written_;
+  std::map<NodeId, std::map<Place, Value>> committed_;
+};
+
+class Rollback {
+ public:
+  Rollback(Cluster& cluster, Random random, const std::vector<TryAccess>& products)
+      : cluster_(cluster), random_(random), products_(products), all_(cluster.servers()) {}
+
+  void carry_out(bool may_lose_writes) {
+    if (cluster_.mix().finish_upgrade()) {
+      std::ranges::for_each(all_, [this](Server* server) { restart(*server); });
+    }
+    await_repair("before the rollback");
+    if (has_lost_voter()) {
+      return;
+    }
+    cluster_.end_checks(&entries_);
+    copy_disks(may_lose_writes);
+    write();
+    const auto witnesses = static_cast<Witnesses>(random_.between(0, may_lose_writes ? 3 : 1));
+    put_copies_back(witnesses);
+    for (std::uint64_t left = random_.between(0, 3); left > 0; --left) {
+      write();
+      restart(cluster_.server(std::next(copies_.begin(), pick(copies_.size()))->first));
+    }
+    cluster_.start_all();
+    await_repair("after the rollback");
+    check(/*was_witness_reachable=*/witnesses <= Witnesses::restart);
+    for (std::size_t left = all_.size(); !cluster_.servers(is_quarantined).empty() && !cluster_.has_failed(); --left) {
+      if (left == 0) {
+        cluster_.fail("I-24: a server is quarantined after each rejoin" + cluster_.describe());
+      } else if (may_have_lost_quorum()) {
+        break;
+      }
+      rejoin();
+    }
+    if (!may_have_lost_quorum()) {
+      write();
+    }
+    check(false);
+    cluster_.end_checks(nullptr);
+  }
+
+ private:
+  enum class Witnesses : std::uint8_t { stay_up, restart, crash, pause };
+
+  [[nodiscard]] Duration timeout() const { return cluster_.election_timeout(); }
+  [[nodiscard]] std::ptrdiff_t pick(std::size_t count) {
+    return static_cast<std::ptrdiff_t>(random_.between(0, count - 1));
+  }
+  /// After this time, a server's disk knows what the server has committed.
+  [[nodiscard]] Duration time_to_store() const {
+    return 3 * timeout() + 2 * cluster_.settings().engine_flush_interval + std::chrono::milliseconds(700);
+  }
+  [[nodiscard]] static bool is_quarantined(const Server& server) {
+    return server.is_member() && server.host().history().quarantine;
+  }
+  [[nodiscard]] static bool is_voter(const Server& server) {
+    return server.host().status(server.host().groups().front()).membership.is_voter(server.id());
+  }
+  /// True if `holds` is true for the id and the voters of any replica.
+  [[nodiscard]] bool any_replica(const std::function<bool(GroupId, const std::vector<NodeId>&)>& holds) const {
+    return std::ranges::any_of(cluster_.members(), [&](const Server* one) {
+      return std::ranges::any_of(one->host().groups(), [&](GroupId group) {
+        return holds(group, one->host().status(group).membership.voters);
+      });
+    });
+  }
+  /// Ranges have different voters, so a fork in one group can quarantine the majority of another.
+  [[nodiscard]] bool may_have_lost_quorum() const {
+    const std::size_t quarantined = cluster_.servers(is_quarantined).size();
+    return quarantined > 0 && any_replica([&](GroupId group, const std::vector<NodeId>& voters) {
+             return group::is_range(group) && 2 * quarantined >= std::min<std::size_t>(voters.size(), 3);
+           });
+  }
+  /// A repair needs all voters.
+  [[nodiscard]] bool has_lost_voter() const {
+    return any_replica([this](GroupId, const std::vector<NodeId>& voters) {
+      return std::ranges::any_of(voters,
+                                 [this](NodeId one) { return std::ranges::count(all_, one, &Server::id) == 0; });
+    });
+  }
+
+  void crash(Server& server) {
+    if (server.is_running()) {
+      entries_.forget(server.id(), cluster_.now() - time_to_store());
+      cluster_.end(server, false);
+    }
+  }
+  void restart(Server& server) {
+    cluster_.log_event("the operator restarts " + server.name());
+    crash(server);
+    cluster_.start(server);
+  }
+
+  void write() {
+    cluster_.run_for(timeout() * pick(20) / 10);
+    for (std::uint64_t left = random_.between(0, 4); left > 0; --left) {
+      Server* const member = cluster_.any_server(random_);
+      if (member != nullptr && member->node().is_ready() && !cluster_.has_failed()) {
+        (void)products_.begin()[pick(products_.size())](*member, Access::write, true);
+      }
+    }
+  }
+
+  void copy_disks(bool may_copy_all) {
+    std::vector<Server*> left = all_;
+    const bool are_stopped = random_.chance(1, 2);
+    const bool is_rolling = random_.chance(1, 3);
+    const std::size_t most = all_.size() - (may_copy_all ? 0 : 1);
+    const std::uint64_t count = random_.chance(1, 2) ? std::min(all_.size() / 2 + 1, most) : random_.between(1, most);
+    while (copies_.size() < count) {
+      Server& server = *left.begin()[pick(left.size())];
+      std::erase(left, &server);
+      cluster_.log_event("the operator copies the disk of " + server.name());
+      if (are_stopped) {
+        crash(server);
+      }
+      copies_[server.number()] = server.snapshot_disk();
+      if (is_rolling) {
+        cluster_.start(server);
+        write();
+      }
+    }
+    cluster_.start_all();
+    await_repair("after the copies were taken");
+  }
+
+  void put_copies_back(Witnesses witnesses) {
+    cluster_.run_for(random_.chance(2, 3) ? time_to_store() : Duration());
+    cluster_.trace({"sim.disks_rolled_back", copies_.size(), static_cast<std::uint64_t>(witnesses)});
+    for (Server* server : all_) {
+      if (copies_.contains(server->number())) {
+        cluster_.log_event("the operator rolls the disk of " + server->name() + " back");
+        crash(*server);
+        copies_[server->number()]();
+        entries_.forget_disk(server->id());
+      } else if (witnesses == Witnesses::restart) {
+        restart(*server);
+      } else if (witnesses == Witnesses::crash) {
+        cluster_.log_event("the witness " + server->name() + " crashes");
+        crash(*server);
+      } else if (witnesses == Witnesses::pause) {
+        cluster_.log_event("the witness " + server->name() + " pauses");
+        server->paused_until = cluster_.now() + (1 + pick(15)) * timeout();
+      }
+    }
+    for (const auto& [host, put_back] : copies_) {
+      cluster_.start(cluster_.server(host));
+      cluster_.run_for(random_.chance(1, 2) ? timeout() * pick(30) / 10 : Duration());
+    }
+  }
+
+  /// Waits until each server is quarantined, or is ready and has a link to all that are not.
+  void await_repair(const std::string& when) {
+    const auto is_settled = [this](const Server* one) {
+      const auto is_linked = [one](const Server* other) {
+        return other == one || is_quarantined(*other) || one->is_linked_to(*other);
+      };
+      return one->is_member() && !one->has_stopped && !cluster_.is_paused(*one) &&
+             (is_quarantined(*one) || (one->node().is_ready() && one->host().history().witnesses.empty() &&
+                                       one->host().groups_in_repair() == 0 && std::ranges::all_of(all_, is_linked)));
+    };
+    for (int i = 0; i < kElectionTimeoutsForRepair && !std::ranges::all_of(all_, is_settled); ++i) {
+      cluster_.run_for(timeout());
+    }
+    if (const auto stuck = std::ranges::find_if_not(all_, is_settled); stuck != all_.end() && !may_have_lost_quorum()) {
+      cluster_.fail("I-24: " + (*stuck)->name() + " is neither repaired nor quarantined " + when + cluster_.describe());
+    }
+  }
+
+  void check(bool was_witness_reachable) {
+    cluster_.run_for(4 * timeout());
+    for (const Server* one : all_) {
+      if (is_quarantined(*one) && was_witness_reachable && is_voter(*one) && !copies_.contains(one->number())) {
+        cluster_.fail("I-24: the witness " + one->name() + " was outvoted" + cluster_.describe());
+      }
+      for (const Server* other : all_) {
+        if (!is_quarantined(*one) && !is_quarantined(*other)) {
+          entries_.compare(one->id(), other->id());
+        }
+      }
+    }
+  }
+
+  void rejoin() {
+    for (Server* server : cluster_.servers(is_quarantined)) {
+      cluster_.log_event("the operator lets " + server->name() + " rejoin");
+      cluster_.trace({"sim.rejoined"});
+      cluster_.end(*server, false);
+      server->end_quarantine();
+      entries_.forget_disk(server->id());
+      cluster_.start(*server);
+    }
+    await_repair("after the rejoin");
+    check(false);
+  }
+
+  Cluster& cluster_;
+  Random random_;
+  const std::vector<TryAccess>& products_;
+  const std::vector<Server*> all_;
+  CommittedEntries entries_{cluster_};
+  std::map<std::uint32_t, std::function<void()>> copies_;  ///< by host; each puts its copy back
+};
+
+}  // namespace
+
+void roll_back_disks(Cluster& cluster, Random random, const std::vector<TryAccess>& products, bool may_lose_writes) {
+  if (cluster.servers().size() > 1 && !cluster.has_failed()) {
+    Rollback(cluster, random, products).carry_out(may_lose_writes);
+  }
+}
+
+}  // namespace quorate::sim

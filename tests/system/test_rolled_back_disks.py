@@ -1,0 +1,314 @@
+"""C-13, F-D12: disks go back in time, as with volume snapshots. If a witness is reachable, nothing is lost. Otherwise the histories
+fork, and the minority is quarantined with its data. Each node runs etcd's store, ZooKeeper's tree and ranges."""
+
+import contextlib
+import shutil
+import subprocess
+
+import grpc
+import pytest
+
+from etcd_client import Client
+from processes import BINARY, Cluster, consensus, free_ports, protocols, wait_for
+from ranges import RangeCluster, RangeNode
+from raw_client import RawClient
+from register_client import Register
+from test_members import etcdctl, grow, id_of
+from zookeeper_servers import Ensemble, ask, client
+
+ROLLED_BACK = "this member's disk was rolled back"
+once = pytest.mark.skipif(consensus() != protocols()[0], reason="it does not depend on the protocol")
+
+
+class FullNode(RangeNode):
+    def __init__(self, *arguments):
+        super().__init__(*arguments)
+        (self.port,) = free_ports(1)
+
+    def arguments(self):
+        return [*super().arguments(), f"--zookeeper-listen=127.0.0.1:{self.port}"]
+
+
+@pytest.fixture
+def full(tmp_path):
+    with RangeCluster(tmp_path / "c", node_type=FullNode) as made:
+        yield made.start().wait_linked()
+
+
+def copy(directory):
+    subprocess.run(["cp", "-a", "--sparse=always", directory, f"{directory}-copy"], check=True)
+
+
+def put_back(directory):
+    shutil.rmtree(directory)
+    shutil.move(f"{directory}-copy", directory)
+
+
+def take_copies(*nodes, running=False):
+    for node in nodes:
+        node.pause() if running else node.stop()
+    for node in nodes:
+        copy(node.data_dir)
+    for node in nodes:
+        node.resume() if running else node.start()
+    wait_until_repaired(*nodes)
+
+
+def roll_back(*nodes):
+    for node in nodes:
+        node.kill()
+    for node in nodes:
+        put_back(node.data_dir)
+
+
+def start(*nodes):
+    for node in nodes:
+        node.start()
+
+
+def wait_until_repaired(*nodes):
+    for node in nodes:
+        wait_for(lambda: node.ready() and node.healthy() and not node.metric("quorate_disk_rolled_back"), 60, f"{node.name} serves")
+
+
+def names(prefix, count):
+    return {f"{prefix}{number}" for number in range(count)}
+
+
+def patiently(call):
+    def attempt():
+        with contextlib.suppress(grpc.RpcError):
+            return call()
+    return wait_for(attempt, 60, "a response")
+
+
+def put(node, key):
+    with contextlib.closing(Client(node.endpoint)) as store:
+        patiently(lambda: store.put(key.encode(), b""))
+
+
+def etcd_keys(node):
+    with contextlib.closing(Client(node.endpoint)) as store:
+        return {pair.key.decode() for pair in patiently(lambda: store.range(b"\0", range_end=b"\0")).kvs}
+
+
+def create(server, keys):
+    with client(server, command_retry={"max_tries": 20}) as tree:
+        for key in keys:
+            tree.retry(tree.ensure_path, f"/{key}")
+
+
+def znodes(server):
+    with client(server, command_retry={"max_tries": 20}) as tree:
+        tree.retry(tree.sync, "/")
+        return set(tree.retry(tree.get_children, "/")) - {"zookeeper"}
+
+
+def write(node, keys):
+    ranges = RawClient(node.cluster)
+    create(node, keys)
+    for key in keys:
+        ranges.put(key.encode(), b"x")
+        put(node, key)
+
+
+def assert_all_serve(cluster, keys):
+    wait_until_repaired(*cluster.nodes)
+    for node in cluster.nodes:
+        assert etcd_keys(node) == znodes(node) == keys
+    assert {key.decode() for key in RawClient(cluster).everything()} == keys
+
+
+def says(*words):
+    ended = subprocess.run([BINARY, *words], capture_output=True, text=True)
+    return " ".join((ended.stdout + ended.stderr).split())
+
+
+@pytest.mark.parametrize("running", [False, True])
+def test_a_stale_majority_is_repaired_from_the_witness(full, running):
+    n1, n2, n3 = full.nodes
+    take_copies(n1, n2, running=running)
+    full.range("split", "k5")
+    write(n3, names("k", 20))
+    roll_back(n1, n2)
+    start(n1, n2)
+    assert_all_serve(full, names("k", 20))
+    # The evidence is retired, so the two need no witness for their next start.
+    wait_for(lambda: n3.get("/can-stop", 10)[0] == 200, 60, "n3 may stop")
+    for node in full.nodes:
+        node.stop()
+    start(n1, n2)
+    wait_until_repaired(n1, n2)
+
+
+def test_restarts_do_not_hide_an_old_disk(cluster):
+    n1, n2, n3 = cluster.nodes
+    take_copies(n1)
+    cluster.wait_linked()
+    n2.stop()
+    put(n1, "acknowledged")
+    n3.kill()
+    roll_back(n1)
+    start(n2, n1)
+    wait_for(lambda: n1.metric("quorate_disk_rolled_back") and n1.metric('quorate_trace_total{trace_point="peer.link_up"}'), 60, "a verdict")
+    for _ in range(3):
+        n1.kill()
+        n1.start()
+        wait_for(lambda: "the disk of member n1 was rolled back" in says("doctor", f"--endpoints={n1.endpoint}"), 60, "a finding")
+    with pytest.raises(grpc.RpcError):
+        Client(n2.endpoint).range(b"acknowledged", timeout=3)
+    assert "start n3" in n1.get("/readyz", 20)[1]
+    n3.start()
+    wait_until_repaired(*cluster.nodes)
+    assert etcd_keys(n1) == etcd_keys(n2) == {"acknowledged"}
+
+
+def test_a_disk_that_predates_a_member_is_repaired(cluster):
+    n1, n2, n3 = cluster.nodes
+    take_copies(n1)
+    leaving = id_of(cluster, n3)
+    cluster.nodes.remove(n3)
+    n3.stop()
+    put(n1, "before")
+    etcdctl(cluster, "member", "remove", leaving)
+    put(grow(cluster), "after")
+    roll_back(n1)
+    wait_until_repaired(n1.start())
+    assert etcd_keys(n1) == {"before", "after"}
+
+
+def test_the_only_witness_has_replaced_a_member(cluster):
+    n1, n2, n3 = cluster.wait_linked().nodes
+    take_copies(n1, n2)
+    removed = id_of(cluster, n3)
+    cluster.nodes.remove(n3)
+    n3.stop()
+    put(n1, "before")
+    etcdctl(cluster, "member", "remove", removed)
+    n4 = grow(cluster)
+    wait_for(lambda: n1.get("/can-stop", 10)[0] == 200, 60, "three voters")
+    put(n4, "after")
+    roll_back(n1, n2)
+    n1.start()
+    wait_for(lambda: ROLLED_BACK in n1.log(), 60, "the witness has connected")
+    wait_until_repaired(n1, n2.start(), n4)
+    assert etcd_keys(n1) == {"before", "after"}
+
+
+@once
+def test_a_founder_on_its_first_disk_does_not_go_on_alone(tmp_path):
+    with Cluster(tmp_path / "c", 1) as cluster:
+        (n1,) = cluster.start().nodes
+        take_copies(n1)
+        others = [grow(cluster), grow(cluster)]
+        wait_for(lambda: n1.get("/can-stop", 10)[0] == 200, 60, "three voters")
+        put(n1, "key")
+        for node in others:
+            node.kill()
+        roll_back(n1)
+        wait_until_repaired(n1.start())
+        start(*others)
+        wait_for(lambda: n1.metric("quorate_quarantined"), 60, "the quarantine")
+        assert etcd_keys(others[0]) == {"key"}
+
+
+@once
+def test_cold_backups_that_were_taken_in_turn_serve_again(tmp_path):
+    ensemble = Ensemble(tmp_path, 3)
+    ensemble.list(3)
+    try:
+        start(*ensemble.servers)
+        for server in ensemble.servers:
+            server.wait()
+        for server in ensemble.servers:
+            create(server, [f"before{server.number}"])
+            server.end()
+            copy(server.folder / "data")
+            server.start()
+            server.wait()
+        for server in ensemble.servers:
+            server.end()
+            put_back(server.folder / "data")
+        start(*ensemble.servers[:2])
+        wait_for(lambda: ROLLED_BACK in ensemble.servers[0].log(), 60, "a verdict")
+        ensemble.servers[2].start()
+        trees = [znodes(server) for server in ensemble.servers]
+        assert trees[0] == trees[1] == trees[2] >= {"before1", "before2"}
+    finally:
+        for server in ensemble.servers:
+            server.end()
+
+
+def test_after_a_fork_the_minority_keeps_its_data_and_can_rejoin(full, tmp_path):
+    n1, n2, n3 = full.nodes
+    for node in (n1, n2):  # at once, or each would be the other's witness
+        node.pause()
+    for node in (n1, n2):
+        node.kill()
+    take_copies(n1, n2)
+    n2.stop()  # so that each write is on n3's disk
+    write(n3, names("lost", 20))
+    n3.kill()
+    roll_back(n1, n2)
+    start(n1, n2)
+    wait_until_repaired(n1, n2)
+    write(n1, names("new", 40))
+    assert "is not quarantined" in says("member", "rejoin", f"--data-dir={n3.data_dir}")
+
+    finding = "member n3 is quarantined: its history forked from the majority's at index"
+    for _ in range(2):
+        n3.kill()
+        n3.start()
+        wait_for(lambda: finding in n3.get("/readyz", 20)[1] and n3.metric("quorate_quarantined"), 60, "the quarantine")
+    for command in ("status", "doctor"):
+        for node in (n1, n3):
+            wait_for(lambda: finding in says(command, f"--endpoints={node.endpoint}"), 60, f"{command} on {node.name}")
+    assert "quorate member rejoin" in says("doctor", f"--endpoints={n1.endpoint}")
+    assert n1.metric("quorate_diverged_peers") == 1 and "Mode: " not in ask(n3.port, "srvr")
+    with pytest.raises(grpc.RpcError):
+        Client(n3.endpoint).range(b"lost0", serializable=True, timeout=1)
+    assert etcd_keys(n1) == names("new", 40)
+
+    assert "quarantined-1" in says("member", "rejoin", f"--data-dir={n3.data_dir}")
+    assert_all_serve(full, names("new", 40))
+    wait_for(lambda: "cluster is healthy" in says("status", f"--endpoints={n1.endpoint}"), 60, "no finding")
+
+    with Cluster(tmp_path / "saved", 1, ["--force-new-cluster"], data_dirs=[n3.data_dir / "quarantined-1"], node_type=FullNode) as saved:
+        alone = saved.nodes[0]
+        alone.name = n3.name
+        alone.start()
+        assert etcd_keys(alone) == znodes(alone) == names("lost", 20)
+
+
+@once
+def test_a_former_cluster_does_not_remove_a_member_of_the_new_one(cluster):
+    n1, n2, n3 = cluster.wait_linked().nodes
+    etcdctl(cluster, "member", "remove", id_of(cluster, n1))
+    n1.process.wait(60)
+    put(n3, "former")
+    wait_for(n3.linked, 60, "n3 has dropped n1")
+    n3.pause()
+    for node in (n1, n2):
+        node.kill()
+        shutil.rmtree(node.data_dir)
+    start(n1, n2)
+    wait_until_repaired(n1, n2)
+    n3.resume()
+    wait_for(lambda: "were founded separately" in n1.log(), 60, "a refusal")
+    assert etcd_keys(n1) == set()
+
+
+@once
+def test_the_register_is_repaired_from_the_witness(tmp_path):
+    with Cluster(tmp_path / "c", consensus="paxos") as cluster:
+        n1, n2, n3 = cluster.start().nodes
+        take_copies(n1, n2)
+        cluster.wait_linked()
+        n2.kill()
+        Register([n3]).propose(b"key", b"first")
+        roll_back(n1, n2)
+        start(n1, n2)
+        for node in (n1, n2):
+            wait_for(lambda: "disk is repaired" in node.log(), 60, f"{node.name} is repaired")
+        n3.kill()
+        assert Register([n1]).propose(b"key", b"second") == b"first"
