@@ -101,7 +101,7 @@ bool FairQueue::is_within_share(const Flow& flow, Duration estimate) const {
 
 FairQueue::Permit FairQueue::admit(Flow& flow, Duration estimate) {
   Permit permit;
-  permit.held_ = {&flow, estimate, flow.charge_for(estimate), flow.generation};
+  permit.held_ = {&flow, estimate, flow.charge_for(estimate), flow.generation, ++last_number_};
   if (may_probe_ && charged_ == Duration() && waiting_ == 0) {
     permit.held_.is_probe = true;
     probe_began_ = clock_.now();
@@ -258,10 +258,12 @@ void FairQueue::Permit::leave_window(Duration cost) {
   generation.charged -= charge;
   --generation.requests;
   ++flow.lingering;
-  flow.spent = flow.spent_in_round() + cost;
+  // The window has already limited the estimates of requests that were in progress together.
+  const Duration spent = held_.number == queue.last_number_ ? cost : cost - held_.estimate;
+  flow.spent = flow.spent_in_round() + spent;
   flow.round = queue.round_;
   queue.charged_ -= charge;
-  queue.spent_ += cost;
+  queue.spent_ += spent;
   if (held_.is_probe) {
     queue.measure_latency(cost);
   }

@@ -69,7 +69,8 @@ class FairQueue {
       Duration estimate{};
       Duration charge{};
       std::uint32_t generation = 0;
-      bool is_probe = false;  ///< its latency is measured
+      std::uint16_t number = 0;  ///< counts admissions
+      bool is_probe = false;     ///< its latency is measured
     };
     void leave_window(Duration cost);
     void release();
@@ -131,6 +132,7 @@ class FairQueue {
   std::size_t sweep_at_ = 0;  ///< idle flows are forgotten when there are this many flows
   std::int64_t active_users_ = 0;
   std::size_t waiting_ = 0;
+  std::uint16_t last_number_ = 0;
 
   Ready ready_;  ///< the flows whose next request waits only for its turn, by its virtual finish time
   Duration virtual_time_{};

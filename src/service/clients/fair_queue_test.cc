@@ -153,6 +153,13 @@ TEST(FairQueue, OneLoopIterationCompletesOneQuantum) {
   EXPECT_TRUE(rig.queue.try_admit(*rig.queue.flow_of("", ""), 100us));
 }
 
+TEST(FairQueue, ABatchThatCompletesTogetherDoesNotMakeTheNextOneWait) {
+  QueueRig rig;
+  rig.send("", "", 70, 100us);
+  rig.running.clear();
+  EXPECT_TRUE(rig.queue.try_admit(*rig.queue.flow_of("", ""), 100us));
+}
+
 TEST(FairQueue, TheWindowCoversTheLatencyOfADistantQuorum) {
   QueueRig rig;
   rig.send("", "", 1, 100us);
