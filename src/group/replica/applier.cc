@@ -21,12 +21,13 @@ std::uint64_t SliceWork::share_of(std::uint64_t replicas) const {
 
 /// Adjusts the work budget for a slice of applied entries, given how long the last slice took. It changes by at most a
 /// factor of two per call, because a single slice may be slow for unrelated reasons.
-void SliceWork::on_slice(std::uint64_t used, Duration took, std::uint64_t replicas) {
+void SliceWork::on_slice(std::uint64_t used, Duration took, std::uint64_t replicas, Duration waited) {
   constexpr std::uint64_t kMax = 1U << 18;
   if (used < share_of(replicas) / 2 || took <= Duration()) {
     return;
   }
-  const auto fitting = used * static_cast<std::uint64_t>(time_.count()) / static_cast<std::uint64_t>(took.count());
+  const Duration time = std::clamp(waited, time_, 4 * time_);
+  const auto fitting = used * static_cast<std::uint64_t>(time.count()) / static_cast<std::uint64_t>(took.count());
   units_ = std::clamp(std::clamp(fitting, units_ / 2, units_ * 2), kMinUnits, kMax);
 }
 
@@ -66,7 +67,7 @@ void Applier::run(std::vector<consensus::Dropped>& dropped) {
   const Instant began = node_.clock.now();
   run_slice(work, dropped);
   const Duration took = node_.clock.now() - began;
-  slice_work_.on_slice(units - work.left, took, replicas);
+  slice_work_.on_slice(units - work.left, took, replicas, std::exchange(waited_, {}));
   state_machine_.on_time_spent(took);
   if (budget_ != nullptr) {
     budget_->spend(took);
@@ -233,6 +234,7 @@ void Applier::on_fetched(std::uint64_t, Status fetched) {
 }
 
 void Applier::on_next_iteration(std::uint64_t) {
+  waited_ = node_.clock.now() - next_iteration_.deadline();
   --node_.postponed_appliers;
   wake(Waiting::next_iteration);
 }

@@ -34,7 +34,9 @@ class SliceWork {
   [[nodiscard]] std::uint64_t units() const { return units_; }
   /// The units of work for one replica, if `replicas` replicas share the slice.
   [[nodiscard]] std::uint64_t share_of(std::uint64_t replicas) const;
-  void on_slice(std::uint64_t used, Duration took, std::uint64_t replicas = 1);
+  /// `waited`: the time that the loop spent on other work while this slice was due. The next slice may take as long, up
+  /// to four times its usual duration. Otherwise a flood of reads would leave little time for applying.
+  void on_slice(std::uint64_t used, Duration took, std::uint64_t replicas = 1, Duration waited = {});
 
  private:
   static constexpr std::uint64_t kMinUnits = 64;
@@ -102,6 +104,7 @@ class Applier {
   LogIndex looked_ahead_;  ///< StateMachine::look_ahead() was called for the entries up to here
   Term applied_term_;
   std::uint64_t entry_work_ = 0;  ///< used by the earlier calls for a partly applied entry
+  Duration waited_{};             ///< how late the current slice has started
   Waiting waiting_ = Waiting::nothing;
   bool stopped_ = false;
   ApplyTimeBudget* const budget_;  ///< the apply time budget that ranges share; null for other groups

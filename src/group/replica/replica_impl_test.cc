@@ -204,6 +204,14 @@ TEST(SliceWork, adapts_while_it_is_shared) {
   EXPECT_EQ(work.share_of(4), 500U);
 }
 
+TEST(SliceWork, grows_with_the_other_work_of_the_loop) {
+  SliceWork work(1000, 4ms);
+  work.on_slice(1000, 4ms, 1, 8ms);
+  EXPECT_EQ(work.units(), 2000U);
+  work.on_slice(2000, 16ms, 1, 1s);
+  EXPECT_EQ(work.units(), 2000U);
+}
+
 TEST(SliceWork, fits_the_time_of_a_slice) {
   SliceWork work(1000, 4ms);
   work.on_slice(1000, 40ms);
