@@ -39,6 +39,8 @@ class GrowthInFlight {
     }
   }
 
+  /// The index of the last proposal.
+  [[nodiscard]] LogIndex last() const { return last_; }
   [[nodiscard]] Growth total() const { return total_; }
   /// False while there are unapplied entries that total() does not include.
   [[nodiscard]] bool is_complete() const { return applied_ >= unknown_until_; }

@@ -50,6 +50,8 @@ class ServiceState {
   /// About how many bytes a client's write adds to the state; 0 if it adds none. While the disks are full, only writes
   /// with 0 are appended.
   [[nodiscard]] virtual std::size_t growth_of(std::uint8_t /*kind*/, ByteView /*request*/) const { return 0; }
+  /// The estimated Cost::work of a client's write. May be 0 if the work is proportional to the request's size.
+  [[nodiscard]] virtual std::uint64_t work_of(std::uint8_t /*kind*/, ByteView /*request*/) const { return 0; }
   /// Called on the leader before it proposes a client's write. Returns the most that the write can add to the state, or
   /// nothing if it must wait. A write that has waited passes check_write() again.
   [[nodiscard]] virtual std::optional<Growth> admit(std::uint8_t /*kind*/, ByteView /*request*/,

@@ -103,13 +103,21 @@ bool WriteRouter::try_propose(RequestId request_id, const group::CommandHeader& 
   group::Replica& replica = *context_.replica;
   if (const Term term = context_.leadership.term(); std::exchange(counted_term_, term) != term) {
     in_flight_ = GrowthInFlight(replica.status().last);
+    costly_ = CostlyCommandGate(in_flight_.last());
   }
   in_flight_.release(replica.applied());
+  const bool is_costly = !is_internal && context_.state.work_of(header.kind, request) >= CostlyCommandGate::kMinWork;
+  if (is_costly && !costly_.admits(replica.applied(), in_flight_.last(), context_.clock.now())) {
+    return false;
+  }
   const std::optional<Growth> growth = is_internal ? Growth() : context_.state.admit(header.kind, request, in_flight_);
   if (!growth || !replica.propose(request_id, group::encode_command(header, request), from)) {
     return false;
   }
   in_flight_.add(QUORATE_INJECTED_BUG(growth_in_flight_ignored) ? Growth() : *growth);
+  if (is_costly) {
+    costly_.on_proposed(in_flight_.last(), context_.clock.now());
+  }
   return true;
 }
 

@@ -24,6 +24,7 @@
 #include <vector>
 
 #include "group/state_machine/command.h"
+#include "service/costly_command_gate.h"
 #include "service/engine_context.h"
 #include "service/growth_in_flight.h"
 #include "service/service_transport.h"
@@ -91,7 +92,8 @@ class WriteRouter {
   std::vector<Ticket> waiting_;                  ///< writes to (re)send, oldest first; some may have ended
   std::deque<ForwardedWrite> forwarded_writes_;  ///< sorted by request_id
   GrowthInFlight in_flight_;
-  Term counted_term_;  ///< the term of `in_flight_`; none if it must be restarted
+  CostlyCommandGate costly_;
+  Term counted_term_;  ///< the term of `in_flight_` and `costly_`; none if they must be restarted
 };
 
 }  // namespace quorate::service

@@ -9,6 +9,7 @@ import contextlib
 import itertools
 import os
 import pathlib
+import re
 import resource
 import struct
 import subprocess
@@ -55,6 +56,15 @@ def log_in(node):
 
 def create(link, path, value=b"", flags=0):
     return link.ask(1, text(path) + data(value) + acl(OPEN_ACL) + struct.pack(">i", flags), "")[2] == 0
+
+
+def create_or_reconnect(link, path):
+    """Continues the session after a lost connection, as ZooKeeper's clients do."""
+    try:
+        return create(link, path)
+    except OSError:
+        link.connect()
+        raise
 
 
 def fill(node):
@@ -119,7 +129,7 @@ def run(cluster, seconds):
         client.put(f"/modest/{name}".encode(), b"", lease=lease)
         assert create(link, f"/modest/{name}", flags=1)
         renewer.start(f"renewal at {name}", lambda _, client=client, lease=lease: client.lease_keep_alive(lease).TTL > 0, 2)
-        renewer.start(f"znode at {name}", lambda i, link=link, name=name: create(link, f"/modest/{name}-{i}"), 0.2)
+        renewer.start(f"znode at {name}", lambda i, link=link, name=name: create_or_reconnect(link, f"/modest/{name}-{i}"), 0.2)
         repeater.start(f"put at {name}", lambda i, client=client, name=name: client.put(f"/modest/{name}-{i}".encode(), b""), 0.2)
     multi = transaction(14, [(5, path + data(b"x") + ANY_VERSION, "") for path in PATHS])[:2]
     repeater.start("multi with a shared ACL", lambda i: log_in(nodes[i % 3]).ask(*multi, "")[2] == 0, 5)
@@ -139,6 +149,8 @@ def run(cluster, seconds):
     repeater.is_over.set()
     for (name, outcome), count in sorted((repeater.outcomes + renewer.outcomes).items()):
         print(f"{count:7} {name}: {outcome}")
+    for node in nodes:
+        print(node.name, "has closed connections:", *re.findall(r'connections\w*{.*reason="(\w+)".*} ([1-9]\d*)', node.get("/metrics")[1]))
 
     def expected(acknowledged, kind):
         return {node.name + suffix for node in nodes for suffix in ["", *(f"-{i}" for i in acknowledged[f"{kind} at {node.name}"])]}

@@ -118,6 +118,7 @@ class KvServiceImpl final : public KvService, private service::ServiceState {
   }
   [[nodiscard]] service::Outcome check_write(std::uint8_t kind, ByteView request) override;
   [[nodiscard]] std::size_t growth_of(std::uint8_t kind, ByteView request) const override;
+  [[nodiscard]] std::uint64_t work_of(std::uint8_t kind, ByteView request) const override;
   [[nodiscard]] std::optional<service::Growth> admit(std::uint8_t kind, ByteView request,
                                                      const service::GrowthInFlight& in_flight) override;
   [[nodiscard]] std::uint64_t decide(std::uint8_t kind, ByteView request) const override;

@@ -10,12 +10,12 @@ namespace {
 
 /// Sorting by value holds a batch of values, so only a few such reads may start together.
 constexpr Duration kCostOfSortByValue = service::ClientScheduler::kMaxScanCharge;
+constexpr std::uint64_t kLargeValueBytes = 1U << 20;
 
 struct TxnSurvey {
   const store::Store& store;
   ByteView key{};
-  std::uint64_t compared_intervals = 0;
-  std::uint64_t compared_bytes = 0;
+  std::uint64_t work = 0;
   std::uint64_t read_intervals = 0;
   bool writes = false;
   bool sorts_by_value = false;
@@ -24,9 +24,12 @@ struct TxnSurvey {
     wire::CompareRequest compare;
     for (wire::TxnFields list = txn.compares(); list.next(compare);) {
       note_key(compare.key);
-      compared_intervals += compare.range_end.empty() ? 0 : 1;
+      const std::uint64_t keys = count(compare.key, compare.range_end);
+      work += keys;
       if (compare.target == wire::CompareRequest::value) {
-        compared_bytes += compare.range_end.empty() ? store.record_bytes(compare.key) : store.size_bytes();
+        const std::uint64_t bytes = compare.range_end.empty() ? store.record_bytes(compare.key)
+                                                              : std::min(store.size_bytes(), keys * kLargeValueBytes);
+        work += bytes / kBytesPerWork;
       }
     }
     for (const bool branch : {true, false}) {
@@ -43,11 +46,18 @@ struct TxnSurvey {
     } else if (op.kind == Kind::range) {
       note_key(op.range.key);
       sorts_by_value = sorts_by_value || op.range.sort_target == wire::RangeRequest::by_value;
-      read_intervals += op.range.range_end.empty() ? 0 : 1;
+      // Locks read one key of an interval in each transaction, so the first two intervals count as cheap.
+      if (!op.range.range_end.empty() && ++read_intervals > 2) {
+        work += count(op.range.key, op.range.range_end);
+      }
     } else if (op.kind != Kind::none) {
       note_key(op.kind == Kind::put ? op.put.key : op.delete_range.key);
       writes = true;
     }
+  }
+  /// The keys in an interval. Stops counting above the budget, so that estimating stays cheap.
+  [[nodiscard]] std::uint64_t count(ByteView from, ByteView range_end) const {
+    return range_end.empty() || work >= kDefaultCommandBudget.work ? 0 : store.key_count_in(from, range_end);
   }
   void note_key(ByteView next) { key = key.empty() ? next : key; }
 };
@@ -71,20 +81,18 @@ RequestEstimate estimate_write(ByteView request, const store::Store& /*store*/) 
           .key = field.next() && field.is_bytes(1) ? field.bytes() : ByteView()};
 }
 
-/// Assumes the worst of the intervals, because all later writes wait for a transaction. Locks read one small interval
-/// in each transaction, so the first two reads count as cheap.
+/// Assumes that all comparisons and both branches run, because all later writes wait for a transaction.
 RequestEstimate estimate_txn(ByteView request, const store::Store& store) {
   TxnSurvey survey{store};
   if (wire::TxnRequest txn; wire::read_request(request, txn)) {
     survey.add(txn);
   }
-  const std::uint64_t intervals = survey.compared_intervals + std::max<std::uint64_t>(survey.read_intervals, 2) - 2;
-  const std::uint64_t work = intervals * store.key_count() + survey.compared_bytes / kBytesPerWork;
+  const std::uint64_t work = std::min(survey.work, kDefaultCommandBudget.work);
   const Duration base = survey.sorts_by_value ? kCostOfSortByValue : service::kCostOfWrite;
-  return {.cost = base + service::cost_of(
-                             {.written_bytes = request.size(), .work = std::min(work, kDefaultCommandBudget.work)}),
+  return {.cost = base + service::cost_of({.written_bytes = request.size(), .work = work}),
           .is_scan = !survey.writes,
-          .key = survey.key};
+          .key = survey.key,
+          .work = work};
 }
 
 RequestEstimate estimate_list(ByteView /*request*/, const store::Store& /*store*/) {

@@ -10,8 +10,9 @@ namespace quorate::etcd {
 
 struct RequestEstimate {
   Duration cost{};
-  bool is_scan = false;  ///< it writes nothing, and its response may be large
-  ByteView key{};        ///< the first key in the request
+  bool is_scan = false;    ///< it writes nothing, and its response may be large
+  ByteView key{};          ///< the first key in the request
+  std::uint64_t work = 0;  ///< of a transaction, as Cost::work
 };
 
 [[nodiscard]] RequestEstimate estimate_range(ByteView request, const store::Store& store);

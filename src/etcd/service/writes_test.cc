@@ -4,6 +4,8 @@
 #include <gtest/gtest.h>
 
 #include "etcd/service/cluster_for_test.h"
+#include "etcd/service/request_estimate.h"
+#include "etcd/store/store_world_for_test.h"
 
 namespace quorate::etcd {
 namespace {
@@ -25,6 +27,55 @@ TEST(WriteRouter, PutOnTheLeaderCompletesWhenAppliedThere) {
   ASSERT_TRUE(put.ok());
   EXPECT_EQ(put.response.revision, 2);
   EXPECT_EQ(put.response.term, cluster.term);
+}
+
+TEST(WriteRouter, OneCostlyCommandIsUnappliedAndAPauseFollowsIfOthersHaveWaited) {
+  store::test::TxnBuilder txn;
+  for (int i = 0; i < 128; ++i) {
+    txn.compare_value(wire::CompareRequest::equal, "large", "");
+  }
+  txn.put(false, {.key = "mark"});
+  for (const bool has_others : {false, true}) {
+    Cluster cluster;
+    cluster.elect(1);
+    cluster.put(1, "large", std::string(1U << 20, 'x'));
+    cluster.settle();
+    const auto send_costly = [&](std::uint64_t node) -> Submitted& {
+      return cluster.submit([&](service::ResponseCallback to) {
+        return cluster[node].service->txn(Buffer::copy_of(txn.bytes), Instant::max(), to);
+      });
+    };
+    cluster.commits = false;
+    const Submitted& first = send_costly(1);
+    const Submitted& second = send_costly(2);
+    cluster.settle();
+    const Submitted& last = has_others ? cluster.put(3, "modest", "") : first;
+    cluster.pass(1s);
+    cluster.commits = true;
+    cluster.commit();
+    cluster.settle();
+    EXPECT_TRUE(first.ok() && last.ok());
+    EXPECT_EQ(second.responses, 0);
+    cluster.pass(500ms);
+    EXPECT_EQ(second.responses, has_others ? 0 : 1);
+    cluster.pass(1s);
+    EXPECT_TRUE(second.ok());
+  }
+}
+
+TEST(RequestEstimate, CountsOnlyTheKeysInAComparedInterval) {
+  Cluster cluster;
+  cluster.elect(1);
+  for (const char* key : {"a", "b", "c", "d"}) {
+    cluster.put(1, key, "");
+  }
+  cluster.settle();
+  const auto work_until = [&](ByteView end) {
+    return estimate_txn(store::test::TxnBuilder().compare(0, 0, "b", 0, end).bytes, *cluster[1].store).work;
+  };
+  EXPECT_EQ(work_until("d"), 2U);
+  EXPECT_EQ(work_until(ByteView("\0", 1)), 3U);
+  EXPECT_EQ(work_until("a"), 0U);
 }
 
 TEST(WriteRouter, FollowerForwardsWritesTogetherAndRespondsAfterApplying) {

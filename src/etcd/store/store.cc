@@ -111,6 +111,10 @@ class StoreImpl final : public Store {
   std::uint64_t size_bytes() const override;
   std::uint64_t record_bytes(ByteView key) const override { return mvcc_.record_bytes(key); }
   std::uint64_t key_count() const override { return mvcc_.index().live_count(); }
+  std::uint64_t key_count_in(ByteView key, ByteView range_end) const override {
+    const std::uint64_t end = key_range(key, range_end).open ? key_count() : mvcc_.index().rank(range_end);
+    return end - std::min(end, mvcc_.index().rank(key));
+  }
   const StoreStats& stats() const override { return stats_; }
 
  private:

@@ -245,6 +245,8 @@ class Store : public group::StateMachine {
   /// The size of the key's latest record; 0 if the key does not exist.
   [[nodiscard]] virtual std::uint64_t record_bytes(ByteView /*key*/) const { return 0; }
   [[nodiscard]] virtual std::uint64_t key_count() const = 0;
+  /// The number of keys in an interval, in logarithmic time. `range_end` is as in a request, and not empty.
+  [[nodiscard]] virtual std::uint64_t key_count_in(ByteView /*key*/, ByteView /*range_end*/) const { return 0; }
   [[nodiscard]] virtual const StoreStats& stats() const = 0;
 };
 

@@ -1,0 +1,46 @@
+#pragma once
+// Decides when a leader may propose a costly command (docs/internals/decisions/fair-shares.md).
+//
+// Invariants:
+//   1. At most one costly command is unapplied, even if its client has stopped waiting for it.
+//   2. If other commands have waited behind it, the next costly one waits about as long as it took.
+// Owned by the WriteRouter, on the loop.
+
+#include <algorithm>
+#include <cstdint>
+
+#include "base/ids.h"
+#include "base/time.h"
+
+namespace quorate::service {
+
+class CostlyCommandGate {
+ public:
+  /// A command is costly from this Cost::work, which takes about 60 ms.
+  static constexpr std::uint64_t kMinWork = 2'000'000;
+  /// Well below the request timeout, so that a client that sends one costly command at a time is not refused.
+  static constexpr Duration kMaxPause = std::chrono::seconds(3);
+
+  /// `last`: the end of the log. The entries up to there may be costly.
+  explicit CostlyCommandGate(LogIndex last = {}) : costly_(last) {}
+
+  /// True if a costly command may follow the entry `last`. A command that waits must ask again regularly, because these
+  /// calls measure how long the previous one takes.
+  [[nodiscard]] bool admits(LogIndex applied, LogIndex last, Instant now) {
+    if (applied < costly_ && last > costly_) {
+      opens_ = now + std::min(now - std::min(proposed_, now), kMaxPause);
+    }
+    return applied >= costly_ && now >= opens_;
+  }
+  void on_proposed(LogIndex index, Instant now) {
+    costly_ = index;
+    proposed_ = now;
+  }
+
+ private:
+  LogIndex costly_;
+  Instant proposed_ = Instant::max();
+  Instant opens_ = Instant::min();
+};
+
+}  // namespace quorate::service
