@@ -163,6 +163,8 @@ class RecordStore {
   virtual void defragment(std::function<void(const Status&)> done) { done(Status()); }
   /// True while the engine cannot keep up: callers delay new proposals.
   [[nodiscard]] virtual bool stalled() const = 0;
+  /// May be true while stalled(), if the engine only waits for a compaction and has room left.
+  [[nodiscard]] virtual bool accepts_small_writes() const { return !stalled(); }
   /// Estimated size on disk, for quotas and status.
   [[nodiscard]] virtual std::uint64_t size_bytes() const = 0;
 };

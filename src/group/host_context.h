@@ -48,8 +48,8 @@ class ReplicaOwner {
   [[nodiscard]] virtual bool replace_payloads(GroupId group, const consensus::SnapshotReceived& snapshot) = 0;
   /// Reports a fatal error: every replica must stop.
   virtual void on_fatal(const Error& reason) = 0;
-  /// True while the log or the engine cannot keep up: new proposals are refused.
-  [[nodiscard]] virtual bool has_backpressure() const = 0;
+  /// True while the log or the engine cannot keep up, so that a proposal of `bytes` must be refused.
+  [[nodiscard]] virtual bool has_backpressure(std::uint64_t bytes) const = 0;
   /// True if the node's log has reached the size limit up to which it retains entries for members that are catching up.
   [[nodiscard]] virtual bool is_log_full() const = 0;
   /// True if `node` has been disconnected for longer than a restart normally takes.

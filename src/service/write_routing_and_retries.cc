@@ -111,7 +111,8 @@ bool WriteRouter::try_propose(RequestId request_id, const group::CommandHeader& 
     return false;
   }
   const std::optional<Growth> growth = is_internal ? Growth() : context_.state.admit(header.kind, request, in_flight_);
-  if (!growth || !replica.propose(request_id, group::encode_command(header, request), from)) {
+  if (!growth || (growth->copied_bytes > 0 && replica.must_delay(growth->bytes())) ||
+      !replica.propose(request_id, group::encode_command(header, request), from)) {
     return false;
   }
   in_flight_.add(QUORATE_INJECTED_BUG(growth_in_flight_ignored) ? Growth() : *growth);

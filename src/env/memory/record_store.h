@@ -31,6 +31,7 @@ struct MemoryStoreBehaviour {
   Duration flush_delay{};                 ///< longest delay of a flush
   std::uint64_t fail_flushes_per_million = 0;
   bool stalled = false;
+  bool accepts_small_writes = false;  ///< even while it is stalled
   Instant reads_hang_until{};
   Instant flushes_hang_until{};
 };
@@ -56,6 +57,7 @@ class MemoryRecordStore final : public RecordStore {
   void flush(Callback<Status> done) override;
   void drain(Callback<> done) override;
   [[nodiscard]] bool stalled() const override { return behaviour.stalled; }
+  [[nodiscard]] bool accepts_small_writes() const override { return !stalled() || behaviour.accepts_small_writes; }
   [[nodiscard]] std::uint64_t size_bytes() const override { return records_.bytes(); }
 
   MemoryStoreBehaviour behaviour;

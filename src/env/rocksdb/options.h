@@ -18,6 +18,7 @@ namespace quorate::env {
 /// RocksDB itself slows writes down at kSlowdownFiles level-0 files. The store reports stalled() earlier, at
 /// kBackpressureFiles.
 inline constexpr int kBackpressureFiles = 24;  ///< files in level 0
+inline constexpr int kSmallWriteFiles = 40;    ///< small writes continue up to here
 inline constexpr int kSlowdownFiles = 64;
 inline constexpr int kStopFiles = 128;
 inline constexpr int kBackpressureMemtables = 3;  ///< stalled() is true once this many memtables await a flush

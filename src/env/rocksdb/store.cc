@@ -87,8 +87,8 @@ class Watcher final : public rocksdb::EventListener {
       file_bytes_ = value;
     }
   }
-  [[nodiscard]] bool stalled() const {
-    return sealed_ >= kBackpressureMemtables || level0_files_ >= kBackpressureFiles;
+  [[nodiscard]] bool stalled(int max_files) const {
+    return sealed_ >= kBackpressureMemtables || level0_files_ >= max_files;
   }
   [[nodiscard]] Backlog backlog() const { return {.sealed_memtables = sealed_, .level0_files = level0_files_}; }
   [[nodiscard]] std::uint64_t file_bytes() const { return file_bytes_; }
@@ -233,7 +233,8 @@ class RocksDbStore final : public RecordStore {
   void reclaim_space(FreeSpace free) override;
   void defragment(std::function<void(const Status&)> done) override;
   void drain(Callback<> done) override;
-  [[nodiscard]] bool stalled() const override { return watcher_->stalled(); }
+  [[nodiscard]] bool stalled() const override { return watcher_->stalled(kBackpressureFiles); }
+  [[nodiscard]] bool accepts_small_writes() const override { return !watcher_->stalled(kSmallWriteFiles); }
   [[nodiscard]] std::uint64_t size_bytes() const override { return watcher_->file_bytes() + unflushed_bytes_; }
 
  private:

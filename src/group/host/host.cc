@@ -129,9 +129,12 @@ class HostImpl final : public Host, private ReplicaOwner, private wal::LogEvents
   void stop_replicas() override;
   void on_fork(NodeId peer, const peer::Divergence& fork) override { history_.on_fork(peer, fork); }
   void on_cluster_version() override { history_.on_cluster_version(); }
-  [[nodiscard]] bool has_backpressure() const override {
-    return groups_.is_stopped() || node_.conditions->poll_engine_stalled() ||
-           log_->unsynced_bytes() > config_.max_unsynced_bytes;
+  [[nodiscard]] bool has_backpressure(std::uint64_t bytes) const override {
+    // A compaction may take many seconds. A bulk writer must not stop sessions and locks for that long.
+    constexpr std::uint64_t kSmallWriteBytes = 4096;
+    const bool waits_for_engine =
+        node_.conditions->poll_engine_stalled() && (bytes > kSmallWriteBytes || !node_.records.accepts_small_writes());
+    return groups_.is_stopped() || waits_for_engine || log_->unsynced_bytes() > config_.max_unsynced_bytes;
   }
   [[nodiscard]] bool is_log_full() const override {
     const wal::LogStats& stats = log_->stats();

@@ -209,6 +209,15 @@ TEST_F(HostTest, AFailedEngineStopsEveryReplica) {
   EXPECT_NE(process.stopped.find("the record store failed"), std::string::npos) << process.stopped;
 }
 
+TEST_F(HostTest, SmallWritesContinueDuringALongCompaction) {
+  start_both();
+  Replica& replica = cluster_.process(1).host->replica(GroupId(1));
+  cluster_.process(1).records->behaviour.stalled = true;
+  cluster_.process(1).records->behaviour.accepts_small_writes = true;
+  EXPECT_FALSE(replica.propose(RequestId(1), Buffer::copy_of(std::string(5000, 'x')), {}));
+  EXPECT_TRUE(replica.propose(RequestId(2), Buffer::copy_of("x"), {}));
+}
+
 TEST_F(HostTest, AStalledEngineRefusesProposals) {
   start_both();
   Replica& replica = cluster_.process(1).host->replica(GroupId(1));

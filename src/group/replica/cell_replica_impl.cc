@@ -31,7 +31,7 @@ void CellReplicaImpl::drop_requests() {
 
 bool CellReplicaImpl::propose(RequestId request_id, Buffer cell, Buffer value) {
   QUORATE_ASSERT(!request_id.is_none(), "a proposal has a request id", group_);
-  if (stopped_ || node_.owner.has_backpressure()) {
+  if (stopped_ || node_.owner.has_backpressure(value.size())) {
     trace("group.pushed_back", proposals_.size());
     return false;
   }

@@ -48,6 +48,8 @@ class Replica {
   /// Notes that an operator wants `node` to lead. Once it does, it does not give way to a preferred or nearer member.
   virtual void note_chosen_leader(NodeId /*node*/) {}
 
+  /// True if the storage cannot take a write of `bytes` now. propose() checks only the size of the command itself.
+  [[nodiscard]] virtual bool must_delay(std::uint64_t /*bytes*/) const { return false; }
   /// True if some node is short of disk space. A service must then ask admit_growth() before each write that adds data.
   [[nodiscard]] virtual bool has_disk_pressure() const { return false; }
   /// False if the write must be refused, because no quorum has space for `bytes` more.

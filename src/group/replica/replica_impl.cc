@@ -297,7 +297,7 @@ bool ReplicaImpl::propose(RequestId request_id, Buffer command, NodeId origin) {
   const bool is_full = proposals_.bytes() > 0 &&
                        proposals_.bytes() + command.size() > limits_.uncommitted_share_bytes &&
                        node_.proposed_bytes + command.size() > limits_.max_uncommitted_bytes;
-  if (stopped_ || is_full || node_.owner.has_backpressure()) {
+  if (stopped_ || is_full || must_delay(command.size())) {
     trace("group.pushed_back", proposals_.bytes());
     return false;
   }
