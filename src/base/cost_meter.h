@@ -21,6 +21,8 @@ struct Cost {
 
 /// Reading or copying this many bytes is one unit of Cost::work.
 inline constexpr std::uint64_t kBytesPerWork = 64;
+/// The Cost::work of reading a stored record, apart from its bytes.
+inline constexpr std::uint64_t kWorkOfRead = 16;
 inline constexpr Cost kUnlimitedCost{UINT64_MAX, UINT64_MAX};
 inline constexpr Cost kDefaultCommandBudget{.work = 32U << 20, .bytes = 256U << 20};
 

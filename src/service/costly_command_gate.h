@@ -3,7 +3,8 @@
 //
 // Invariants:
 //   1. At most one costly command is unapplied, even if its client has stopped waiting for it.
-//   2. If other commands have waited behind it, the next costly one waits about as long as it took.
+//   2. If both cheap and costly commands have waited for it, the next costly one waits about as long as it took.
+//   3. A new costly command does not overtake all those that wait.
 // Owned by the WriteRouter, on the loop.
 
 #include <algorithm>
@@ -11,6 +12,7 @@
 
 #include "base/ids.h"
 #include "base/time.h"
+#include "group/state_machine/command.h"
 
 namespace quorate::service {
 
@@ -26,21 +28,31 @@ class CostlyCommandGate {
 
   /// True if a costly command may follow the entry `last`. A command that waits must ask again regularly, because these
   /// calls measure how long the previous one takes.
-  [[nodiscard]] bool admits(LogIndex applied, LogIndex last, Instant now) {
+  [[nodiscard]] bool admits(const group::RequestOrigin& request, LogIndex applied, LogIndex last, Instant now) {
     if (applied < costly_ && last > costly_) {
       opens_ = now + std::min(now - std::min(proposed_, now), kMaxPause);
     }
-    return applied >= costly_ && now >= opens_;
+    if (now >= reserved_until_ || request == next_) {
+      next_ = request;
+      reserved_until_ = now + kReservation;
+    }
+    return request == next_ && applied >= costly_ && now >= opens_;
   }
   void on_proposed(LogIndex index, Instant now) {
     costly_ = index;
     proposed_ = now;
+    reserved_until_ = now;
   }
 
  private:
+  /// A command loses its turn if it has not asked for this long.
+  static constexpr Duration kReservation = std::chrono::milliseconds(500);
+
   LogIndex costly_;
   Instant proposed_ = Instant::max();
   Instant opens_ = Instant::min();
+  group::RequestOrigin next_;
+  Instant reserved_until_ = Instant::min();
 };
 
 }  // namespace quorate::service

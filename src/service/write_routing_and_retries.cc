@@ -107,7 +107,7 @@ bool WriteRouter::try_propose(RequestId request_id, const group::CommandHeader& 
   }
   in_flight_.release(replica.applied());
   const bool is_costly = !is_internal && context_.state.work_of(header.kind, request) >= CostlyCommandGate::kMinWork;
-  if (is_costly && !costly_.admits(replica.applied(), in_flight_.last(), context_.clock.now())) {
+  if (is_costly && !costly_.admits(header.request, replica.applied(), in_flight_.last(), context_.clock.now())) {
     return false;
   }
   const std::optional<Growth> growth = is_internal ? Growth() : context_.state.admit(header.kind, request, in_flight_);

@@ -10,13 +10,13 @@ namespace {
 
 /// Sorting by value holds a batch of values, so only a few such reads may start together.
 constexpr Duration kCostOfSortByValue = service::ClientScheduler::kMaxScanCharge;
-constexpr std::uint64_t kLargeValueBytes = 1U << 20;
 
 struct TxnSurvey {
   const store::Store& store;
   ByteView key{};
   std::uint64_t work = 0;
   std::uint64_t read_intervals = 0;
+  std::uint64_t visits_left = 16'384;  ///< keys whose sizes may still be looked up
   bool writes = false;
   bool sorts_by_value = false;
 
@@ -24,13 +24,7 @@ struct TxnSurvey {
     wire::CompareRequest compare;
     for (wire::TxnFields list = txn.compares(); list.next(compare);) {
       note_key(compare.key);
-      const std::uint64_t keys = count(compare.key, compare.range_end);
-      work += keys;
-      if (compare.target == wire::CompareRequest::value) {
-        const std::uint64_t bytes = compare.range_end.empty() ? store.record_bytes(compare.key)
-                                                              : std::min(store.size_bytes(), keys * kLargeValueBytes);
-        work += bytes / kBytesPerWork;
-      }
+      add_scan(compare.key, compare.range_end, compare.target == wire::CompareRequest::value);
     }
     for (const bool branch : {true, false}) {
       wire::RequestOp op;
@@ -45,19 +39,26 @@ struct TxnSurvey {
       add(op.txn);
     } else if (op.kind == Kind::range) {
       note_key(op.range.key);
-      sorts_by_value = sorts_by_value || op.range.sort_target == wire::RangeRequest::by_value;
+      const bool by_value = op.range.sort_target == wire::RangeRequest::by_value;
+      sorts_by_value = sorts_by_value || by_value;
       // Locks read one key of an interval in each transaction, so the first two intervals count as cheap.
-      if (!op.range.range_end.empty() && ++read_intervals > 2) {
-        work += count(op.range.key, op.range.range_end);
+      if (!op.range.range_end.empty() && (++read_intervals > 2 || by_value)) {
+        add_scan(op.range.key, op.range.range_end, by_value);
       }
     } else if (op.kind != Kind::none) {
       note_key(op.kind == Kind::put ? op.put.key : op.delete_range.key);
       writes = true;
     }
   }
-  /// The keys in an interval. Stops counting above the budget, so that estimating stays cheap.
-  [[nodiscard]] std::uint64_t count(ByteView from, ByteView range_end) const {
-    return range_end.empty() || work >= kDefaultCommandBudget.work ? 0 : store.key_count_in(from, range_end);
+  /// Stops counting above the budget, so that estimating stays cheap.
+  void add_scan(ByteView from, ByteView range_end, bool reads_values) {
+    if (range_end.empty()) {
+      work += reads_values ? store.record_bytes(from) / kBytesPerWork : 0;
+    } else if (work < kDefaultCommandBudget.work) {
+      const auto [keys, bytes] = store.measure(from, range_end, reads_values ? visits_left : 0);
+      visits_left -= reads_values ? std::min(visits_left, keys) : 0;
+      work += reads_values ? keys * kWorkOfRead + bytes / kBytesPerWork : keys;
+    }
   }
   void note_key(ByteView next) { key = key.empty() ? next : key; }
 };

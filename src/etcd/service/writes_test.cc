@@ -56,10 +56,12 @@ TEST(WriteRouter, OneCostlyCommandIsUnappliedAndAPauseFollowsIfOthersHaveWaited)
     cluster.settle();
     EXPECT_TRUE(first.ok() && last.ok());
     EXPECT_EQ(second.responses, 0);
+    const Submitted& third = send_costly(1);
     cluster.pass(500ms);
     EXPECT_EQ(second.responses, has_others ? 0 : 1);
     cluster.pass(1s);
-    EXPECT_TRUE(second.ok());
+    EXPECT_TRUE(second.ok() && third.ok());
+    EXPECT_LT(second.response.revision, third.response.revision);
   }
 }
 
@@ -70,12 +72,16 @@ TEST(RequestEstimate, CountsOnlyTheKeysInAComparedInterval) {
     cluster.put(1, key, "");
   }
   cluster.settle();
-  const auto work_until = [&](ByteView end) {
-    return estimate_txn(store::test::TxnBuilder().compare(0, 0, "b", 0, end).bytes, *cluster[1].store).work;
+  const auto work_until = [&](ByteView end, std::int32_t target = 0) {
+    return estimate_txn(store::test::TxnBuilder().compare(target, 0, "b", 0, end).bytes, *cluster[1].store).work;
   };
   EXPECT_EQ(work_until("d"), 2U);
   EXPECT_EQ(work_until(ByteView("\0", 1)), 3U);
   EXPECT_EQ(work_until("a"), 0U);
+  cluster.put(1, "c", std::string(64'000, 'x'));
+  cluster.settle();
+  EXPECT_LT(work_until("c", wire::CompareRequest::value), 20U);
+  EXPECT_GE(work_until("d", wire::CompareRequest::value), 2 * kWorkOfRead + 1000);
 }
 
 TEST(WriteRouter, FollowerForwardsWritesTogetherAndRespondsAfterApplying) {

@@ -111,9 +111,19 @@ class StoreImpl final : public Store {
   std::uint64_t size_bytes() const override;
   std::uint64_t record_bytes(ByteView key) const override { return mvcc_.record_bytes(key); }
   std::uint64_t key_count() const override { return mvcc_.index().live_count(); }
-  std::uint64_t key_count_in(ByteView key, ByteView range_end) const override {
-    const std::uint64_t end = key_range(key, range_end).open ? key_count() : mvcc_.index().rank(range_end);
-    return end - std::min(end, mvcc_.index().rank(key));
+  IntervalSize measure(ByteView key, ByteView range_end, std::uint64_t max_visits) const override {
+    const KeyIndex& index = mvcc_.index();
+    const std::uint64_t end = key_range(key, range_end).open ? key_count() : index.rank(range_end);
+    IntervalSize size{.keys = end - std::min(end, index.rank(key))};
+    if (size.keys > max_visits) {
+      return {size.keys, size_bytes()};
+    }
+    KeyIndex::Cursor at = index.lower_bound(key);
+    for (std::uint64_t i = 0; i < size.keys; ++i, at.next()) {
+      index.skip_dead(at);
+      size.bytes += at.entry().latest().size_bytes;
+    }
+    return size;
   }
   const StoreStats& stats() const override { return stats_; }
 

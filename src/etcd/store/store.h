@@ -245,8 +245,16 @@ class Store : public group::StateMachine {
   /// The size of the key's latest record; 0 if the key does not exist.
   [[nodiscard]] virtual std::uint64_t record_bytes(ByteView /*key*/) const { return 0; }
   [[nodiscard]] virtual std::uint64_t key_count() const = 0;
-  /// The number of keys in an interval, in logarithmic time. `range_end` is as in a request, and not empty.
-  [[nodiscard]] virtual std::uint64_t key_count_in(ByteView /*key*/, ByteView /*range_end*/) const { return 0; }
+  struct IntervalSize {
+    std::uint64_t keys = 0;
+    std::uint64_t bytes = 0;
+  };
+  /// The live keys of an interval. If there are more than `max_visits`, the bytes are those of the whole store.
+  /// `range_end` is as in a request, and not empty.
+  [[nodiscard]] virtual IntervalSize measure(ByteView /*key*/, ByteView /*range_end*/,
+                                             std::uint64_t /*max_visits*/) const {
+    return {};
+  }
   [[nodiscard]] virtual const StoreStats& stats() const = 0;
 };
 

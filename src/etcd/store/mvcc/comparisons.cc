@@ -154,7 +154,6 @@ bool Comparisons::compare_key(const KeyEntry& entry, const VersionInfo& info, Vi
     return false;
   }
   unspent_keys_ += kKeysPerUnit * (1 + record.size() / kBytesPerUnit);
-  constexpr std::uint64_t kWorkOfRead = 16;
   meter_.charge({.work = kWorkOfRead + info.at.size_bytes / kBytesPerWork});
   const wire::KeyValue pair = view_of(record).kv;
   const ByteView wanted = compare_.operand_of == CompareRequest::value ? compare_.operand_value : ByteView();

@@ -266,7 +266,7 @@ class LastingFault {
   void stall_all_engines() {
     begin("stalled engines on all servers", "sim.lasting_stalled_engines");
     for (Server* one : cluster_.servers()) {
-      one->set_engine({.stalled = true});
+      one->set_engine({.stalled = true, .accepts_small_writes = random_.chance(1, 2)});
       cluster_.run_for(timeout() / 2);
     }
     keep({}, 2, [this] {
