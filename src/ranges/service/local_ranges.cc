@@ -41,11 +41,11 @@ Status LocalRanges::open() {
   const auto own_range = [this](GroupId group) {
     return kind_of(range_of(group)) == context_.options.kind ? range_of(group) : RangeId();
   };
-  const std::vector<GroupId> logged = context_.node.host().absent_groups();
+  stages_.open([&own_range](GroupId group) { return !own_range(group).is_none(); });
   env::RecordBatch half_removed;
   for (const GroupId group : context_.node.groups_with_records()) {
     const RangeId range = own_range(group);
-    if (range_table_.gone.contains(range) && !std::ranges::binary_search(logged, group)) {
+    if (range_table_.gone.contains(range) && stage_of(range) != Stage::logged) {
       half_removed.erase_range(group::RecordSpace::first_of(group), group::RecordSpace::after_all(group));
     } else if (!range.is_none()) {
       QUORATE_TRY(add({.range = range}));
@@ -54,15 +54,6 @@ Status LocalRanges::open() {
   if (!half_removed.empty()) {
     QUORATE_TRY(context_.node.environment().records.write(std::move(half_removed)));
   }
-  const auto note = [&](const std::vector<GroupId>& groups, Remains remains) {
-    for (const GroupId group : groups) {
-      if (const RangeId range = own_range(group); !range.is_none()) {
-        remains_[range] = remains;
-      }
-    }
-  };
-  note(context_.node.host().absent_groups(), Remains::log);
-  note(context_.node.host().retired_groups(), Remains::tombstone);
   return {};
 }
 
@@ -144,7 +135,7 @@ Status LocalRanges::add(const NewReplica& new_replica) {
   group::Host& host = context_.node.host();
   QUORATE_TRY(host.add_group(std::move(config), range->state_machine, *range));
   range->replica = &host.replica(group_of(new_replica.range));
-  remains_.erase(new_replica.range);
+  stages_.on_started(group_of(new_replica.range));
   range->may_be_parent = range->replica->committed() > LogIndex(1);
   if (range->replica->status().loss.kind != consensus::Loss::Kind::none) {
     range->repaired_at.reset();
@@ -172,11 +163,12 @@ bool LocalRanges::create_child(LocalRange& parent, const Descriptor& child, LogI
   if (parent.replica == nullptr && !context_.node.host().has_group(group_of(parent.id))) {
     return false;
   }
-  if (replicas_.contains(child.id) || removing_.contains(child.id)) {
+  const Stage stage = stage_of(child.id);
+  if (stage == Stage::running || stages_.is_being_erased(group_of(child.id))) {
     context_.trace("ranges.child_exists", child.id);
     return QUORATE_INJECTED_BUG(child_created_twice);
   }
-  if (range_table_.gone.contains(child.id) && !remains_.contains(child.id)) {
+  if (range_table_.gone.contains(child.id) && stage == Stage::absent) {
     // Do not create a child that the range table lists as gone. This node may have hosted and removed it already, and
     // cannot tell, because no tombstone is kept for a gone range.
     return false;
@@ -186,7 +178,7 @@ bool LocalRanges::create_child(LocalRange& parent, const Descriptor& child, LogI
     replica.persist_commit(index);
   }
   parent.may_be_parent = true;
-  context_.trace(remains_.contains(child.id) ? "ranges.child_created_again" : "ranges.child_created", child.id);
+  context_.trace(stage != Stage::absent ? "ranges.child_created_again" : "ranges.child_created", child.id);
   if (new_children_.empty()) {
     context_.loop.defer(Callback<>::to<&LocalRanges::start_new_children>(this));
   }
@@ -196,6 +188,7 @@ bool LocalRanges::create_child(LocalRange& parent, const Descriptor& child, LogI
   const bool is_new =
       replica.status().loss.kind == consensus::Loss::Kind::none &&
       ((parent.repaired_at && index > *parent.repaired_at) || QUORATE_INJECTED_BUG(repaired_parent_creates_new_child));
+  stages_.on_creating(group_of(child.id));
   new_children_.push_back({.range = child.id, .is_new = is_new, .campaigns = parent.is_leader});
   return true;
 }
@@ -223,14 +216,13 @@ bool LocalRanges::bootstrap(const RangeEntry& entry) {
     return true;
   }
   context_.trace("ranges.founded", entry.descriptor.id, entry.replaced_range.value());
-  bootstrapping_.insert(entry.descriptor.id);
+  stages_.on_creating(group_of(entry.descriptor.id));
   records.flush(Callback<Status>::to<&LocalRanges::on_bootstrapped>(this, entry.descriptor.id.value()));
   return true;
 }
 
 void LocalRanges::on_bootstrapped(std::uint64_t range, Status flushed) {
   const RangeId id(range);
-  bootstrapping_.erase(id);
   if (context_.is_closed) {
     return;
   }
@@ -263,11 +255,8 @@ void LocalRanges::reconcile_soon(RangeId range) {
   for (const auto& [id, entry] : range_table_.by_id) {
     to_reconcile_.insert(id);
   }
-  for (const auto& [id, replica] : replicas_) {
-    to_reconcile_.insert(id);
-  }
-  for (const auto& [id, remains] : remains_) {
-    to_reconcile_.insert(id);
+  for (const auto& [group, stage] : stages_.all()) {
+    to_reconcile_.insert(range_of(group));
   }
 }
 
@@ -294,62 +283,75 @@ void LocalRanges::reconcile_again(std::uint64_t) {
 }
 
 bool LocalRanges::reconcile(RangeId range) {
-  if (removing_.contains(range) || bootstrapping_.contains(range)) {
-    return true;  // the range is reconciled again when the removal or bootstrap finishes
+  const Facts facts = facts_of(range);
+  switch (node::reconcile(stage_of(range), facts)) {
+    case node::ReplicaAction::none: break;
+    case node::ReplicaAction::wait: return false;
+    case node::ReplicaAction::create: return bootstrap(*range_table_.find(range));
+    case node::ReplicaAction::retire:
+    case node::ReplicaAction::remove: erase(range, facts); break;
+    case node::ReplicaAction::start:
+      context_.trace(stage_of(range) == Stage::tombstone ? "ranges.replica_returned" : "ranges.added_uninitialized",
+                     range);
+      // Never mark the replica as new, not even a learner: it may have been a voter earlier, and disk corruption may
+      // have destroyed the tombstone with its votes.
+      add_or_stop({.range = range,
+                   .is_new = QUORATE_INJECTED_BUG(learner_counts_as_new) &&
+                             !range_table_.find(range)->descriptor.has_voter(context_.self)});
   }
-  const LocalRange* local = find(range);
-  const auto remains = remains_.find(range);
-  const bool has_log = remains != remains_.end() && remains->second == Remains::log;
-  const RangeEntry* entry = range_table_.find(range);
+  return true;
+}
+
+/// Also notes on a running replica why it is kept.
+node::ReplicaFacts LocalRanges::facts_of(RangeId range) {
+  using enum Facts::Placement;
+  LocalRange* const local = find(range);
+  const RangeEntry* const entry = range_table_.find(range);
   if (entry == nullptr) {
-    const bool is_stray = range_table_.gone.contains(range) && (local != nullptr || remains != remains_.end());
-    const bool is_durable =
-        table_state_machine_.is_durably_gone(range) || QUORATE_INJECTED_BUG(gone_range_removed_early);
-    if (is_stray && (!is_durable || keeps_for_recovery(range) || (has_log && is_any_replaying()))) {
-      return false;
-    }
-    if (is_stray && local != nullptr && !may_give_up(*find(range), nullptr)) {
-      return false;
-    }
-    if (is_stray) {
-      remove(range, /*leaves_tombstone=*/false);
-    }
-    return true;
+    return range_table_.gone.contains(range) ? Facts{.placement = gone, .is_needed = is_needed(range, nullptr)}
+                                             : Facts();
   }
-  const Descriptor& listed = entry->descriptor;
-  if (!listed.has_member(context_.self)) {
-    if (local == nullptr ? has_log : has_left(*local, listed)) {
-      if (local == nullptr ? is_any_replaying()
-                           : may_have_returned(*local, listed) || has_unsaved_split(*local, replaying_) ||
-                                 keeps_for_recovery(range)) {
-        return false;
-      }
-      if (local != nullptr && !may_give_up(*find(range), &listed)) {
-        return false;
-      }
-      remove(range, /*leaves_tombstone=*/!QUORATE_INJECTED_BUG(no_tombstone));
-    }
-    return true;
+  if (const Descriptor& listed = entry->descriptor; !listed.has_member(context_.self)) {
+    return local == nullptr || has_left(*local, listed)
+               ? Facts{.placement = elsewhere, .is_needed = is_needed(range, &listed)}
+               : Facts();
   }
-  if (local != nullptr) {
-    find(range)->is_kept_for_recovery = false;
-    return true;
+  if (local == nullptr) {
+    return {.placement = here, .source = source_of(*entry)};
   }
-  if (entry->is_bootstrapped && (entry->replaced_range.is_none() || !has_log)) {
-    return bootstrap(*entry);
+  local->is_kept_for_recovery = false;
+  return {.placement = here};
+}
+
+node::ReplicaFacts::Source LocalRanges::source_of(const RangeEntry& entry) {
+  const bool has_log = stage_of(entry.descriptor.id) == Stage::logged;
+  if (entry.is_bootstrapped && (entry.replaced_range.is_none() || !has_log)) {
+    return Facts::Source::local;
   }
   // A replica that does not have the range's keys yet may replay a merge, and then the split that creates the range.
   const bool may_be_replayed = has_log && !QUORATE_INJECTED_BUG(uninitialized_before_merge) && is_any_replaying();
-  if ((may_be_replayed || may_come_from_local_split(listed)) && !QUORATE_INJECTED_BUG(uninitialized_before_split)) {
-    return false;
+  return (may_be_replayed || may_come_from_local_split(entry.descriptor)) &&
+                 !QUORATE_INJECTED_BUG(uninitialized_before_split)
+             ? Facts::Source::parent
+             : Facts::Source::leader;
+}
+
+/// True if this node must keep its data of a range that is placed elsewhere (invariants 2, 4 and 5). `listed` is null
+/// if the range is gone.
+bool LocalRanges::is_needed(RangeId range, const Descriptor* listed) {
+  if (listed == nullptr && !table_state_machine_.is_durably_gone(range) &&
+      !QUORATE_INJECTED_BUG(gone_range_removed_early)) {
+    return true;
   }
-  context_.trace(remains == remains_.end() || has_log ? "ranges.added_uninitialized" : "ranges.replica_returned",
-                 range);
-  // Never mark the replica as new, not even a learner: it may have been a voter earlier, and disk corruption may have
-  // destroyed the tombstone with its votes.
-  add_or_stop(
-      {.range = range, .is_new = QUORATE_INJECTED_BUG(learner_counts_as_new) && !listed.has_voter(context_.self)});
-  return true;
+  LocalRange* const local = find(range);
+  if (local == nullptr) {
+    return stage_of(range) == Stage::logged && is_any_replaying();
+  }
+  if (listed != nullptr && (may_have_returned(*local, *listed) || has_unsaved_split(*local, replaying_))) {
+    return true;
+  }
+  local->is_kept_for_recovery = copies_.is_needed(*local);
+  return local->is_kept_for_recovery || !may_give_up(*local, listed);
 }
 
 /// True if this node is no longer a member of the range. The range table's descriptor `listed` does not include this
@@ -395,7 +397,7 @@ bool LocalRanges::may_come_from_local_split(const Descriptor& range) const {
   if (std::ranges::any_of(waiting_splits_, is_awaited) || std::ranges::any_of(recent_parents_, has_applied_split)) {
     return true;
   }
-  if (const auto remains = remains_.find(range.id); remains != remains_.end() && remains->second == Remains::log) {
+  if (stage_of(range.id) == Stage::logged) {
     return std::ranges::any_of(replicas_, [&](const auto& other) { return is_ancestor(*other.second); });
   }
   // A range that has changed its members does not wait for a lagging parent.
@@ -413,11 +415,6 @@ bool LocalRanges::is_any_replaying() {
            (range->second->state_machine.applied() >= one.second && range->second->state_machine.is_descriptor_saved());
   });
   return !replaying_.empty() && !QUORATE_INJECTED_BUG(uninitialized_parent_removed);
-}
-
-bool LocalRanges::keeps_for_recovery(RangeId range) {
-  LocalRange* local = find(range);
-  return local != nullptr && (local->is_kept_for_recovery = copies_.is_needed(*local));
 }
 
 // ---- keeping enough copies ----------------------------------------------------------------------------------
@@ -497,7 +494,7 @@ bool LocalRanges::has_pending_replacement(const Descriptor& range) const {
   for (; at != range_table_.ranges.end() && (range.end.empty() || at->first < range.end); ++at) {
     const Descriptor& replacement = at->second.descriptor;
     if (!at->second.replaced_range.is_none() && replacement.has_voter(context_.self) &&
-        !replicas_.contains(replacement.id) && !bootstrapping_.contains(replacement.id)) {
+        !replicas_.contains(replacement.id) && stage_of(replacement.id) != Stage::creating) {
       return true;
     }
   }
@@ -513,8 +510,8 @@ bool LocalRanges::may_split(LocalRange& parent, const Split& split, Callback<> r
   parent.waits_for_replacement = false;
   for (RangeId child = children.first; child < children.end; child = child.next()) {
     parent.waits_for_replacement = range_table_.gone.contains(child) && has_pending_replacement(parent.descriptor());
-    if (parent.waits_for_replacement ||
-        ((removing_.contains(child) || blocks_split(child)) && !QUORATE_INJECTED_BUG(uninitialized_blocks_split))) {
+    if (parent.waits_for_replacement || ((stages_.is_being_erased(group_of(child)) || blocks_split(child)) &&
+                                         !QUORATE_INJECTED_BUG(uninitialized_blocks_split))) {
       waiting_splits_[parent.id] = {children, ready};
       split_timer_.arm_no_later_than(context_.now());
       return false;
@@ -526,16 +523,20 @@ bool LocalRanges::may_split(LocalRange& parent, const Split& split, Callback<> r
 
 void LocalRanges::remove_blocking_replicas(std::uint64_t) {
   for (const auto& [parent, split] : std::map(waiting_splits_)) {
+    bool awaits_erasure = false;
     for (RangeId child = split.children.first; child < split.children.end; child = child.next()) {
       if (blocks_split(child)) {
         context_.trace("ranges.uninitialized_yields_to_split", child);
-        remove(child, /*leaves_tombstone=*/true);
+        erase(child, {.placement = Facts::Placement::here,
+                      .source = Facts::Source::parent,
+                      .is_needed = !find(child)->state().is_uninitialized()});
       }
+      awaits_erasure |= stages_.is_being_erased(group_of(child));
     }
     LocalRange* const range = find(parent);
     if (range != nullptr && range->waits_for_replacement && has_pending_replacement(range->descriptor())) {
       split_timer_.arm_no_later_than(context_.now() + context_.election_timeout / kReconciliationsPerElectionTimeout);
-    } else if (removing_.lower_bound(split.children.first) == removing_.lower_bound(split.children.end)) {
+    } else if (!awaits_erasure) {
       waiting_splits_.erase(parent);
       if (range != nullptr) {
         range->waits_for_replacement = false;
@@ -547,21 +548,13 @@ void LocalRanges::remove_blocking_replicas(std::uint64_t) {
 
 // ---- removing -----------------------------------------------------------------------------------------------
 
-void LocalRanges::remove(RangeId range, bool leaves_tombstone) {
-  group::Host& host = context_.node.host();
-  const Callback<> removed = Callback<>::to<&LocalRanges::on_removed>(this, range.value());
-  if (const Status begun =
-          leaves_tombstone ? host.retire_group(group_of(range), removed) : host.remove_group(group_of(range), removed);
-      !begun) {
+void LocalRanges::erase(RangeId range, const Facts& facts) {
+  const Callback<> erased = Callback<>::to<&LocalRanges::on_erased>(this, range.value());
+  if (const Status begun = stages_.erase(group_of(range), facts, erased); !begun) {
     context_.node.stop_with(begun.error());
     return;
   }
-  context_.trace(leaves_tombstone ? "ranges.replica_left" : "ranges.replica_of_gone_range", range);
-  removing_.insert(range);
-  remains_.erase(range);
-  if (leaves_tombstone) {
-    remains_[range] = Remains::tombstone;
-  }
+  context_.trace(stage_of(range) == Stage::retiring ? "ranges.replica_left" : "ranges.replica_of_gone_range", range);
   if (LocalRange* local = find(range); local != nullptr) {
     if (const auto indexed = by_start_.find(local->descriptor().start);
         indexed != by_start_.end() && indexed->second == range) {
@@ -573,8 +566,8 @@ void LocalRanges::remove(RangeId range, bool leaves_tombstone) {
   }
 }
 
-void LocalRanges::on_removed(std::uint64_t range) {
-  removing_.erase(RangeId(range));
+void LocalRanges::on_erased(std::uint64_t range) {
+  stages_.on_erased(group_of(RangeId(range)));
   replicas_.erase(RangeId(range));
   reconcile_soon(RangeId(range));
   if (!waiting_splits_.empty()) {

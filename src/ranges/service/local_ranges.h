@@ -1,6 +1,6 @@
 #pragma once
 // The replicas of ranges on this node. It adds and removes them until they match the range table. Messages never create
-// a replica.
+// a replica. The life cycle is the platform's (node/replicas/README.md); this class supplies the facts about keys.
 //
 // Invariants:
 //   1. The range table is used only after this incarnation has written to it, so the table is never older than the one
@@ -26,6 +26,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "node/replicas/replica_set.h"
 #include "ranges/range_table/range_table_state_machine.h"
 #include "ranges/service/local_range.h"
 #include "ranges/service/recovery/local_copies.h"
@@ -70,8 +71,9 @@ class LocalRanges {
   [[nodiscard]] LocalCopies& copies() { return copies_; }
 
  private:
-  /// The data left in the WAL by a range that has no replica here.
-  enum class Remains : std::uint8_t { log, tombstone };
+  using Stage = node::ReplicaStage;
+  using Facts = node::ReplicaFacts;
+
   struct NewReplica {
     RangeId range;
     bool is_new = false;  ///< the replica cannot have lost data to earlier log damage; see group::GroupConfig
@@ -92,6 +94,10 @@ class LocalRanges {
   /// Adds or removes the local replica of `range` to match the range table. Returns false if this must be retried
   /// later.
   [[nodiscard]] bool reconcile(RangeId range);
+  [[nodiscard]] Stage stage_of(RangeId range) const { return stages_.stage_of(group_of(range)); }
+  [[nodiscard]] Facts facts_of(RangeId range);
+  [[nodiscard]] Facts::Source source_of(const RangeEntry& entry);
+  [[nodiscard]] bool is_needed(RangeId range, const Descriptor* listed);
   [[nodiscard]] bool has_left(const LocalRange& range, const Descriptor& listed) const;
   [[nodiscard]] bool may_have_returned(const LocalRange& range, const Descriptor& listed) const;
   [[nodiscard]] bool may_come_from_local_split(const Descriptor& range) const;
@@ -101,24 +107,21 @@ class LocalRanges {
   [[nodiscard]] bool has_pending_replacement(const Descriptor& range) const;
   void remove_blocking_replicas(std::uint64_t);
   [[nodiscard]] bool is_any_replaying();
-  [[nodiscard]] bool keeps_for_recovery(RangeId range);
   [[nodiscard]] bool bootstrap(const RangeEntry& entry);
   void on_bootstrapped(std::uint64_t range, Status flushed);
-  void remove(RangeId range, bool leaves_tombstone);
-  void on_removed(std::uint64_t range);
+  void erase(RangeId range, const Facts& facts);
+  void on_erased(std::uint64_t range);
 
   Context& context_;
   const RangeTableStateMachine& table_state_machine_;
   const RangeTable& range_table_;
   RangeEvents& events_;
-  std::unordered_map<RangeId, std::unique_ptr<LocalRange>> replicas_;
+  node::ReplicaSet stages_{context_.node};
+  std::unordered_map<RangeId, std::unique_ptr<LocalRange>> replicas_;  ///< running, or being erased
   std::map<std::string, RangeId, std::less<>> by_start_;  ///< if two replicas share a start key, the newer one
-  std::map<RangeId, Remains> remains_;
   /// Ranges created by a split, whose initial records are already written. Their replicas start at the end of this loop
   /// iteration.
   std::vector<NewReplica> new_children_;
-  std::set<RangeId> bootstrapping_;  ///< ranges whose initial records are being flushed
-  std::set<RangeId> removing_;
   std::map<RangeId, WaitingSplit> waiting_splits_;  ///< keyed by the parent range
   /// Includes every replica that has applied a split, but has not created the children yet.
   std::set<RangeId> recent_parents_;

@@ -6,25 +6,16 @@
 
 #include "base/match.h"
 #include "group/conditions/condition_monitor.h"
-#include "ranges/service/policy/move_stages.h"
+#include "node/replicas/move_stages.h"
 
 namespace quorate::ranges {
 namespace {
 
 constexpr int kMoveChecksPerElectionTimeout = 100;
 constexpr int kElectionTimeoutsOfAStep = 5;
-/// A learner that lacks at most this many committed entries has caught up.
-constexpr std::uint64_t kEntriesOfCaughtUp = 256;
 
-MoveFacts move_facts_of(const LocalRange& range, NodeId self, const RangeTable& range_table) {
-  const group::Replica& replica = *range.replica;
-  MoveFacts facts{.self = self, .status = replica.status()};
-  for (const consensus::MemberProgress& member : replica.progress()) {
-    if (!member.match.is_none() && member.match.value() + kEntriesOfCaughtUp >= facts.status.commit.value() &&
-        member.match >= range.descriptor().members_index && !member.is_in_repair && replica.linked_since(member.node)) {
-      facts.ready.push_back(member.node);
-    }
-  }
+node::MoveFacts move_facts_of(const LocalRange& range, const RangeTable& range_table) {
+  node::MoveFacts facts = node::move_facts_of(*range.replica, range.descriptor().members_index);
   const RangeEntry* listed = range_table.find(range.id);
   facts.is_reported = listed != nullptr && listed->descriptor.learners == facts.status.membership.learners &&
                       !range.descriptor().is_later_than(listed->descriptor);
@@ -40,8 +31,8 @@ void StepExecutor::begin(const LocalRange& range, const Step& step) {
       break;
     case Step::Kind::lead:
       // Writes wait during a transfer, so it begins only when the target is nearly caught up. The step is repeated.
-      if (range.descriptor().has_voter(step.leader) &&
-          std::ranges::count(move_facts_of(range, context_.self, range_table_.table()).ready, step.leader) != 0) {
+      if (step.leader != context_.self && range.descriptor().has_voter(step.leader) &&
+          std::ranges::count(move_facts_of(range, range_table_.table()).ready, step.leader) != 0) {
         ++context_.counts.transfers;
         range.replica->transfer_leadership(step.leader);
       }
@@ -69,9 +60,9 @@ Instant StepExecutor::advance_move(const LocalRange& range) {
     pause = context_.election_timeout;
   }
   const std::vector<NodeId>& target = move->second.voters;
-  const MoveFacts facts = move_facts_of(range, context_.self, range_table_.table());
-  MoveStage stage = next_stage(facts, target);
-  std::visit(Match{[](MoveWaits) {}, [&](MoveIsDone) { moves_.erase(move); },
+  const node::MoveFacts facts = move_facts_of(range, range_table_.table());
+  node::MoveStage stage = node::next_stage(facts, {.voters = target, .outgoing_voters = {}, .learners = {}});
+  std::visit(Match{[](node::MoveWaits) {}, [&](node::MoveIsDone) { moves_.erase(move); },
                    [&](consensus::Membership& next) {
                      if (next.voters == target && next.voters != facts.status.membership.voters) {
                        ++context_.counts.moves;

@@ -1,10 +1,10 @@
-#include "ranges/service/policy/move_stages.h"
+#include "node/replicas/move_stages.h"
 
 #include <string>
 
 #include <gtest/gtest.h>
 
-namespace quorate::ranges {
+namespace quorate::node {
 namespace {
 
 std::vector<NodeId> nodes_of(std::string_view digits) {
@@ -28,7 +28,11 @@ std::string stage(std::string_view voters, std::string_view learners, std::strin
                   bool is_reported = true) {
   MoveFacts facts{.self = NodeId(1), .ready = nodes_of(ready), .is_reported = is_reported};
   facts.status.membership = {.voters = nodes_of(voters), .outgoing_voters = {}, .learners = nodes_of(learners)};
-  const MoveStage next = next_stage(facts, nodes_of(target));
+  facts.ready.push_back(facts.self);
+  const std::size_t plus = target.find('+');
+  const MoveStage next = next_stage(facts, {.voters = nodes_of(target.substr(0, plus)),
+                                            .outgoing_voters = {},
+                                            .learners = nodes_of(plus == target.npos ? "" : target.substr(plus + 1))});
   if (const auto* members = std::get_if<consensus::Membership>(&next)) {
     return digits_of(members->voters) + "+" + digits_of(members->learners);
   }
@@ -46,6 +50,13 @@ TEST(Move, ANewVoterLearnsFirst) {
   EXPECT_EQ(stage("124", "", "24", "124"), "done");
 }
 
+TEST(Move, NobodyWaitsForAMemberThatStaysALearner) {
+  EXPECT_EQ(stage("123", "", "23", "12+34"), "123+4");
+  EXPECT_EQ(stage("123", "4", "2", "12+34"), "12+34");
+  EXPECT_EQ(stage("12", "34", "", "12+34"), "done");
+  EXPECT_EQ(stage("1", "2", "2", "2+1"), "12+");
+}
+
 TEST(Move, LearnersOfAnotherMoveLeave) { EXPECT_EQ(stage("123", "5", "23", "123"), "123+"); }
 
 TEST(Move, TheLeaderNeverRemovesItself) {
@@ -57,4 +68,4 @@ TEST(Move, TheLeaderNeverRemovesItself) {
 TEST(Move, TheNewVotersHaveAMajorityThatRuns) { EXPECT_EQ(stage("12345", "", "45", "123"), "waits"); }
 
 }  // namespace
-}  // namespace quorate::ranges
+}  // namespace quorate::node

@@ -1,0 +1,40 @@
+#include "node/replicas/life_cycle.h"
+
+namespace quorate::node {
+
+ReplicaAction reconcile(ReplicaStage stage, const ReplicaFacts& facts) {
+  using enum ReplicaAction;
+  using enum ReplicaStage;
+  using enum ReplicaFacts::Placement;
+  using enum ReplicaFacts::Source;
+  const auto erase = [&facts](ReplicaAction how) { return facts.is_needed ? wait : how; };
+  if (stage == creating || stage == retiring || stage == removing || facts.placement == unknown) {
+    return none;
+  }
+  if (facts.placement == gone) {
+    return stage == absent ? none : erase(remove);
+  }
+  if (facts.placement == elsewhere) {
+    return stage == absent || stage == tombstone ? none : erase(retire);
+  }
+  if (stage == running) {
+    return facts.source == parent ? erase(retire) : none;  // an empty replica makes way for the parent's copy
+  }
+  return facts.source == parent ? wait : facts.source == local ? create : start;
+}
+
+bool is_legal_transition(ReplicaStage from, ReplicaStage to) {
+  using enum ReplicaStage;
+  switch (from) {
+    case absent: return to == creating || to == running;
+    case logged: return to == creating || to == running || to == retiring || to == removing;
+    case tombstone: return to == creating || to == running || to == removing;
+    case creating: return to == running || to == absent;
+    case running: return to == retiring || to == removing;
+    case retiring: return to == tombstone;
+    case removing: return to == absent;
+  }
+  return false;
+}
+
+}  // namespace quorate::node
