@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/injected_bug.h"
+#include "consensus/contract/membership_codec.h"
 
 namespace quorate::node {
 namespace {
@@ -47,7 +48,7 @@ void NewMemberDiscovery::send_query() {
       addresses.insert(group::address_of(member));
     }
   }
-  for (const ListedServer& server : read_list_ ? read_list_() : ServerList()) {
+  for (const ListedServer& server : read_list_()) {
     if (!is_wildcard(server.urls)) {
       addresses.insert(group::address_of({NodeId(), server.urls}));
     }
@@ -60,9 +61,14 @@ void NewMemberDiscovery::send_query() {
 
 void NewMemberDiscovery::on_server_reported() {
   reported_urls_.clear();
+  const auto is_removed = [&stored = members_.stored_urls()](NodeId member) {
+    return stored.contains(member) && consensus::member_urls_from_text(member, stored.at(member).view()).urls.empty();
+  };
   for (const peer::MembersQuery::Outcome& outcome : members_query_->outcomes()) {
     auto response = group::members_reply_in(outcome.response);
-    if (!response || response->cluster != cluster_) {
+    // A node that still counts a removed member is behind this one, or was left behind by a forced start.
+    if (!response || response->cluster != cluster_ ||
+        std::ranges::any_of(response->configuration.membership.voters, is_removed)) {
       continue;
     }
     consensus::Configuration& reported = response->configuration;

@@ -2,8 +2,9 @@
 // Finds members that were added while this node was down. A node refuses links from unknown nodes, and learns of new
 // members only from the leader. So if a new member leads, or must be elected, this node would wait forever.
 //
-// While it has no leader, it queries the nodes that it knows for their members. The responses are used only to open
-// links. The membership still comes from the log alone.
+// While it has no leader, it asks the nodes that it knows, and those in its configuration, for their members. A node
+// that merely connects is never asked. The responses are used only to open links. The membership still comes from the
+// log alone.
 // Owned by `server` or `sim`, on the node's loop.
 
 #include <cstdint>
@@ -24,7 +25,7 @@ namespace quorate::node {
 
 class NewMemberDiscovery {
  public:
-  /// `read_list` returns additional servers to query; it may be null. `transport` connects to other members. The
+  /// `read_list` returns additional servers to query. `transport` connects to other members. The
   /// referenced objects must outlive this one.
   NewMemberDiscovery(NodeContext context, ClusterId cluster, const service::ClusterMembers& members, group::Host& host,
                      env::Transport& transport, std::function<ServerList()> read_list);

@@ -126,8 +126,15 @@ Status Node::open(std::vector<std::unique_ptr<Service>> services) {
     }
   }
   const std::optional<AutoJoinConfig>& listed = options_.auto_join;
+  const std::function<ServerList()> read_configured = [this] {
+    ServerList servers;
+    for (const peer::MemberNames& server : events_.configured_names()) {
+      servers.push_back({server.name, server.urls});
+    }
+    return servers;
+  };
   lookup_ = std::make_unique<NewMemberDiscovery>(context_, identity().cluster, member_sync_.members(), *host_,
-                                                 environment_.transport, listed ? listed->read_list : nullptr);
+                                                 environment_.transport, listed ? listed->read_list : read_configured);
   const bool is_member = learn_members();
   if (listed) {
     AutoJoinConfig config = *listed;
@@ -242,7 +249,12 @@ group::GroupConfig Node::config_of(const GroupSpec& group) const {
     // A node that is not an initial member of the group learns the membership from the log, like a node that has
     // joined.
     config.core.initial_membership = first->contains(context_.self) ? *first : consensus::Membership();
-    config.core.campaigns_at_once = first->voters.front() == context_.self;
+    config.core.campaigns_at_once =
+        group.is_seeded || (!first->voters.empty() && first->voters.front() == context_.self);
+    if (group.is_seeded) {
+      config.bootstrap_membership = {.voters = {context_.self}, .outgoing_voters = {}, .learners = {}};
+      config.is_new = true;
+    }
   }
   config.may_omit_members = group.may_omit_members;
   config.core.may_quiesce = group.may_quiesce && config.factory.ids_identify_prefix;
@@ -454,7 +466,9 @@ std::vector<peer::MemberNames> Node::member_names() {
       names.push_back({member.node, "", lookup_->reported_urls(member.node)});
     }
   }
-  std::erase_if(names, [](const peer::MemberNames& one) { return is_wildcard(one.urls); });
+  std::erase_if(names, [this](const peer::MemberNames& one) {
+    return is_wildcard(one.urls) || (one.node.is_none() && auto_join_ == nullptr);
+  });
   return names;
 }
 

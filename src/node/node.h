@@ -91,6 +91,7 @@ class NodeEvents {
   /// NodeOptions::auto_join.
   virtual group::JoinResponse on_join_request(std::string_view /*urls*/) { return {}; }
   /// Further addresses of members, from the owner's configuration. A member's certificate may be valid for these too.
+  /// While the node has no leader, it asks there for members that it does not know (new_member_discovery.h).
   [[nodiscard]] virtual std::vector<peer::MemberNames> configured_names() const { return {}; }
 
   /// Statistics of the log's fsyncs. Called once a second; the node adds the other measurements.
@@ -111,6 +112,8 @@ struct GroupSpec {
   std::optional<consensus::Membership> first_members{};
   bool may_quiesce = false;       ///< see consensus::CoreConfig; ignored if the protocol cannot quiesce
   bool may_omit_members = false;  ///< see group::GroupConfig
+  /// With empty `first_members`: the caller has written the state at index 1, and this node is the only voter.
+  bool is_seeded = false;
 };
 
 class Node final : private group::HostEvents {

@@ -450,6 +450,14 @@ history::Reading Daemon::read_syncs() {
           .round_trips = {}};
 }
 
+std::vector<peer::MemberNames> Daemon::configured_names() const {
+  std::vector<peer::MemberNames> names;
+  for (const node::ListedServer& server : server_list_of(options_.member.initial_cluster)) {
+    names.push_back({NodeId(), server.name, server.urls});
+  }
+  return names;
+}
+
 health::ServiceReport Daemon::describe_absent(GroupId group) const {
   return describe(group, products_).value_or(NodeEvents::describe_absent(group));
 }

@@ -65,6 +65,7 @@ class Daemon final : private node::NodeEvents, private TraceSink {
   void on_must_restart(const Error& reason) override;
   void on_removed(std::string_view reason) override;
   void on_link_event(NodeId peer, peer::LinkEvent update) override;
+  [[nodiscard]] std::vector<peer::MemberNames> configured_names() const override;
   [[nodiscard]] history::Reading read_syncs() override;
   [[nodiscard]] health::ServiceReport describe_absent(GroupId group) const override;
   // TraceSink

@@ -86,6 +86,18 @@ def test_a_member_that_was_away_finds_a_leader_that_is_new(cluster):
     wait_for(away.ready, 60, f"{away.name} ready")
 
 
+def test_a_member_that_was_away_finds_a_majority_of_which_it_knows_nobody(cluster):
+    """Only its --initial-cluster names the new member."""
+    away, removed, down = cluster.nodes
+    away.kill()
+    cluster.leader()
+    grow(cluster)
+    shrink(cluster, removed)
+    down.kill()
+    away.start()
+    wait_for(away.ready, 60, f"{away.name} ready")
+
+
 def test_one_to_three_to_five_to_three_under_load(tmp_path):
     """No acknowledged write is lost during the changes, also when the leader is removed (M-08)."""
     with Cluster(tmp_path / "cluster", size=1) as cluster:

@@ -37,6 +37,12 @@ std::vector<peer::MemberNames> MemberAddresses::listed_names() const {
       names.push_back({member.node, listed->name, listed->address});
     }
   }
+  for (const v1::Member& listed : listed_) {
+    if (std::ranges::count(names, listed.name, &peer::MemberNames::name) == 0 &&
+        !QUORATE_INJECTED_BUG(library_ignores_listed_members)) {
+      names.push_back({NodeId(), listed.name, listed.address});
+    }
+  }
   return names;
 }
 

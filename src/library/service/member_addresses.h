@@ -31,7 +31,7 @@ class MemberAddresses final : public env::Transport {
   [[nodiscard]] const v1::Member& own() const { return *find_listed(node_.options().published.name); }
   /// False until the cluster has stored the address of own().
   [[nodiscard]] bool is_own_stored() const;
-  /// The listed addresses of the other members.
+  /// The listed addresses, also of members that this one does not know yet.
   [[nodiscard]] std::vector<peer::MemberNames> listed_names() const;
 
   // env::Transport
