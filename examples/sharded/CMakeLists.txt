@@ -10,3 +10,8 @@ pkg_check_modules(httplib REQUIRED IMPORTED_TARGET cpp-httplib)
 
 add_executable(sharded main.cc)
 target_link_libraries(sharded PRIVATE quorate::quorate PkgConfig::httplib)
+
+enable_testing()
+add_executable(sharded_test sharded_test.cc)
+target_link_libraries(sharded_test PRIVATE quorate::simulate)
+add_test(NAME sharded_test COMMAND sharded_test)

@@ -172,6 +172,12 @@ quorate_pending* quorate_node_can_stop(quorate_node* node, const char* name);
 quorate_pending* quorate_node_place_group(quorate_node* node, uint32_t group, const char* const* voters,
                                           const char* const* learners);
 quorate_pending* quorate_node_delete_group(quorate_node* node, uint32_t group);
+quorate_pending* quorate_node_cancel_move(quorate_node* node, uint32_t group);
+/// The result's `data` is the description, and its `number` is 1 while the group is moving.
+quorate_pending* quorate_node_move_progress(quorate_node* node, uint32_t group);
+/// The result's `data` is the description, and its `number` is the `plan` for the next function.
+quorate_pending* quorate_node_plan_recovery(quorate_node* node, uint32_t group);
+quorate_pending* quorate_node_recover_group(quorate_node* node, uint32_t group, uint64_t plan);
 
 // ---- Groups
 
@@ -210,6 +216,8 @@ typedef struct quorate_group_status {
   const char* stopped;          ///< The reason, or null while the group is running.
   const char* const* voters;    ///< The placement. Empty if all members host the group.
   const char* const* learners;  ///< The placement's learners.
+  uint32_t timeline;
+  bool is_moving;
 } quorate_group_status;
 
 typedef struct quorate_member_status {

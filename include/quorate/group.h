@@ -86,7 +86,8 @@ class Group {
   /// Like `submit` above, but with exactly-once semantics. A retry returns the original reply, even on a different
   /// member or after a restart. Can also fail with `session_expired`.
   /// Commands that one thread submits through one session on one member are applied in that order, even if the leader
-  /// changes. A command that has failed with `unknown` keeps its place only if you retry it before later ones.
+  /// changes. After `not_done`, `unknown` or `stopped`, the higher numbers of the session fail too, until the failed
+  /// number has been applied. So retry it, on any member, or open a new session.
   Pending<std::string> submit(std::string command, Once once) const { return group_->submit(std::move(command), once); }
 
   /// Performs a linearizable read: `function(const M&)` sees every command that completed on any member before this

@@ -36,8 +36,9 @@ class Node {
 
   /// Makes a closed member the only member of its cluster, after a majority was lost permanently. Then call `open`.
   /// The member keeps every command in its directory, including unacknowledged ones. Commands that only the other
-  /// members had are lost, and groups that were placed only on them are deleted. A former member that returns stops
-  /// as soon as it reaches this one. The call blocks, and can be repeated.
+  /// members had are lost, and groups that were placed only on them are deleted. A group of which this member has an
+  /// incomplete copy serves nothing until `recover_group`. Options::on_log names both kinds.
+  /// A former member that returns stops as soon as it reaches this one. The call blocks, and can be repeated.
   /// Errors: `refused` if the directory is empty or another member responds; `io` if it is in use or damaged.
   static Result<void> recover(const Options& options);
 
@@ -63,14 +64,28 @@ class Node {
     return Group<M>(std::move(*opened));
   }
 
-  /// Creates the group on these members, or moves it to them while it keeps serving. Completes when they have taken
-  /// over; the other members then delete their files of the group. Without this call, all members host a group.
+  /// Creates the group on these members, or moves it to them while it keeps serving. A new voter takes over only after
+  /// it has opened the group and its state machine has caught up. The call completes then, and the other members delete
+  /// their files of the group. Without this call, all members host a group. A deleted group is created again, empty.
   /// A long move continues after the call has timed out. Repeat the call to wait for it.
-  /// Errors: `refused` if a name is unknown or the group is deleted, `not_done`, `unknown`, `stopped`.
+  /// Errors: `refused` if a name is unknown or the group awaits `recover_group`, `not_done`, `unknown`, `stopped`.
   Pending<void> place_group(GroupNumber number, Placement placement) const;
+  /// Asks the hosts of the group how far they are. Errors: `refused` if there is no such group, `not_done`, `stopped`.
+  [[nodiscard]] Pending<MoveProgress> move_progress(GroupNumber number) const;
+  /// Places a moving group on the members that it had before the move, and waits like `place_group`.
+  /// Errors: `refused` if the group is not moving, `not_done`, `unknown`, `stopped`.
+  Pending<void> cancel_move(GroupNumber number) const;
+
+  /// Plans the recovery of a group that has lost its majority permanently. Changes nothing.
+  /// Errors: `refused` if a majority responds or no reachable member has a copy, `not_done`, `stopped`.
+  [[nodiscard]] Pending<RecoveryPlan> plan_recovery(GroupNumber number) const;
+  /// Starts a new timeline of the group, with RecoveryPlan::source as its only host. **Acknowledged commands may be
+  /// lost.** The other groups keep serving. The recovery continues after a timeout; repeat the call to wait for it.
+  /// Errors: `refused` if `plan_recovery` would no longer return this plan, `not_done`, `unknown`, `stopped`.
+  Pending<void> recover_group(const RecoveryPlan& plan) const;
 
   /// Deletes the group. Each member destroys its state machine and deletes its files as soon as it learns of that. The
-  /// number cannot be used again. The call succeeds even if the group is already deleted.
+  /// call succeeds even if the group is already deleted.
   /// Errors: `refused`, `not_done`, `unknown`, `stopped`.
   Pending<void> delete_group(GroupNumber number) const;
 

@@ -81,6 +81,9 @@ struct Simulation {
   bool has_unsaved_fields = false;
   /// Receives one line for each fault, election, call and result. Useful for debugging a failing run.
   std::function<void(std::string_view line)> on_event{};
+  /// The number of groups, from 1 to 16. Each has its own state machines and model, and gets its commands from the
+  /// workload. With several, most runs create, move and delete groups during the faults, as a sharded service does.
+  std::uint32_t groups = 1;
 };
 
 /// Options for simulating a state machine of class `M`.

@@ -23,6 +23,35 @@ struct GroupStatus {
   bool is_hosted = true;           ///< False if the group is placed on other members, or is deleted.
   /// The last placement from Node::place_group, even if the group is still moving. Unset if all members host the group.
   std::optional<Placement> placement{};
+  bool is_moving = false;  ///< True until the members of `placement` have taken over. See Node::move_progress.
+  /// Increases with each recovery of the group, and when its number is used again. Step::index may then go back.
+  std::uint32_t timeline = 0;
+};
+
+/// The status of a group on one of its hosts, as reported by that host.
+struct ReplicaStatus {
+  std::string name;             ///< The host's name.
+  bool has_responded = false;   ///< If false, the other fields have their defaults.
+  bool is_voter = false;        ///< True if it is a voter according to its own log.
+  bool is_running = false;      ///< True if its state machine is open and has not stopped.
+  std::uint64_t log_index = 0;  ///< The end of its log. One log entry can hold many commands.
+  std::uint64_t applied = 0;    ///< The Step::index of the last command that it has applied.
+};
+
+/// The result of Node::move_progress.
+struct MoveProgress {
+  bool is_moving = false;                 ///< See GroupStatus::is_moving.
+  std::vector<ReplicaStatus> replicas{};  ///< The old and the new hosts, ordered by name.
+  std::string description{};              ///< The same as text, with one line for each host.
+};
+
+/// The result of Node::plan_recovery.
+struct RecoveryPlan {
+  GroupNumber group = 0;                  ///< The group to recover.
+  std::uint64_t id = 0;                   ///< Identifies the timeline and the source.
+  std::string source{};                   ///< The member with the most recent log. The group continues from its copy.
+  std::vector<ReplicaStatus> replicas{};  ///< The hosts, ordered by name.
+  std::string description{};              ///< For the operator: what is kept, and what may be lost.
 };
 
 /// The status of a cluster member, as seen by this member.

@@ -66,6 +66,13 @@ std::uint64_t MemberGroup::decide(std::uint8_t kind, ByteView /*request*/) const
   return 0;
 }
 
+bool MemberGroup::handle_member_query(service::Request& query) {
+  if (respond_) {
+    context_.finish(query, service::Response{.body = respond_(query.bytes.view())});
+  }
+  return respond_ != nullptr;
+}
+
 bool MemberGroup::may_list_more() const {
   return context_.clock.now() < listing_until_ || state_machine_.applied() < status().last;
 }

@@ -28,6 +28,8 @@ class MemberGroup final : public Service,
  public:
   static constexpr GroupId kGroup{800'000};
   static constexpr Version kPlacementVersion = 3;
+  /// Needed for MemberTable::replacing(), GroupPlacement::before and query().
+  static constexpr Version kReplacementVersion = 4;
 
   explicit MemberGroup(Node& node);
 
@@ -53,6 +55,12 @@ class MemberGroup final : public Service,
   /// Sets the callback that the state machine calls synchronously after each change of the member table.
   void watch(std::function<void()> changed) { changed_ = std::move(changed); }
 
+  /// Sends a query to the function that `member` has passed to serve_queries(). Fails while that member catches up.
+  void query(NodeId member, Buffer query, Instant deadline, service::ResponseCallback to) {
+    engine_.query_member(member, std::move(query), deadline, to);
+  }
+  void serve_queries(std::function<Buffer(ByteView query)> respond) { respond_ = std::move(respond); }
+
  private:
   // ClusterMembers
   Ticket change(service::MemberChange wanted, Instant deadline, service::ResponseCallback to) override;
@@ -66,6 +74,7 @@ class MemberGroup final : public Service,
   [[nodiscard]] bool is_linked(NodeId member) const override;
 
   // ServiceState
+  bool handle_member_query(service::Request& query) override;
   [[nodiscard]] std::optional<Version> first_version_of(std::uint8_t kind, ByteView request) const override;
   [[nodiscard]] std::uint64_t decide(std::uint8_t kind, ByteView request) const override;
   [[nodiscard]] bool has_started(NodeId member) const override {
@@ -83,6 +92,7 @@ class MemberGroup final : public Service,
   service::RequestEngine engine_{context_};
   MemberStateMachine state_machine_;
   std::function<void()> changed_ = [] {};
+  std::function<Buffer(ByteView)> respond_;
   /// The time until which may_list_more() stays true. This covers the interval in which a list_group() command is
   /// proposed but not yet in the log.
   mutable Instant listing_until_{};

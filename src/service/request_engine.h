@@ -67,6 +67,10 @@ class RequestEngine final : public group::GroupEvents, private ServiceTransportE
   Ticket barrier_read(ReadConsistency from, Instant deadline, ResponseCallback to);
   Ticket move_leader(NodeId to, Instant deadline, ResponseCallback to_whom);
   Ticket change_members(MemberChange change, Instant deadline, ResponseCallback to);
+  /// Proposes a membership that the caller has planned itself, on the leader. The replica's status shows the result.
+  void reconfigure(consensus::Membership target) {
+    context_.replica->reconfigure(context_.requests.new_request_id(), std::move(target), {});
+  }
   /// Fails a request without starting it.
   Ticket refuse(Outcome outcome, FailureCode failure, ResponseCallback to);
   /// Cancels the request: its callback will not be called. Returns true if it is a write that may still take effect

@@ -22,6 +22,7 @@ class Program:
         self.directory.mkdir(exist_ok=True)
         self.log_path = (log_directory or self.directory) / f"{name}.log"
         self.process = None
+        self.asking = threading.Lock()
 
     def run(self, *command):
         with open(self.log_path, "a") as log:
@@ -32,9 +33,10 @@ class Program:
     def ask(self, line, seconds=120):
         """Raises OSError if the process has ended."""
         process = self.process
-        process.stdin.write(f"{line}\n".encode())
-        assert select.select([process.stdout], [], [], seconds)[0], f"{self.name} does not answer '{line[:50]}'"
-        answer = process.stdout.readline().decode()
+        with self.asking:
+            process.stdin.write(f"{line}\n".encode())
+            assert select.select([process.stdout], [], [], seconds)[0], f"{self.name} does not answer '{line[:50]}'"
+            answer = process.stdout.readline().decode()
         if not answer.endswith("\n"):
             raise BrokenPipeError(f"{self.name} has ended with {process.wait()}: {self.log_path.read_text()[-2000:]}")
         return answer[:-1]

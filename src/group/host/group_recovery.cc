@@ -236,6 +236,10 @@ Status GroupRecovery::keep_only_self(const GroupConfig& config, wal::RecoveredGr
       (is_damaged || config.core.initial_membership.voters.empty())) {
     return {};  // this replica has never received the group's state, so it stays without a leader
   }
+  if (config_.commits_forced_change && config.may_omit_members && !QUORATE_INJECTED_BUG(recovery_forces_every_group) &&
+      (is_damaged || !latest_membership(config.core.initial_membership, recovered).contains(config.core.self))) {
+    return {};  // this copy is incomplete, which must neither go unnoticed nor keep the other groups from recovering
+  }
   if (config_.commits_forced_change && is_damaged) {
     return fail(ErrorCode::corrupt,
                 "this member lacks a part of the log with the id " + std::to_string(config.group.value()) +

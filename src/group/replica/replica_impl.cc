@@ -402,7 +402,7 @@ EntryId ReplicaImpl::last_entry() const {
 bool ReplicaImpl::read_entries(LogIndex first, LogIndex last, std::vector<Entry>& out, Callback<Status> ready) {
   std::vector<wal::LogEntry> slice;
   last = std::min(last, LogIndex(first.value() + limits_.slice_entries));
-  if (!node_.log.cached(group_, first, last, limits_.slice_bytes, slice)) {
+  if (node_.log.term_of(group_, first) && !node_.log.cached(group_, first, last, limits_.slice_bytes, slice)) {
     node_.log.fetch(group_, first, last, limits_.slice_bytes, ready);
     return false;
   }

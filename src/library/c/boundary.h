@@ -29,7 +29,9 @@ struct quorate_group {
 };
 
 struct quorate_pending {
-  std::variant<quorate::v1::Pending<void>, quorate::v1::Pending<std::uint64_t>, quorate::v1::Pending<std::string>> call;
+  std::variant<quorate::v1::Pending<void>, quorate::v1::Pending<std::uint64_t>, quorate::v1::Pending<std::string>,
+               quorate::v1::Pending<quorate::v1::MoveProgress>, quorate::v1::Pending<quorate::v1::RecoveryPlan>>
+      call;
 };
 
 namespace quorate::library::c {

@@ -146,6 +146,22 @@ quorate_pending* quorate_node_delete_group(quorate_node* node, uint32_t group) {
   return make_handle([&] { return node->node.delete_group(group); });
 }
 
+quorate_pending* quorate_node_cancel_move(quorate_node* node, uint32_t group) {
+  return make_handle([&] { return node->node.cancel_move(group); });
+}
+
+quorate_pending* quorate_node_move_progress(quorate_node* node, uint32_t group) {
+  return make_handle([&] { return node->node.move_progress(group); });
+}
+
+quorate_pending* quorate_node_plan_recovery(quorate_node* node, uint32_t group) {
+  return make_handle([&] { return node->node.plan_recovery(group); });
+}
+
+quorate_pending* quorate_node_recover_group(quorate_node* node, uint32_t group, uint64_t plan) {
+  return make_handle([&] { return node->node.recover_group({group, plan}); });
+}
+
 quorate_code quorate_node_metrics(quorate_node* node, quorate_result* result) try {
   return give(result, QUORATE_OK, node->node.metrics(), QUORATE_IO);
 } catch (const std::exception& exception) {

@@ -29,7 +29,9 @@ struct View {
   quorate_result result{.data = kNoData};
 };
 
-View view_of(quorate_code code, const std::string& data) { return {code, {data.c_str(), data.size()}}; }
+View view_of(quorate_code code, const std::string& data, std::uint64_t number = 0) {
+  return {code, {data.c_str(), data.size(), number}};
+}
 View view_of(const v1::Error& error) { return view_of(code_of(error.code), error.text); }
 View view_of(const v1::Result<void>& done) { return done ? View() : view_of(done.error()); }
 View view_of(const v1::Result<std::string>& reply) {
@@ -37,6 +39,12 @@ View view_of(const v1::Result<std::string>& reply) {
 }
 View view_of(const v1::Result<std::uint64_t>& number) {
   return number ? View{.result = {.data = kNoData, .number = *number}} : view_of(number.error());
+}
+View view_of(const v1::Result<v1::MoveProgress>& move) {
+  return move ? view_of(QUORATE_OK, move->description, move->is_moving ? 1 : 0) : view_of(move.error());
+}
+View view_of(const v1::Result<v1::RecoveryPlan>& plan) {
+  return plan ? view_of(QUORATE_OK, plan->description, plan->id) : view_of(plan.error());
 }
 
 /// The call may have started before memory ran out.

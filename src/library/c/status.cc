@@ -29,6 +29,8 @@ struct OwnedGroupStatus : quorate_group_status {
     stopped = reason_of(source.stopped);
     voters = voter_list.data();
     learners = learner_list.data();
+    timeline = source.timeline;
+    is_moving = source.is_moving;
   }
 
   const v1::GroupStatus source;

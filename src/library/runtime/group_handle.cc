@@ -7,9 +7,9 @@
 namespace quorate::library {
 
 template <class T, class Begin>
-v1::Pending<T> GroupHandle::call(std::size_t bytes, Begin begin) {
+v1::Pending<T> GroupHandle::call(Begin begin) {
   auto promise = std::make_shared<v1::detail::Promise<T>>(executor_);
-  inbox_->call_group(number_, bytes,
+  inbox_->call_group(number_, 0,
                      [done = done_of(promise), begin = std::move(begin)](v1::Result<GroupService*> group) mutable {
                        group ? begin(**group, std::move(done)) : done(group.error());
                      });
@@ -17,17 +17,23 @@ v1::Pending<T> GroupHandle::call(std::size_t bytes, Begin begin) {
 }
 
 v1::Pending<std::string> GroupHandle::submit(std::string command, std::optional<v1::Once> once) {
+  auto promise = std::make_shared<v1::detail::Promise<std::string>>(executor_);
   std::string refusal;
   const Status checked = check_ == nullptr ? Status() : call_state_machine("check", [&] { refusal = check_(command); });
   if (!checked || !refusal.empty()) {
-    auto promise = std::make_shared<v1::detail::Promise<std::string>>(executor_);
     promise->set(v1::Error{v1::ErrorCode::refused, checked ? refusal : checked.error().text});
     return v1::Pending<std::string>(std::move(promise));
   }
   const std::size_t bytes = command.size();
-  return call<std::string>(bytes, [command = std::move(command), once](GroupService& group, Done<std::string> done) {
-    group.submit(command, once, std::move(done));
-  });
+  Done<std::string> done = done_of(promise);
+  const auto lock = once ? std::unique_lock(submitting_) : std::unique_lock<std::mutex>();
+  const std::uint64_t after = once ? order_->begin(*once, done) : 0;
+  inbox_->call_group(
+      number_, bytes,
+      [command = std::move(command), once, after, done = std::move(done)](v1::Result<GroupService*> group) mutable {
+        group ? (*group)->submit(command, once, after, std::move(done)) : done(group.error());
+      });
+  return v1::Pending<std::string>(std::move(promise));
 }
 
 void GroupHandle::read(std::unique_ptr<v1::detail::Query> query, bool is_linearizable) {
@@ -38,12 +44,11 @@ void GroupHandle::read(std::unique_ptr<v1::detail::Query> query, bool is_lineari
 
 v1::Pending<std::uint64_t> GroupHandle::open_session() {
   return call<std::uint64_t>(
-      0, [](GroupService& group, Done<std::uint64_t> done) { group.open_session(std::move(done)); });
+      [](GroupService& group, Done<std::uint64_t> done) { group.open_session(std::move(done)); });
 }
 
 v1::Pending<void> GroupHandle::close_session(std::uint64_t session) {
-  return call<void>(0,
-                    [session](GroupService& group, Done<void> done) { group.close_session(session, std::move(done)); });
+  return call<void>([session](GroupService& group, Done<void> done) { group.close_session(session, std::move(done)); });
 }
 
 v1::Pending<void> GroupHandle::transfer_leadership(std::string member) {
@@ -54,13 +59,12 @@ v1::Pending<void> GroupHandle::transfer_leadership(std::string member) {
 }
 
 v1::Pending<std::uint64_t> GroupHandle::backup(v1::Path file) {
-  return call<std::uint64_t>(0, [file = std::move(file)](GroupService& group, Done<std::uint64_t> done) {
-    group.backup(file, std::move(done));
-  });
+  return call<std::uint64_t>(
+      [file = std::move(file)](GroupService& group, Done<std::uint64_t> done) { group.backup(file, std::move(done)); });
 }
 
 v1::Pending<std::uint64_t> GroupHandle::save() {
-  return call<std::uint64_t>(0, [](GroupService& group, Done<std::uint64_t> done) { group.save(std::move(done)); });
+  return call<std::uint64_t>([](GroupService& group, Done<std::uint64_t> done) { group.save(std::move(done)); });
 }
 
 v1::GroupStatus GroupHandle::status() const {

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "library/runtime/inbox.h"
+#include "library/service/session_order.h"
 #include "quorate/group.h"
 
 namespace quorate::library {
@@ -21,15 +22,15 @@ template <class T>
   return [promise = std::move(promise)](v1::Result<T> result) { promise->set(std::move(result)); };
 }
 
-/// Starts a call on the member. `begin(Member&, Done<void>)` runs on the loop, and the user's callback on `executor`.
-template <class Begin>
-[[nodiscard]] v1::Pending<void> begin_on_member(Inbox& inbox, std::shared_ptr<v1::detail::Executor> executor,
-                                                Begin begin) {
-  auto promise = std::make_shared<v1::detail::Promise<void>>(std::move(executor));
+/// Starts a call on the member. `begin(Member&, Done<T>)` runs on the loop, and the user's callback on `executor`.
+template <class T = void, class Begin>
+[[nodiscard]] v1::Pending<T> begin_on_member(Inbox& inbox, std::shared_ptr<v1::detail::Executor> executor,
+                                             Begin begin) {
+  auto promise = std::make_shared<v1::detail::Promise<T>>(std::move(executor));
   inbox.call_member([done = done_of(promise), begin = std::move(begin)](v1::Result<Member*> member) mutable {
     member ? begin(**member, std::move(done)) : done(member.error());
   });
-  return v1::Pending<void>(std::move(promise));
+  return v1::Pending<T>(std::move(promise));
 }
 
 class GroupHandle final : public v1::detail::AnyGroup {
@@ -53,14 +54,16 @@ class GroupHandle final : public v1::detail::AnyGroup {
   [[nodiscard]] v1::GroupStatus status() const override;
 
  private:
-  /// Starts a call on the group: runs `begin(GroupService&, Done<T>)` on the loop. `bytes` is the command's size.
+  /// Starts a call on the group: runs `begin(GroupService&, Done<T>)` on the loop.
   template <class T, class Begin>
-  [[nodiscard]] v1::Pending<T> call(std::size_t bytes, Begin begin);
+  [[nodiscard]] v1::Pending<T> call(Begin begin);
 
   const v1::GroupNumber number_;
   const Check check_;
   const std::shared_ptr<Inbox> inbox_;
   const std::shared_ptr<v1::detail::Executor> executor_;
+  const std::shared_ptr<SessionOrder> order_ = std::make_shared<SessionOrder>();
+  std::mutex submitting_;  ///< commands enter the inbox in the order in which `order_` has seen them
 };
 
 }  // namespace quorate::library

@@ -73,13 +73,13 @@ void add_node_state(MetricsText& out, bool is_ready, bool is_stopped) {
 void add_group_metrics(MetricsText& out, const Member& member, const v1::GroupStatus& group) {
   const std::string of = MetricsText::label("group", std::to_string(group.number));
   const StateMachineStatus state_machine = member.groups().state_machine_status(group.number);
-  const bool has_replica = member.node().host().has_group(group_of(group.number));
+  const bool has_replica = member.node().host().has_group(group_of(group.number, group.timeline));
   out.add("quorate_group_has_leader", "1 if this member knows a leader.", !group.leader.empty(), of);
   out.add("quorate_group_is_leader", "1 if this member is the leader.", group.is_leader, of);
   out.add("quorate_group_stopped", "1 if the group has stopped on this member.", group.stopped.has_value(), of);
   out.add("quorate_group_term", "The term, ballot or epoch.", group.term, of);
   out.add("quorate_group_leader_changes_total", "The number of leader changes seen.",
-          has_replica ? member.node().observer_of(group_of(group.number)).leader_changes() : 0, of);
+          has_replica ? member.node().observer_of(group_of(group.number, group.timeline)).leader_changes() : 0, of);
   out.add("quorate_group_commit_index", "The last committed log entry. An entry may have many commands.",
           member.groups().core_status(group.number).commit.value(), of);
   out.add("quorate_group_applied_index", "Step::index of the last applied command.", group.applied, of);

@@ -103,13 +103,32 @@ Result<std::shared_ptr<detail::AnyGroup>> Node::open_group(GroupNumber number, d
 
 Pending<void> Node::place_group(GroupNumber number, Placement placement) const {
   return runtime_->call([=](library::Member& own, library::Done<void> done) {
-    own.groups().mover().place(number, placement, std::move(done));
+    own.groups().admin().place(number, placement, std::move(done));
   });
+}
+
+Pending<MoveProgress> Node::move_progress(GroupNumber number) const {
+  return runtime_->call<MoveProgress>(
+      [=](library::Member& own, auto done) { own.groups().admin().move_progress(number, std::move(done)); });
+}
+
+Pending<void> Node::cancel_move(GroupNumber number) const {
+  return runtime_->call(
+      [=](library::Member& own, auto done) { own.groups().admin().cancel_move(number, std::move(done)); });
+}
+
+Pending<RecoveryPlan> Node::plan_recovery(GroupNumber number) const {
+  return runtime_->call<RecoveryPlan>(
+      [=](library::Member& own, auto done) { own.groups().admin().plan_recovery(number, std::move(done)); });
+}
+
+Pending<void> Node::recover_group(const RecoveryPlan& plan) const {
+  return runtime_->call([=](library::Member& own, auto done) { own.groups().admin().recover(plan, std::move(done)); });
 }
 
 Pending<void> Node::delete_group(GroupNumber number) const {
   return runtime_->call(
-      [=](library::Member& own, library::Done<void> done) { own.groups().mover().remove(number, std::move(done)); });
+      [=](library::Member& own, library::Done<void> done) { own.groups().admin().remove(number, std::move(done)); });
 }
 
 Pending<void> Node::add_member(Member member) const {

@@ -180,10 +180,6 @@ v1::Result<std::shared_ptr<v1::detail::AnyGroup>> Runtime::open_group(v1::GroupN
       std::make_shared<GroupHandle>(number, check, inbox_, std::move(executor)));
 }
 
-v1::Pending<void> Runtime::call(std::function<void(Member&, Done<void>)> begin) {
-  return begin_on_member(*inbox_, events_, std::move(begin));
-}
-
 v1::NodeStatus Runtime::status() {
   std::optional<v1::NodeStatus> status = inbox_->run_query([](const Member& member) { return member.status(); });
   return status ? std::move(*status) : inbox_->last_status();

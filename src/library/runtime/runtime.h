@@ -25,6 +25,7 @@
 #include "env/posix/data_directory.h"
 #include "env/posix/entropy.h"
 #include "env/posix/files.h"
+#include "library/runtime/group_handle.h"
 #include "library/runtime/inbox.h"
 #include "library/runtime/peer_transport.h"
 #include "library/runtime/thread_pool.h"
@@ -53,7 +54,10 @@ class Runtime : private MemberOwner, private TraceSink {
   [[nodiscard]] v1::Result<std::shared_ptr<v1::detail::AnyGroup>> open_group(v1::GroupNumber number,
                                                                              v1::detail::StateMachineType type);
   /// Starts a call of v1::Node: `begin` runs on the loop, and the user's callback on the thread for events.
-  [[nodiscard]] v1::Pending<void> call(std::function<void(Member&, Done<void>)> begin);
+  template <class T = void, class Begin>
+  [[nodiscard]] v1::Pending<T> call(Begin begin) {
+    return begin_on_member<T>(*inbox_, events_, std::move(begin));
+  }
   [[nodiscard]] v1::NodeStatus status();
   [[nodiscard]] std::string metrics();
 

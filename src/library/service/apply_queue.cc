@@ -149,11 +149,11 @@ StateMachineStatus ApplyQueue::status() const {
 
 bool ApplyQueue::admit_entries(std::size_t bytes) {
   bytes_since_stop_ = status_.stopped ? bytes_since_stop_ + bytes : 0;
-  return bytes_since_stop_ <= config_.save_after_bytes;
+  return !is_sealed_ && bytes_since_stop_ <= config_.save_after_bytes;
 }
 
 bool ApplyQueue::takes_entries() const {
-  return is_running() && queued_bytes_ < config_.max_queued_bytes && !policy_.is_due();
+  return is_running() && !is_sealed_ && queued_bytes_ < config_.max_queued_bytes && !policy_.is_due();
 }
 
 group::WorkStatus ApplyQueue::apply(const EntryId& id, const Buffer& command, group::Work& work, Callback<> ready) {
@@ -170,6 +170,33 @@ group::WorkStatus ApplyQueue::apply(const EntryId& id, const Buffer& command, gr
   });
   count(command.size() + kEntryOverheadBytes);
   return group::WorkStatus::done;
+}
+
+bool ApplyQueue::replay_log(group::LogReader& log) {
+  if (!is_running() || std::exchange(is_replaying_slice_, true)) {
+    return false;
+  }
+  std::vector<consensus::Entry> entries;
+  if (!log.read_entries(std::max(replayed_, enqueued_).next(), log.last_entry().index, entries,
+                        Callback<Status>::to<&ApplyQueue::on_slice_ended>(this))) {
+    return false;
+  }
+  for (const consensus::Entry& entry : entries) {
+    replayed_ = entry.id.index;
+    if (entry.kind == consensus::EntryKind::command) {
+      queue_.add([this, entry] { runner_.apply(entry.id.index, entry.payload.view(), nullptr); });
+    }
+  }
+  is_replaying_slice_ = !entries.empty();
+  if (is_replaying_slice_) {
+    after_queued_jobs([this] { on_slice_ended(0, {}); });
+  }
+  return entries.empty();
+}
+
+void ApplyQueue::on_slice_ended(std::uint64_t, Status read) {
+  is_replaying_slice_ = false;
+  read ? on_changed_() : stop({v1::ErrorCode::io, read.error().text});
 }
 
 void ApplyQueue::count(std::size_t bytes) {
@@ -289,7 +316,7 @@ void ApplyQueue::on_saved(LogIndex index) {
 
 void ApplyQueue::adopt_restored() {
   std::tie(generation_, manifest_) = snapshots_.take_received();
-  manifest_index_ = purged_before_ = enqueued_ = manifest_.index;
+  manifest_index_ = purged_before_ = replayed_ = enqueued_ = manifest_.index;
   policy_.on_state_replaced();
   resume_ = {};
   engine_.on_state_replaced();

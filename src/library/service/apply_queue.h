@@ -18,6 +18,7 @@
 #include <optional>
 #include <vector>
 
+#include "group/replica/log_reader.h"
 #include "group/state_machine/file_state_machine.h"
 #include "library/service/calls_and_retries.h"
 #include "library/service/group_service.h"
@@ -52,9 +53,11 @@ class ApplyQueue final : public group::FileStateMachine, private RunnerEvents, p
   [[nodiscard]] StateMachineStatus status() const;
   /// Cancels file operations, and fails all pending calls and saves. Call it when the node stops.
   void shut_down(const v1::Error& reason);
-  /// See GroupService::save() and GroupService::erase().
+  /// See GroupService's functions of these names.
   void save(Done<std::uint64_t> done);
   void erase(std::function<void()> done);
+  void seal() { is_sealed_ = true; }
+  [[nodiscard]] bool replay_log(group::LogReader& log);
 
   // group::StateMachine
   [[nodiscard]] Result<LogIndex> recover(Generation generation) override;
@@ -80,7 +83,9 @@ class ApplyQueue final : public group::FileStateMachine, private RunnerEvents, p
   [[nodiscard]] bool is_damaged() const override { return manifest_.is_damaged; }
   void drop_other_generations() override;
   void open_snapshot(LogIndex min_index, Callback<std::shared_ptr<group::SnapshotFile>> opened) override {
-    snapshots_.open(min_index, opened);
+    if (!is_sealed_) {  // a replayed state is not a committed one
+      snapshots_.open(min_index, opened);
+    }
   }
   [[nodiscard]] bool is_restore_behind() const override { return snapshots_.is_receiving_behind(); }
   void persist_restore(LogIndex index, Callback<Status> done) override { snapshots_.settle_receiving(index, done); }
@@ -102,6 +107,7 @@ class ApplyQueue final : public group::FileStateMachine, private RunnerEvents, p
   void schedule(std::uint64_t = 0);
   void advance(std::uint64_t);
   void on_manifest_flushed(std::uint64_t, Status);
+  void on_slice_ended(std::uint64_t, Status read);
   void stop(const v1::Error& reason);
 
   const GroupId group_;
@@ -139,6 +145,10 @@ class ApplyQueue final : public group::FileStateMachine, private RunnerEvents, p
   std::uint64_t copies_ = 0;
   bool needs_copy_ = false;             ///< one of `next_save_callbacks_` reads the files of an on-disk state machine
   std::uint64_t bytes_since_stop_ = 0;  ///< the entries that have arrived since the state machine stopped
+
+  bool is_sealed_ = false;
+  bool is_replaying_slice_ = false;
+  LogIndex replayed_;  ///< the last entry that replay_log() has queued
 };
 
 }  // namespace quorate::library

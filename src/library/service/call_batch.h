@@ -37,6 +37,8 @@ class Batch {
     return rest;
   }
 
+  bool has_other_attempts = false;  ///< the batch was sent more than once, and may be in the log again
+
  private:
   std::vector<Call> calls_;
   std::atomic<std::size_t> taken_ = 0;

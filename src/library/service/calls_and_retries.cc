@@ -66,7 +66,8 @@ void Calls::query(std::unique_ptr<v1::detail::Query> query, bool is_linearizable
 }
 
 bool Calls::lacks_space(const Operation& operation) const {
-  const bool is_command = operation.kind == Operation::Kind::command || operation.kind == Operation::Kind::command_once;
+  const bool is_command =
+      operation.kind != Operation::Kind::open_session && operation.kind != Operation::Kind::close_session;
   if (!is_command || !context_.replica->has_disk_pressure()) {
     return false;
   }
@@ -208,7 +209,7 @@ std::shared_ptr<Replies> Calls::on_committed(const group::RequestOrigin& origin)
   }
   Waiting& batch = waiting_.at(write->batch);
   batch.attempt = 0;
-  batch.may_be_logged = true;
+  batch.to.replies->has_other_attempts = std::exchange(batch.may_be_logged, true);
   batch.request = {};
   if (forget_sessions(batch)) {
     schedule_closing();

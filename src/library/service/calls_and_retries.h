@@ -10,8 +10,7 @@
 //      without a session never share a batch.
 //   3. The memory of the calls is bounded.
 //   4. A batch is not sent while an earlier batch with one of its sessions is uncommitted, and fails with that batch.
-//   So
-//      the commands of a session are applied in the order of their calls.
+//      So a change of the leader does not reorder them, which would make the later one fail (session_order.h).
 // One timer runs while calls wait. Owned by the group's service, on the loop.
 
 #include <cstddef>

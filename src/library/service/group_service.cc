@@ -12,6 +12,7 @@
 #include "library/service/leader_announcer.h"
 #include "library/service/leader_transfer_and_polling.h"
 #include "library/service/state_machine_exceptions.h"
+#include "library/state/backup.h"
 #include "library/state/group_number.h"
 #include "service/request_engine.h"
 
@@ -64,7 +65,8 @@ class GroupServiceImpl final : public GroupService, private service::ServiceStat
 
   // GroupService
   void open_state_machine(v1::detail::StateMachineType type, Done<void> done) override;
-  void submit(std::string_view command, std::optional<v1::Once> once, Done<std::string> done) override;
+  void submit(std::string_view command, std::optional<v1::Once> once, std::uint64_t after,
+              Done<std::string> done) override;
   void query(std::unique_ptr<v1::detail::Query> query, bool is_linearizable) override;
   void open_session(Done<std::uint64_t> done) override;
   void close_session(std::uint64_t session, Done<void> done) override;
@@ -73,6 +75,17 @@ class GroupServiceImpl final : public GroupService, private service::ServiceStat
   void save(Done<std::uint64_t> done) override {
     apply_queue_.is_running() ? apply_queue_.save(std::move(done)) : done(stopped_error());
   }
+  void reconfigure(consensus::Membership target) override { engine_.reconfigure(std::move(target)); }
+  void confirm(Instant deadline, service::ResponseCallback to) override {
+    engine_.barrier_read(service::RequestEngine::ReadConsistency::linearizable, deadline, to);
+  }
+  void seal() override {
+    leader_tasks_.shut_down();
+    apply_queue_.seal();
+    calls_.fail_all(group_text(context_.group) + " is being recovered");
+  }
+  [[nodiscard]] bool replay_log() override { return apply_queue_.replay_log(group::LogReader::of(*context_.replica)); }
+  void seed(GroupId successor, Done<std::uint64_t> done) override;
   void stop_serving(const v1::Error& reason) override;
   void erase(std::function<void()> done) override { apply_queue_.erase(std::move(done)); }
   [[nodiscard]] std::uint64_t last_sequence() const override { return engine_.last_sequence(); }
@@ -170,11 +183,15 @@ void GroupServiceImpl::write(const Operation& operation, Done<std::string> done)
   }
 }
 
-void GroupServiceImpl::submit(std::string_view command, std::optional<v1::Once> once, Done<std::string> done) {
+void GroupServiceImpl::submit(std::string_view command, std::optional<v1::Once> once, std::uint64_t after,
+                              Done<std::string> done) {
   if (std::string refusal = check(command, once); !refusal.empty()) {
     done(v1::Error{v1::ErrorCode::refused, std::move(refusal)});
   } else if (once) {
-    write({Operation::Kind::command_once, once->session, once->number, command}, std::move(done));
+    const bool is_ordered = after != 0 && context_.replica->cluster_version() >= kOrderedCommandsVersion;
+    write({is_ordered ? Operation::Kind::command_after : Operation::Kind::command_once, once->session, once->number,
+           command, after},
+          std::move(done));
   } else {
     write({.command = command}, std::move(done));
   }
@@ -219,11 +236,22 @@ void GroupServiceImpl::backup(v1::Path file, Done<std::uint64_t> done) {
   const std::uint64_t number = apply_queue_.snapshots().add_backup(std::move(done));
   auto begin = [this, number, file = std::move(file)](v1::Result<void> confirmed) {
     environment_.workers.post(Worker::loop, [this, number, file, confirmed] {
-      confirmed ? apply_queue_.snapshots().begin_backup(number, file)
-                : apply_queue_.snapshots().finish_backup(number, confirmed.error());
+      confirmed
+          ? apply_queue_.snapshots().begin_backup(
+                number, [file](SnapshotReader& state, const GroupFiles& own) { return write_backup(state, file, own); })
+          : apply_queue_.snapshots().finish_backup(number, confirmed.error());
     });
   };
   calls_.query(std::make_unique<Barrier>(std::move(begin)), /*is_linearizable=*/true);
+}
+
+void GroupServiceImpl::seed(GroupId successor, Done<std::uint64_t> done) {
+  Snapshots& snapshots = apply_queue_.snapshots();
+  snapshots.begin_backup(snapshots.add_backup(std::move(done)),
+                         [this, successor](SnapshotReader& state, const GroupFiles& own) {
+                           GroupFiles files(successor, config_.files, environment_.files);
+                           return seed_group(state, files, own.is_cancelled());
+                         });
 }
 
 }  // namespace

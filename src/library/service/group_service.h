@@ -61,7 +61,9 @@ class GroupService : public service::ReplicatedService {
   virtual void open_state_machine(v1::detail::StateMachineType type, Done<void> done) = 0;
 
   // ---- the calls of v1::Group, with its errors. submit() checks the size, and calls the state machine's `check`.
-  virtual void submit(std::string_view command, std::optional<v1::Once> once, Done<std::string> done) = 0;
+  /// `after` is the result of SessionOrder::begin().
+  virtual void submit(std::string_view command, std::optional<v1::Once> once, std::uint64_t after,
+                      Done<std::string> done) = 0;
   virtual void query(std::unique_ptr<v1::detail::Query> query, bool is_linearizable) = 0;
   virtual void open_session(Done<std::uint64_t> done) = 0;
   virtual void close_session(std::uint64_t session, Done<void> done) = 0;
@@ -69,6 +71,20 @@ class GroupService : public service::ReplicatedService {
   /// Writes a backup to `file`, a path in the real file system. See restore_group() in library/state/backup.h.
   virtual void backup(v1::Path file, Done<std::uint64_t> done) = 0;
   virtual void save(Done<std::uint64_t> done) = 0;
+
+  // ---- moves, on the leader
+  virtual void reconfigure(consensus::Membership target) = 0;
+  /// Performs a ReadIndex.
+  virtual void confirm(Instant deadline, service::ResponseCallback to) = 0;
+
+  // ---- recovery
+  /// Ends this timeline: fails the pending calls, and takes no more entries. No call may follow.
+  virtual void seal() = 0;
+  /// After seal(): queues the next entries of the log for the state machine, even uncommitted ones. Returns true if all
+  /// are queued. Otherwise call it again after GroupEnvironment::on_changed.
+  [[nodiscard]] virtual bool replay_log() = 0;
+  /// After replay_log(): writes the state as the first state of `successor`. `done` runs on the loop.
+  virtual void seed(GroupId successor, Done<std::uint64_t> done) = 0;
 
   // ---- leaving this member, in two steps
   /// Like shut_down(), but the calls fail with `reason`.

@@ -8,6 +8,7 @@
 #include <optional>
 
 #include "base/bytes.h"
+#include "base/version.h"
 #include "codec/reader.h"
 #include "codec/writer.h"
 
@@ -16,6 +17,7 @@ namespace quorate::library {
 /// The group::CommandHeader::kind of every command in a user's group. In these commands, CommandHeader::decided is a
 /// seed for the state machine's random numbers.
 inline constexpr std::uint8_t kOperationsKind = 1;
+inline constexpr Version kOrderedCommandsVersion = 4;
 
 struct Operation {
   enum class Kind : std::uint8_t {
@@ -23,7 +25,8 @@ struct Operation {
     command_once = 2,
     open_session = 3,
     close_session = 4,
-    raise_version = 5
+    raise_version = 5,
+    command_after = 6  ///< a command_once with `after`; needs kOrderedCommandsVersion
   };
   Kind kind = Kind::command;
   std::uint64_t session = 0;  ///< for command_once and close_session
@@ -31,6 +34,7 @@ struct Operation {
   /// version.
   std::uint64_t number = 0;
   ByteView command{};
+  std::uint64_t after = 0;  ///< the number that the session must have reached (session_order.h)
 };
 
 inline void write_operation(codec::Writer& out, const Operation& operation) {
@@ -38,6 +42,9 @@ inline void write_operation(codec::Writer& out, const Operation& operation) {
   if (operation.kind != Operation::Kind::command) {
     out.u64(operation.session);
     out.varint(operation.number);
+  }
+  if (operation.kind == Operation::Kind::command_after) {
+    out.varint(operation.after);
   }
   out.sized_bytes(operation.command);
 }
@@ -49,8 +56,9 @@ inline void write_operation(codec::Writer& out, const Operation& operation) {
     operation.session = in.u64();
     operation.number = in.varint();
   }
+  operation.after = operation.kind == Operation::Kind::command_after ? in.varint() : 0;
   operation.command = in.sized_bytes();
-  const bool is_known = operation.kind >= Operation::Kind::command && operation.kind <= Operation::Kind::raise_version;
+  const bool is_known = operation.kind >= Operation::Kind::command && operation.kind <= Operation::Kind::command_after;
   return in.ok() && is_known ? std::optional(operation) : std::nullopt;
 }
 

@@ -50,6 +50,7 @@ Status Member::start() {
   if (is_recovery_) {
     QUORATE_TRY(owner_.check_recovery(node_.host().member_urls()));
     QUORATE_TRY(write_marker(node_.environment().files, kRecoveringMarker, ""));  // before the log is changed
+    groups_->mover().close();  // take_over() must see which moves were unfinished
   }
   return node_.start();
 }
@@ -110,18 +111,38 @@ void Member::await_recovery(std::uint64_t) {
   bool is_done = stored->members() == std::vector{node_.identity().self};
   for (const auto& [id, first_members] : node_.member_group()->listed_groups()) {
     const node::GroupPlacement* const placed = stored->placement_of(id);
-    const consensus::CoreStatus status = groups_->core_status(number_of(id));
-    if (node_.host().has_group(id) && status.last.is_none() && groups_->is_hosted(number_of(id))) {
-      groups_->mover().remove(number_of(id), [](const v1::Result<void>&) {});  // its state was only on lost members
-    }
-    is_done = is_done && ((placed != nullptr && placed->is_deleted()) ||
-                          (status.role == consensus::Role::leader && status.commit == status.last));
+    is_done &= (placed != nullptr && placed->is_deleted()) || take_over(id);
   }
   if (is_done) {
     node_.environment().records.flush(Callback<Status>::to<&Member::finish_recovery>(this));
   } else {
     recovery_timer_.arm(node_.context().clock.now() + node_.options().core.heartbeat_interval);
   }
+}
+
+/// True once the group runs on this member alone. A group of which this member has nothing is deleted instead, and one
+/// of which it has only a part is recorded as lost.
+bool Member::take_over(GroupId id) {
+  const NodeId self = node_.identity().self;
+  const GroupView group = groups_->view_of(number_of(id));
+  if (group.id != id || group.is_deleted()) {
+    return false;  // the stored table does not have that yet
+  }
+  if (!node_.host().has_group(id)) {
+    return group.is_recovering();  // that needs the state machine, so it continues at the next start
+  }
+  const consensus::CoreStatus status = node_.host().status(id);
+  const bool was_arriving =
+      group.is_moving() && !group.placed->before.voters.empty() && !group.placed->before.contains(self);
+  if (!was_arriving && status.membership.voters == std::vector{self} &&
+      status.loss.kind == consensus::Loss::Kind::none) {
+    return status.role == consensus::Role::leader && status.commit == status.last;
+  }
+  node_.member_group()->change_placement(
+      status.last.is_none() ? node::MemberTable::placing(id, group.epoch(), {})
+                            : node::MemberTable::replacing(id, group.epoch(), successor_of(id), {}, id),
+      step_deadline(node_.context()), {});
+  return false;
 }
 
 /// The next id of the cluster also stops the former members that this one has never heard of (peer::MeshConfig).
@@ -133,8 +154,8 @@ void Member::finish_recovery(std::uint64_t, Status done) {
     return;
   }
   for (const auto& [id, placed] : node_.member_group()->table().placements()) {
-    if (placed.is_deleted()) {
-      on_notice({node::Severity::warning, "a group is deleted", {{"group", std::to_string(id.value())}}});
+    if (const GroupView group = groups_->view_of(number_of(id)); group.id == id && placed.is_deleted()) {
+      on_notice({node::Severity::warning, "a group is not recovered", {{"why", group.whereabouts()}}});
     }
   }
   has_recovered_ = true;
@@ -190,6 +211,7 @@ void Member::transfer_leadership(v1::GroupNumber group, const std::string& name,
 v1::GroupStatus Member::status_of(v1::GroupNumber group) const {
   const consensus::CoreStatus core = groups_->core_status(group);
   const StateMachineStatus state_machine = groups_->state_machine_status(group);
+  const GroupView view = groups_->view_of(group);
   const NodeId leader = stopped_ ? NodeId() : core.leader;
   return {.number = group,
           .leader = name_of(leader),
@@ -198,8 +220,10 @@ v1::GroupStatus Member::status_of(v1::GroupNumber group) const {
           .applied = state_machine.applied,
           .version = state_machine.version,
           .stopped = state_machine.stopped ? state_machine.stopped : stopped_,
-          .is_hosted = groups_->is_hosted(group),
-          .placement = groups_->placement_of(group)};
+          .is_hosted = view.is_host(node_.identity().self),
+          .placement = view.placed == nullptr ? std::nullopt : std::optional(view.names_in(view.placed->wanted)),
+          .is_moving = view.is_moving(),
+          .timeline = timeline_of(view.id)};
 }
 
 v1::NodeStatus Member::status() const {

@@ -86,6 +86,7 @@ class Member final : private node::NodeEvents {
   [[nodiscard]] Status check_markers() const;
   void announce_address(std::uint64_t);
   void await_recovery(std::uint64_t);
+  [[nodiscard]] bool take_over(GroupId group);
   void finish_recovery(std::uint64_t, Status flushed);
   void remember_stop(const std::string& reason);
   void on_leader(v1::GroupNumber group, NodeId leader);

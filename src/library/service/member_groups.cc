@@ -5,10 +5,14 @@
 
 #include "base/injected_bug.h"
 #include "base/text.h"
+#include "group/host/restored_log.h"
 #include "library/service/member_options.h"
 #include "library/state/group_files.h"
+#include "library/state/manifest.h"
 
 namespace quorate::library {
+
+using node::ReplicaStage;
 
 MemberGroups::MemberGroups(node::Node& node, GroupConfig config, Hooks hooks)
     : node_(node),
@@ -24,92 +28,171 @@ MemberGroups::MemberGroups(node::Node& node, GroupConfig config, Hooks hooks)
 
 Status MemberGroups::open() {
   node_.member_group()->watch([this] { schedule_tick(Duration()); });
+  node_.member_group()->serve_queries([this](ByteView query) { return survey_.respond(query); });
   report_backlogs(0);
-  for (const GroupId id : node_.host().retired_groups()) {  // a crash may have interrupted the deletion of its files
+  stages_.open([](GroupId id) { return id > group_of(0); });
+  // A crash may have left files behind: while they were deleted, or while they were written for a recovery.
+  std::vector<GroupId> ended = node_.host().retired_groups();
+  for (const auto& [id, placed] : table().placements()) {
+    if (placed.is_deleted() && timeline_of(id) > 0 && stages_.stage_of(id) == ReplicaStage::absent) {
+      ended.push_back(id);
+    }
+  }
+  for (const GroupId id : ended) {
     QUORATE_TRY(GroupFiles(id, config_.files, node_.environment().files).remove_all());
   }
-  return sync_replicas();
+  return reconcile_all();
 }
 
 void MemberGroups::start(const std::function<void()>& ready) {
   is_table_current_ = true;
+  held_.sweep();  // before a later call can overtake them
   schedule_tick(Duration());
   ready();
 }
 
-Status MemberGroups::sync_replicas() {
-  const std::vector<GroupId> in_log = node_.host().absent_groups();
+node::ReplicaFacts MemberGroups::facts_of(GroupId id) const {
+  using enum node::ReplicaFacts::Placement;
+  const NodeId self = node_.identity().self;
+  const node::GroupPlacement* const placed = table().placement_of(id);
+  if (placed == nullptr || stages_.stage_of(id) == ReplicaStage::logged) {
+    return {.placement = here};  // a logged replica runs first, because the table may be older than it
+  }
+  if (placed->is_host(self)) {
+    return placed->origin.is_none()
+               ? node::ReplicaFacts{here}
+               : node::ReplicaFacts{is_table_current_ ? here : unknown, node::ReplicaFacts::Source::local};
+  }
   // A removed member keeps its data, and its votes for as long as it runs.
-  const bool may_delete = is_table_current_ && table().published().contains(node_.identity().self);
+  return {.placement = is_table_current_ ? elsewhere : unknown,
+          .is_needed = running_service(id) != nullptr &&
+                       (!table().published().contains(self) || view_of(number_of(id)).placed->origin == id)};
+}
+
+Status MemberGroups::reconcile_all() {
   for (const auto& [id, first_members] : table().groups()) {
-    const v1::GroupNumber number = number_of(id);
-    Group& group = groups_[number];
-    if (group.service == nullptr && (is_hosted(number) || std::ranges::binary_search(in_log, id))) {
-      QUORATE_TRY(start_replica(id, first_members));
+    const node::ReplicaFacts facts = facts_of(id);
+    switch (node::reconcile(stages_.stage_of(id), facts)) {
+      case node::ReplicaAction::none:
+      case node::ReplicaAction::wait: break;  // each change of the table leads here again
+      case node::ReplicaAction::create: seed_replica(id); break;
+      case node::ReplicaAction::start: QUORATE_TRY(start_replica(id)); break;
+      case node::ReplicaAction::retire:
+      case node::ReplicaAction::remove: QUORATE_TRY(retire_replica(id, facts));
     }
-    if (table().placement_of(id) != nullptr && std::exchange(group.is_following, false)) {
+    GroupService* const service = running_service(id);
+    if (service != nullptr && table().placement_of(id) != nullptr &&
+        std::exchange(replicas_.at(id).is_following, false)) {
       node_.stop_following(id);
     }
-    if (running_service(id) != nullptr && !is_hosted(number) && may_delete) {
-      QUORATE_TRY(retire_replica(number));
+    if (service != nullptr && table().groups().contains(successor_of(id))) {
+      service->seal();
     }
   }
   return {};
 }
 
-Status MemberGroups::start_replica(GroupId id, const consensus::Membership& first_members) {
+Status MemberGroups::start_replica(GroupId id) {
   const v1::GroupNumber number = number_of(id);
-  Group& group = groups_.at(number);
-  node::GroupSpec spec{
-      .id = id, .first_members = first_members, .may_quiesce = config_.may_quiesce(number), .may_omit_members = true};
-  if (QUORATE_INJECTED_BUG(late_group_begins_with_founders) || first_members.voters.empty()) {
+  Replica& replica = replicas_[id];
+  node::GroupSpec spec{.id = id,
+                       .first_members = table().groups().at(id),
+                       .may_quiesce = config_.may_quiesce(number),
+                       .may_omit_members = true,
+                       .is_seeded = stages_.stage_of(id) == ReplicaStage::creating};
+  if (QUORATE_INJECTED_BUG(late_group_begins_with_founders)) {
     spec.first_members.reset();
   }
   service::GroupContext context = node_.group_context_of(spec);
-  context.config.first_sequence = QUORATE_INJECTED_BUG(library_reuses_request_numbers) ? 0 : group.last_sequence;
-  group.service = GroupService::make(context, config_,
-                                     {node_.environment().files, node_.environment().entropy, hooks_.workers_of(number),
-                                      [this, number] { on_changed(number); }});
-  group.is_following = true;
-  return node_.start_following_group(*this, spec, *group.service);
-}
-
-Status MemberGroups::retire_replica(v1::GroupNumber number) {
-  Group& group = groups_.at(number);
-  group.is_retiring = true;
-  group.has_state_machine = false;
-  group.failure.reset();
-  group.service->stop_serving(*refusal_of(number));
-  if (!std::exchange(group.reported_leader, NodeId()).is_none()) {
-    hooks_.on_leader(number, NodeId());
+  context.config.first_sequence = QUORATE_INJECTED_BUG(library_reuses_request_numbers) ? 0 : replica.last_sequence;
+  replica.service = GroupService::make(context, config_,
+                                       {node_.environment().files, node_.environment().entropy,
+                                        hooks_.workers_of(number), [this, id] { on_changed(id); }});
+  replica.is_following = true;
+  QUORATE_TRY(node_.start_following_group(*this, spec, *replica.service));
+  stages_.on_started(id);
+  if (is_table_current_) {
+    schedule_tick(Duration());  // it may be placed elsewhere by now
   }
-  return node_.retire_group(group_of(number), Callback<>::to<&MemberGroups::on_retired>(this, number));
+  return {};
 }
 
-void MemberGroups::on_retired(std::uint64_t number) {
-  Group& group = groups_.at(static_cast<v1::GroupNumber>(number));
-  group.service->erase([this, &group, id = group_of(static_cast<v1::GroupNumber>(number))] {
-    group.last_sequence = std::exchange(group.service, nullptr)->last_sequence();
-    group.is_retiring = group.is_opening = group.has_reported_stop = false;
-    node_.context().notify(
-        {.message = "the files of a group were deleted", .fields = {{"group", std::to_string(id.value())}}});
+/// Writes the first state of a recovered group. Its log begins only when that is durable, so a crash repeats the work.
+void MemberGroups::seed_replica(GroupId id) {
+  GroupService* const origin = running_service(table().placement_of(id)->origin);
+  if (const Instant now = node_.context().clock.now(); now < next_seeding_) {
+    schedule_tick(next_seeding_ - now);
+  } else if (origin != nullptr && origin->replay_log()) {
+    stages_.on_creating(id);
+    origin->seed(id, [this, id](const v1::Result<std::uint64_t>& seeded) {
+      env::RecordStore& records = node_.environment().records;
+      const Manifest manifest{group::kRestoredEntry.index, groups_.at(number_of(id)).type.is_on_disk};
+      const Status written = seeded ? write_manifest(records, {id, group::kFirstGeneration}, manifest)
+                                    : fail(ErrorCode::io, seeded.error().text);
+      written ? records.flush(Callback<Status>::to<&MemberGroups::on_seeded>(this, id.value()))
+              : on_seeded(id.value(), written);
+    });
+  }
+}
+
+void MemberGroups::on_seeded(std::uint64_t id, Status flushed) {
+  const node::NodeContext& context = node_.context();
+  if (is_stopped_) {
+    return;
+  }
+  if (!flushed) {
+    context.notify({node::Severity::error,
+                    "cannot copy a group for its recovery",
+                    {{"group", std::to_string(id)}, {"why", flushed.error().text}}});
+    stages_.on_creation_failed(GroupId(id));
+    next_seeding_ = step_deadline(context);
+    schedule_tick(Duration());
+  } else if (const Status started = start_replica(GroupId(id)); started) {
+    context.notify(
+        {node::Severity::warning, "a group continues from this member's copy", {{"group", std::to_string(id)}}});
+  } else {
+    node_.stop_with(started.error());
+  }
+}
+
+Status MemberGroups::retire_replica(GroupId id, const node::ReplicaFacts& facts) {
+  QUORATE_TRY(stages_.erase(id, facts, Callback<>::to<&MemberGroups::on_retired>(this, id.value())));
+  const GroupView group = view_of(number_of(id));
+  Replica& replica = replicas_.at(id);
+  replica = {.service = std::move(replica.service)};
+  replica.service->stop_serving(
+      {v1::ErrorCode::stopped, group.id == id ? group.whereabouts() : group_text(id) + " has a new timeline"});
+  return {};
+}
+
+void MemberGroups::on_retired(std::uint64_t id) {
+  Replica& replica = replicas_.at(GroupId(id));
+  replica.service->erase([this, &replica, id] {
+    replica = {.last_sequence = replica.service->last_sequence()};
+    stages_.on_erased(GroupId(id));
+    node_.context().notify({.message = "the files of a group were deleted", .fields = {{"group", std::to_string(id)}}});
     schedule_tick(Duration());
   });
 }
 
+const MemberGroups::Replica& MemberGroups::replica_of(v1::GroupNumber number) const {
+  const auto found = replicas_.find(view_of(number).id);
+  return found == replicas_.end() ? no_replica_ : found->second;
+}
+
 GroupService* MemberGroups::running_service(GroupId id) const {
-  const auto found = groups_.find(number_of(id));
-  return found == groups_.end() || found->second.is_retiring ? nullptr : found->second.service.get();
+  return stages_.stage_of(id) == ReplicaStage::running ? replicas_.at(id).service.get() : nullptr;
 }
 
 bool MemberGroups::has_data(GroupId id) const {
-  const auto found = groups_.find(number_of(id));
-  return !is_table_current_ || found == groups_.end() || found->second.service != nullptr;
+  const ReplicaStage stage = stages_.stage_of(id);
+  return !is_table_current_ || (stage != ReplicaStage::absent && stage != ReplicaStage::tombstone);
 }
 
 bool MemberGroups::has_all_groups() const {
   return std::ranges::all_of(table().groups(), [this](const auto& listed) {
-    return !is_hosted(number_of(listed.first)) || running_service(listed.first) != nullptr;
+    const GroupView group = view_of(number_of(listed.first));
+    return !group.is_host(node_.identity().self) || running_service(group.id) != nullptr;
   });
 }
 
@@ -144,16 +227,20 @@ void MemberGroups::schedule_tick(Duration delay) {
 }
 
 void MemberGroups::on_tick(std::uint64_t) {
-  if (const Status synced = sync_replicas(); !synced) {
+  if (const Status synced = reconcile_all(); !synced) {
     node_.stop_with(synced.error());
     return;
+  }
+  for (const auto& [id, replica] : replicas_) {
+    if (replica.machine == Replica::Machine::closed && running_service(id) && groups_.contains(number_of(id))) {
+      open_state_machine(id, [](const v1::Result<void>&) {});
+    }
   }
   const Instant deadline = node_.context().clock.now() + node_.context().election_timeout;
   const bool is_founded = awaited_founders().empty();
   for (auto& [number, group] : groups_) {
-    if (group.type && !group.is_opening && running_service(group_of(number)) != nullptr) {
-      open_state_machine(number, [](const v1::Result<void>&) {});
-    } else if (group.type && !table().groups().contains(group_of(number))) {
+    report_leader(number);
+    if (!table().groups().contains(group_of(number))) {
       if (is_founded && !std::exchange(group.is_being_listed, true)) {
         node_.member_group()->list_group(group_of(number), deadline,
                                          service::ResponseCallback::to<&MemberGroups::on_listing_ended>(this, number));
@@ -176,63 +263,63 @@ void MemberGroups::open_group(v1::GroupNumber number, v1::detail::StateMachineTy
     done(is_stopped_ ? stop_reason_ : public_error(checked.error()));
     return;
   }
-  Group& group = groups_[number];
-  if (group.type) {
-    done(group.failure.value_or(
+  if (!groups_.try_emplace(number, Group{std::move(type)}).second) {
+    done(replica_of(number).failure.value_or(
         v1::Error{v1::ErrorCode::refused, "group " + std::to_string(number) + " is already open"}));
     return;
   }
-  group.type = std::move(type);
-  if (running_service(group_of(number)) == nullptr || !is_hosted(number)) {
+  const GroupView group = view_of(number);
+  if (running_service(group.id) == nullptr || !group.is_host(node_.identity().self)) {
     schedule_tick(Duration());
     done({});
     return;
   }
-  open_state_machine(number, [&group, done = std::move(done)](const v1::Result<void>& opened) mutable {
-    done(group.is_retiring ? v1::Result<void>() : opened);  // a group that has moved away meanwhile stays open
+  open_state_machine(group.id, [this, id = group.id, done = std::move(done)](const v1::Result<void>& opened) mutable {
+    done(running_service(id) == nullptr ? v1::Result<void>() : opened);  // a group that has moved away stays open
   });
 }
 
-void MemberGroups::open_state_machine(v1::GroupNumber number, Done<void> done) {
-  auto on_any_worker = [this, number, &workers = hooks_.workers_of(number),
+void MemberGroups::open_state_machine(GroupId id, Done<void> done) {
+  auto on_any_worker = [this, id, &workers = hooks_.workers_of(number_of(id)),
                         done = std::move(done)](v1::Result<void> opened) mutable {
-    workers.post(Worker::loop, [this, number, opened] { on_state_machine_opened(number, opened); });
+    workers.post(Worker::loop, [this, id, opened] { on_state_machine_opened(id, opened); });
     done(std::move(opened));
   };
-  Group& group = groups_.at(number);
-  group.is_opening = true;
-  group.service->open_state_machine(*group.type, std::move(on_any_worker));
+  Replica& replica = replicas_.at(id);
+  replica.machine = Replica::Machine::loading;
+  replica.service->open_state_machine(groups_.at(number_of(id)).type, std::move(on_any_worker));
 }
 
-void MemberGroups::on_state_machine_opened(v1::GroupNumber number, const v1::Result<void>& opened) {
-  Group& group = groups_.at(number);
-  if (group.is_retiring) {
+void MemberGroups::on_state_machine_opened(GroupId id, const v1::Result<void>& opened) {
+  if (running_service(id) == nullptr) {
     return;
   }
   if (opened) {
-    group.has_state_machine = true;
-    on_changed(number);
+    replicas_.at(id).machine = Replica::Machine::open;
+    on_changed(id);
   } else {
-    group.failure = {v1::ErrorCode::stopped, opened.error().text};
-    report_stop(number);
+    replicas_.at(id).failure = {v1::ErrorCode::stopped, opened.error().text};
+    report_stop(id);
   }
   held_.sweep();
 }
 
-void MemberGroups::report_stop(v1::GroupNumber number) {
-  const std::optional<v1::Error> stopped = state_machine_status(number).stopped;
-  if (stopped && !is_stopped_ && !std::exchange(groups_.at(number).has_reported_stop, true)) {
+void MemberGroups::report_stop(GroupId id) {
+  Replica& replica = replicas_.at(id);
+  const std::optional<v1::Error> stopped = replica.failure ? replica.failure : replica.service->status().stopped;
+  if (stopped && !is_stopped_ && !std::exchange(replica.has_reported_stop, true)) {
     node_.context().notify({node::Severity::error,
                             "a group has stopped on this member",
-                            {{"group", std::to_string(group_of(number).value())}, {"why", stopped->text}}});
+                            {{"group", std::to_string(id.value())}, {"why", stopped->text}}});
   }
 }
 
 std::uint64_t MemberGroups::backlog(v1::GroupNumber number) const {
-  if (!node_.host().has_group(group_of(number))) {
+  const GroupId id = view_of(number).id;
+  if (!node_.host().has_group(id)) {
     return 0;
   }
-  const group::Replica& replica = node_.host().replica(group_of(number));
+  const group::Replica& replica = node_.host().replica(id);
   return replica.committed().value() - replica.applied().value();
 }
 
@@ -242,52 +329,68 @@ void MemberGroups::report_backlogs(std::uint64_t) {
   constexpr std::uint64_t kManyEntries = 10'000;
   constexpr int kElectionTimeoutsBetweenWarnings = 60;
   const node::NodeContext& context = node_.context();
-  for (const auto& [number, group] : groups_) {
-    const bool runs = group.has_state_machine && !state_machine_status(number).stopped;
-    if (const std::uint64_t entries = backlog(number); entries >= (runs ? kManyEntries : 1)) {
+  for (const auto& [id, replica] : replicas_) {
+    const v1::GroupNumber number = number_of(id);
+    const bool runs = replica.machine == Replica::Machine::open && !state_machine_status(number).stopped;
+    if (const std::uint64_t entries = backlog(number);
+        entries >= (runs ? kManyEntries : 1) && id == view_of(number).id) {
       context.notify({node::Severity::warning,
-                      runs         ? "the log is growing because a state machine is slower than its group"
-                      : group.type ? "the log is growing because a state machine is not running"
-                                   : "the log is growing because a group was not opened on this member",
+                      runs                       ? "the log is growing because a state machine is slower than its group"
+                      : groups_.contains(number) ? "the log is growing because a state machine is not running"
+                                                 : "the log is growing because a group was not opened on this member",
                       {{"group", std::to_string(group_of(number).value())}, {"entries", std::to_string(entries)}}});
     }
   }
   backlog_timer_.arm(context.clock.now() + kElectionTimeoutsBetweenWarnings * context.election_timeout);
 }
 
-void MemberGroups::on_changed(v1::GroupNumber number) {
-  Group& group = groups_.at(number);
-  if (!group.is_following) {
+void MemberGroups::on_changed(GroupId id) {
+  const Replica& replica = replicas_.at(id);
+  if (!replica.is_following) {
     mover_.on_changed();
   }
-  if (group.has_state_machine) {
-    report_stop(number);
-    if (const NodeId leader = group.service->announced_leader();
-        leader != std::exchange(group.reported_leader, leader)) {
-      hooks_.on_leader(number, leader);
-    }
+  if (table().groups().contains(successor_of(id))) {
+    schedule_tick(Duration());  // a recovery may wait for this replica
+  }
+  if (replica.machine == Replica::Machine::open) {
+    report_stop(id);
+    report_leader(number_of(id));
+  }
+}
+
+void MemberGroups::report_leader(v1::GroupNumber number) {
+  const GroupService* const service = serving(number);
+  const NodeId leader = service == nullptr ? NodeId() : service->announced_leader();
+  if (leader != std::exchange(groups_.at(number).reported_leader, leader)) {
+    hooks_.on_leader(number, leader);
   }
 }
 
 // ---- calls ----------------------------------------------------------------------------------------------
 
-std::optional<v1::Error> MemberGroups::refusal_of(v1::GroupNumber number) const {
-  if (is_hosted(number)) {
-    return groups_.at(number).failure;
+GroupService* MemberGroups::serving(v1::GroupNumber number) const {
+  const Replica& replica = replica_of(number);
+  if (replica.machine != Replica::Machine::open) {
+    return nullptr;
   }
-  const v1::Placement placed = *placement_of(number);
-  return v1::Error{v1::ErrorCode::stopped,
-                   group_text(group_of(number)) +
-                       (placed.voters.empty() ? " was deleted"
-                                              : " is not placed on this member, but on " + join(placed.voters, ", "))};
+  // An old table may not even know that the group is placed, so its voters are compared too.
+  const bool may_be_replaced =
+      !is_table_current_ && (!replica.is_following || core_status(number).membership.voters !=
+                                                          node_.member_sync().members().status().membership.voters);
+  return may_be_replaced ? nullptr : replica.service.get();
+}
+
+std::optional<v1::Error> MemberGroups::refusal_of(v1::GroupNumber number) const {
+  const GroupView group = view_of(number);
+  return group.is_host(node_.identity().self) ? replica_of(number).failure
+                                              : v1::Error{v1::ErrorCode::stopped, group.whereabouts()};
 }
 
 void MemberGroups::with_group(v1::GroupNumber number, std::size_t bytes, Done<GroupService*> call) {
-  Group& group = groups_.at(number);
   if (is_stopped_ || node_.is_stopping()) {
-    call(group.failure.value_or(stop_reason_));
-  } else if (group.has_state_machine) {
-    call(group.service.get());
+    call(replica_of(number).failure.value_or(stop_reason_));
+  } else if (GroupService* const service = serving(number)) {
+    call(service);
   } else if (std::optional<v1::Error> refusal = refusal_of(number)) {
     call(std::move(*refusal));
   } else if (held_.bytes() > config_.max_waiting_bytes) {
@@ -298,38 +401,41 @@ void MemberGroups::with_group(v1::GroupNumber number, std::size_t bytes, Done<Gr
 }
 
 void MemberGroups::release(std::uint64_t, HeldCalls::Call& call, service::CallStatus status) {
-  const Group& group = groups_.at(call.group);
+  const Replica& replica = replica_of(call.group);
   if (const std::optional<v1::Error> refusal = refusal_of(call.group);
       refusal || status == service::CallStatus::stopped) {
     held_.pass(call.ticket, refusal.value_or(stop_reason_));
-  } else if (group.has_state_machine) {
-    held_.pass(call.ticket, group.service.get());
+  } else if (GroupService* const service = serving(call.group)) {
+    held_.pass(call.ticket, service);
   } else if (status == service::CallStatus::timed_out) {
     const std::string awaited = join(awaited_founders(), ", ");
-    const std::string reason = group.service != nullptr ? "its state machine is loading"
-                               : awaited.empty()
-                                   ? "its first start needs a majority that accepts this member; see Options::on_log"
-                                   : "a new cluster waits for all initial members, unless "
-                                     "Options::bootstrap_with_majority is set; not known to have started: " +
-                                         awaited;
+    const std::string reason =
+        replica.machine == Replica::Machine::open ? "a majority of the cluster must confirm its timeline"
+        : replica.service != nullptr              ? "its state machine is loading"
+        : view_of(call.group).is_recovering()     ? "it is being recovered"
+        : awaited.empty() ? "its first start needs a majority that accepts this member; see Options::on_log"
+                          : "a new cluster waits for all initial members, unless "
+                            "Options::bootstrap_with_majority is set; not known to have started: " +
+                                awaited;
     held_.pass(call.ticket, v1::Error{v1::ErrorCode::not_done,
                                       "group " + std::to_string(call.group) + " has not started in time: " + reason});
   }
 }
 
 bool MemberGroups::has_pending_requests() const {
-  return std::ranges::any_of(
-      groups_, [](const auto& one) { return one.second.has_state_machine && one.second.service->pending() > 0; });
+  return std::ranges::any_of(replicas_, [](const auto& one) {
+    return one.second.machine == Replica::Machine::open && one.second.service->pending() > 0;
+  });
 }
 
 void MemberGroups::shut_down() {
   close();
   held_.shut_down();
-  mover_.shut_down();
-  for (auto& [number, group] : groups_) {
-    if (group.service != nullptr) {
-      group.service->stop_serving(stop_reason_);
-      on_changed(number);  // reports the end of its leadership
+  admin_.shut_down();
+  for (auto& [id, replica] : replicas_) {
+    if (replica.service != nullptr) {
+      replica.service->stop_serving(stop_reason_);
+      on_changed(id);  // reports the end of its leadership
     }
   }
 }
@@ -346,18 +452,15 @@ void MemberGroups::close() {
 std::vector<v1::GroupNumber> MemberGroups::opened() const {
   std::vector<v1::GroupNumber> numbers;
   for (const auto& [number, group] : groups_) {
-    if (group.type) {
-      numbers.push_back(number);
-    }
+    numbers.push_back(number);
   }
   return numbers;
 }
 
 StateMachineStatus MemberGroups::state_machine_status(v1::GroupNumber number) const {
-  const Group& group = groups_.at(number);
-  const GroupService* const service = running_service(group_of(number));
+  const GroupService* const service = running_service(view_of(number).id);
   StateMachineStatus status = service == nullptr ? StateMachineStatus() : service->status();
-  status.stopped = status.stopped ? status.stopped : group.failure;
+  status.stopped = status.stopped ? status.stopped : replica_of(number).failure;
   return status;
 }
 
@@ -366,18 +469,9 @@ bool MemberGroups::has_stopped_state_machine() const {
                              [this](const auto& one) { return state_machine_status(one.first).stopped.has_value(); });
 }
 
-bool MemberGroups::is_hosted(v1::GroupNumber number) const {
-  const node::GroupPlacement* const placed = table().placement_of(group_of(number));
-  return placed == nullptr || placed->is_host(node_.identity().self);
-}
-
-std::optional<v1::Placement> MemberGroups::placement_of(v1::GroupNumber number) const {
-  const node::GroupPlacement* const placed = table().placement_of(group_of(number));
-  return placed == nullptr ? std::nullopt : std::optional(mover_.names_in(placed->wanted));
-}
-
 consensus::CoreStatus MemberGroups::core_status(v1::GroupNumber number) const {
-  return node_.host().has_group(group_of(number)) ? node_.host().status(group_of(number)) : consensus::CoreStatus();
+  const GroupId id = view_of(number).id;
+  return node_.host().has_group(id) ? node_.host().status(id) : consensus::CoreStatus();
 }
 
 health::ServiceReport MemberGroups::health() const {

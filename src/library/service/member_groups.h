@@ -12,6 +12,8 @@
 //   4. A replica is deleted only after this member has published its start. Until then its member table may be older
 //      than its log.
 //   5. A deleted replica leaves a tombstone with its vote. So the group may return.
+//   6. A placed group serves only after this member has published its start: its timeline may have been replaced.
+//   7. The copies of a replaced timeline are kept until the new one has settled.
 // Owned by the node, on its loop.
 
 #include <cstddef>
@@ -24,11 +26,13 @@
 #include <vector>
 
 #include "env/timer.h"
-#include "library/service/group_mover.h"
 #include "library/service/group_service.h"
+#include "library/service/placement/group_admin.h"
+#include "library/service/placement/group_mover.h"
 #include "library/state/group_number.h"
 #include "node/member_group.h"
 #include "node/node.h"
+#include "node/replicas/replica_set.h"
 #include "quorate/status.h"
 #include "service/pending_calls.h"
 
@@ -54,8 +58,8 @@ class MemberGroups final : public node::Service, private LocalReplicas {
   void explain_stop(const std::string& reason) { stop_reason_.text += ": " + reason; }
   [[nodiscard]] GroupMover& mover() { return mover_; }
 
-  [[nodiscard]] bool is_hosted(v1::GroupNumber number) const;
-  [[nodiscard]] std::optional<v1::Placement> placement_of(v1::GroupNumber number) const;
+  [[nodiscard]] GroupAdmin& admin() { return admin_; }
+  [[nodiscard]] GroupView view_of(v1::GroupNumber number) const { return {table(), number}; }
   [[nodiscard]] bool has_stopped_state_machine() const;
   /// The groups for which open_group() was called, in ascending order.
   [[nodiscard]] std::vector<v1::GroupNumber> opened() const;
@@ -82,19 +86,21 @@ class MemberGroups final : public node::Service, private LocalReplicas {
     v1::GroupNumber group = 0;
   };
   using HeldCalls = service::PendingCalls<HeldCall, v1::Result<GroupService*>, Done<GroupService*>>;
+  /// A group that the user has opened.
   struct Group {
-    /// Null until the group is listed in the member table, and while this member does not host it.
-    std::unique_ptr<GroupService> service;
-    std::optional<v1::detail::StateMachineType> type;  ///< set once the user has called open_group()
-    bool is_following = false;                         ///< the group's members follow the cluster's
-    bool is_retiring = false;                          ///< the replica and its files are being deleted
-    bool is_opening = false;                           ///< the service's open_state_machine() was called
-    bool has_state_machine = false;                    ///< the service's open_state_machine() has succeeded
+    v1::detail::StateMachineType type;
     bool is_being_listed = false;
-    std::optional<v1::Error> failure;  ///< why the state machine could not be opened
-    std::uint64_t last_sequence = 0;   ///< of the previous service
+    NodeId reported_leader{};
+  };
+  /// One timeline of a group on this member. `stages_` has its stage.
+  struct Replica {
+    enum class Machine : std::uint8_t { closed, loading, open };
+    std::unique_ptr<GroupService> service{};  ///< set while the replica is running or retiring
+    Machine machine = Machine::closed;
+    bool is_following = false;           ///< the group's members follow the cluster's
+    std::optional<v1::Error> failure{};  ///< why the state machine could not be opened
+    std::uint64_t last_sequence = 0;     ///< of the previous service
     bool has_reported_stop = false;
-    NodeId reported_leader;
   };
 
   // LocalReplicas
@@ -102,10 +108,17 @@ class MemberGroups final : public node::Service, private LocalReplicas {
   [[nodiscard]] bool has_data(GroupId id) const override;
 
   [[nodiscard]] const node::MemberTable& table() const { return node_.member_group()->table(); }
-  [[nodiscard]] Status sync_replicas();
-  [[nodiscard]] Status start_replica(GroupId id, const consensus::Membership& first_members);
-  [[nodiscard]] Status retire_replica(v1::GroupNumber number);
-  void on_retired(std::uint64_t number);
+  /// The replica of the group's newest timeline; an empty one if there is none.
+  [[nodiscard]] const Replica& replica_of(v1::GroupNumber number) const;
+  [[nodiscard]] node::ReplicaFacts facts_of(GroupId id) const;
+  [[nodiscard]] Status reconcile_all();
+  [[nodiscard]] Status start_replica(GroupId id);
+  void seed_replica(GroupId id);
+  void on_seeded(std::uint64_t id, Status flushed);
+  [[nodiscard]] Status retire_replica(GroupId id, const node::ReplicaFacts& facts);
+  void on_retired(std::uint64_t id);
+  /// Null unless the group can take calls here.
+  [[nodiscard]] GroupService* serving(v1::GroupNumber number) const;
   /// The initial members that the first group still waits for; see v1::Options::bootstrap_with_majority.
   [[nodiscard]] std::vector<std::string> awaited_founders() const;
   /// The error of calls on a group that cannot run on this member; nullopt if it runs, or may start.
@@ -113,23 +126,30 @@ class MemberGroups final : public node::Service, private LocalReplicas {
   void schedule_tick(Duration delay);
   void on_tick(std::uint64_t);
   void on_listing_ended(std::uint64_t number, const service::Response& response);
-  void open_state_machine(v1::GroupNumber number, Done<void> done);
-  void on_state_machine_opened(v1::GroupNumber number, const v1::Result<void>& opened);
+  void open_state_machine(GroupId id, Done<void> done);
+  void on_state_machine_opened(GroupId id, const v1::Result<void>& opened);
   void release(std::uint64_t, HeldCalls::Call& call, service::CallStatus status);
-  void on_changed(v1::GroupNumber number);
+  void on_changed(GroupId id);
+  void report_leader(v1::GroupNumber number);
   void report_backlogs(std::uint64_t);
-  void report_stop(v1::GroupNumber number);
+  void report_stop(GroupId id);
 
   node::Node& node_;
   const GroupConfig config_;
   const Hooks hooks_;
   std::map<v1::GroupNumber, Group> groups_;
-  GroupMover mover_{node_, *this, config_.timeout};
+  std::map<GroupId, Replica> replicas_;
+  const Replica no_replica_{};
+  node::ReplicaSet stages_{node_};
+  ReplicaSurvey survey_{node_, *this};
+  GroupMover mover_{node_, *this, survey_};
+  GroupAdmin admin_{node_, survey_, config_.timeout};
+  Instant next_seeding_;  ///< delays the retry after a failure
   HeldCalls held_;
   env::Timer timer_{node_.context().loop, Callback<>::to<&MemberGroups::on_tick>(this)};
   env::Timer backlog_timer_{node_.context().loop, Callback<>::to<&MemberGroups::report_backlogs>(this)};
   v1::Error stop_reason_{v1::ErrorCode::stopped, "the node has stopped"};
-  bool is_table_current_ = false;  ///< see invariant 4
+  bool is_table_current_ = false;  ///< see invariants 4 and 6
   bool is_stopped_ = false;
 };
 

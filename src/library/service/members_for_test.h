@@ -153,7 +153,7 @@ class TestMembers : public testing::Test, public fakes::TestCluster<fakes::TestN
 
   Awaited<std::string> begin(std::uint64_t number, std::string_view command, std::optional<v1::Once> once = {}) {
     Awaited<std::string> call;
-    group(number).submit(command, once, call.done());
+    group(number).submit(command, once, 0, call.done());
     return call;
   }
   v1::Result<std::string> submit(std::uint64_t number, std::string_view command, std::optional<v1::Once> once = {}) {

@@ -4,7 +4,6 @@
 #include <string>
 #include <tuple>
 
-#include "library/state/backup.h"
 #include "library/state/group_number.h"
 #include "library/state/real_files.h"
 
@@ -117,17 +116,17 @@ std::uint64_t Snapshots::add_backup(Done<std::uint64_t> done) {
   return last_backup_;
 }
 
-void Snapshots::begin_backup(std::uint64_t number, v1::Path file) {
-  source_.save_soon([this, number, file = std::move(file)](std::shared_ptr<const SavedState> state) {
+void Snapshots::begin_backup(std::uint64_t number, std::function<Status(SnapshotReader&, const GroupFiles&)> write) {
+  source_.save_soon([this, number, write = std::move(write)](std::shared_ptr<const SavedState> state) {
     if (state == nullptr) {
       finish_backup(number, v1::Error{v1::ErrorCode::stopped,
                                       "no backup: " + group_text(group_) + " has stopped on this member"});
       return;
     }
-    workers_.post(Worker::saving, [this, number, file, state = std::move(state)] {
+    workers_.post(Worker::saving, [this, number, write, state = std::move(state)] {
       SnapshotReader reader(files_, state);
       const Status opened = reader.open();
-      const Status written = opened ? write_backup(reader, file, files_) : opened;
+      const Status written = opened ? write(reader, files_) : opened;
       workers_.post(Worker::loop, [this, number, written, index = state->command_index] {
         finish_backup(number, written ? v1::Result<std::uint64_t>(index)
                                       : v1::Error{v1::ErrorCode::io, "no backup: " + written.error().text});

@@ -52,7 +52,8 @@ class Snapshots {
   /// Registers a backup and returns its number, for begin_backup() and finish_backup(). The backup completes at the
   /// latest in shut_down().
   [[nodiscard]] std::uint64_t add_backup(Done<std::uint64_t> done);
-  void begin_backup(std::uint64_t number, v1::Path file);
+  /// Saves the state, and passes it to `write` on the saving worker.
+  void begin_backup(std::uint64_t number, std::function<Status(SnapshotReader&, const GroupFiles&)> write);
   void finish_backup(std::uint64_t number, v1::Result<std::uint64_t> result);
   [[nodiscard]] std::size_t backups() const { return backups_.size(); }
 

@@ -49,6 +49,9 @@ void StateMachineRunner::apply(LogIndex index, ByteView entry, Replies* replies)
     }
     publish();
     if (Done<std::string> done = replies == nullptr ? nullptr : replies->take(position)) {
+      if (!*result && result->error().code == v1::ErrorCode::not_done && replies->has_other_attempts) {
+        result = v1::Error{v1::ErrorCode::unknown, result->error().text};
+      }
       done(std::move(*result));
     }
   }
@@ -58,7 +61,8 @@ std::optional<v1::Result<std::string>> StateMachineRunner::apply_operation(const
                                                                            std::uint64_t random) {
   switch (operation.kind) {
     case Operation::Kind::command: return run_command(operation.command, random);
-    case Operation::Kind::command_once: return apply_once(operation, random);
+    case Operation::Kind::command_once:
+    case Operation::Kind::command_after: return apply_once(operation, random);
     case Operation::Kind::open_session: {
       codec::Writer id;
       id.u64(metadata_.sessions.open(random, operation.number, metadata_.time_ms));
@@ -78,9 +82,15 @@ std::optional<v1::Result<std::string>> StateMachineRunner::apply_operation(const
 std::optional<v1::Result<std::string>> StateMachineRunner::apply_once(const Operation& operation,
                                                                       std::uint64_t random) {
   using Known = Sessions::Known;
-  const Known known = metadata_.sessions.look_up(operation.session, operation.number, metadata_.time_ms);
+  const Known known =
+      metadata_.sessions.look_up(operation.session, operation.number, metadata_.time_ms, operation.after);
   if (known.kind == Known::Kind::completed) {
     return *known.reply;
+  }
+  if (known.kind == Known::Kind::too_early) {
+    return v1::Error{v1::ErrorCode::not_done, "number " + std::to_string(operation.after) + " of session " +
+                                                  std::to_string(operation.session) +
+                                                  " has failed; retry the failed commands in order"};
   }
   if (known.kind != Known::Kind::is_new) {
     return v1::Error{v1::ErrorCode::session_expired,

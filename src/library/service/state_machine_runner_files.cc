@@ -150,6 +150,9 @@ void StateMachineRunner::save(LogIndex index, const std::filesystem::path& copy)
   }
   auto state = std::make_shared<SavedState>(SavedState{
       .name = {reached_.generation, index}, .command_index = metadata_.index, .is_on_disk = type_.is_on_disk});
+  // The state may be ahead of the replica: during a recovery, or if an on-disk state machine has restarted. It then has
+  // that later index. A leader cannot wait for its replica: it may need a follower's snapshot to commit anything.
+  state->name.index = std::max(index, reached_.index);
   const Status saved = type_.is_on_disk ? commit_on_disk(std::move(state), copy) : save_in_memory(std::move(state));
   if (!saved) {
     stop({saved.error().code, "at index " + std::to_string(metadata_.index) + ", " + saved.error().text});
@@ -191,9 +194,6 @@ Status StateMachineRunner::save_in_memory(std::shared_ptr<SavedState> state) {
 }
 
 Status StateMachineRunner::commit_on_disk(std::shared_ptr<SavedState> state, const std::filesystem::path& copy) {
-  // After a restart, log replay may still be behind what the on-disk state machine has stored. The saved state then has
-  // that later index. A leader cannot wait for the replay: it may need a follower's snapshot to commit anything.
-  state->name.index = std::max(state->name.index, reached_.index);
   std::string metadata = encode_metadata(metadata_);
   const Result<std::unique_ptr<BlockWriter>> file = files_.begin_state(state->name.generation);
   QUORATE_TRY(file);

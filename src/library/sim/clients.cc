@@ -5,6 +5,7 @@
 #include <memory>
 #include <utility>
 
+#include "library/service/log_entry.h"
 #include "library/state/sessions.h"
 
 namespace quorate::library::simulated {
@@ -25,16 +26,20 @@ std::string text_of(const v1::Error& error) { return std::string(name_of(error.c
 
 }  // namespace
 
-Clients::Clients(Supervisor& supervisor, const v1::Workload& workload, sim::Random random)
+Clients::Clients(Supervisor& supervisor, v1::GroupNumber group, const v1::Workload& workload, sim::Random random)
     : supervisor_(supervisor),
-      history_(supervisor.checker().history()),
+      group_(group),
+      history_(supervisor.checker(group).history()),
       workload_(workload),
       random_(random),
       workload_random_(random_.next()),
-      seen_(history_.size()) {
-  supervisor.on_process_ends = [this](const Server& server) {
-    std::erase_if(calls_, [&server](const auto& call) { return call.second.server == server.id(); });
-  };
+      seen_(history_.size()) {}
+
+void Clients::on_process_ends(const Server& server) {
+  std::erase_if(calls_, [&server](const auto& call) { return call.second.server == server.id(); });
+  for (auto& [order, session] : sessions_) {
+    session.home = session.home == &server ? nullptr : session.home;
+  }
 }
 
 // ---- calls ----------------------------------------------------------------------------------------------
@@ -43,7 +48,8 @@ std::uint64_t Clients::begin_call(const Server& server, std::string what) {
   const std::uint64_t number = has_result_.size();
   has_result_.push_back(false);
   if (cluster_.is_verbose()) {
-    cluster_.log_event("call " + std::to_string(number) + " at " + server.name() + ": " + what);
+    cluster_.log_event("call " + std::to_string(number) + " of group " + std::to_string(group_) + " at " +
+                       server.name() + ": " + what);
   }
   calls_[number] = {server.id(), std::move(what)};
   return number;
@@ -55,7 +61,8 @@ bool Clients::end_call(std::uint64_t number, const v1::Error* error) {
   }
   has_result_[number] = true;
   if (cluster_.is_verbose()) {
-    cluster_.log_event("call " + std::to_string(number) + ": " + (error == nullptr ? "done" : text_of(*error)));
+    cluster_.log_event("call " + std::to_string(number) + " of group " + std::to_string(group_) + ": " +
+                       (error == nullptr ? "done" : text_of(*error)));
   }
   has_last_call_succeeded_ = error == nullptr;
   has_last_call_lacked_space_ = error != nullptr && error->text.contains("are full");
@@ -67,15 +74,16 @@ bool Clients::end_call(std::uint64_t number, const v1::Error* error) {
 }
 
 template <class T, class Invoke>
-void Clients::call(Server& server, std::string what, Invoke invoke, std::function<void(const v1::Result<T>&)> done) {
+void Clients::call(Server& server, std::string what, Invoke invoke, Done<T> done) {
   const std::size_t bytes = what.size();
-  Done<T> end = [this, number = begin_call(server, std::move(what)), done = std::move(done)](v1::Result<T> result) {
+  Done<T> end = [this, number = begin_call(server, std::move(what)),
+                 done = std::move(done)](v1::Result<T> result) mutable {
     if (end_call(number, result ? nullptr : &result.error())) {
       done(result);
     }
   };
   server.member()->groups().with_group(
-      kGroup, bytes, [invoke = std::move(invoke), end = std::move(end)](v1::Result<GroupService*> service) mutable {
+      group_, bytes, [invoke = std::move(invoke), end = std::move(end)](v1::Result<GroupService*> service) mutable {
         service ? invoke(**service, std::move(end)) : end(service.error());
       });
 }
@@ -94,11 +102,12 @@ void Clients::act(std::uint64_t) {
   if (cluster_.now() >= end_) {
     return;
   }
-  cluster_.schedule(cluster_.election_timeout() * static_cast<int>(random_.between(0, 100)) / 400,
+  cluster_.schedule(cluster_.election_timeout() *
+                        static_cast<int>(random_.between(0, 100 * std::min(supervisor_.plan().groups, 2U))) / 400,
                     Callback<>::to<&Clients::act>(this));
   Server* const server = cluster_.any_server<Server>(random_);
   for (std::uint64_t left = random_.between(1, 4); left > 0; --left) {
-    if (server != nullptr && server->has_group() && calls_.size() < kMaxOpenCalls) {
+    if (server != nullptr && server->has_group(group_) && calls_.size() < kMaxOpenCalls) {
       make_call(*server);
     }
   }
@@ -112,7 +121,8 @@ void Clients::make_call(Server& server) {
   if (choice < 70) {
     submit_new(server);
   } else if (choice < 155 && session != nullptr && (is_usable || choice < 90)) {
-    submit_in_session(server, *session, /*repeats=*/choice % 3 == 0 && !session->commands.empty());
+    submit_in_session(session->home != nullptr ? *session->home : server, *session,
+                      /*repeats=*/choice % 3 == 0 && !session->commands.empty());
   } else if (choice < 155) {
     choice % 4 == 0 ? open_session(server) : submit_new(server);
   } else if (choice < 194) {
@@ -157,8 +167,12 @@ void Clients::submit_new(Server& server) {
 void Clients::submit_in_session(Server& server, Session& session, bool repeats) {
   const std::uint64_t count = session.commands.size();
   if (repeats) {
+    const auto missing =
+        std::ranges::find_if(session.commands, [this](CommandId id) { return !history_.is_applied(id); });
     const std::uint64_t number =
-        count - random_.between(0, random_.chance(1, 8) ? count - 1 : std::min<std::uint64_t>(count - 1, 3));
+        missing != session.commands.end() && random_.chance(1, 2)
+            ? static_cast<std::uint64_t>(missing - session.commands.begin()) + 1
+            : count - random_.between(0, random_.chance(1, 8) ? count - 1 : std::min<std::uint64_t>(count - 1, 3));
     session.submissions.erase(number);
     submit(server, session.commands[number - 1], &session, number);
   } else if (const std::optional<CommandId> command = new_command()) {
@@ -176,27 +190,31 @@ void Clients::submit(Server& server, CommandId command, Session* session, std::u
   if (is_too_late) {
     history_.on_ruled_out(command, "its session was closed before");
   }
+  Done<std::string> done = [=, this](const v1::Result<std::string>& result) {
+    if (result) {
+      const std::uint64_t ordinal = history_.on_completed(command, *result);
+      seen_ = std::max(seen_, ordinal);
+      if (session != nullptr) {
+        check_order(*session, number, ordinal);
+      }
+      history_.count(was_applied ? "sim.reply_repeated" : "sim.reply");
+    } else if (!is_too_late) {
+      on_error(command, session, number, result.error());
+    }
+  };
+  const std::uint64_t after = once ? server.session_order(group_).begin(*once, done) : 0;
   call<std::string>(
       server,
       "command " + std::to_string(command) + (once ? " in a session " : " ") + shown(history_.bytes_of(command)),
-      [bytes = with_number(command, history_.bytes_of(command)), once](GroupService& service, Done<std::string> end) {
-        service.submit(bytes, once, std::move(end));
-      },
-      [=, this](const v1::Result<std::string>& result) {
-        if (result) {
-          const std::uint64_t ordinal = history_.on_completed(command, *result);
-          seen_ = std::max(seen_, ordinal);
-          if (session != nullptr) {
-            check_order(*session, number, ordinal);
-          }
-          history_.count(was_applied ? "sim.reply_repeated" : "sim.reply");
-        } else if (!is_too_late) {
-          on_error(command, session, number, result.error());
-        }
-      });
+      [bytes = with_number(command, history_.bytes_of(command)), once, after](
+          GroupService& service, Done<std::string> end) { service.submit(bytes, once, after, std::move(end)); },
+      std::move(done));
 }
 
 void Clients::check_order(Session& session, std::uint64_t number, std::uint64_t ordinal) {
+  if (session.home != nullptr && number > 1 && !history_.is_applied(session.commands[number - 2])) {
+    cluster_.fail("LB-9: number " + std::to_string(number) + " of a session is applied, but not the one before it");
+  }
   const auto own = session.submissions.find(number);
   if (own == session.submissions.end()) {
     return;
@@ -233,7 +251,7 @@ void Clients::on_error(CommandId command, Session* session, std::uint64_t number
 void Clients::submit_wrong(Server& server) {
   call<std::string>(
       server, "a wrong command",
-      [](GroupService& service, Done<std::string> end) { service.submit(with_number(0, ""), {}, std::move(end)); },
+      [](GroupService& service, Done<std::string> end) { service.submit(with_number(0, ""), {}, 0, std::move(end)); },
       [this](const v1::Result<std::string>& result) {
         if (result || result.error().may_be_applied()) {
           cluster_.fail("LB-6: a command is not refused, although check() refuses it");
@@ -245,9 +263,11 @@ void Clients::open_session(Server& server) {
   call<std::uint64_t>(
       server, "open a session",
       [](GroupService& service, Done<std::uint64_t> end) { service.open_session(std::move(end)); },
-      [this](const v1::Result<std::uint64_t>& id) {
+      [this, &server](const v1::Result<std::uint64_t>& id) {
         if (id) {
-          sessions_.emplace(sessions_.size(), Session{*id});
+          const bool is_ordered = server.node().member_group()->table().version() >= kOrderedCommandsVersion;
+          sessions_.emplace(sessions_.size(),
+                            Session{.id = *id, .home = is_ordered && random_.chance(1, 2) ? &server : nullptr});
         }
       });
 }
@@ -309,7 +329,8 @@ void Clients::transfer_leadership(Server& server) {
 }
 
 void Clients::take_backup(Server& server) {
-  const v1::Path file = supervisor_.directory() / ("backup-" + std::to_string(has_result_.size()));
+  const v1::Path file =
+      supervisor_.directory() / ("backup-" + std::to_string(group_) + "-" + std::to_string(has_result_.size()));
   call<std::uint64_t>(
       server, "take a backup",
       [file](GroupService& service, Done<std::uint64_t> end) { service.backup(file, std::move(end)); },

@@ -1,10 +1,11 @@
 #pragma once
-// Simulated clients. They send commands with and without sessions, retries, reads, transfers and backups to any server.
+// The clients of a group. They send commands with and without sessions, retries, reads, transfers and backups to any
+// server.
 //
 //   LB-6 each call gets exactly one result, unless its process ends; and its error code is valid for that call
 //   LB-7 a linearizable read, and a backup, see every command that was completed or read before they began
 //   LB-8 a session expires only for a valid reason, and applies nothing after it was closed
-//   LB-9 the commands that one process submits through one session are applied in that order
+//   LB-9 the commands that one process submits through one session are applied in that order, also after errors
 // A command takes effect between its call and its reply (LB-3). So these rules make all calls linearizable.
 // Owned by the run.
 
@@ -27,10 +28,11 @@ class Clients {
   };
 
   /// `workload` must outlive this.
-  Clients(Supervisor& supervisor, const v1::Workload& workload, sim::Random random);
+  Clients(Supervisor& supervisor, v1::GroupNumber group, const v1::Workload& workload, sim::Random random);
 
   /// Starts making random calls, and stops after `time`.
   void start(Duration time);
+  void on_process_ends(const Server& server);
   /// submit_new(), read() and take_backup() each make one call on `server`, which must have opened the group.
   void submit_new(Server& server);
   /// If `compares` is true, the read also checks the state machine's state against the history.
@@ -60,6 +62,8 @@ class Clients {
     std::vector<CommandId> commands{};  ///< indexed by sequence number minus 1
     /// The commands that were submitted only once, by sequence number.
     std::map<std::uint64_t, Submission> submissions{};
+    /// Until this server's process ends, it makes all calls. So even commands that have failed must keep their order.
+    Server* home = nullptr;
     bool is_closing = false;
     bool is_closed = false;
     bool has_expired = false;
@@ -79,13 +83,14 @@ class Clients {
 
   /// Makes a call. `invoke` starts it, given the group's service and a completion callback; `done` receives the result.
   template <class T, class Invoke>
-  void call(Server& server, std::string what, Invoke invoke, std::function<void(const v1::Result<T>&)> done);
+  void call(Server& server, std::string what, Invoke invoke, Done<T> done);
   [[nodiscard]] std::uint64_t begin_call(const Server& server, std::string what);
   /// Records a call's result. Returns false if the call was already dropped because its server's process ended.
   [[nodiscard]] bool end_call(std::uint64_t number, const v1::Error* error);
 
   Supervisor& supervisor_;
   sim::Cluster& cluster_ = supervisor_.cluster();
+  const v1::GroupNumber group_;
   History& history_;
   const v1::Workload& workload_;
   sim::Random random_;

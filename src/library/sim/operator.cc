@@ -28,7 +28,7 @@ void Operator::change_members() {
   }
 }
 
-void Operator::add_member() {
+Server& Operator::add_member() {
   const NodeId id = cluster_.next_id();
   std::vector<NodeId> members;
   std::size_t kind = 0;  // the new member runs the newest state machine version in use
@@ -48,12 +48,16 @@ void Operator::add_member() {
   cluster_.start(server);
   cluster_.trace({"sim.member_added"});
   cluster_.on_critical_step(server);
+  return server;
 }
 
 void Operator::remove_member(Server& leaving) {
-  if (is_placed_) {
-    cluster_.servers<Server>().size() >= 3 && random_.chance(1, 2) ? place_everywhere()
-                                                                   : place(draw_placement(&leaving), true);
+  if (cluster_.servers<Server>().size() >= 3 && random_.chance(1, 2)) {
+    place_everywhere();
+  } else {
+    for (const v1::GroupNumber group : placed_) {
+      place(group, draw_placement(&leaving));
+    }
   }
   leaving.is_leaving = true;
   if (random_.chance(1, 2) && can_stop(leaving)) {
@@ -153,41 +157,73 @@ v1::Placement Operator::draw_placement(const Server* left_out) {
   return placement;
 }
 
-void Operator::place(const v1::Placement& placement, bool must_succeed) {
+void Operator::place(v1::GroupNumber group, const v1::Placement& placement, bool must_succeed) {
   while (upgrade_one()) {  // a member with an older state machine would stop the group
   }
-  is_placed_ = true;
+  placed_.insert(group);
   for (Server* server : cluster_.servers<Server>()) {
     server->may_have_tombstones = true;
   }
   retry_until_success(
-      "place the group on " + join(placement.voters, ",") + " with the learners " + join(placement.learners, ","),
-      [&placement](Member& member, Done<void> done) {
-        member.groups().mover().place(kGroup, placement, std::move(done));
-      },
+      "place group " + std::to_string(group) + " on " + join(placement.voters, ",") + " with the learners " +
+          join(placement.learners, ","),
+      [&](Member& member, Done<void> done) { member.groups().admin().place(group, placement, std::move(done)); },
       must_succeed ? INT_MAX : 1);
   cluster_.trace({"sim.group_placed"});
 }
 
-void Operator::move_group() { place(draw_placement(nullptr), random_.chance(1, 2)); }
+void Operator::change_groups() {
+  std::set<v1::GroupNumber>& groups = supervisor_.groups;
+  while (last_created_ < supervisor_.plan().groups) {
+    place(++last_created_, draw_placement(nullptr));
+    groups.insert(last_created_);
+    cluster_.trace({"sim.group_created"});
+  }
+  const v1::GroupNumber group = *std::next(groups.begin(), static_cast<int>(random_.between(0, groups.size() - 1)));
+  if (group != kGroup && random_.chance(1, 4)) {
+    request_deletion(group);
+    return;
+  }
+  if (Server* const slow = cluster_.any<Server>(random_); random_.chance(1, 3)) {
+    slow->stall(8 * cluster_.election_timeout());
+  }
+  const bool must_succeed = random_.chance(1, 2);
+  place(group, draw_placement(nullptr), must_succeed);
+  if (!must_succeed && random_.chance(1, 2)) {
+    const auto cancel = [&](Member& member, Done<void> done) {
+      member.groups().admin().cancel_move(group, [this, done = std::move(done)](v1::Result<void> canceled) mutable {
+        cluster_.trace({canceled ? "sim.move_canceled" : "sim.move_not_canceled"});
+        done({});
+      });
+    };
+    retry_until_success("cancel that move", cancel, 1);
+  }
+}
 
 void Operator::place_everywhere() {
   v1::Placement all;
   for (const v1::Member& member : supervisor_.addresses()) {
     all.voters.push_back(member.name);
   }
-  if (is_placed_) {
-    place(all, true);
+  for (const v1::GroupNumber group : placed_) {
+    place(group, all);
   }
 }
 
-void Operator::delete_group() {
-  retry_until_success("delete the group",
-                      [](Member& member, Done<void> done) { member.groups().mover().remove(kGroup, std::move(done)); });
+void Operator::request_deletion(v1::GroupNumber group) {
+  retry_until_success("delete group " + std::to_string(group), [group](Member& member, Done<void> done) {
+    member.groups().admin().remove(group, std::move(done));
+  });
+  supervisor_.groups.erase(group);
+  placed_.erase(group);
+}
+
+void Operator::delete_group(v1::GroupNumber group) {
+  request_deletion(group);
   for (Server* server : cluster_.servers<Server>()) {
-    const std::string folder = "group-" + std::to_string(kGroup);
+    const std::string folder = "group-" + std::to_string(group);
     await(server->name() + " has deleted the group", [&] {
-      return server->is_member() && !server->host().has_group(group_of(kGroup)) &&
+      return server->is_member() && std::ranges::count(server->host().groups(), group, number_of) == 0 &&
              server->disk().list(folder).value_or(std::vector<std::string>()).empty() &&
              !std::filesystem::exists(supervisor_.directory() / server->name() / folder);
     });
@@ -224,6 +260,28 @@ void Operator::recover(Server& survivor) {
     cluster_.check(other->is_gone ? "" : "a removal: " + other->name() + " has forgotten it");
   }
   cluster_.trace({"sim.recovered"});
+}
+
+void Operator::recover_group(v1::GroupNumber group, Server& source) {
+  const auto plan = std::make_shared<v1::RecoveryPlan>();
+  retry_until_success("plan the recovery of group " + std::to_string(group), [&](Member& member, Done<void> done) {
+    member.groups().admin().plan_recovery(group, [plan, done = std::move(done)](auto planned) mutable {
+      *plan = planned ? *planned : *plan;
+      done(planned ? v1::Result<void>() : planned.error());
+    });
+  });
+  while (random_.chance(1, 2) && !cluster_.has_failed()) {
+    source.member()->groups().admin().recover(*plan, [](const v1::Result<void>&) {});
+    await("a recovery begins", [&] { return source.member()->groups().view_of(group).follows_plan(plan->id); });
+    cluster_.run_for(cluster_.election_timeout() * static_cast<int>(random_.between(0, 20)) / 100);
+    cluster_.end(source, /*loses_power=*/true);
+    cluster_.start(source);
+    await(source.name() + " is ready", [&source] { return source.node().is_ready(); });
+  }
+  retry_until_success("recover that group", [plan](Member& member, Done<void> done) {
+    member.groups().admin().recover(*plan, std::move(done));
+  });
+  cluster_.trace({"sim.group_recovered"});
 }
 
 // ---- upgrades -------------------------------------------------------------------------------------------

@@ -1,5 +1,5 @@
 #pragma once
-// A simulated operator. It uses the public API to change members, addresses and the group's placement, and to upgrade
+// A simulated operator. It uses the public API to change members, addresses and the groups' placements, and to upgrade
 // the state machines, during faults.
 //
 // It trusts the API's results: a member whose removal has succeeded is shut down permanently, often immediately.
@@ -25,23 +25,27 @@ class Operator {
   bool upgrade_one();
   /// Restarts one server at a new address, or all at once.
   void move_addresses();
-  /// Places the group on random servers. It may not wait for the move to end.
-  void move_group();
-  /// Returns the group to all servers, if it was placed.
+  /// Creates, deletes or moves a group. It may not wait for a move to end, or cancel it.
+  void change_groups();
+  /// Returns the placed groups to all servers.
   void place_everywhere();
-  void add_member();
+  /// Makes one attempt, unless it `must_succeed`.
+  void place(v1::GroupNumber group, const v1::Placement& placement, bool must_succeed = true);
+  Server& add_member();
+  void remove_member(Server& leaving);
+  void await(const std::string& what, const std::function<bool()>& is_done);
 
   // ---- only without faults
   /// Makes `survivor` the only member. All servers must be down. The others then return, and must stop by themselves.
   void recover(Server& survivor);
   /// Deletes the group, and waits until no server has its replica or its files.
-  void delete_group();
+  void delete_group(v1::GroupNumber group);
+  /// Recovers a group that has lost its majority. `source` must have the only copy, and may crash meanwhile.
+  void recover_group(v1::GroupNumber group, Server& source);
 
  private:
   [[nodiscard]] v1::Placement draw_placement(const Server* left_out);
-  void place(const v1::Placement& placement, bool must_succeed);
-  void await(const std::string& what, const std::function<bool()>& is_done);
-  void remove_member(Server& leaving);
+  void request_deletion(v1::GroupNumber group);
   /// Asks one random member whether `leaving` may stop, without retrying.
   [[nodiscard]] bool can_stop(const Server& leaving);
   /// Calls `invoke` at random members until it succeeds, or until it has failed `attempts` times.
@@ -52,7 +56,8 @@ class Operator {
   sim::Cluster& cluster_ = supervisor_.cluster();
   sim::Random random_;
   int last_port_ = 1;
-  bool is_placed_ = false;
+  v1::GroupNumber last_created_ = kGroup;
+  std::set<v1::GroupNumber> placed_;
 };
 
 }  // namespace quorate::library::simulated

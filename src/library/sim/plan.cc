@@ -5,13 +5,14 @@
 
 namespace quorate::library::simulated {
 
-Plan draw_plan(std::uint64_t seed, std::optional<v1::Protocol> protocol) {
+Plan draw_plan(std::uint64_t seed, std::optional<v1::Protocol> protocol, std::uint32_t groups) {
   sim::Random random = sim::Random(seed).split("plan");
-  const std::uint64_t kind = random.between(0, 9);
+  const std::uint64_t kind = groups > 1 ? random.between(3, 8) : random.between(0, 9);
   Plan plan{.kind = kind < 4   ? Plan::Kind::fixed_members
                     : kind < 8 ? Plan::Kind::changing_members
                                : Plan::Kind::damaged_disks,
             .protocol = protocol.value_or(static_cast<v1::Protocol>(seed % 3)),
+            .groups = groups,
             .election_timeout = std::chrono::milliseconds(10 * random.between(8, 15))};
   const bool may_be_alone = plan.kind == Plan::Kind::changing_members;
   plan.initial_members = random.chance(1, 8) ? 5 : may_be_alone && random.chance(1, 5) ? 1 : 3;
@@ -25,8 +26,8 @@ Plan draw_plan(std::uint64_t seed, std::optional<v1::Protocol> protocol) {
   plan.quiesces = random.chance(1, 2);
   plan.bootstraps_with_majority = random.chance(2, 3);
   plan.moves_addresses = plan.kind != Plan::Kind::damaged_disks && random.chance(1, 4);
-  plan.moves_group = plan.kind == Plan::Kind::changing_members && random.chance(1, 2);
-  plan.ends_with_recovery = plan.kind != Plan::Kind::damaged_disks && random.chance(1, 6);
+  plan.moves_group = plan.kind == Plan::Kind::changing_members && (groups > 1 || random.chance(1, 2));
+  plan.ends_with_recovery = plan.kind != Plan::Kind::damaged_disks && random.chance(1, groups > 1 ? 3 : 6);
   plan.ends_with_deletion = random.chance(1, 6);
   return plan;
 }

@@ -11,6 +11,7 @@
 
 namespace quorate::library::simulated {
 
+/// The first group. It exists in every run, and is the one that is restored from a backup.
 inline constexpr v1::GroupNumber kGroup = 1;
 
 struct Plan {
@@ -25,6 +26,7 @@ struct Plan {
   Kind kind = Kind::fixed_members;
   v1::Protocol protocol = v1::Protocol::raft;
   std::uint32_t initial_members = 3;
+  std::uint32_t groups = 1;
   Duration election_timeout{};
   Duration session_timeout{};
   bool has_short_sessions = false;  ///< sessions may expire during the run
@@ -36,7 +38,7 @@ struct Plan {
   bool quiesces = false;            ///< the group stops its heartbeats while it is idle
   bool bootstraps_with_majority = false;
   bool moves_addresses = false;     ///< members restart at new addresses, one at a time or all at once
-  bool moves_group = false;         ///< the group is placed on changing members
+  bool moves_group = false;         ///< the groups are placed on changing members, created and deleted
   bool ends_with_recovery = false;  ///< at the end all members but one are lost, and return after its recovery
   bool ends_with_deletion = false;
   /// Log2 of the minimum block and chunk size. Lower it only for small states; otherwise snapshots take too long.
@@ -44,7 +46,7 @@ struct Plan {
 };
 
 /// Derives a plan from `seed`. If `protocol` is nullopt, the seed chooses the protocol too.
-[[nodiscard]] Plan draw_plan(std::uint64_t seed, std::optional<v1::Protocol> protocol);
+[[nodiscard]] Plan draw_plan(std::uint64_t seed, std::optional<v1::Protocol> protocol, std::uint32_t groups);
 
 /// Draws random settings for one process. They may differ between the members of a cluster.
 [[nodiscard]] MemberConfig draw_config(const Plan& plan, const v1::Options& options, node::ClusterIdentity identity,

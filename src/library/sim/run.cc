@@ -21,12 +21,18 @@ constexpr int kTimeToRecover = 400;  // long, because a large state is transferr
 /// One cluster, from its bootstrap to its last check.
 class ClusterRun {
  public:
-  ClusterRun(const Plan& plan, StateMachineChecker& checker, const v1::Workload& workload,
+  ClusterRun(const Plan& plan, std::deque<StateMachineChecker>& checkers, const v1::Workload& workload,
              const v1::Simulation& options, sim::Random random, sim::RunResult& result)
       : random_(random),
-        supervisor_(plan, checker, scratch_.path, options.on_event, random_.split("cluster"), result),
-        clients_(supervisor_, workload, random_.split("clients")),
-        operator_(supervisor_, random_.split("operator")) {}
+        supervisor_(plan, checkers, scratch_.path, options.on_event, random_.split("cluster"), result),
+        operator_(supervisor_, random_.split("operator")) {
+    for (v1::GroupNumber group = kGroup; group <= plan.groups; ++group) {
+      clients_.emplace_back(supervisor_, group, workload, random_.split("clients"));
+    }
+    supervisor_.on_process_ends = [this](const Server& server) {
+      std::ranges::for_each(clients_, [&server](Clients& some) { some.on_process_ends(server); });
+    };
+  }
 
   ~ClusterRun() {
     for (Server* server : cluster_.servers<Server>(&Server::is_running)) {
@@ -37,16 +43,20 @@ class ClusterRun {
   /// Runs all phases. The cluster is restored from `backup`, or starts empty if that is null.
   void carry_out(const Clients::Backup* backup) {
     found(backup);
-    work(timeout() * (backup == nullptr ? kTimeWithFaults : kTimeWithFaultsAfterRestore));
+    work(timeout() *
+         (backup == nullptr ? kTimeWithFaults * (clients_.size() > 1 ? 2 : 1) : kTimeWithFaultsAfterRestore));
     recover();
     if (const std::optional<std::uint64_t> choice = supervisor_.lasting_choice(); choice && !cluster_.has_failed()) {
       sim::run_lasting_fault(cluster_, sim::Random(*choice), {std::bind_front(&ClusterRun::try_access, this)});
+    }
+    if (supervisor_.plan().kind == Plan::Kind::changing_members) {
+      drill();
     }
     if (supervisor_.plan().ends_with_recovery && !cluster_.has_failed()) {
       lose_majority();
     }
     if (supervisor_.plan().ends_with_deletion && !cluster_.has_failed()) {
-      operator_.delete_group();
+      operator_.delete_group(kGroup);
     }
     // The state machine's checks go on, so no write may be lost.
     const bool is_whole = !supervisor_.plan().ends_with_recovery && !supervisor_.plan().ends_with_deletion;
@@ -55,10 +65,11 @@ class ClusterRun {
     }
     cluster_.record_event_totals();
   }
-  [[nodiscard]] const std::optional<Clients::Backup>& last_backup() const { return clients_.last_backup(); }
+  [[nodiscard]] const std::optional<Clients::Backup>& last_backup() const { return clients_.front().last_backup(); }
 
  private:
   [[nodiscard]] Duration timeout() const { return cluster_.election_timeout(); }
+  [[nodiscard]] Clients& clients(v1::GroupNumber group = kGroup) { return clients_[group - 1]; }
 
   void found(const Clients::Backup* backup) {
     const std::vector<NodeId> initial_members = cluster_.initial_members();
@@ -73,7 +84,7 @@ class ClusterRun {
 
   void work(Duration time) {
     supervisor_.begin(time);
-    clients_.start(time);
+    std::ranges::for_each(clients_, [time](Clients& some) { some.start(time); });
     while (supervisor_.has_faults() && !cluster_.has_failed()) {
       cluster_.run_until(timeout() * static_cast<int>(random_.between(1, 8)),
                          [this] { return !supervisor_.has_faults(); });
@@ -85,7 +96,7 @@ class ClusterRun {
         operator_.move_addresses();
       }
       while (supervisor_.plan().moves_group && supervisor_.has_faults() && random_.chance(2, 3)) {
-        operator_.move_group();
+        operator_.change_groups();
       }
     }
     operator_.place_everywhere();
@@ -97,18 +108,90 @@ class ClusterRun {
   void recover() {
     limit_ = cluster_.now() + kTimeToRecover * timeout();
     await_results();
-    const History& history = supervisor_.checker().history();
-    const std::uint32_t version = supervisor_.checker().kinds().back().type.version;
-    for (Server* server : cluster_.servers<Server>()) {
-      retry_until_success(
-          *server, "a command of version " + std::to_string(version), [&] { clients_.submit_new(*server); },
-          [&] { return history.step_at(history.size()).version == version; });
+    for (const v1::GroupNumber group : supervisor_.groups) {
+      const History& history = supervisor_.checker(group).history();
+      const std::uint32_t version = supervisor_.checker().kinds().back().type.version;
+      for (Server* server : cluster_.servers<Server>()) {
+        retry_until_success(
+            *server, group, "a command of version " + std::to_string(version),
+            [&] { clients(group).submit_new(*server); },
+            [&] { return history.step_at(history.size()).version == version; });
+      }
+      for (Server* server : cluster_.servers<Server>()) {
+        retry_until_success(
+            *server, group, "a read, and its vote", [&] { clients(group).read(*server, true, /*compares=*/true); },
+            [&] { return server->member()->status().is_ready; });
+      }
     }
-    for (Server* server : cluster_.servers<Server>()) {
-      retry_until_success(
-          *server, "a read, and its vote", [&] { clients_.read(*server, true, /*compares=*/true); },
-          [&] { return server->member()->status().is_ready; });
+  }
+
+  /// Runs one of three sequences that random faults would rarely produce.
+  void drill() {
+    const std::vector<Server*> all = cluster_.servers<Server>();
+    if (all.size() < 3 || cluster_.has_failed() || random_.chance(1, 3)) {
+      return;
     }
+    cluster_.run_for(10 * timeout());  // all stalls and restarts end
+    if (supervisor_.plan().moves_group) {
+      random_.chance(1, 2) ? move_to_slow_host(*all[0], *all[1]) : lose_group(*all[0], *all[1]);
+    } else if (all.size() == 4) {
+      replace_all_but(*all[0], *all[1], std::span(all).subspan(2));
+    }
+    operator_.place_everywhere();
+    recover();
+  }
+
+  void move_to_slow_host(Server& from, Server& to) {
+    operator_.place(kGroup, {{from.name()}});
+    cluster_.run_for(5 * timeout());
+    to.stall(40 * timeout());
+    if (random_.chance(1, 2)) {
+      supervisor_.take_down(to, false);
+    }
+    operator_.place(kGroup, {{to.name()}}, /*must_succeed=*/false);
+    cluster_.run_for(5 * timeout());
+    if (!serves(from) && !serves(to) && !serves(from)) {
+      cluster_.fail("LB-10: no member serves a group that moves" + cluster_.describe());
+    }
+    cluster_.trace({"sim.moved_to_slow_hosts"});
+  }
+
+  /// Each acknowledged command is on the disks of both voters, so the recovery must lose none.
+  void lose_group(Server& survivor, Server& lost) {
+    operator_.place(kGroup, {{survivor.name(), lost.name()}});
+    clients().start(4 * timeout());
+    cluster_.run_for(2 * timeout());
+    cluster_.end(lost, /*loses_power=*/true);
+    cluster_.run_for(10 * timeout());
+    operator_.recover_group(kGroup, survivor);
+    cluster_.start(lost);
+  }
+
+  /// `absent` returns to a cluster in which it knows no running member.
+  void replace_all_but(Server& absent, Server& down, std::span<Server* const> removed) {
+    cluster_.end(absent, /*loses_power=*/true);
+    const Server& stranger = operator_.add_member();
+    operator_.await(stranger.name() + " votes", [&] { return stranger.is_member() && stranger.node().is_ready(); });
+    for (Server* const one : removed) {
+      operator_.remove_member(*one);
+    }
+    cluster_.run_for(10 * timeout());
+    cluster_.end(down, /*loses_power=*/true);
+    absent.listed = supervisor_.addresses();
+    cluster_.start(absent);
+    operator_.await("the majority has found itself", [&absent] { return absent.node().is_ready(); });
+    cluster_.start(down);
+    cluster_.trace({"sim.strangers_found"});
+  }
+
+  /// Moves the group away from `server`, and back until that has a part of it.
+  void move_halfway_to(Server& server, v1::GroupNumber group) {
+    Server& other = *cluster_.any<Server>(random_, [&server](const Server& one) { return &one != &server; });
+    operator_.place(group, {{other.name()}});
+    clients(group).start(4 * timeout());
+    cluster_.run_for(12 * timeout());
+    server.member()->groups().admin().place(group, {{server.name()}}, [](const v1::Result<void>&) {});
+    cluster_.run_until(10 * timeout(), [&] { return !server.member()->groups().core_status(group).last.is_none(); });
   }
 
   /// The survivor has every acknowledged command, so it must lose none. Its last commands reach only its own log.
@@ -116,15 +199,26 @@ class ClusterRun {
     recover();
     cluster_.run_for(10 * timeout());  // a member may apply a command before its own disk has it
     Server& survivor = *cluster_.any<Server>(random_);
+    const v1::GroupNumber last = *supervisor_.groups.rbegin();
+    const bool is_halfway =
+        last != kGroup && supervisor_.plan().moves_group && cluster_.servers().size() > 1 && !cluster_.has_failed();
+    if (is_halfway) {
+      move_halfway_to(survivor, last);
+    }
     for (Server* other : cluster_.servers<Server>([&survivor](const Server& one) { return &one != &survivor; })) {
       cluster_.end(*other, /*loses_power=*/true);
     }
     for (std::uint64_t left = random_.between(0, 3); left > 0 && survivor.has_group(); --left) {
-      clients_.submit_new(survivor);
+      clients().submit_new(survivor);
       cluster_.run_for(timeout() / 50);
     }
     cluster_.end(survivor, /*loses_power=*/true);
     operator_.recover(survivor);
+    // Unless the recovery reports that copy, the checks expect all acknowledged commands in it.
+    if (is_halfway && !cluster_.has_failed() && survivor.member()->groups().view_of(last).is_deleted()) {
+      cluster_.trace({"sim.incomplete_copy"});
+      operator_.delete_group(last);
+    }
     operator_.add_member();
     operator_.place_everywhere();
     recover();
@@ -137,30 +231,36 @@ class ClusterRun {
       return sim::AccessResult::failed;
     }
     limit_ = cluster_.now() + kTimeToRecover * timeout();
-    access == sim::Access::read ? clients_.read(server, true) : clients_.submit_new(server);
+    access == sim::Access::read ? clients().read(server, true) : clients().submit_new(server);
     await_results();
-    if (clients_.has_last_call_lacked_space()) {
+    if (clients().has_last_call_lacked_space()) {
       return access == sim::Access::erase ? sim::AccessResult::not_promised : sim::AccessResult::no_space;
     }
-    return clients_.has_last_call_succeeded() ? sim::AccessResult::served : sim::AccessResult::failed;
+    return clients().has_last_call_succeeded() ? sim::AccessResult::served : sim::AccessResult::failed;
+  }
+
+  [[nodiscard]] bool serves(Server& server) {
+    return try_access(server, sim::Access::read, true) == sim::AccessResult::served;
   }
 
   void await_results() {
-    if (!cluster_.run_until(limit_ - cluster_.now(), [this] { return clients_.is_idle(); }) && !clients_.is_idle()) {
-      cluster_.fail("LB-6: no result for " + clients_.open_call() + cluster_.describe());
+    for (const Clients& some : clients_) {
+      if (!cluster_.run_until(limit_ - cluster_.now(), [&some] { return some.is_idle(); }) && !some.is_idle()) {
+        cluster_.fail("LB-6: no result for " + some.open_call() + cluster_.describe());
+      }
     }
   }
 
   /// Repeats a call until it succeeds and `holds` returns true.
-  void retry_until_success(const Server& server, const std::string& what, const std::function<void()>& call,
-                           const std::function<bool()>& holds) {
+  void retry_until_success(const Server& server, v1::GroupNumber group, const std::string& what,
+                           const std::function<void()>& call, const std::function<bool()>& holds) {
     while (!cluster_.has_failed()) {
       if (cluster_.now() + 20 * timeout() > limit_) {
         cluster_.fail("V-11: without faults, " + server.name() + " waits in vain for " + what + cluster_.describe());
-      } else if (server.has_group()) {
+      } else if (server.has_group(group)) {
         call();
         await_results();
-        if (server.has_group() && clients_.has_last_call_succeeded() && holds()) {
+        if (server.has_group(group) && clients(group).has_last_call_succeeded() && holds()) {
           return;
         }
       }
@@ -172,7 +272,7 @@ class ClusterRun {
   sim::Random random_;
   Supervisor supervisor_;
   sim::Cluster& cluster_ = supervisor_.cluster();
-  Clients clients_;
+  std::deque<Clients> clients_;  ///< by group
   Operator operator_;
   Instant limit_;
 };
@@ -183,23 +283,32 @@ sim::RunResult run(std::uint64_t seed, const Plan& plan, const std::vector<v1::d
                    const v1::Workload& workload, const v1::Simulation& options, Outcome* outcome) {
   sim::Random random = sim::Random(seed).split("run");
   sim::RunResult result;
-  History history(result);
+  std::vector<History> histories(plan.groups, History(result));
+  History& history = histories.front();
   try {
-    StateMachineChecker checker(kinds, options, history, random.split("machines"));
-    ClusterRun first(plan, checker, workload, options, random.split("first"), result);
+    std::deque<StateMachineChecker> checkers;
+    for (History& one : histories) {
+      checkers.emplace_back(kinds, options, one, random.split("machines"));
+    }
+    ClusterRun first(plan, checkers, workload, options, random.split("first"), result);
     first.carry_out(nullptr);
     if (plan.ends_with_restore && first.last_backup() && !history.has_failed()) {
       history.go_back_to(first.last_backup()->index);
-      checker.start_over();
+      checkers.front().start_over();
+      Plan restored = plan;
+      restored.groups = 1;
       history.count("sim.restored");
-      ClusterRun(plan, checker, workload, options, random.split("second"), result).carry_out(&*first.last_backup());
+      ClusterRun(restored, checkers, workload, options, random.split("second"), result)
+          .carry_out(&*first.last_backup());
       result.was_restored = true;
     }
   } catch (const std::exception& thrown) {
     history.fail(kUsableOptions, history.size(), std::string("an exception: ") + thrown.what());
   }
   if (outcome != nullptr) {
-    *outcome = history.outcome();
+    const auto broken =
+        std::ranges::find_if(histories, [](const History& one) { return one.outcome().broken != &kLibrary; });
+    *outcome = (broken == histories.end() ? history : *broken).outcome();
   }
   return result;
 }

@@ -79,9 +79,11 @@ std::string draw_command(v1::Random& random) {
 sim::RunResult run_builtin_state_machine(std::uint64_t seed, std::string_view protocol,
                                          std::function<void(std::string_view)> print) {
   sim::Random random = sim::Random(seed).split("machine");
-  Plan plan = draw_plan(seed, protocol == "raft"  ? v1::Protocol::raft
-                              : protocol == "zab" ? v1::Protocol::zab
-                                                  : v1::Protocol::multi_paxos);
+  Plan plan = draw_plan(seed,
+                        protocol == "raft"  ? v1::Protocol::raft
+                        : protocol == "zab" ? v1::Protocol::zab
+                                            : v1::Protocol::multi_paxos,
+                        random.chance(1, 3) ? 3 : 1);
   plan.min_block_bits = 6;
   const auto kinds = random.chance(1, 2) ? draw_kinds<Journal, FrozenJournal>(random)
                                          : draw_kinds<JournalOnDisk<1>, JournalOnDisk<2>>(random);
@@ -110,6 +112,12 @@ std::vector<std::string> untested(std::uint64_t runs, const std::function<std::u
                                                                           {"sim.all_addresses_moved", 100},
                                                                           {"sim.group_placed", 20},
                                                                           {"sim.group_deleted", 30},
+                                                                          {"sim.group_created", 20},
+                                                                          {"sim.move_canceled", 100},
+                                                                          {"sim.moved_to_slow_hosts", 50},
+                                                                          {"sim.group_recovered", 50},
+                                                                          {"sim.incomplete_copy", 200},
+                                                                          {"sim.strangers_found", 100},
                                                                           {"sim.recovered", 40}};
   std::vector<std::string> missing;
   for (const auto& [name, runs_for_one] : kCases) {

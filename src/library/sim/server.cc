@@ -132,15 +132,23 @@ Status Server::start_member() {
   const bool is_late = supervisor_.plan().opens_late && supervisor_.has_faults() && random_.chance(1, 2);
   const Duration delay = cluster_.election_timeout() * static_cast<int>(is_late ? random_.between(1, 80) : 0) / 10;
   const Instant first_opening(cluster_.election_timeout() * (supervisor_.plan().begins_late ? 15 : 0));
-  env_->arm(env_->now() + std::max(delay, first_opening - cluster_.now()), Callback<>::to<&Server::open_group>(this));
+  env_->arm(env_->now() + std::max(delay, std::max(first_opening, workers_.stalled_until) - cluster_.now()),
+            Callback<>::to<&Server::open_groups>(this));
   return {};
 }
 
-void Server::open_group(std::uint64_t) {
-  if (member_->status().stopped) {
-    return;
+void Server::open_groups(std::uint64_t) {
+  for (const v1::GroupNumber group : supervisor_.groups) {
+    if (!has_group(group) && !member_->status().stopped) {
+      open_group(group);
+    }
   }
-  cluster_.log_event(name() + " opens the group");
+}
+
+void Server::stall(Duration time) { workers_.stalled_until = cluster_.now() + time; }
+
+void Server::open_group(v1::GroupNumber group) {
+  cluster_.log_event(name() + " opens group " + std::to_string(group));
   const auto throws = [this] {
     const bool does = supervisor_.plan().has_exceptions && supervisor_.has_faults() && random_.chance(1, 500);
     if (does) {
@@ -151,8 +159,9 @@ void Server::open_group(std::uint64_t) {
   auto host = std::make_shared<ProcessState>(
       ProcessState{name(), running_kind_, FakeProcessEnv(number(), random_.split("surroundings")), throws});
   // The callback ignores the result, because stop_reason() reports any failure.
-  member_->groups().open_group(kGroup, supervisor_.checker().type_for(std::move(host)), [](const v1::Result<void>&) {});
-  has_group_ = true;
+  member_->groups().open_group(group, supervisor_.checker(group).type_for(std::move(host)),
+                               [](const v1::Result<void>&) {});
+  opened_[group] = std::make_shared<SessionOrder>();
 }
 
 // ---- running --------------------------------------------------------------------------------------------
@@ -199,7 +208,9 @@ std::optional<std::string> Server::stop_reason() const {
     return std::nullopt;
   }
   std::optional<v1::Error> reason = member_->status().stopped;
-  reason = reason || !has_group_ ? reason : member_->status_of(kGroup).stopped;
+  for (const auto& [group, order] : opened_) {
+    reason = reason ? reason : member_->groups().state_machine_status(group).stopped;
+  }
   return !reason || is_closed_ || member_->has_recovered() ? std::nullopt : std::optional(reason->text);
 }
 
@@ -218,9 +229,10 @@ void Server::close() {
   workers_.end();
   member_.reset();
   records_.reset();
+  opened_.clear();
   joiner_.reset();
   disk().changes_left.reset();
-  disk().has_dropped_changes = has_group_ = is_closed_ = false;
+  disk().has_dropped_changes = is_closed_ = false;
   if (has_files) {
     fs::remove_all(state_machine_root_);
     fs::rename(at_crash, state_machine_root_);

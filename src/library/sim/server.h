@@ -14,7 +14,9 @@
 
 #include "library/service/joiner.h"
 #include "library/service/member.h"
+#include "library/service/session_order.h"
 #include "library/sim/instrumented_state_machine.h"
+#include "library/sim/plan.h"
 #include "library/sim/simulated_workers.h"
 #include "library/state/record_file.h"
 #include "testing/sim/server.h"
@@ -47,8 +49,13 @@ class Server final : public sim::Server, private MemberOwner {
   [[nodiscard]] Member* member() const { return member_.get(); }
   [[nodiscard]] bool has_joined() const { return known_identity_.has_value(); }
   /// True if this process has opened the group, so that it accepts calls.
-  [[nodiscard]] bool has_group() const { return member_ != nullptr && has_group_; }
-  /// Why the process or its group has stopped, unless it was closed.
+  [[nodiscard]] bool has_group(v1::GroupNumber group = kGroup) const { return opened_.contains(group); }
+  [[nodiscard]] SessionOrder& session_order(v1::GroupNumber group) const { return *opened_.at(group); }
+  /// Opens the groups that exist, unless they are open.
+  void open_groups(std::uint64_t = 0);
+  /// For `time` from now, the state machines are busy, as in a slow load(), and a new process opens no group.
+  void stall(Duration time);
+  /// Why the process or one of its groups has stopped, unless it was closed.
   [[nodiscard]] std::optional<std::string> stop_reason() const;
 
   std::size_t kind = 0;  ///< index of the state machine class that this server uses at its next start
@@ -88,7 +95,7 @@ class Server final : public sim::Server, private MemberOwner {
   void join(std::uint64_t);
   void on_joined(std::uint64_t);
   [[nodiscard]] Status start_member();
-  void open_group(std::uint64_t);
+  void open_group(v1::GroupNumber group);
   void run_job(Worker worker, Job job);
 
   Supervisor& supervisor_;
@@ -102,7 +109,7 @@ class Server final : public sim::Server, private MemberOwner {
   std::unique_ptr<RecordFile> records_;
   std::unique_ptr<Member> member_;
   std::size_t running_kind_ = 0;
-  bool has_group_ = false;
+  std::map<v1::GroupNumber, std::shared_ptr<SessionOrder>> opened_;
   bool is_closed_ = false;
 };
 

@@ -27,8 +27,8 @@ std::string run_and_diagnose(std::uint64_t seed, const Workload& workload, const
                                     ". SimulateOptions::on_event reports the events of the run.\n";
   const simulated::CrashReport crash_report(how_to_repeat);
   simulated::Outcome outcome;
-  simulated::run(seed, simulated::draw_plan(seed, replayer.options.protocol), replayer.kinds, workload,
-                 replayer.options, &outcome);
+  simulated::run(seed, simulated::draw_plan(seed, replayer.options.protocol, replayer.options.groups), replayer.kinds,
+                 workload, replayer.options, &outcome);
   if (outcome.broken == nullptr && replayer.second_process != nullptr) {
     outcome = replayer.replay(simulated::Trial::second_process, outcome.commands);
   }
@@ -50,6 +50,9 @@ std::string detail::simulate(const std::vector<Subject>& versions, const Workloa
                              const Simulation& options) {
   if (!workload || options.runs == 0) {
     return "simulate needs a workload, and SimulateOptions::runs must be at least 1";
+  }
+  if (options.groups < 1 || options.groups > 16) {
+    return "SimulateOptions::groups is " + std::to_string(options.groups) + "; it must be from 1 to 16";
   }
   if (versions.front().type.version > versions.back().type.version) {
     return "simulate_upgrade needs a new state machine whose version is not below that of the old one";

@@ -28,7 +28,7 @@ void SimulatedWorkers::schedule(Worker worker) {
                        : random_.chance(1, 50) ? rare_delay
                                                : usual_delay;
   const Duration delay(static_cast<std::int64_t>(random_.between(0, static_cast<std::uint64_t>(max.count()))));
-  queue_.schedule(queue_.now() + delay, process_,
+  queue_.schedule(std::max(queue_.now(), worker == Worker::apply ? stalled_until : Instant()) + delay, process_,
                   Callback<>::to<&SimulatedWorkers::run_next>(this, std::to_underlying(worker)));
 }
 

@@ -27,7 +27,8 @@ class SimulatedWorkers final : public Workers {
   void post(Worker worker, Job job) override;
 
   Duration usual_delay = std::chrono::microseconds(200);  ///< upper bound of the usual delay
-  Duration rare_delay{};  ///< upper bound of the delay for one job in 50; not used for jobs that run on the loop
+  Duration rare_delay{};    ///< upper bound of the delay for one job in 50; not used for jobs that run on the loop
+  Instant stalled_until{};  ///< no job of the state machines is scheduled before then
 
  private:
   void schedule(Worker worker);

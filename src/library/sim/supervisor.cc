@@ -35,15 +35,18 @@ sim::FaultOptions draw_fault_options(const Plan& plan, sim::Random random) {
 
 }  // namespace
 
-Supervisor::Supervisor(const Plan& plan, StateMachineChecker& checker, v1::Path directory, sim::Print print,
-                       sim::Random random, sim::RunResult& result)
+Supervisor::Supervisor(const Plan& plan, std::deque<StateMachineChecker>& checkers, v1::Path directory,
+                       sim::Print print, sim::Random random, sim::RunResult& result)
     : plan_(plan),
-      checker_(checker),
+      checkers_(checkers),
       directory_(std::move(directory)),
       random_(random),
       cluster_(node_settings_of(plan), random_.split("cluster"), result),
       faults_(cluster_, draw_fault_options(plan, sim::Random(random).split("fault options")), random_.split("faults")) {
   cluster_.observers.push_back(this);
+  for (v1::GroupNumber group = kGroup; group <= (plan.moves_group ? kGroup : plan.groups); ++group) {
+    groups.insert(group);
+  }
   if (print != nullptr) {
     cluster_.narrator = std::make_unique<sim::Narrator>(cluster_.queue(), std::move(print));
   }
@@ -86,6 +89,8 @@ void Supervisor::on_tick(std::uint64_t) {
   for (Server* server : cluster_.servers<Server>(&Server::member)) {
     if (const std::optional<std::string> reason = server->stop_reason(); reason && random_.chance(1, 3)) {
       handle_stop(*server, *reason);
+    } else if (server->has_group() && !cluster_.is_paused(*server)) {
+      server->open_groups();
     }
   }
 }
@@ -105,16 +110,15 @@ void Supervisor::handle_stop(Server& server, const std::string& reason) {
 /// True if the cluster can afford to lose a copy of the state: every state machine is open and nearly up to date. One
 /// that is not open may be damaged, and one that waits for a snapshot has no state.
 bool Supervisor::has_spare_replicas() const {
-  const std::uint64_t index = checker_.history().step_at(checker_.history().size()).index;
-  return cluster_
-      .servers<Server>([index](const Server& server) {
-        if (!server.has_group() || server.stop_reason()) {
-          return true;
-        }
-        const StateMachineStatus state_machine = server.member()->groups().state_machine_status(kGroup);
-        return !state_machine.is_open || state_machine.applied + 20 < index;
-      })
-      .empty();
+  const auto is_behind = [this](const Server& server) {
+    return server.stop_reason() || std::ranges::any_of(groups, [&](v1::GroupNumber group) {
+             const History& history = checker(group).history();
+             const auto status =
+                 server.has_group(group) ? server.member()->groups().state_machine_status(group) : StateMachineStatus();
+             return !status.is_open || status.applied + 20 < history.step_at(history.size()).index;
+           });
+  };
+  return cluster_.servers<Server>(is_behind).empty();
 }
 
 std::string Supervisor::describe(const sim::Server& member) const {

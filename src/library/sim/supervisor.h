@@ -5,7 +5,9 @@
 // Owned by the run.
 
 #include <cstdint>
+#include <deque>
 #include <functional>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -22,8 +24,8 @@ class Supervisor final : private sim::ClusterObserver {
  public:
   /// `directory` is an empty directory in the real file system. `print` may be empty. The references must outlive this
   /// object.
-  Supervisor(const Plan& plan, StateMachineChecker& checker, v1::Path directory, sim::Print print, sim::Random random,
-             sim::RunResult& result);
+  Supervisor(const Plan& plan, std::deque<StateMachineChecker>& checkers, v1::Path directory, sim::Print print,
+             sim::Random random, sim::RunResult& result);
   ~Supervisor() override { cluster_.remove_servers(); }
 
   /// Adds a stopped server with the next id. It must be among `members`.
@@ -40,12 +42,13 @@ class Supervisor final : private sim::ClusterObserver {
 
   [[nodiscard]] sim::Cluster& cluster() { return cluster_; }
   [[nodiscard]] const Plan& plan() const { return plan_; }
-  [[nodiscard]] StateMachineChecker& checker() const { return checker_; }
+  [[nodiscard]] StateMachineChecker& checker(v1::GroupNumber group = kGroup) const { return checkers_[group - 1]; }
   [[nodiscard]] const v1::Path& directory() const { return directory_; }
 
   /// Called before the objects of a process are destroyed.
   std::function<void(const Server&)> on_process_ends;
   bool is_after_recovery = false;
+  std::set<v1::GroupNumber> groups;  ///< those that exist; each process opens them
 
  private:
   [[nodiscard]] bool has_spare_replicas() const override;
@@ -54,7 +57,7 @@ class Supervisor final : private sim::ClusterObserver {
   void handle_stop(Server& server, const std::string& reason);
 
   const Plan& plan_;
-  StateMachineChecker& checker_;
+  std::deque<StateMachineChecker>& checkers_;  ///< one for each group
   const v1::Path directory_;
   sim::Random random_;
   sim::Cluster cluster_;

@@ -81,6 +81,23 @@ Status write_backup(SnapshotReader& snapshot, const std::filesystem::path& backu
   return sync_real_directory(backup.parent_path(), config);
 }
 
+Status seed_group(SnapshotReader& snapshot, GroupFiles& files, const std::atomic<bool>& is_cancelled) {
+  SnapshotWriter state(files, group::kFirstGeneration);
+  while (!is_cancelled) {
+    const Result<env::RecordPage> page = snapshot.read_page(kMaxBlockBytes);
+    QUORATE_TRY(page);
+    codec::Reader records(page->bytes);
+    for (const auto [key_size, value_size] : page->sizes) {
+      const ByteView key = records.bytes(key_size);
+      QUORATE_TRY(state.write(key, records.bytes(value_size)));
+    }
+    if (page->is_last) {
+      return state.finish(group::kRestoredEntry.index);
+    }
+  }
+  return fail(ErrorCode::io, "the group has stopped");
+}
+
 Result<std::uint32_t> restore_group(GroupId group, const std::filesystem::path& backup, const FileConfig& config,
                                     env::FileSystem& files, env::RecordStore& records) {
   Result<std::unique_ptr<env::File>> file = open_real_file(backup, env::OpenMode::existing, config);

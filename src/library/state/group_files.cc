@@ -35,7 +35,10 @@ Status unless_code(Status status, ErrorCode harmless) {
 }  // namespace
 
 GroupFiles::GroupFiles(GroupId group, FileConfig config, env::FileSystem& files)
-    : config_(std::move(config)), files_(files), directory_("group-" + std::to_string(number_of(group))) {}
+    : config_(std::move(config)),
+      files_(files),
+      directory_("group-" + std::to_string(number_of(group)) +
+                 (timeline_of(group) == 0 ? "" : "." + std::to_string(timeline_of(group)))) {}
 
 std::string GroupFiles::path_of(Generation generation, std::string_view ending) const {
   return directory_ + "/state-" + std::to_string(generation.value()) + "-" + std::string(ending);

@@ -4,6 +4,7 @@
 //   group-7/state-G-I    generation G at log index I: the metadata, then the bytes of an in-memory state machine
 //   group-7/machine-G/   the directory of an on-disk state machine
 //   group-7/copy-N/      a copy of that directory, while a snapshot or a backup needs it
+//   group-7.T/           the same for timeline T, after a recovery
 //
 // Invariant: a state file gets its final name only when it is complete and durable.
 // The calls block. Any thread, but only one at a time for each file.

@@ -38,7 +38,7 @@ void Sessions::expire(std::uint64_t now_ms) {
   }
 }
 
-Sessions::Known Sessions::look_up(std::uint64_t id, std::uint64_t number, std::uint64_t now_ms) {
+Sessions::Known Sessions::look_up(std::uint64_t id, std::uint64_t number, std::uint64_t now_ms, std::uint64_t after) {
   const auto found = sessions_.find(id);
   if (found == sessions_.end()) {
     return {Known::Kind::no_session};
@@ -53,6 +53,9 @@ Sessions::Known Sessions::look_up(std::uint64_t id, std::uint64_t number, std::u
     return {Known::Kind::completed, &reply->second};
   }
   const std::uint64_t highest = session.replies.empty() ? 0 : session.replies.rbegin()->first;
+  if (highest < after && !QUORATE_INJECTED_BUG(library_session_skips_failed)) {
+    return {Known::Kind::too_early};
+  }
   return {number < highest && highest - number >= kWindow ? Known::Kind::forgotten : Known::Kind::is_new};
 }
 

@@ -31,7 +31,7 @@ class Sessions {
   static constexpr std::uint64_t kLargeBytes = 1U << 20;
 
   struct Known {
-    enum class Kind : std::uint8_t { is_new, completed, no_session, forgotten };
+    enum class Kind : std::uint8_t { is_new, completed, no_session, forgotten, too_early };
     Kind kind = Kind::is_new;
     const std::string* reply = nullptr;  ///< for `completed`; valid until the next change
   };
@@ -40,8 +40,9 @@ class Sessions {
   [[nodiscard]] std::uint64_t open(std::uint64_t random, std::uint64_t timeout_ms, std::uint64_t now_ms);
   void close(std::uint64_t id);
   void expire(std::uint64_t now_ms);
-  /// Checks whether the session has already applied the command `number`. Also renews the session.
-  [[nodiscard]] Known look_up(std::uint64_t id, std::uint64_t number, std::uint64_t now_ms);
+  /// Checks whether the session has already applied the command `number`. A new command is `too_early` until the
+  /// session has applied the number `after` or a higher one. Also renews the session.
+  [[nodiscard]] Known look_up(std::uint64_t id, std::uint64_t number, std::uint64_t now_ms, std::uint64_t after = 0);
   /// Stores the reply to the command `number`. Call only after look_up() has returned `is_new`.
   void remember(std::uint64_t id, std::uint64_t number, std::string reply);
 

@@ -9,7 +9,7 @@ namespace quorate::node {
 
 void GroupPlacement::place(const consensus::Membership& target) {
   if (target.voters.empty()) {
-    *this = {.epoch = epoch + 1, .is_settled = true};
+    *this = {.epoch = epoch + 1, .is_settled = true, .origin = origin};
   } else if (std::ranges::none_of(leaving, [&target](NodeId node) { return target.contains(node); })) {
     for (const NodeId node : wanted.all_nodes()) {
       sources.insert(node);
@@ -24,6 +24,8 @@ void GroupPlacement::place(const consensus::Membership& target) {
 void GroupPlacement::settle() {
   is_settled = true;
   leaving.merge(sources);
+  before = {};
+  origin = {};
 }
 
 void GroupPlacement::keep_only(const std::set<NodeId>& members) {
@@ -53,7 +55,9 @@ std::string GroupPlacement::encode() const {
   out.number(4, epoch).number_if_set(5, is_settled);
   add(6, sources);
   add(7, leaving);
-  return out.take();
+  add(8, before.voters);
+  add(9, before.learners);
+  return out.number_if_set(10, origin.value()).take();
 }
 
 GroupPlacement GroupPlacement::decode(ByteView message) {
@@ -67,6 +71,10 @@ GroupPlacement GroupPlacement::decode(ByteView message) {
       placement.is_settled = in.value() != 0;
     } else if (in.is_varint(6) || in.is_varint(7)) {
       (in.number() == 6 ? placement.sources : placement.leaving).emplace(in.value());
+    } else if (in.is_varint(8) || in.is_varint(9)) {
+      (in.number() == 8 ? placement.before.voters : placement.before.learners).emplace_back(in.value());
+    } else if (in.is_varint(10)) {
+      placement.origin = GroupId(in.value());
     }
   }
   return placement;

@@ -8,7 +8,7 @@
 // Invariants:
 //   1. Every member that the group may need for a quorum is a host.
 //   2. A leaving member is not wanted. So it never deletes a replica that the group counts on again.
-//   3. A deleted group stays deleted.
+//   3. A deleted group stays deleted. A group with another id may succeed it (MemberTable::replacing()).
 // A value type, and a part of the replicated MemberTable.
 
 #include <cstdint>
@@ -26,8 +26,13 @@ struct GroupPlacement {
   bool is_settled = false;
   std::set<NodeId> sources{};  ///< the hosts of earlier epochs; empty once the group has settled
   std::set<NodeId> leaving{};
+  consensus::Membership before{};  ///< the members before the move, until it has settled; empty before version 4
+  /// The deleted group from whose copy this one begins, until it has settled. Such copies are kept meanwhile.
+  GroupId origin{};
 
   [[nodiscard]] bool is_deleted() const { return wanted.voters.empty(); }
+  /// True if the group waits for an operator to choose a copy of `origin`.
+  [[nodiscard]] bool is_lost() const { return is_deleted() && !origin.is_none(); }
   [[nodiscard]] bool is_host(NodeId node) const { return wanted.contains(node) || sources.contains(node); }
 
   /// Begins a move to `target`, or deletes the group if `target` has no voters. Does nothing if `target` has a leaving

@@ -22,6 +22,8 @@ constexpr std::uint32_t kPlacementField = 6;
 constexpr std::uint32_t kPlacingField = 7;
 constexpr std::uint32_t kSettlingField = 8;
 constexpr std::uint32_t kReleasingField = 9;
+constexpr std::uint32_t kReplacingField = 10;
+constexpr std::uint32_t kSuccessorField = 11;  // of a Placement
 
 /// One member, in a membership or a publication.
 struct MemberEntry {
@@ -79,8 +81,19 @@ std::pair<GroupId, consensus::Membership> decode_listed(ByteView message) {
   return listed;
 }
 
-std::string encode_placed(std::uint32_t field, GroupId group, const GroupPlacement& placement) {
-  const std::string message = codec::FieldWriter().number(1, group.value()).take() + placement.encode();
+GroupId successor_in(ByteView placement) {
+  for (codec::FieldReader in(placement); in.next();) {
+    if (in.is_varint(kSuccessorField)) {
+      return GroupId(in.value());
+    }
+  }
+  return {};
+}
+
+std::string encode_placed(std::uint32_t field, GroupId group, const GroupPlacement& placement, GroupId successor = {}) {
+  const std::string message =
+      codec::FieldWriter().number(1, group.value()).number_if_set(kSuccessorField, successor.value()).take() +
+      placement.encode();
   return codec::FieldWriter().bytes(field, message).take();
 }
 
@@ -108,8 +121,9 @@ Buffer MemberTable::listing(GroupId group, const consensus::Membership& first) {
   return Buffer::adopt(codec::FieldWriter().bytes(kListedGroupField, encode_listed(group, first)).take());
 }
 
-Buffer MemberTable::placing(GroupId group, std::uint64_t epoch, const consensus::Membership& target) {
-  return Buffer::adopt(encode_placed(kPlacingField, group, {.wanted = target, .epoch = epoch}));
+Buffer MemberTable::placing(GroupId group, std::uint64_t epoch, const consensus::Membership& target,
+                            const consensus::Membership& before) {
+  return Buffer::adopt(encode_placed(kPlacingField, group, {.wanted = target, .epoch = epoch, .before = before}));
 }
 
 Buffer MemberTable::settling(GroupId group, std::uint64_t epoch) {
@@ -118,6 +132,12 @@ Buffer MemberTable::settling(GroupId group, std::uint64_t epoch) {
 
 Buffer MemberTable::releasing(GroupId group, std::uint64_t epoch, NodeId node) {
   return Buffer::adopt(encode_placed(kReleasingField, group, {.epoch = epoch, .leaving = {node}}));
+}
+
+Buffer MemberTable::replacing(GroupId group, std::uint64_t epoch, GroupId successor,
+                              const consensus::Membership& target, GroupId origin) {
+  return Buffer::adopt(
+      encode_placed(kReplacingField, group, {.wanted = target, .epoch = epoch, .origin = origin}, successor));
 }
 
 const GroupPlacement* MemberTable::placement_of(GroupId group) const {
@@ -163,7 +183,8 @@ void MemberTable::apply(ByteView command) {
       if (!first.voters.empty() && first.all_nodes() == members()) {
         groups_.try_emplace(group, std::move(first));
       }
-    } else if (in.is_bytes(kPlacingField) || in.is_bytes(kSettlingField) || in.is_bytes(kReleasingField)) {
+    } else if (in.is_bytes(kPlacingField) || in.is_bytes(kSettlingField) || in.is_bytes(kReleasingField) ||
+               in.is_bytes(kReplacingField)) {
       apply_step(in.number(), in.bytes());
     }
   }
@@ -177,11 +198,14 @@ void MemberTable::apply_step(std::uint32_t field, ByteView message) {
   const GroupId group = decode_listed(message).first;
   const GroupPlacement step = GroupPlacement::decode(message);
   const GroupPlacement* const present = placement_of(group);
-  if (step.epoch != (present == nullptr ? 0 : present->epoch) || (present != nullptr && present->is_deleted())) {
+  if (step.epoch != (present == nullptr ? 0 : present->epoch) ||
+      !std::ranges::includes(members(), step.wanted.all_nodes())) {
     return;
   }
-  if (field == kPlacingField) {
-    place(group, step.wanted);
+  if (field == kReplacingField) {
+    replace(group, successor_in(message), step);
+  } else if (field == kPlacingField && (present == nullptr || !present->is_deleted())) {
+    place(group, step);
   } else if (field == kSettlingField && present != nullptr) {
     placements_.at(group).settle();
   } else if (present != nullptr && !step.leaving.empty()) {
@@ -189,15 +213,31 @@ void MemberTable::apply_step(std::uint32_t field, ByteView message) {
   }
 }
 
-void MemberTable::place(GroupId group, const consensus::Membership& target) {
-  const std::vector<NodeId> all = members();
-  if (!std::ranges::includes(all, target.all_nodes())) {
+void MemberTable::place(GroupId group, const GroupPlacement& step) {
+  if (groups_.try_emplace(group, step.wanted).second) {
+    placements_[group] = {.wanted = step.wanted, .epoch = 1, .is_settled = true};
     return;
   }
-  if (groups_.try_emplace(group, target).second) {
-    placements_[group] = {.wanted = target, .epoch = 1, .is_settled = true};
-  } else {
-    placements_.try_emplace(group, GroupPlacement{.sources = {all.begin(), all.end()}}).first->second.place(target);
+  const std::vector<NodeId> all = members();
+  GroupPlacement& placed =
+      placements_.try_emplace(group, GroupPlacement{.sources = {all.begin(), all.end()}}).first->second;
+  // The caller may not have seen that the last move has settled.
+  const consensus::Membership before = placed.is_settled && !step.before.voters.empty() ? placed.wanted : step.before;
+  placed.place(step.wanted);
+  if (!placed.is_settled) {
+    placed.before = before;
+  }
+}
+
+void MemberTable::replace(GroupId group, GroupId successor, const GroupPlacement& step) {
+  const GroupPlacement* const present = placement_of(group);
+  const bool is_new = step.origin.is_none();
+  const bool are_copies_kept = step.origin == group || (present != nullptr && step.origin == present->origin);
+  if ((is_new || are_copies_kept) &&
+      groups_.try_emplace(successor, is_new ? step.wanted : consensus::Membership()).second) {
+    placements_[group] = {.epoch = step.epoch + 1, .is_settled = true};
+    placements_[successor] = {
+        .wanted = step.wanted, .epoch = 1, .is_settled = is_new || step.is_deleted(), .origin = step.origin};
   }
 }
 

@@ -39,9 +39,14 @@ class MemberTable {
   /// The commands for the steps of a GroupPlacement. Each has an effect only while the group's placement has this
   /// `epoch`, which is 0 if it has none. placing() also lists the group, and has no effect if `target` has a node that
   /// is not a member.
-  [[nodiscard]] static Buffer placing(GroupId group, std::uint64_t epoch, const consensus::Membership& target);
+  [[nodiscard]] static Buffer placing(GroupId group, std::uint64_t epoch, const consensus::Membership& target,
+                                      const consensus::Membership& before = {});
   [[nodiscard]] static Buffer settling(GroupId group, std::uint64_t epoch);
   [[nodiscard]] static Buffer releasing(GroupId group, std::uint64_t epoch, NodeId node);
+  /// Deletes `group`, and lists `successor` with the placement `target`. If it has an `origin` (see GroupPlacement), it
+  /// has no initial members: the only voter of `target` starts it from its copy.
+  [[nodiscard]] static Buffer replacing(GroupId group, std::uint64_t epoch, GroupId successor,
+                                        const consensus::Membership& target, GroupId origin);
 
   void apply(ByteView command);
   [[nodiscard]] Buffer save() const;
@@ -60,7 +65,8 @@ class MemberTable {
  private:
   void remove_all_but(const std::set<NodeId>& members);
   void apply_step(std::uint32_t field, ByteView message);
-  void place(GroupId group, const consensus::Membership& target);
+  void place(GroupId group, const GroupPlacement& step);
+  void replace(GroupId group, GroupId successor, const GroupPlacement& step);
   void raise_version();
   [[nodiscard]] bool is_member(NodeId node) const;
 

@@ -246,7 +246,37 @@ static void a_learner_joins_and_hosts_a_group(Member a) {
   assert(strcmp(status->voters[0], "a") == 0 && status->voters[1] == NULL && strcmp(status->learners[0], "b") == 0);
   quorate_group_status_free(status);
   EXPECT_WAIT(quorate_node_remove_member(a.node, "x"), QUORATE_OK, "");
+  EXPECT_WAIT(quorate_node_cancel_move(a.node, 2), QUORATE_REFUSED, "not moving");
+  EXPECT_WAIT(quorate_node_place_group(a.node, 2, (const char*[]){"a", "b", NULL}, NULL), QUORATE_OK, "");
+  assert(quorate_wait(quorate_node_move_progress(a.node, 2), &result) == QUORATE_OK && strstr(result.data, "a votes"));
+  quorate_result_free(&result);
   stop(b);
+}
+
+static void a_group_without_a_majority_is_recovered(Member a) {
+  assert(quorate_wait(quorate_node_plan_recovery(a.node, 2), &result) == QUORATE_OK);
+  assert(strstr(result.data, "b does not respond") != NULL);
+  const uint64_t plan = result.number;
+  quorate_result_free(&result);
+  EXPECT_WAIT(quorate_node_recover_group(a.node, 2, plan), QUORATE_OK, "");
+  const quorate_group_status* status = quorate_group_get_status(a.on_disk);
+  assert(status->timeline == 1 && !status->is_moving);
+  quorate_group_status_free(status);
+  expect_sums(a);
+}
+
+static bool is_short(void* context, uint32_t group, const char* command, size_t size) { return size == 1; }
+
+static void a_command_does_not_overtake_one_that_was_refused(quorate_options options) {
+  options.disk_reserve_bytes = &(uint64_t){(uint64_t)1 << 60};
+  options.frees_space = is_short;
+  const Member full = start(options);
+  const uint64_t session = EXPECT_WAIT(quorate_group_open_session(full.in_memory), QUORATE_OK, "");
+  EXPECT_WAIT(quorate_group_submit_once(full.in_memory, "xx", 2, session, 10), QUORATE_NOT_DONE, "full");
+  EXPECT_WAIT(quorate_group_submit_once(full.in_memory, "x", 1, session, 20), QUORATE_NOT_DONE, "number 10");
+  EXPECT_WAIT(quorate_group_submit_once(full.in_memory, "x", 1, session, 10), QUORATE_OK, "7");
+  EXPECT_WAIT(quorate_group_submit_once(full.in_memory, "x", 1, session, 20), QUORATE_OK, "8");
+  stop(full);
 }
 
 static void the_state_survives(quorate_options options) {
@@ -271,10 +301,12 @@ int main(int count, char** words) {
   status_and_metrics_describe_the_member(a);
   snapshots_and_backups_report_their_index(a);
   a_learner_joins_and_hosts_a_group(a);
+  a_group_without_a_majority_is_recovered(a);
   stop(a);
 
   EXPECT(quorate_node_recover(&original, &result), QUORATE_OK, "");
   the_state_survives(original);
+  a_command_does_not_overtake_one_that_was_refused(original);
 
   const quorate_options restored = options_of(2, 2);
   EXPECT(quorate_node_restore(&restored, (uint32_t[]){1, 2}, (const char*[]){"1.backup", "2.backup"}, 2, &result),

@@ -106,7 +106,7 @@ def test_a_recovery_deletes_a_group_whose_state_has_not_reached_the_survivor(mem
     b.kill(), c.kill()
     assert recover(c) == "ok"
     assert c.start().state()[0] == 1
-    assert c.attempt(f"place_group {number} c", NODE) == ("refused", f"group {number} was deleted")
+    assert f'a group is not recovered why="group {number} was deleted"' in c.log_path.read_text()
 
 
 def test_two_members_without_their_directories_found_no_second_cluster(members):
@@ -216,7 +216,8 @@ def test_a_group_moves_under_load_returns_and_is_deleted(members):
     e.start()
     for host in (d, e):
         wait_for(lambda host=host: not (files_of(host) / "group-1").exists(), 60, f"{host.name} deletes its files")
-    assert b.attempt("place_group 1 b", NODE)[0] == "refused"
+    b.call("place_group 1 b d", NODE)
+    assert Session(b).submit(b) == b.call("timeline") == "1", "the number is used again, for an empty group"
     assert Session(b, group=2).submit(d) == "1"
 
 

@@ -1,59 +1,20 @@
-#include "library/service/group_mover.h"
+#include "library/service/placement/group_mover.h"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
 #include "base/injected_bug.h"
-#include "consensus/contract/membership_codec.h"
-#include "library/service/member_options.h"
+#include "library/state/group_number.h"
+#include "node/replicas/move_stages.h"
 #include "service/members/change_safety_checks.h"
 
 namespace quorate::library {
-namespace {
 
-using node::GroupPlacement;
-using node::MemberTable;
 using service::ResponseCallback;
-
-constexpr int kStepsPerElectionTimeout = 20;
-constexpr int kElectionTimeoutsForAStep = 3;
-
-v1::Error waiting_for(std::string reason) { return {v1::ErrorCode::not_done, std::move(reason)}; }
-
-std::string name_in(const MemberTable& table, NodeId member) {
-  return member_at(consensus::member_urls_from_text(member, table.urls().at(member).view()).urls).name;
-}
-
-}  // namespace
-
-GroupMover::GroupMover(node::Node& node, const LocalReplicas& replicas, Duration timeout)
-    : node_(node),
-      replicas_(replicas),
-      calls_({.clock = node.context().clock,
-              .loop = node.context().loop,
-              .timeout = timeout,
-              .sweep_interval = node.context().election_timeout / kStepsPerElectionTimeout,
-              .max_calls = kMaxAtOnce},
-             Calls::OnSweep::to<&GroupMover::on_sweep>(this)) {}
-
-Instant GroupMover::step_deadline() const {
-  return node_.context().clock.now() + kElectionTimeoutsForAStep * node_.context().election_timeout;
-}
 
 void GroupMover::close() {
   is_closed_ = true;
   timer_.cancel();
-}
-
-v1::Placement GroupMover::names_in(const consensus::Membership& members) const {
-  v1::Placement names;
-  for (const NodeId member : members.all_nodes()) {
-    (members.is_voter(member) ? names.voters : names.learners).push_back(name_in(this->members().table(), member));
-  }
-  std::ranges::sort(names.voters);
-  std::ranges::sort(names.learners);
-  return names;
 }
 
 std::optional<std::string> GroupMover::needs(NodeId member) const {
@@ -64,152 +25,38 @@ std::optional<std::string> GroupMover::needs(NodeId member) const {
     }
     const auto remaining = static_cast<std::size_t>(std::ranges::count_if(placed.wanted.voters, remains));
     if (placed.wanted.is_voter(member) && remaining <= placed.wanted.voters.size() / 2) {
-      return group_text(group) + " would have no reachable majority; move it first, or delete it if it is lost";
+      return group_text(group) + " would have no reachable majority; move it first, or see Node::plan_recovery";
     }
   }
   return std::nullopt;
 }
 
-// ---- the user's calls -----------------------------------------------------------------------------------
-
-void GroupMover::place(v1::GroupNumber number, v1::Placement placement, Done<void> done) {
-  std::set<std::string> names(placement.voters.begin(), placement.voters.end());
-  names.insert(placement.learners.begin(), placement.learners.end());
-  if (placement.voters.empty() || names.size() < placement.voters.size() + placement.learners.size()) {
-    done(v1::Error{v1::ErrorCode::refused, "a Placement needs at least one voter, and may name each member only once"});
-  } else {
-    begin(number, std::move(placement), std::move(done));
-  }
-}
-
-void GroupMover::begin(v1::GroupNumber number, v1::Placement placement, Done<void> done) {
-  if (const Status checked = check_group_number(number); !checked) {
-    done(public_error(checked.error()));
-    return;
-  }
-  calls_.add({group_of(number), std::move(placement)}, Instant::max(), std::move(done));
-  calls_.sweep_at(node_.context().clock.now());
-}
-
-void GroupMover::on_sweep(std::uint64_t, Calls::Call& call, service::CallStatus status) {
-  using service::CallStatus;
-  v1::Result<void> result = status == CallStatus::stopped ? v1::Error{v1::ErrorCode::stopped, "the node has stopped"}
-                            : status == CallStatus::rejected
-                                ? waiting_for(std::to_string(kMaxAtOnce) + " placements are already pending")
-                                : advance(call);
-  const bool has_not_ended = !result && result.error().code != v1::ErrorCode::refused;
-  if (has_not_ended && status == CallStatus::pending && result.error().code == v1::ErrorCode::not_done) {
-    return;
-  }
-  if (has_not_ended) {
-    result = v1::Error{call.may_have_happened ? v1::ErrorCode::unknown : result.error().code,
-                       "the change of " + group_text(call.group) + " has not completed: " + result.error().text};
-  }
-  if (const auto active = active_calls_.find(call.group);
-      active != active_calls_.end() && active->second == call.ticket) {
-    active_calls_.erase(active);
-  }
-  calls_.pass(call.ticket, result);
-}
-
-v1::Result<void> GroupMover::advance(Calls::Call& call) {
-  const auto to_call = ResponseCallback::to<&GroupMover::on_call_response>(this, call.ticket);
-  if (active_calls_.try_emplace(call.group, call.ticket).first->second != call.ticket) {
-    return waiting_for("an earlier call for it is still in progress");
-  }
-  if (!call.is_confirmed && !std::exchange(call.is_requesting, true)) {
-    node_.member_sync().members().confirm(step_deadline(), to_call);
-  }
-  if (!call.is_confirmed) {
-    return waiting_for("no leader has responded");
-  }
-  if (members().table().version() < node::MemberGroup::kPlacementVersion) {
-    return waiting_for("it needs every member to have started once, and none with Quorate 0.3 or older");
-  }
-  const v1::Result<consensus::Membership> target = resolve(call.placement);
-  if (!target) {
-    return v1::Error{call.may_have_happened ? v1::ErrorCode::unknown : v1::ErrorCode::refused, target.error().text};
-  }
-  const GroupPlacement* const placed = members().table().placement_of(call.group);
-  if (placed != nullptr && placed->wanted == *target) {
-    call.may_have_happened = true;
-    call.epoch = placed->epoch - 1;
-    return placed->is_settled ? v1::Result<void>() : waiting_for("it is still moving");
-  }
-  if (placed != nullptr && placed->is_deleted()) {
-    return v1::Error{v1::ErrorCode::refused, group_text(call.group) + " was deleted"};
-  }
-  const std::uint64_t epoch = placed == nullptr ? 0 : placed->epoch;
-  if (call.epoch.value_or(epoch) != epoch && !target->voters.empty()) {
-    return v1::Error{v1::ErrorCode::unknown, "its placement was changed by another call"};
-  }
-  for (const NodeId member : target->all_nodes()) {
-    if (placed != nullptr && placed->leaving.contains(member)) {
-      return waiting_for("'" + name_in(members().table(), member) + "' has not deleted its earlier replica yet");
-    }
-  }
-  if (!std::exchange(call.is_requesting, true)) {
-    call.may_have_happened = true;
-    call.epoch = epoch;
-    members().change_placement(MemberTable::placing(call.group, epoch, *target), step_deadline(), to_call);
-  }
-  return waiting_for("no leader has responded");
-}
-
-v1::Result<consensus::Membership> GroupMover::resolve(const v1::Placement& placement) const {
-  std::map<std::string, NodeId> ids;
-  for (const NodeId member : members().table().members()) {
-    ids.emplace(name_in(members().table(), member), member);
-  }
-  consensus::Membership target;
-  for (const auto& [names, nodes] :
-       {std::pair(&placement.voters, &target.voters), std::pair(&placement.learners, &target.learners)}) {
-    for (const std::string& name : *names) {
-      if (!ids.contains(name)) {
-        return v1::Error{v1::ErrorCode::refused, "the cluster has no member '" + name + "'"};
-      }
-      nodes->push_back(ids.at(name));
-    }
-    std::ranges::sort(*nodes);
-  }
-  return target;
-}
-
-void GroupMover::on_call_response(std::uint64_t ticket, const service::Response& response) {
-  if (Calls::Call* const call = calls_.find(ticket); call != nullptr) {
-    call->is_requesting = false;
-    if (response.outcome == service::Outcome::ok && !std::exchange(call->is_confirmed, true)) {
-      calls_.sweep_at(node_.context().clock.now());
-    }
-  }
-}
-
-// ---- the steps of the hosts -----------------------------------------------------------------------------
-
 void GroupMover::schedule_tick(Duration delay) {
   if (!is_closed_) {
-    timer_.arm_no_later_than(node_.context().clock.now() + delay);
+    timer_.arm_no_later_than(context_.clock.now() + delay);
   }
 }
 
 void GroupMover::on_tick(std::uint64_t) {
-  const NodeId self = node_.identity().self;
   for (const auto& [group, placed] : members().table().placements()) {
-    const bool has_left = placed.leaving.contains(self) && !replicas_.has_data(group);
-    if ((!has_left && !must_lead_move(group, placed)) || !steps_.try_emplace(group, placed.epoch).second) {
+    if (moves_.contains(group) && moves_.at(group).has_step) {
       continue;
     }
-    if (has_left) {
-      members().change_placement(MemberTable::releasing(group, placed.epoch, self), step_deadline(),
+    if (placed.leaving.contains(context_.self) && !replicas_.has_data(group)) {
+      moves_[group].has_step = true;
+      members().change_placement(node::MemberTable::releasing(group, placed.epoch, context_.self),
+                                 step_deadline(context_),
                                  ResponseCallback::to<&GroupMover::on_step_ended>(this, group.value()));
-    } else {  // the ReadIndex keeps a leader with an old table from bringing back former hosts
-      node_.member_sync().members().confirm(step_deadline(),
-                                            ResponseCallback::to<&GroupMover::on_confirmed>(this, group.value()));
+    } else if (must_lead_move(group)) {
+      begin_step(group, moves_[group]);
+    } else {
+      moves_.erase(group);
     }
   }
 }
 
-bool GroupMover::must_lead_move(GroupId group, const GroupPlacement& placed) const {
+bool GroupMover::must_lead_move(GroupId group) const {
+  const node::GroupPlacement& placed = placement_of(group);
   if (replicas_.running_service(group) == nullptr || placed.is_deleted()) {
     return false;
   }
@@ -217,28 +64,69 @@ bool GroupMover::must_lead_move(GroupId group, const GroupPlacement& placed) con
   return status.role == consensus::Role::leader && (!placed.is_settled || !service::is_in_step(status, placed.wanted));
 }
 
-void GroupMover::on_confirmed(std::uint64_t id, const service::Response& response) {
+void GroupMover::begin_step(GroupId group, Move& move) {
+  const node::GroupPlacement& placed = placement_of(group);
+  const Term term = node_.host().status(group).term;
+  if (move.epoch != placed.epoch || move.term != term) {
+    move = {.epoch = placed.epoch, .term = term, .min_applied = replicas_.running_service(group)->status().applied};
+  }
+  move.has_step = true;
+  const auto confirm_table = [this, group, &move](std::optional<ReplicaReports> reports) {
+    move.reports = std::move(reports);
+    node_.member_sync().members().confirm(step_deadline(context_),
+                                          ResponseCallback::to<&GroupMover::on_table_confirmed>(this, group.value()));
+  };
+  if (members().table().version() < node::MemberGroup::kReplacementVersion ||
+      QUORATE_INJECTED_BUG(library_votes_before_it_runs)) {
+    confirm_table(std::nullopt);
+  } else {
+    survey_.ask(group, placed.wanted.voters, confirm_table);
+  }
+}
+
+bool GroupMover::may_continue(GroupId group, const service::Response& response) const {
+  const Move& move = moves_.at(group);
+  return response.outcome == service::Outcome::ok && !is_closed_ && must_lead_move(group) &&
+         placement_of(group).epoch == move.epoch && node_.host().status(group).term == move.term;
+}
+
+void GroupMover::on_table_confirmed(std::uint64_t id, const service::Response& response) {
   const GroupId group(id);
-  const GroupPlacement& placed = *members().table().placement_of(group);
-  if (response.outcome != service::Outcome::ok || is_closed_ || !must_lead_move(group, placed)) {
+  if (!may_continue(group, response)) {
     on_step_ended(id, response);
     return;
   }
-  steps_[group] = placed.epoch;
-  replicas_.running_service(group)->change_members(
-      {.kind = service::MemberChange::Kind::follow, .voters = placed.wanted.voters, .learners = placed.wanted.learners},
-      step_deadline(), ResponseCallback::to<&GroupMover::on_followed>(this, id));
+  Move& move = moves_.at(group);
+  GroupService& service = *replicas_.running_service(group);
+  node::MoveFacts facts = node::move_facts_of(node_.host().replica(group), LogIndex());
+  facts.is_reported = true;  // a member is not wanted again before it has deleted its earlier replica
+  std::erase_if(facts.ready, [&move](NodeId member) {
+    return move.reports && (!(*move.reports)[member].is_running || (*move.reports)[member].applied < move.min_applied);
+  });
+  const node::MoveStage stage = node::next_stage(facts, placement_of(group).wanted);
+  if (std::holds_alternative<node::MoveIsDone>(stage)) {
+    service.confirm(step_deadline(context_), ResponseCallback::to<&GroupMover::on_members_confirmed>(this, id));
+    return;
+  }
+  const Instant now = context_.clock.now();
+  if (const auto* const next = std::get_if<consensus::Membership>(&stage)) {
+    service.reconfigure(*next);
+  } else if (const NodeId* const successor = std::get_if<NodeId>(&stage); successor && now >= move.next_transfer) {
+    move.next_transfer = now + 2 * context_.election_timeout;  // commands wait during an attempt
+    node_.host().replica(group).transfer_leadership(*successor);
+  }
+  if (now >= move.next_raise) {
+    move.next_raise = now + context_.election_timeout / 2;
+    move.min_applied = service.status().applied;
+  }
+  on_step_ended(id, response);
 }
 
-/// A successful membership change ends with a ReadIndex, even if it has changed nothing.
-void GroupMover::on_followed(std::uint64_t id, const service::Response& response) {
+void GroupMover::on_members_confirmed(std::uint64_t id, const service::Response& response) {
   const GroupId group(id);
-  const GroupPlacement& placed = *members().table().placement_of(group);
-  if (response.outcome == service::Outcome::ok && !is_closed_ && must_lead_move(group, placed) &&
-      placed.epoch == steps_.at(group) &&
-      (service::is_in_step(node_.host().status(group), placed.wanted) ||
-       QUORATE_INJECTED_BUG(library_group_settles_early))) {
-    members().change_placement(MemberTable::settling(group, placed.epoch), step_deadline(),
+  const node::GroupPlacement& placed = placement_of(group);
+  if (may_continue(group, response) && service::is_in_step(node_.host().status(group), placed.wanted)) {
+    members().change_placement(node::MemberTable::settling(group, placed.epoch), step_deadline(context_),
                                ResponseCallback::to<&GroupMover::on_step_ended>(this, id));
   } else {
     on_step_ended(id, response);
@@ -246,8 +134,8 @@ void GroupMover::on_followed(std::uint64_t id, const service::Response& response
 }
 
 void GroupMover::on_step_ended(std::uint64_t group, const service::Response& /*response*/) {
-  steps_.erase(GroupId(group));
-  schedule_tick(node_.context().election_timeout / kStepsPerElectionTimeout);
+  moves_.at(GroupId(group)).has_step = false;
+  schedule_tick(step_interval(context_));
 }
 
 }  // namespace quorate::library

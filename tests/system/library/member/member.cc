@@ -1,6 +1,7 @@
-// A member with two groups of Store, for tests. Its arguments are NAME=VALUE (options_of). Each line of its input is a
-// call (call_group, call_node). It answers with one line: `ok` and the value, or the error's code and text.
+// A member with groups of Store, by default two, for tests. Its arguments are NAME=VALUE (options_of). Each line of its
+// input is a call (call_group, call_node). It answers with one line: `ok` and the value, or the error's code and text.
 
+#include <algorithm>
 #include <deque>
 #include <iostream>
 #include <map>
@@ -25,6 +26,11 @@ T next(std::istream& words) {
 std::string rest(std::istream& words) {
   std::string text;
   std::getline(words >> std::ws, text);
+  return text;
+}
+
+std::string one_line(std::string text) {
+  std::replace(text.begin(), text.end(), '\n', ';');
   return text;
 }
 
@@ -57,6 +63,30 @@ std::string pipeline(const quorate::Group<M>& group, std::uint64_t session, std:
   return line;
 }
 
+/// Fills the queue behind a busy state machine, and submits a small, a large and a small command through the session.
+/// Returns their results, or what they get when they are retried in order.
+template <class M>
+std::string overflow(const quorate::Group<M>& group, std::uint64_t session) {
+  const std::string commands[] = {"add", "add" + std::string((1 << 20) - 3, ' '), "add"};
+  std::unique_lock busy(gate);
+  group.submit("wait");
+  for (int i = 0; i < 63; ++i) {
+    group.submit(commands[1]);
+    (void)group.status();  // lets the loop take the command
+  }
+  std::vector<quorate::Pending<std::string>> calls;
+  for (const std::string& command : commands) calls.push_back(group.submit(command, {session, calls.size() + 1}));
+  (void)group.status(), (void)group.status();
+  busy.unlock();
+  std::vector<quorate::Result<std::string>> replies;
+  for (auto& call : calls) replies.push_back(call.get());
+  std::string line = "ok";
+  for (std::uint64_t i = 0; i < 3; ++i) {
+    line += replies[i] ? " " + *replies[i] : " retried:" + group.submit(commands[i], {session, i + 1}).get().value();
+  }
+  return line;
+}
+
 /// Names of voters, and of learners after a "+".
 quorate::Placement placement_in(std::istream& words) {
   quorate::Placement placement;
@@ -80,6 +110,7 @@ std::string call_group(const quorate::Group<M>& group, const std::string& verb, 
   if (verb == "transfer") return line_of(group.transfer_leadership(next(words)).get());
   if (verb == "backup") return line_of(group.backup(rest(words)).get());
   if (verb == "save") return line_of(group.save().get());
+  if (verb == "overflow") return overflow(group, next<std::uint64_t>(words));
   if (verb == "pipeline") {
     const auto session = next<std::uint64_t>(words);
     const auto count = next<std::uint64_t>(words);
@@ -88,6 +119,12 @@ std::string call_group(const quorate::Group<M>& group, const std::string& verb, 
   const quorate::GroupStatus status = group.status();
   if (status.stopped) return line_of(*status.stopped);
   if (verb == "leader") return "ok " + status.leader;
+  if (verb == "timeline") return "ok " + std::to_string(status.timeline);
+  if (verb == "hosts") {
+    std::string line = status.is_moving ? "ok moving" : "ok";
+    for (const std::string& name : status.placement.value_or(quorate::Placement()).voters) line += " " + name;
+    return line;
+  }
   if (verb == "term") return "ok " + std::to_string(status.term);
   throw std::invalid_argument("no call " + verb);
 }
@@ -99,9 +136,22 @@ std::string call_node(const quorate::Node& node, const std::string& verb, std::i
   if (verb == "update_member") return line_of(node.update_member({next(words), next(words)}).get());
   if (verb == "can_stop") return line_of(node.can_stop(next(words)).get());
   if (verb == "delete_group") return line_of(node.delete_group(next<quorate::GroupNumber>(words)).get());
-  if (verb == "place_group") {
+  if (verb == "metrics") return "ok " + one_line(node.metrics());
+  if (verb == "cancel_move") return line_of(node.cancel_move(next<quorate::GroupNumber>(words)).get());
+  if (verb == "move_progress") {
+    const auto move = node.move_progress(next<quorate::GroupNumber>(words)).get();
+    return move ? "ok " + one_line(move->description) : line_of(move.error());
+  }
+  if (verb == "plan_recovery") {
+    const auto plan = node.plan_recovery(next<quorate::GroupNumber>(words)).get();
+    return plan ? "ok " + std::to_string(plan->id) + " " + one_line(plan->description) : line_of(plan.error());
+  }
+  if (verb == "recover_group")
+    return line_of(node.recover_group({next<quorate::GroupNumber>(words), next<std::uint64_t>(words)}).get());
+  if (verb == "place_group" || verb == "begin_move") {
     const auto number = next<quorate::GroupNumber>(words);
-    return line_of(node.place_group(number, placement_in(words)).get());
+    auto placed = node.place_group(number, placement_in(words));
+    return verb == "begin_move" ? "ok" : line_of(placed.get());
   }
   const quorate::NodeStatus status = node.status();
   if (status.stopped) return line_of(*status.stopped);
@@ -114,8 +164,10 @@ std::string call_node(const quorate::Node& node, const std::string& verb, std::i
 
 /// A line begins with the number of a group, or with 0 for the node.
 template <class M>
-void serve(quorate::Node node, bool is_broken) {
-  const quorate::Group<M> groups[] = {node.group<M>(1, is_broken).value(), node.group<M>(2, is_broken).value()};
+void serve(quorate::Node node, bool is_broken, quorate::GroupNumber count) {
+  std::vector<quorate::Group<M>> groups;
+  for (quorate::GroupNumber number = 1; number <= count; ++number)
+    groups.push_back(node.group<M>(number, is_broken).value());
   for (std::string line; std::getline(std::cin, line);) {
     std::istringstream words(line);
     const auto number = next<int>(words);
@@ -142,7 +194,7 @@ quorate::Options options_of(Arguments& arguments) {
   if (arguments.count("election_timeout_ms") != 0) {
     options.election_timeout = std::chrono::milliseconds(std::stoi(arguments["election_timeout_ms"]));
   }
-  options.save_after_bytes = 64 << 10;
+  options.save_after_bytes = std::stoull(arguments.emplace("save_after_bytes", "65536").first->second);
   options.on_log = [](quorate::Severity, std::string_view line) { std::cerr << std::string(line) + "\n"; };
   return options;
 }
@@ -162,5 +214,6 @@ int main(int count, char** words) {
     return 0;
   }
   const auto run = arguments["version"] == "2" ? serve<Store<2>> : serve<Store<1>>;
-  run(quorate::Node::open(options).value(), arguments["broken"] == "True");
+  run(quorate::Node::open(options).value(), arguments["broken"] == "True",
+      std::stoi(arguments.emplace("groups", "2").first->second));
 }

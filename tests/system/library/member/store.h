@@ -3,15 +3,20 @@
 //
 //   add ...       counts, and replies with the count
 //   sleep S       takes S seconds, and counts
+//   wait          waits for the gate, and counts
 //   throw         throws in a broken program, and counts in a repaired one
 //   grow N        makes the state N MiB larger
 //   version       replies with Step::version
+//
+// load() waits while the file `slow` exists.
 
 #include <chrono>
 #include <cstdint>
 #include <cstring>
+#include <filesystem>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <sstream>
 #include <stdexcept>
 #include <string>
@@ -19,6 +24,8 @@
 #include <vector>
 
 #include <quorate/machine.h>
+
+inline std::mutex gate;
 
 template <std::uint32_t kVersion>
 class Store {
@@ -35,6 +42,7 @@ class Store {
     if (verb == "version") return std::to_string(step.version);
     if (verb == "throw" && is_broken_) throw std::runtime_error("broken at step " + std::to_string(step.index));
     if (verb == "sleep") std::this_thread::sleep_for(std::chrono::seconds(amount));
+    if (verb == "wait") const std::lock_guard passing(gate);
     if (verb == "grow") grow(amount, step.random);
     return std::to_string(++count_);
   }
@@ -47,6 +55,7 @@ class Store {
   }
 
   void load(std::istream& in) {
+    while (std::filesystem::exists("slow")) std::this_thread::sleep_for(std::chrono::milliseconds(10));
     std::size_t mib = 0;
     in >> count_ >> mib;
     in.ignore();

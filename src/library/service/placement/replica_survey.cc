@@ -1,0 +1,70 @@
+#include "library/service/placement/replica_survey.h"
+
+#include <utility>
+
+#include "codec/reader.h"
+#include "codec/writer.h"
+#include "consensus/contract/membership_codec.h"
+#include "group/replica/log_reader.h"
+
+namespace quorate::library {
+
+void ReplicaSurvey::ask(GroupId group, const std::vector<NodeId>& members, std::function<void(ReplicaReports)> done) {
+  const node::GroupPlacement* const placed = node_.member_group()->table().placement_of(group);
+  codec::Writer out;
+  out.u64(group.value());
+  out.u64(placed == nullptr ? 0 : placed->origin.value());
+  const Buffer query = out.take_buffer();
+  const node::NodeContext& context = node_.context();
+  Round& round = rounds_[++last_round_] = {.done = std::move(done)};
+  for (const NodeId member : members) {
+    if (member != context.self && node_.member_sync().members().is_linked(member)) {
+      ++round.awaited;
+      node_.member_group()->query(member, query, context.clock.now() + context.election_timeout,
+                                  service::ResponseCallback::to<&ReplicaSurvey::on_response>(this, last_round_));
+    }
+  }
+  on_response(last_round_, {.body = respond(query.view())});
+}
+
+Buffer ReplicaSurvey::respond(ByteView query) const {
+  codec::Reader in(query);
+  codec::Writer out;
+  out.u64(node_.identity().self.value());
+  for (const GroupId group : {GroupId(in.u64()), GroupId(in.u64())}) {
+    if (const GroupService* const service = replicas_.running_service(group)) {
+      group::Replica& replica = node_.host().replica(group);
+      const consensus::CoreStatus core = replica.status();
+      const StateMachineStatus state_machine = service->status();
+      out.u64(group.value());
+      out.u64(core.last.value());
+      out.u64(group::LogReader::of(replica).last_entry().term.value());
+      out.u8(core.loss.kind == consensus::Loss::Kind::none && !core.uncertain_tail && !replica.has_untrusted_state());
+      out.u8(state_machine.is_open && !state_machine.stopped);
+      out.u64(state_machine.applied);
+      out.sized_bytes(consensus::encode_membership(core.membership).view());
+      break;
+    }
+  }
+  return out.take_buffer();
+}
+
+void ReplicaSurvey::on_response(std::uint64_t number, const service::Response& response) {
+  Round& round = rounds_.at(number);
+  codec::Reader in(response.body.view());
+  const NodeId member(in.u64());
+  ReplicaReport report;
+  if (!in.at_end()) {
+    report = {GroupId(in.u64()), {LogIndex(in.u64()), Term(in.u64())}, in.u8() != 0, in.u8() != 0, in.u64()};
+    report.members = consensus::decode_membership(in.sized_bytes()).value_or(consensus::Membership());
+  }
+  if (response.outcome == service::Outcome::ok && in.ok()) {
+    round.reports[member] = std::move(report);
+  }
+  if (--round.awaited == 0) {
+    const auto ended = rounds_.extract(number);
+    ended.mapped().done(std::move(ended.mapped().reports));
+  }
+}
+
+}  // namespace quorate::library

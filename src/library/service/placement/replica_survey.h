@@ -1,0 +1,63 @@
+#pragma once
+// Asks members about their replicas of a group: for the steps of a move, for its progress, and for a recovery.
+//
+// The queries travel in the membership group, so they also reach a replica without a leader or without a state.
+// Format: docs/internals/formats/library.md. Owned by MemberGroups, on the loop.
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <vector>
+
+#include "library/service/group_service.h"
+#include "node/member_group.h"
+#include "node/node.h"
+
+namespace quorate::library {
+
+/// The replicas of this member.
+class LocalReplicas {
+ public:
+  virtual ~LocalReplicas() = default;
+  /// Null if this member has no replica of the group, or is deleting it.
+  [[nodiscard]] virtual GroupService* running_service(GroupId group) const = 0;
+  /// False once this member is sure that it has no replica of the group.
+  [[nodiscard]] virtual bool has_data(GroupId group) const = 0;
+};
+
+struct ReplicaReport {
+  GroupId group{};  ///< the group or its origin; none if the member has a replica of neither
+  EntryId last{};
+  bool is_sound = false;  ///< it has all that it ever acknowledged
+  bool is_running = false;
+  std::uint64_t applied = 0;  ///< see StateMachineStatus
+  consensus::Membership members{};
+};
+
+/// The members that have responded.
+using ReplicaReports = std::map<NodeId, ReplicaReport>;
+
+class ReplicaSurvey {
+ public:
+  ReplicaSurvey(node::Node& node, const LocalReplicas& replicas) : node_(node), replicas_(replicas) {}
+
+  /// Calls `done` within an election timeout, possibly at once.
+  void ask(GroupId group, const std::vector<NodeId>& members, std::function<void(ReplicaReports)> done);
+  [[nodiscard]] Buffer respond(ByteView query) const;
+
+ private:
+  struct Round {
+    std::size_t awaited = 1;  ///< includes this member
+    std::function<void(ReplicaReports)> done;
+    ReplicaReports reports{};
+  };
+
+  void on_response(std::uint64_t round, const service::Response& response);
+
+  node::Node& node_;
+  const LocalReplicas& replicas_;
+  std::map<std::uint64_t, Round> rounds_;
+  std::uint64_t last_round_ = 0;
+};
+
+}  // namespace quorate::library
