@@ -33,7 +33,7 @@ struct ReplicaStatus {
   std::string name;             ///< The host's name.
   bool has_responded = false;   ///< If false, the other fields have their defaults.
   bool is_voter = false;        ///< True if it is a voter according to its own log.
-  bool is_running = false;      ///< True if its state machine is open and has not stopped.
+  bool is_running = false;      ///< True if its state machine is open, has loaded its state and has not stopped.
   std::uint64_t log_index = 0;  ///< The end of its log. One log entry can hold many commands.
   std::uint64_t applied = 0;    ///< The Step::index of the last command that it has applied.
 };

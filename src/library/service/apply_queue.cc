@@ -322,6 +322,8 @@ void ApplyQueue::adopt_restored() {
   engine_.on_state_replaced();
   if (opened_ || is_running()) {
     queue_.add([this, from = StateName{generation_, manifest_.index}] { runner_.load(from); });
+    ++status_.pending_loads;
+    after_queued_jobs([this] { --status_.pending_loads; });
   }
 }
 

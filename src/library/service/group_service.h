@@ -49,6 +49,7 @@ struct StateMachineStatus {
   std::uint64_t saves = 0;             ///< state machine saves (commits, if on disk) since the node started
   /// The size of the last saved state. It excludes the files of an on-disk state machine.
   std::uint64_t saved_bytes = 0;
+  std::uint32_t pending_loads = 0;  ///< received snapshots that the state machine has yet to load
 };
 
 class GroupService : public service::ReplicatedService {

@@ -61,7 +61,12 @@ class ClusterRun {
     // The state machine's checks go on, so no write may be lost.
     const bool is_whole = !supervisor_.plan().ends_with_recovery && !supervisor_.plan().ends_with_deletion;
     if (const std::optional<std::uint64_t> choice = supervisor_.rollback_choice(); choice && is_whole) {
-      sim::roll_back_disks(cluster_, sim::Random(*choice), {std::bind_front(&ClusterRun::try_access, this)}, false);
+      const auto reach_all_disks = [this](sim::Server& member, sim::Access access, bool is_connected) {
+        const sim::AccessResult result = try_access(member, access, is_connected);
+        cluster_.run_for(timeout());  // a write that only rolled-back disks have is lost by design
+        return result;
+      };
+      sim::roll_back_disks(cluster_, sim::Random(*choice), {reach_all_disks}, false);
     }
     cluster_.record_event_totals();
   }

@@ -53,8 +53,7 @@ def test_a_move_waits_for_the_new_state_machines_and_can_be_canceled(members, tm
     wait_for(lambda: "still moving" in a.attempt("place_group 2 d e f", NODE)[1], 20, "the move waits")
     assert session.submit(a) == str(session.commands)
     assert a.call("hosts", 2) == "moving d e f"
-    reason = "its state machine is not running" if delay == "open" else "has applied 0 commands"
-    wait_for(lambda: b.call("move_progress 2", NODE).count(reason) == 3, 60, "the progress shows the reason")
+    wait_for(lambda: b.call("move_progress 2", NODE).count("is not running") == 3, 60, "the progress shows the reason")
     wait_for(lambda: a.attempt("cancel_move 2", NODE)[0] == "refused", 60, "nothing is left to cancel")
     assert a.call("hosts", 2) == "a b c"
 
@@ -99,7 +98,7 @@ def test_a_half_copied_group_is_reported_and_the_others_are_recovered(members, r
     plan, description = a.call("plan_recovery 3", NODE).split(" ", 1)
     assert "may be far behind" in description
     a.call(f"recover_group 3 {plan}", NODE)
-    print("commands kept:", a.state(3)[0])
+    assert 0 < a.state(3)[0] <= 32
     join(members, "e", **QUICK)
     wait_for_voters(a, "ae")
 
@@ -206,7 +205,7 @@ def test_300_moves_of_100_groups_under_load_and_with_kills(members):
         time.sleep(random.random())
         assert all(member.process.poll() is None for member in members if member is not kills[-1])
         kills[-1].start()
-        time.sleep(2)
+        time.sleep(0.5)
 
     with concurrent.futures.ThreadPoolExecutor(5) as pool:
         pauses = sorted(pause for _ in range(2) for pause in pool.map(move, shards))

@@ -40,7 +40,7 @@ Buffer ReplicaSurvey::respond(ByteView query) const {
       out.u64(core.last.value());
       out.u64(group::LogReader::of(replica).last_entry().term.value());
       out.u8(core.loss.kind == consensus::Loss::Kind::none && !core.uncertain_tail && !replica.has_untrusted_state());
-      out.u8(state_machine.is_open && !state_machine.stopped);
+      out.u8(state_machine.is_open && !state_machine.stopped && state_machine.pending_loads == 0);
       out.u64(state_machine.applied);
       out.sized_bytes(consensus::encode_membership(core.membership).view());
       break;
