@@ -48,7 +48,7 @@ struct MoveProgress {
 /// The result of Node::plan_recovery.
 struct RecoveryPlan {
   GroupNumber group = 0;                  ///< The group to recover.
-  std::uint64_t id = 0;                   ///< Identifies the timeline and the source.
+  std::uint64_t id = 0;                   ///< Identifies the timeline, the source and the end of its log.
   std::string source{};                   ///< The member with the most recent log. The group continues from its copy.
   std::vector<ReplicaStatus> replicas{};  ///< The hosts, ordered by name.
   std::string description{};              ///< For the operator: what is kept, and what may be lost.

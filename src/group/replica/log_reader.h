@@ -17,8 +17,9 @@ class LogReader {
   virtual ~LogReader() = default;
   [[nodiscard]] static LogReader& of(Replica& replica) { return *dynamic_cast<LogReader*>(&replica); }
 
+  /// If the protocol allows gaps, this is the last entry before the first gap.
   [[nodiscard]] virtual EntryId last_entry() const = 0;
-  /// Appends to `out` one slice of the entries from `first` to `last`; none if the log lacks `first`. Returns false if
+  /// Appends to `out` one slice of the entries from `first` to `last`, which must be in the log. Returns false if
   /// the entries must first be read from disk; call again after `ready` is called.
   [[nodiscard]] virtual bool read_entries(LogIndex first, LogIndex last, std::vector<consensus::Entry>& out,
                                           Callback<Status> ready) = 0;

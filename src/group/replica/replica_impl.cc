@@ -395,14 +395,17 @@ void ReplicaImpl::persist_commit(LogIndex index) {
 }
 
 EntryId ReplicaImpl::last_entry() const {
-  const LogIndex last = core_->status().last;
+  LogIndex last = terms_rise_ ? core_->status().last : applier_.applied();
+  while (!terms_rise_ && node_.log.term_of(group_, last.next())) {
+    last = last.next();
+  }
   return {last, term_at(last)};
 }
 
 bool ReplicaImpl::read_entries(LogIndex first, LogIndex last, std::vector<Entry>& out, Callback<Status> ready) {
   std::vector<wal::LogEntry> slice;
   last = std::min(last, LogIndex(first.value() + limits_.slice_entries));
-  if (node_.log.term_of(group_, first) && !node_.log.cached(group_, first, last, limits_.slice_bytes, slice)) {
+  if (!node_.log.cached(group_, first, last, limits_.slice_bytes, slice)) {
     node_.log.fetch(group_, first, last, limits_.slice_bytes, ready);
     return false;
   }

@@ -27,7 +27,8 @@ v1::Pending<std::string> GroupHandle::submit(std::string command, std::optional<
   const std::size_t bytes = command.size();
   Done<std::string> done = done_of(promise);
   const auto lock = once ? std::unique_lock(submitting_) : std::unique_lock<std::mutex>();
-  const std::uint64_t after = once ? order_->begin(*once, done) : 0;
+  // The loop will refuse a command that is too large, so no other command may wait for it.
+  const std::uint64_t after = once && bytes <= max_command_bytes_ ? order_->begin(*once, done) : 0;
   inbox_->call_group(
       number_, bytes,
       [command = std::move(command), once, after, done = std::move(done)](v1::Result<GroupService*> group) mutable {

@@ -39,9 +39,13 @@ class GroupHandle final : public v1::detail::AnyGroup {
   /// loop.
   using Check = std::string (*)(std::string_view command);
 
-  GroupHandle(v1::GroupNumber number, Check check, std::shared_ptr<Inbox> inbox,
+  GroupHandle(v1::GroupNumber number, Check check, std::size_t max_command_bytes, std::shared_ptr<Inbox> inbox,
               std::shared_ptr<v1::detail::Executor> executor)
-      : number_(number), check_(check), inbox_(std::move(inbox)), executor_(std::move(executor)) {}
+      : number_(number),
+        check_(check),
+        max_command_bytes_(max_command_bytes),
+        inbox_(std::move(inbox)),
+        executor_(std::move(executor)) {}
 
   [[nodiscard]] std::shared_ptr<v1::detail::Executor> executor() const override { return executor_; }
   v1::Pending<std::string> submit(std::string command, std::optional<v1::Once> once) override;
@@ -60,6 +64,7 @@ class GroupHandle final : public v1::detail::AnyGroup {
 
   const v1::GroupNumber number_;
   const Check check_;
+  const std::size_t max_command_bytes_;
   const std::shared_ptr<Inbox> inbox_;
   const std::shared_ptr<v1::detail::Executor> executor_;
   const std::shared_ptr<SessionOrder> order_ = std::make_shared<SessionOrder>();

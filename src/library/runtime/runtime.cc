@@ -177,7 +177,7 @@ v1::Result<std::shared_ptr<v1::detail::AnyGroup>> Runtime::open_group(v1::GroupN
     return opened.error();
   }
   return std::shared_ptr<v1::detail::AnyGroup>(
-      std::make_shared<GroupHandle>(number, check, inbox_, std::move(executor)));
+      std::make_shared<GroupHandle>(number, check, options_.max_command_bytes, inbox_, std::move(executor)));
 }
 
 v1::NodeStatus Runtime::status() {

@@ -27,6 +27,7 @@ ApplyQueue::ApplyQueue(const service::GroupContext& context, const GroupConfig& 
       calls_(calls),
       engine_(engine),
       on_changed_(std::move(on_changed)),
+      is_timeline_confirmed_(environment.is_timeline_confirmed),
       files_(context.group, config.files, environment.files),
       queue_(context.loop, environment.workers, config.applies_on_loop),
       runner_(context.group, files_, environment.workers, queue_.worker(), *this),
@@ -116,7 +117,7 @@ void ApplyQueue::erase(std::function<void()> done) {
     std::ignore = files_.remove_all();  // the next start retries
     next();
   };
-  queue_.add([this] { runner_.end(); });
+  close_state_machine();
   queue_.add(
       on(Worker::saving, on(queue_.worker(), on(Worker::transfer, on(Worker::saving, std::move(remove_files))))));
 }
@@ -149,7 +150,7 @@ StateMachineStatus ApplyQueue::status() const {
 
 bool ApplyQueue::admit_entries(std::size_t bytes) {
   bytes_since_stop_ = status_.stopped ? bytes_since_stop_ + bytes : 0;
-  return !is_sealed_ && bytes_since_stop_ <= config_.save_after_bytes;
+  return !is_sealed_ && is_timeline_confirmed_() && bytes_since_stop_ <= config_.save_after_bytes;
 }
 
 bool ApplyQueue::takes_entries() const {
@@ -172,26 +173,27 @@ group::WorkStatus ApplyQueue::apply(const EntryId& id, const Buffer& command, gr
   return group::WorkStatus::done;
 }
 
-bool ApplyQueue::replay_log(group::LogReader& log) {
-  if (!is_running() || std::exchange(is_replaying_slice_, true)) {
-    return false;
+std::optional<LogIndex> ApplyQueue::replay_log(group::LogReader& log) {
+  if (!is_running() || is_replaying_slice_) {
+    return std::nullopt;
   }
-  std::vector<consensus::Entry> entries;
-  if (!log.read_entries(std::max(replayed_, enqueued_).next(), log.last_entry().index, entries,
-                        Callback<Status>::to<&ApplyQueue::on_slice_ended>(this))) {
-    return false;
+  replayed_ = std::max(replayed_, enqueued_);
+  const LogIndex last = log.last_entry().index;
+  if (replayed_ >= last) {
+    return replayed_;
   }
-  for (const consensus::Entry& entry : entries) {
-    replayed_ = entry.id.index;
-    if (entry.kind == consensus::EntryKind::command) {
-      queue_.add([this, entry] { runner_.apply(entry.id.index, entry.payload.view(), nullptr); });
+  is_replaying_slice_ = true;
+  if (std::vector<consensus::Entry> entries;
+      log.read_entries(replayed_.next(), last, entries, Callback<Status>::to<&ApplyQueue::on_slice_ended>(this))) {
+    for (const consensus::Entry& entry : entries) {
+      replayed_ = entry.id.index;
+      if (entry.kind == consensus::EntryKind::command) {
+        queue_.add([this, entry] { runner_.apply(entry.id.index, entry.payload.view(), nullptr); });
+      }
     }
-  }
-  is_replaying_slice_ = !entries.empty();
-  if (is_replaying_slice_) {
     after_queued_jobs([this] { on_slice_ended(0, {}); });
   }
-  return entries.empty();
+  return std::nullopt;
 }
 
 void ApplyQueue::on_slice_ended(std::uint64_t, Status read) {

@@ -57,7 +57,10 @@ class ApplyQueue final : public group::FileStateMachine, private RunnerEvents, p
   void save(Done<std::uint64_t> done);
   void erase(std::function<void()> done);
   void seal() { is_sealed_ = true; }
-  [[nodiscard]] bool replay_log(group::LogReader& log);
+  [[nodiscard]] std::optional<LogIndex> replay_log(group::LogReader& log);
+  void close_state_machine() {
+    queue_.add([this] { runner_.end(); });
+  }
 
   // group::StateMachine
   [[nodiscard]] Result<LogIndex> recover(Generation generation) override;
@@ -118,6 +121,7 @@ class ApplyQueue final : public group::FileStateMachine, private RunnerEvents, p
   Calls& calls_;
   service::RequestEngine& engine_;
   const std::function<void()> on_changed_;
+  const std::function<bool()> is_timeline_confirmed_;
   GroupFiles files_;
   JobQueue queue_;
   StateMachineRunner runner_;

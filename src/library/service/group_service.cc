@@ -84,8 +84,11 @@ class GroupServiceImpl final : public GroupService, private service::ServiceStat
     apply_queue_.seal();
     calls_.fail_all(group_text(context_.group) + " is being recovered");
   }
-  [[nodiscard]] bool replay_log() override { return apply_queue_.replay_log(group::LogReader::of(*context_.replica)); }
+  [[nodiscard]] std::optional<LogIndex> replay_log() override {
+    return apply_queue_.replay_log(group::LogReader::of(*context_.replica));
+  }
   void seed(GroupId successor, Done<std::uint64_t> done) override;
+  void close_state_machine() override { apply_queue_.close_state_machine(); }
   void stop_serving(const v1::Error& reason) override;
   void erase(std::function<void()> done) override { apply_queue_.erase(std::move(done)); }
   [[nodiscard]] std::uint64_t last_sequence() const override { return engine_.last_sequence(); }

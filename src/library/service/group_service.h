@@ -39,6 +39,8 @@ struct GroupEnvironment {
   Workers& workers;
   /// Called on the loop when the leader, the members or StateMachineStatus::stopped may have changed. May be empty.
   std::function<void()> on_changed{};
+  /// While it returns false, the replica acknowledges no entries.
+  std::function<bool()> is_timeline_confirmed = [] { return true; };
 };
 
 struct StateMachineStatus {
@@ -81,11 +83,13 @@ class GroupService : public service::ReplicatedService {
   // ---- recovery
   /// Ends this timeline: fails the pending calls, and takes no more entries. No call may follow.
   virtual void seal() = 0;
-  /// After seal(): queues the next entries of the log for the state machine, even uncommitted ones. Returns true if all
-  /// are queued. Otherwise call it again after GroupEnvironment::on_changed.
-  [[nodiscard]] virtual bool replay_log() = 0;
+  /// After seal(): queues the next entries of the log for the state machine, even uncommitted ones. Returns the last
+  /// index once all are queued. Until then, call it again after each GroupEnvironment::on_changed.
+  [[nodiscard]] virtual std::optional<LogIndex> replay_log() = 0;
   /// After replay_log(): writes the state as the first state of `successor`. `done` runs on the loop.
   virtual void seed(GroupId successor, Done<std::uint64_t> done) = 0;
+  /// After seed(): destroys the state machine before the successor's is created, and keeps the files.
+  virtual void close_state_machine() = 0;
 
   // ---- leaving this member, in two steps
   /// Like shut_down(), but the calls fail with `reason`.

@@ -140,7 +140,7 @@ bool Member::take_over(GroupId id) {
   }
   node_.member_group()->change_placement(
       status.last.is_none() ? node::MemberTable::placing(id, group.epoch(), {})
-                            : node::MemberTable::replacing(id, group.epoch(), successor_of(id), {}, id),
+                            : node::MemberTable::replacing(id, group.epoch(), successor_of(id), {.origin = id}),
       step_deadline(node_.context()), {});
   return false;
 }
@@ -155,7 +155,7 @@ void Member::finish_recovery(std::uint64_t, Status done) {
   }
   for (const auto& [id, placed] : node_.member_group()->table().placements()) {
     if (const GroupView group = groups_->view_of(number_of(id)); group.id == id && placed.is_deleted()) {
-      on_notice({node::Severity::warning, "a group is not recovered", {{"why", group.whereabouts()}}});
+      on_notice({node::Severity::warning, "a group is not available", {{"why", group.whereabouts()}}});
     }
   }
   has_recovered_ = true;

@@ -34,7 +34,8 @@ Status MemberGroups::open() {
   // A crash may have left files behind: while they were deleted, or while they were written for a recovery.
   std::vector<GroupId> ended = node_.host().retired_groups();
   for (const auto& [id, placed] : table().placements()) {
-    if (placed.is_deleted() && timeline_of(id) > 0 && stages_.stage_of(id) == ReplicaStage::absent) {
+    if (placed.is_deleted() && timeline_of(id) > 0 && view_of(number_of(id)).placed->origin != id &&
+        stages_.stage_of(id) == ReplicaStage::absent) {
       ended.push_back(id);
     }
   }
@@ -105,9 +106,10 @@ Status MemberGroups::start_replica(GroupId id) {
   }
   service::GroupContext context = node_.group_context_of(spec);
   context.config.first_sequence = QUORATE_INJECTED_BUG(library_reuses_request_numbers) ? 0 : replica.last_sequence;
-  replica.service = GroupService::make(context, config_,
-                                       {node_.environment().files, node_.environment().entropy,
-                                        hooks_.workers_of(number), [this, id] { on_changed(id); }});
+  replica.service = GroupService::make(
+      context, config_,
+      {node_.environment().files, node_.environment().entropy, hooks_.workers_of(number),
+       [this, id] { on_changed(id); }, [this, &replica] { return is_table_current_ || replica.is_following; }});
   replica.is_following = true;
   QUORATE_TRY(node_.start_following_group(*this, spec, *replica.service));
   stages_.on_started(id);
@@ -119,11 +121,17 @@ Status MemberGroups::start_replica(GroupId id) {
 
 /// Writes the first state of a recovered group. Its log begins only when that is durable, so a crash repeats the work.
 void MemberGroups::seed_replica(GroupId id) {
-  GroupService* const origin = running_service(table().placement_of(id)->origin);
-  if (const Instant now = node_.context().clock.now(); now < next_seeding_) {
-    schedule_tick(next_seeding_ - now);
-  } else if (origin != nullptr && origin->replay_log()) {
+  const node::GroupPlacement& placed = *table().placement_of(id);
+  GroupService* const origin = running_service(placed.origin);
+  if (const Instant now = node_.context().clock.now(); now < replicas_[id].next_seeding) {
+    schedule_tick(replicas_[id].next_seeding - now);
+  } else if (const std::optional<LogIndex> end = origin == nullptr ? LogIndex() : origin->replay_log()) {
     stages_.on_creating(id);
+    if (origin == nullptr || *end < placed.origin_end) {
+      on_seeded(id.value(),
+                fail(ErrorCode::corrupt, "it has lost entries since the plan; call Node::plan_recovery again"));
+      return;
+    }
     origin->seed(id, [this, id](const v1::Result<std::uint64_t>& seeded) {
       env::RecordStore& records = node_.environment().records;
       const Manifest manifest{group::kRestoredEntry.index, groups_.at(number_of(id)).type.is_on_disk};
@@ -145,9 +153,12 @@ void MemberGroups::on_seeded(std::uint64_t id, Status flushed) {
                     "cannot copy a group for its recovery",
                     {{"group", std::to_string(id)}, {"why", flushed.error().text}}});
     stages_.on_creation_failed(GroupId(id));
-    next_seeding_ = step_deadline(context);
+    replicas_.at(GroupId(id)).next_seeding = step_deadline(context);
     schedule_tick(Duration());
   } else if (const Status started = start_replica(GroupId(id)); started) {
+    if (GroupService* const origin = running_service(table().placement_of(GroupId(id))->origin)) {
+      origin->close_state_machine();
+    }
     context.notify(
         {node::Severity::warning, "a group continues from this member's copy", {{"group", std::to_string(id)}}});
   } else {
@@ -233,7 +244,12 @@ void MemberGroups::on_tick(std::uint64_t) {
   }
   for (const auto& [id, replica] : replicas_) {
     if (replica.machine == Replica::Machine::closed && running_service(id) && groups_.contains(number_of(id))) {
-      open_state_machine(id, [](const v1::Result<void>&) {});
+      // A replaced timeline needs its state machine only to seed the new one.
+      if (const GroupView group = view_of(number_of(id));
+          group.id == id ||
+          (group.placed->origin == id && group.is_host(node_.identity().self) && !running_service(group.id))) {
+        open_state_machine(id, [](const v1::Result<void>&) {});
+      }
     }
   }
   const Instant deadline = node_.context().clock.now() + node_.context().election_timeout;
@@ -370,7 +386,7 @@ void MemberGroups::report_leader(v1::GroupNumber number) {
 
 GroupService* MemberGroups::serving(v1::GroupNumber number) const {
   const Replica& replica = replica_of(number);
-  if (replica.machine != Replica::Machine::open) {
+  if (replica.machine != Replica::Machine::open || view_of(number).is_recovering()) {
     return nullptr;
   }
   // An old table may not even know that the group is placed, so its voters are compared too.
@@ -410,9 +426,9 @@ void MemberGroups::release(std::uint64_t, HeldCalls::Call& call, service::CallSt
   } else if (status == service::CallStatus::timed_out) {
     const std::string awaited = join(awaited_founders(), ", ");
     const std::string reason =
-        replica.machine == Replica::Machine::open ? "a majority of the cluster must confirm its timeline"
-        : replica.service != nullptr              ? "its state machine is loading"
-        : view_of(call.group).is_recovering()     ? "it is being recovered"
+        view_of(call.group).is_recovering()         ? "it is being recovered"
+        : replica.machine == Replica::Machine::open ? "a majority of the cluster must confirm its timeline"
+        : replica.service != nullptr                ? "its state machine is loading"
         : awaited.empty() ? "its first start needs a majority that accepts this member; see Options::on_log"
                           : "a new cluster waits for all initial members, unless "
                             "Options::bootstrap_with_majority is set; not known to have started: " +

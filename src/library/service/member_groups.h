@@ -12,8 +12,10 @@
 //   4. A replica is deleted only after this member has published its start. Until then its member table may be older
 //      than its log.
 //   5. A deleted replica leaves a tombstone with its vote. So the group may return.
-//   6. A placed group serves only after this member has published its start: its timeline may have been replaced.
-//   7. The copies of a replaced timeline are kept until the new one has settled.
+//   6. A placed group serves and takes entries only after this member has published its start, because its timeline
+//      may have been replaced.
+//   7. The copies of a replaced timeline are kept until the new one has settled. That serves only then, because
+//      another recovery may still start from those copies.
 // Owned by the node, on its loop.
 
 #include <cstddef>
@@ -101,6 +103,7 @@ class MemberGroups final : public node::Service, private LocalReplicas {
     std::optional<v1::Error> failure{};  ///< why the state machine could not be opened
     std::uint64_t last_sequence = 0;     ///< of the previous service
     bool has_reported_stop = false;
+    Instant next_seeding{};  ///< delays the retry after a failure
   };
 
   // LocalReplicas
@@ -144,7 +147,6 @@ class MemberGroups final : public node::Service, private LocalReplicas {
   ReplicaSurvey survey_{node_, *this};
   GroupMover mover_{node_, *this, survey_};
   GroupAdmin admin_{node_, survey_, config_.timeout};
-  Instant next_seeding_;  ///< delays the retry after a failure
   HeldCalls held_;
   env::Timer timer_{node_.context().loop, Callback<>::to<&MemberGroups::on_tick>(this)};
   env::Timer backlog_timer_{node_.context().loop, Callback<>::to<&MemberGroups::report_backlogs>(this)};

@@ -22,8 +22,8 @@ std::uint64_t SessionOrder::begin(v1::Once once, Done<std::string>& done) {
   if (place == numbers.end() || *place != once.number) {
     numbers.insert(place, once.number);
   }
-  if (numbers.size() > Sessions::kWindow) {  // keeps this number, which the next command needs
-    numbers.erase(numbers.back() == once.number ? numbers.begin() : std::prev(numbers.end()));
+  if (numbers.size() > Sessions::kWindow) {  // keeps the first failure, and this number for the next command
+    numbers.erase(numbers.back() == once.number ? std::next(numbers.begin()) : std::prev(numbers.end()));
   }
   return after;
 }

@@ -120,7 +120,7 @@ void Snapshots::begin_backup(std::uint64_t number, std::function<Status(Snapshot
   source_.save_soon([this, number, write = std::move(write)](std::shared_ptr<const SavedState> state) {
     if (state == nullptr) {
       finish_backup(number, v1::Error{v1::ErrorCode::stopped,
-                                      "no backup: " + group_text(group_) + " has stopped on this member"});
+                                      "cannot copy the state: " + group_text(group_) + " has stopped on this member"});
       return;
     }
     workers_.post(Worker::saving, [this, number, write, state = std::move(state)] {
@@ -129,7 +129,7 @@ void Snapshots::begin_backup(std::uint64_t number, std::function<Status(Snapshot
       const Status written = opened ? write(reader, files_) : opened;
       workers_.post(Worker::loop, [this, number, written, index = state->command_index] {
         finish_backup(number, written ? v1::Result<std::uint64_t>(index)
-                                      : v1::Error{v1::ErrorCode::io, "no backup: " + written.error().text});
+                                      : v1::Error{v1::ErrorCode::io, "cannot copy the state: " + written.error().text});
       });
     });
   });

@@ -88,9 +88,9 @@ std::optional<v1::Result<std::string>> StateMachineRunner::apply_once(const Oper
     return *known.reply;
   }
   if (known.kind == Known::Kind::too_early) {
-    return v1::Error{v1::ErrorCode::not_done, "number " + std::to_string(operation.after) + " of session " +
-                                                  std::to_string(operation.session) +
-                                                  " has failed; retry the failed commands in order"};
+    return v1::Error{v1::ErrorCode::not_done,
+                     "number " + std::to_string(operation.after) + " of session " + std::to_string(operation.session) +
+                         " has failed; retry the failed commands in order, or open a new session"};
   }
   if (known.kind != Known::Kind::is_new) {
     return v1::Error{v1::ErrorCode::session_expired,

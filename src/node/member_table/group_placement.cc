@@ -57,7 +57,7 @@ std::string GroupPlacement::encode() const {
   add(7, leaving);
   add(8, before.voters);
   add(9, before.learners);
-  return out.number_if_set(10, origin.value()).take();
+  return out.number_if_set(10, origin.value()).number_if_set(12, origin_end.value()).take();
 }
 
 GroupPlacement GroupPlacement::decode(ByteView message) {
@@ -75,6 +75,8 @@ GroupPlacement GroupPlacement::decode(ByteView message) {
       (in.number() == 8 ? placement.before.voters : placement.before.learners).emplace_back(in.value());
     } else if (in.is_varint(10)) {
       placement.origin = GroupId(in.value());
+    } else if (in.is_varint(12)) {
+      placement.origin_end = LogIndex(in.value());
     }
   }
   return placement;

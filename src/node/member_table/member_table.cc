@@ -134,10 +134,9 @@ Buffer MemberTable::releasing(GroupId group, std::uint64_t epoch, NodeId node) {
   return Buffer::adopt(encode_placed(kReleasingField, group, {.epoch = epoch, .leaving = {node}}));
 }
 
-Buffer MemberTable::replacing(GroupId group, std::uint64_t epoch, GroupId successor,
-                              const consensus::Membership& target, GroupId origin) {
-  return Buffer::adopt(
-      encode_placed(kReplacingField, group, {.wanted = target, .epoch = epoch, .origin = origin}, successor));
+Buffer MemberTable::replacing(GroupId group, std::uint64_t epoch, GroupId successor, GroupPlacement first) {
+  first.epoch = epoch;
+  return Buffer::adopt(encode_placed(kReplacingField, group, first, successor));
 }
 
 const GroupPlacement* MemberTable::placement_of(GroupId group) const {
@@ -236,8 +235,11 @@ void MemberTable::replace(GroupId group, GroupId successor, const GroupPlacement
   if ((is_new || are_copies_kept) &&
       groups_.try_emplace(successor, is_new ? step.wanted : consensus::Membership()).second) {
     placements_[group] = {.epoch = step.epoch + 1, .is_settled = true};
-    placements_[successor] = {
-        .wanted = step.wanted, .epoch = 1, .is_settled = is_new || step.is_deleted(), .origin = step.origin};
+    placements_[successor] = {.wanted = step.wanted,
+                              .epoch = 1,
+                              .is_settled = is_new || step.is_deleted(),
+                              .origin = step.origin,
+                              .origin_end = step.origin_end};
   }
 }
 

@@ -43,10 +43,9 @@ class MemberTable {
                                       const consensus::Membership& before = {});
   [[nodiscard]] static Buffer settling(GroupId group, std::uint64_t epoch);
   [[nodiscard]] static Buffer releasing(GroupId group, std::uint64_t epoch, NodeId node);
-  /// Deletes `group`, and lists `successor` with the placement `target`. If it has an `origin` (see GroupPlacement), it
-  /// has no initial members: the only voter of `target` starts it from its copy.
-  [[nodiscard]] static Buffer replacing(GroupId group, std::uint64_t epoch, GroupId successor,
-                                        const consensus::Membership& target, GroupId origin);
+  /// Deletes `group`, and lists `successor` with the members and the origin of `first`. With an origin, it
+  /// has no initial members: its only voter starts it from its copy.
+  [[nodiscard]] static Buffer replacing(GroupId group, std::uint64_t epoch, GroupId successor, GroupPlacement first);
 
   void apply(ByteView command);
   [[nodiscard]] Buffer save() const;

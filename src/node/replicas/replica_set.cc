@@ -42,7 +42,7 @@ void ReplicaSet::on_erased(GroupId group) {
 
 void ReplicaSet::advance(GroupId group, ReplicaStage to) {
   const ReplicaStage from = std::exchange(stages_[group], to);
-  QUORATE_ASSERT(is_legal_transition(from, to), "a replica follows its life cycle", group, static_cast<int>(from),
+  QUORATE_ASSERT(is_legal_transition(from, to), "the transition is legal", group, static_cast<int>(from),
                  static_cast<int>(to));
   if (to == ReplicaStage::absent) {
     stages_.erase(group);

@@ -39,13 +39,11 @@ def test_a_move_waits_for_the_new_state_machines_and_can_be_canceled(members, tm
     wait_until_left(*new)
     session = Session(a, group=2)
     session.submit(a)
-    for _ in range(10):  # until the log is discarded, so that a new host must load a snapshot
-        session.submit(a)
-        for host in (a, b, c):
-            host.call("save", 2)
-        time.sleep(0.1)
+    for host in (a, b, c):
+        host.state(2), host.call("save", 2)
     if delay == "load":
-        (tmp_path / "slow").touch()
+        for host in new:
+            (tmp_path / f"{host.name}.slow").touch()
     for host in new if delay == "open" else ():
         host.close()
         host.start(groups=1)
@@ -53,12 +51,16 @@ def test_a_move_waits_for_the_new_state_machines_and_can_be_canceled(members, tm
     wait_for(lambda: "still moving" in a.attempt("place_group 2 d e f", NODE)[1], 20, "the move waits")
     assert session.submit(a) == str(session.commands)
     assert a.call("hosts", 2) == "moving d e f"
-    wait_for(lambda: b.call("move_progress 2", NODE).count("is not running") == 3, 60, "the progress shows the reason")
-    wait_for(lambda: a.attempt("cancel_move 2", NODE)[0] == "refused", 60, "nothing is left to cancel")
-    assert a.call("hosts", 2) == "a b c"
+    wait_for(lambda: len(re.findall("is not running|applied 0", b.call("move_progress 2", NODE))) == 3, 60, "the progress shows the reason")
+    b.close()
+    b.start(timeout_ms=60_000)
+    for _ in range(3):  # the queued calls must not undo the cancellation
+        b.call("begin_move 2 d e f", NODE)
+    assert b.attempt("cancel_move 2", NODE) == ("ok", "")
+    assert b.attempt("cancel_move 2", NODE) == ("refused", "group 2 is not moving") and b.call("hosts", 2) == "a b c"
 
-    (tmp_path / "slow").unlink(missing_ok=True)
     for host in new:
+        (tmp_path / f"{host.name}.slow").unlink(missing_ok=True)
         host.close()
         host.start(groups=2)
     a.call("place_group 2 d e f", NODE)
@@ -83,7 +85,7 @@ def test_a_half_copied_group_is_reported_and_the_others_are_recovered(members, r
         return float(re.search(r";quorate_log_written_bytes_total (.*?);", a.call("metrics", NODE))[1])
 
     limit = written() + 12_000_000
-    b.call("begin_move 3 a b c", NODE)
+    wait_for(lambda: b.call("begin_move 3 a b c", NODE) or "moving" in b.call("hosts", 3), 60, "the move begins")
     deadline = time.monotonic() + 60
     while written() < limit:
         assert time.monotonic() < deadline
@@ -118,7 +120,7 @@ def test_one_group_is_recovered_and_its_former_hosts_do_not_serve(members, proto
     with repeating(lambda: other.submit(b)):
         plan, description = wait_for(lambda: (answer := a.attempt("plan_recovery 2", NODE))[0] == "ok" and answer[1], 60, "a plan").split(" ", 1)
         assert "continue on c alone" in description and "d does not respond;e does not respond" in description
-        assert a.attempt("recover_group 2 1", NODE)[0] != "ok"
+        wait_for(lambda: "out of date" in a.attempt("recover_group 2 1", NODE)[1], 60, "another plan is refused")
         for _ in range(2):
             a.call(f"recover_group 2 {plan}", NODE)
         a.call("place_group 2 a b c", NODE)
@@ -127,11 +129,39 @@ def test_one_group_is_recovered_and_its_former_hosts_do_not_serve(members, proto
     for member in (a, b, c):
         member.kill()
     d.start(), e.start()  # a majority of the old timeline
-    wait_for(lambda: d.call("leader", 2), 60, "the old timeline has a leader")
-    assert d.attempt("submit add", 2)[0] == "not_done"
+    assert d.attempt("submit add", 2)[0] == e.attempt("read_local", 2)[0] == "not_done"
     a.start(), b.start()
     wait_until_erased(2, d, e)
     assert a.state(2)[0] == 6
+
+
+def test_a_source_that_has_lost_its_copy_since_the_plan_starts_no_timeline(members):
+    a, b, c = start_with(members, "", timeout_ms=1_500, **QUICK)
+    a.call("place_group 2 a c +b", NODE)
+    session = Session(a, group=2)
+    session.submit(b), b.call("save", 2)
+    b.kill()
+    session.submit(a), a.call("save", 2)
+    a.close(), c.kill()
+    a.start(groups=1), b.start()
+    plan, description = a.call("plan_recovery 2", NODE).split(" ", 1)
+    assert "continue on a alone" in description and "waits until the state machine on a runs" in description
+    wait_for(lambda: "must open the group" in a.attempt(f"recover_group 2 {plan}", NODE)[1], 60, "the recovery begins")
+    a.close()
+    for state in files_of(a).glob("group-2/state-*"):
+        state.unlink()
+
+    def restart_and_recover():
+        a.kill()
+        a.start(groups=2)
+        with contextlib.suppress(OSError):
+            return a.attempt(f"recover_group 2 {plan}", NODE)[0] == "ok" or "has lost entries" in a.log_path.read_text()
+
+    wait_for(restart_and_recover, 120, "the source has noticed the loss, or still has its whole log")
+    if "has lost entries" in a.log_path.read_text():
+        a.call("recover_group 2 " + a.call("plan_recovery 2", NODE).split()[0], NODE)
+    a.call("place_group 2 a b", NODE)
+    assert a.state(2)[0] > 0
 
 
 def test_a_member_finds_a_majority_of_which_it_knows_nobody(members):
@@ -144,7 +174,7 @@ def test_a_member_finds_a_majority_of_which_it_knows_nobody(members):
         old.kill()
         members.remove(old)
         wait_for_voters(c, voters)
-    time.sleep(2)  # the groups follow the removal
+    wait_for(lambda: c.attempt("can_stop d", NODE)[0] == "ok", 60, "the groups have followed the removal")
     c.kill(), d.kill()
     assert Session(e.start(members=listed(members))).submit(e) == "1"
 
@@ -210,6 +240,7 @@ def test_300_moves_of_100_groups_under_load_and_with_kills(members):
     with concurrent.futures.ThreadPoolExecutor(5) as pool:
         pauses = sorted(pause for _ in range(2) for pause in pool.map(move, shards))
         print(f"pause of 200 moves without faults: median {pauses[100]:.2f} s, longest {pauses[-1]:.2f} s")
+        assert pauses[-1] < 1  # this check is not a part of CI, and needs a machine that is not overloaded
         with repeating(kill_one):
             pauses = [pause for _ in range(3) for pause in pool.map(move, shards)]
     for shard in shards:

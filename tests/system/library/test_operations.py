@@ -106,7 +106,7 @@ def test_a_recovery_deletes_a_group_whose_state_has_not_reached_the_survivor(mem
     b.kill(), c.kill()
     assert recover(c) == "ok"
     assert c.start().state()[0] == 1
-    assert f'a group is not recovered why="group {number} was deleted"' in c.log_path.read_text()
+    assert f'a group is not available why="group {number} was deleted"' in c.log_path.read_text()
 
 
 def test_two_members_without_their_directories_found_no_second_cluster(members):

@@ -109,7 +109,7 @@ v1::Result<void> GroupAdmin::advance(Call& call) {
   const bool is_plain = call.kind == Kind::place && (!group.is_deleted() || call.placement.voters.empty());
   if (group.table.version() < (is_plain ? MemberGroup::kPlacementVersion : MemberGroup::kReplacementVersion)) {
     return waiting_for(std::string("it needs every member to have started once, and none with Quorate ") +
-                       (is_plain ? "0.3" : "0.4") + " or older");
+                       (is_plain ? "0.3" : "0.4") + " or older; see docs/library/operating.md");
   }
   switch (call.kind) {
     case Kind::place: return advance_placement(call, group);
@@ -133,6 +133,12 @@ v1::Result<void> GroupAdmin::advance_cancellation(Call& call, const GroupView& g
                        group_text(group.id) + " is not moving"};
     }
     call.placement = group.names_in(group.placed->before);
+    calls_.for_each([&](Call& earlier) {  // a queued call must not begin the move again
+      if (earlier.kind == Kind::place && earlier.number == call.number && earlier.ticket < call.ticket &&
+          !earlier.basis) {
+        earlier.basis = {group.id, group.epoch() - 1};
+      }
+    });
   }
   if (call.placement.voters.empty()) {
     return v1::Error{v1::ErrorCode::refused, group_text(group.id) + " has no earlier placement; use Node::place_group"};
@@ -159,7 +165,12 @@ v1::Result<void> GroupAdmin::advance_placement(Call& call, const GroupView& grou
     return v1::Error{v1::ErrorCode::unknown, "its placement was changed by another call"};
   }
   if (group.is_deleted()) {
-    return replace(call, group, *target, GroupId());
+    if (!call.basis) {
+      node_.context().notify({node::Severity::warning,
+                              "a deleted group is created again, empty",
+                              {{"group", std::to_string(group.id.value())}}});
+    }
+    return replace(call, group, {*target});
   }
   if (group.is_recovering() && !deletes) {
     return waiting_for("it is being recovered");
@@ -181,7 +192,7 @@ v1::Result<void> GroupAdmin::advance_placement(Call& call, const GroupView& grou
 v1::Result<void> GroupAdmin::advance_recovery(Call& call, const GroupView& group) {
   if (group.follows_plan(call.plan)) {
     call.basis = {group.id, 0};
-    return group.is_recovering() ? waiting_for("its source must open the group and copy its state")
+    return group.is_recovering() ? waiting_for("its source must open the group and copy its state; see its log")
                                  : v1::Result<void>();
   }
   const v1::Result<ReplicaReports> reports = take_reports(call, group);
@@ -193,11 +204,12 @@ v1::Result<void> GroupAdmin::advance_recovery(Call& call, const GroupView& group
     return v1::Error{v1::ErrorCode::refused, "the plan is out of date; call Node::plan_recovery again"};
   }
   const consensus::Membership source = *group.resolve({{plan->source}});
-  return replace(call, group, source, reports->at(source.voters.front()).group);
+  const ReplicaReport& copy = reports->at(source.voters.front());
+  return replace(call, group, {.wanted = source, .origin = copy.group, .origin_end = copy.last.index});
 }
 
-/// A recovery needs the reports of all connected members, because any of them may have the most recent copy. The first
-/// query to a member only makes contact, so even the progress is asked for again, for a moment.
+/// Repeats the survey until all connected members have responded, because any of them may have the most recent copy.
+/// A query for the progress waits only half an election timeout for that.
 v1::Result<ReplicaReports> GroupAdmin::take_reports(Call& call, const GroupView& group) {
   if (!call.reports && !std::exchange(call.is_requesting, true)) {
     survey_.ask(group.id, group.table.members(), [this, ticket = call.ticket](ReplicaReports reports) {
@@ -219,12 +231,12 @@ v1::Result<ReplicaReports> GroupAdmin::take_reports(Call& call, const GroupView&
   return *reports;
 }
 
-v1::Error GroupAdmin::replace(Call& call, const GroupView& group, const consensus::Membership& target, GroupId origin) {
+v1::Error GroupAdmin::replace(Call& call, const GroupView& group, const node::GroupPlacement& first) {
   if (timeline_of(group.id) >= kLastTimeline) {
     return {v1::ErrorCode::refused,
             "a group can be recovered or created again only " + std::to_string(kLastTimeline) + " times"};
   }
-  return propose(call, group, MemberTable::replacing(group.id, group.epoch(), successor_of(group.id), target, origin));
+  return propose(call, group, MemberTable::replacing(group.id, group.epoch(), successor_of(group.id), first));
 }
 
 v1::Error GroupAdmin::propose(Call& call, const GroupView& group, Buffer command) {

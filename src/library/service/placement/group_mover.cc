@@ -1,9 +1,11 @@
 #include "library/service/placement/group_mover.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "base/injected_bug.h"
+#include "group/conditions/condition_monitor.h"
 #include "library/state/group_number.h"
 #include "node/replicas/move_stages.h"
 #include "service/members/change_safety_checks.h"
@@ -76,12 +78,29 @@ void GroupMover::begin_step(GroupId group, Move& move) {
     node_.member_sync().members().confirm(step_deadline(context_),
                                           ResponseCallback::to<&GroupMover::on_table_confirmed>(this, group.value()));
   };
-  if (members().table().version() < node::MemberGroup::kReplacementVersion ||
-      QUORATE_INJECTED_BUG(library_votes_before_it_runs)) {
+  // Dropping the voters that have left the cluster makes nothing worse, so that waits for no state machine.
+  std::vector<NodeId> remaining;
+  std::ranges::set_intersection(node_.host().status(group).membership.voters, members().table().members(),
+                                std::back_inserter(remaining));
+  if (QUORATE_INJECTED_BUG(library_group_settles_early)) {
+    settle(group);
+  } else if (remaining == placed.wanted.voters ||
+             members().table().version() < node::MemberGroup::kReplacementVersion ||
+             QUORATE_INJECTED_BUG(library_votes_before_it_runs)) {
     confirm_table(std::nullopt);
   } else {
     survey_.ask(group, placed.wanted.voters, confirm_table);
   }
+}
+
+bool GroupMover::can_serve(NodeId member, const Move& move) const {
+  if (!move.reports) {
+    return true;
+  }
+  const group::NodeCondition* const condition = node_.host().conditions().find(member);
+  const auto report = move.reports->find(member);
+  return report != move.reports->end() && report->second.is_running && report->second.applied >= move.min_applied &&
+         (condition == nullptr || !condition->cannot_lead());
 }
 
 bool GroupMover::may_continue(GroupId group, const service::Response& response) const {
@@ -100,9 +119,7 @@ void GroupMover::on_table_confirmed(std::uint64_t id, const service::Response& r
   GroupService& service = *replicas_.running_service(group);
   node::MoveFacts facts = node::move_facts_of(node_.host().replica(group), LogIndex());
   facts.is_reported = true;  // a member is not wanted again before it has deleted its earlier replica
-  std::erase_if(facts.ready, [&move](NodeId member) {
-    return move.reports && (!(*move.reports)[member].is_running || (*move.reports)[member].applied < move.min_applied);
-  });
+  std::erase_if(facts.ready, [&](NodeId member) { return !can_serve(member, move); });
   const node::MoveStage stage = node::next_stage(facts, placement_of(group).wanted);
   if (std::holds_alternative<node::MoveIsDone>(stage)) {
     service.confirm(step_deadline(context_), ResponseCallback::to<&GroupMover::on_members_confirmed>(this, id));
@@ -126,11 +143,15 @@ void GroupMover::on_members_confirmed(std::uint64_t id, const service::Response&
   const GroupId group(id);
   const node::GroupPlacement& placed = placement_of(group);
   if (may_continue(group, response) && service::is_in_step(node_.host().status(group), placed.wanted)) {
-    members().change_placement(node::MemberTable::settling(group, placed.epoch), step_deadline(context_),
-                               ResponseCallback::to<&GroupMover::on_step_ended>(this, id));
+    settle(group);
   } else {
     on_step_ended(id, response);
   }
+}
+
+void GroupMover::settle(GroupId group) {
+  members().change_placement(node::MemberTable::settling(group, moves_.at(group).epoch), step_deadline(context_),
+                             ResponseCallback::to<&GroupMover::on_step_ended>(this, group.value()));
 }
 
 void GroupMover::on_step_ended(std::uint64_t group, const service::Response& /*response*/) {

@@ -44,7 +44,7 @@ class GroupMover {
     bool has_step = false;  ///< a step is in progress, for this epoch and term
     std::uint64_t epoch = 0;
     Term term{};
-    std::optional<ReplicaReports> reports{};  ///< unset while a member may be too old to report
+    std::optional<ReplicaReports> reports{};  ///< unset: the step waits only for the logs
     std::uint64_t min_applied = 0;            ///< of a ready member
     Instant next_raise{};                     ///< of `min_applied`
     Instant next_transfer{};
@@ -58,9 +58,11 @@ class GroupMover {
   void on_tick(std::uint64_t);
   [[nodiscard]] bool must_lead_move(GroupId group) const;
   void begin_step(GroupId group, Move& move);
+  [[nodiscard]] bool can_serve(NodeId member, const Move& move) const;
   [[nodiscard]] bool may_continue(GroupId group, const service::Response& response) const;
   void on_table_confirmed(std::uint64_t group, const service::Response& response);
   void on_members_confirmed(std::uint64_t group, const service::Response& response);
+  void settle(GroupId group);
   void on_step_ended(std::uint64_t group, const service::Response& response);
 
   node::Node& node_;

@@ -14,10 +14,11 @@
 namespace quorate::library {
 namespace {
 
-std::uint64_t plan_id_of(GroupId successor, NodeId source) {
+std::uint64_t plan_id_of(GroupId successor, NodeId source, LogIndex end) {
   Hasher hasher;
   hasher.add(successor);
   hasher.add(source);
+  hasher.add(end);
   return hasher.value();
 }
 
@@ -119,6 +120,9 @@ v1::Result<v1::RecoveryPlan> GroupView::plan(const ReplicaReports& reports) cons
   if (!best.members.voters.empty() && service::has_quorum({{.membership = best.members}}, can_vote)) {
     return v1::Error{v1::ErrorCode::refused, "a majority of " + group_text(id) + " responds, so it needs no recovery"};
   }
+  if (best.group == id && best.reaches_majority) {
+    return v1::Error{v1::ErrorCode::not_done, name_of(source) + " still reaches a majority of " + group_text(id)};
+  }
   if (best.last.index.is_none()) {
     return v1::Error{v1::ErrorCode::refused, "no reachable member has a copy of " + group_text(id) +
                                                  "; to begin empty, delete it and place it again"};
@@ -131,13 +135,20 @@ v1::Result<v1::RecoveryPlan> GroupView::plan(const ReplicaReports& reports) cons
   if (!best.is_sound || !best.members.is_voter(source) || is_deleted()) {
     text += " The copy on " + name + " may be far behind: it was catching up, or did not vote.";
   }
-  return v1::RecoveryPlan{number_of(id), plan_id_of(successor_of(id), source), name, hosts->replicas,
-                          text + "\n" + hosts->description};
+  if (!best.is_running) {
+    text += " The recovery waits until the state machine on " + name + " runs.";
+  }
+  const bool has_begun =
+      is_recovering() && is_host(source) && best.group != id && best.last.index >= placed->origin_end;
+  const std::uint64_t plan =
+      has_begun ? plan_id_of(id, source, placed->origin_end) : plan_id_of(successor_of(id), source, best.last.index);
+  return v1::RecoveryPlan{number_of(id), plan, name, hosts->replicas, text + "\n" + hosts->description};
 }
 
 bool GroupView::follows_plan(std::uint64_t plan) const {
-  return placed != nullptr && table.groups().at(id).voters.empty() &&
-         std::ranges::any_of(placed->wanted.voters, [&](NodeId voter) { return plan_id_of(id, voter) == plan; });
+  return placed != nullptr && std::ranges::any_of(placed->wanted.voters, [&](NodeId voter) {
+           return plan_id_of(id, voter, placed->origin_end) == plan;
+         });
 }
 
 }  // namespace quorate::library

@@ -6,6 +6,7 @@
 #include "codec/writer.h"
 #include "consensus/contract/membership_codec.h"
 #include "group/replica/log_reader.h"
+#include "service/members/change_safety_checks.h"
 
 namespace quorate::library {
 
@@ -36,10 +37,13 @@ Buffer ReplicaSurvey::respond(ByteView query) const {
       group::Replica& replica = node_.host().replica(group);
       const consensus::CoreStatus core = replica.status();
       const StateMachineStatus state_machine = service->status();
+      const EntryId last = group::LogReader::of(replica).last_entry();
+      const auto is_linked = [this](NodeId voter) { return node_.member_sync().members().is_linked(voter); };
       out.u64(group.value());
-      out.u64(core.last.value());
-      out.u64(group::LogReader::of(replica).last_entry().term.value());
+      out.u64(last.index.value());
+      out.u64(last.term.value());
       out.u8(core.loss.kind == consensus::Loss::Kind::none && !core.uncertain_tail && !replica.has_untrusted_state());
+      out.u8(!core.leader.is_none() && !core.membership.voters.empty() && service::has_quorum({core}, is_linked));
       out.u8(state_machine.is_open && !state_machine.stopped && state_machine.pending_loads == 0);
       out.u64(state_machine.applied);
       out.sized_bytes(consensus::encode_membership(core.membership).view());
@@ -55,7 +59,8 @@ void ReplicaSurvey::on_response(std::uint64_t number, const service::Response& r
   const NodeId member(in.u64());
   ReplicaReport report;
   if (!in.at_end()) {
-    report = {GroupId(in.u64()), {LogIndex(in.u64()), Term(in.u64())}, in.u8() != 0, in.u8() != 0, in.u64()};
+    report = {GroupId(in.u64()), {LogIndex(in.u64()), Term(in.u64())}, in.u8() != 0, in.u8() != 0, in.u8() != 0,
+              in.u64()};
     report.members = consensus::decode_membership(in.sized_bytes()).value_or(consensus::Membership());
   }
   if (response.outcome == service::Outcome::ok && in.ok()) {

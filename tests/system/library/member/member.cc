@@ -208,6 +208,7 @@ int main(int count, char** words) {
     arguments[word.substr(0, word.find('='))] = word.substr(word.find('=') + 1);
   }
   const quorate::Options options = options_of(arguments);
+  slow_marker = options.name + ".slow";
   if (arguments.count("restore") != 0) quorate::Node::restore(options, {{1, arguments["restore"]}}).value();
   if (arguments["recover"] == "True") {
     std::cout << line_of(quorate::Node::recover(options)) << std::endl;

@@ -8,7 +8,7 @@
 //   grow N        makes the state N MiB larger
 //   version       replies with Step::version
 //
-// load() waits while the file `slow` exists.
+// While the file `slow_marker` exists, it neither loads a state nor applies the commands instead.
 
 #include <chrono>
 #include <cstdint>
@@ -26,6 +26,11 @@
 #include <quorate/machine.h>
 
 inline std::mutex gate;
+inline std::string slow_marker;
+
+inline void wait_while_slow() {
+  while (std::filesystem::exists(slow_marker)) std::this_thread::sleep_for(std::chrono::milliseconds(10));
+}
 
 template <std::uint32_t kVersion>
 class Store {
@@ -35,6 +40,7 @@ class Store {
   explicit Store(bool is_broken) : is_broken_(is_broken) {}
 
   std::string apply(quorate::Step step, std::string_view command) {
+    if (step.index == 1) wait_while_slow();
     std::istringstream words{std::string(command)};
     std::string verb;
     std::uint64_t amount = 0;
@@ -55,7 +61,7 @@ class Store {
   }
 
   void load(std::istream& in) {
-    while (std::filesystem::exists("slow")) std::this_thread::sleep_for(std::chrono::milliseconds(10));
+    wait_while_slow();
     std::size_t mib = 0;
     in >> count_ >> mib;
     in.ignore();

@@ -1,0 +1,86 @@
+#include "library/service/placement/group_view.h"
+
+#include <gtest/gtest.h>
+
+#include "library/service/member_options.h"
+#include "library/state/group_number.h"
+
+namespace quorate::library {
+namespace {
+
+/// Group 7 is on the members 1 to 5.
+class GroupRecoveryPlan : public testing::Test {
+ protected:
+  GroupRecoveryPlan() {
+    std::vector<consensus::MemberUrls> urls;
+    for (std::uint64_t id = 1; id <= 5; ++id) {
+      urls.push_back({all.voters.emplace_back(id), urls_of({std::to_string(id), "host:" + std::to_string(id)})});
+    }
+    apply(node::MemberTable::publication(NodeId(), 0, {}, urls));
+    apply(node::MemberTable::placing(kOld, 0, all));
+  }
+
+  void apply(const Buffer& command) {
+    table.apply(command.view());
+    EXPECT_TRUE(table.load(table.save().view()));
+  }
+  void recover_on(std::uint64_t source, std::uint64_t end) {
+    apply(node::MemberTable::replacing(
+        view().id, view().epoch(), successor_of(view().id),
+        {.wanted = {.voters = {NodeId(source)}}, .origin = kOld, .origin_end = LogIndex(end)}));
+  }
+  ReplicaReport& report(std::uint64_t member, std::uint64_t index, std::uint64_t term) {
+    return reports[NodeId(member)] = {
+               .group = kOld, .last = {LogIndex(index), Term(term)}, .is_sound = true, .members = all};
+  }
+  [[nodiscard]] GroupView view() const { return {table, 7}; }
+  [[nodiscard]] v1::Result<v1::RecoveryPlan> plan() const { return view().plan(reports); }
+
+  static constexpr GroupId kOld = group_of(7);
+  consensus::Membership all;
+  node::MemberTable table;
+  ReplicaReports reports;
+};
+
+TEST_F(GroupRecoveryPlan, TheMostRecentLogIsTheSource) {
+  report(1, 0, 0);
+  EXPECT_FALSE(plan());
+  report(1, 20, 2);
+  report(2, 21, 2);
+  EXPECT_EQ(plan().value().source, "2");
+  report(1, 10, 3);
+  EXPECT_EQ(plan().value().source, "1");
+}
+
+TEST_F(GroupRecoveryPlan, AGroupWithAMajorityHasNone) {
+  report(1, 20, 2).reaches_majority = true;
+  EXPECT_FALSE(plan());
+  report(1, 20, 2);
+  report(2, 20, 2);
+  report(3, 20, 2).is_sound = false;
+  EXPECT_TRUE(plan());
+  report(3, 20, 2);
+  EXPECT_FALSE(plan());
+}
+
+TEST_F(GroupRecoveryPlan, TheSourceCanChangeOnlyUntilTheRecoveryHasSettled) {
+  report(1, 20, 2);
+  report(2, 10, 2);
+  const std::uint64_t first = plan().value().id;
+  recover_on(1, 20);
+  EXPECT_TRUE(view().follows_plan(first) && view().is_recovering() && table.placement_of(kOld)->is_deleted());
+  EXPECT_EQ(plan().value().id, first);
+
+  report(1, 5, 2);
+  const std::uint64_t second = plan().value().id;
+  recover_on(2, 10);
+  EXPECT_TRUE(view().follows_plan(second) && !view().follows_plan(first));
+
+  apply(node::MemberTable::settling(view().id, view().epoch()));
+  recover_on(1, 5);
+  EXPECT_TRUE(view().follows_plan(second) && !view().is_recovering());
+  EXPECT_EQ(view().id, group_of(7, 2));
+}
+
+}  // namespace
+}  // namespace quorate::library
