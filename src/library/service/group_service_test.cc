@@ -167,6 +167,42 @@ TEST_F(UsersGroup, AnErrorSaysWhetherTheCommandMayBeApplied) {
   EXPECT_EQ(submit(first, "c").value(), "c");
 }
 
+TEST_F(UsersGroup, AReplicaThatReturnsDoesNotTakeItsOldCommandsForNewOnes) {
+  configure = [](std::uint64_t, MemberConfig& config) { config.group.save_after_bytes = 1U << 20; };
+  start_all(state_machine_type<Text>());
+  const std::uint64_t number = after(leader());
+  MemberProcess& returning = process(number);
+  const std::string host = std::to_string(leader());
+  for (int i = 0; i < 60; ++i) {
+    EXPECT_TRUE(submit(number, "a"));
+  }
+  MemberGroups& groups = returning.member->groups();
+  Awaited<void> left;
+  groups.admin().place(1, {{host}}, left.done());
+  EXPECT_TRUE(await(left));
+  returning.group = nullptr;
+  run(500);
+
+  returning.held.insert(Worker::apply);
+  Awaited<void> returned;
+  groups.admin().place(1, {{host}, {std::to_string(number)}}, returned.done());
+  EXPECT_TRUE(await(returned));
+  groups.with_group(1, 0, [&returning](v1::Result<GroupService*> opened) {
+    returning.group = opened.value();
+    returning.held.insert(Worker::apply);  // the old commands stay unapplied
+  });
+  returning.held.clear();
+  std::vector<Awaited<std::string>> calls;
+  for (int i = 0; i < 30; ++i) {
+    calls.push_back(begin(number, "b"));
+    run(2);
+  }
+  returning.held.clear();
+  for (const Awaited<std::string>& call : calls) {
+    EXPECT_EQ(await(call).value().back(), 'b');
+  }
+}
+
 TEST_F(UsersGroup, OnlyACommandOfASessionIsSentAgain) {
   start_all(state_machine_type<Text>());
   const std::uint64_t follower = after(leader());

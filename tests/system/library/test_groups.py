@@ -139,7 +139,9 @@ def test_a_source_that_has_lost_its_copy_since_the_plan_starts_no_timeline(membe
     a, b, c = start_with(members, "", timeout_ms=1_500, **QUICK)
     a.call("place_group 2 a c +b", NODE)
     session = Session(a, group=2)
-    session.submit(b), b.call("save", 2)
+    for _ in range(5):  # so that a usually discards the beginning of its log
+        session.submit(b), a.call("save", 2)
+        time.sleep(0.1)
     b.kill()
     session.submit(a), a.call("save", 2)
     a.close(), c.kill()
