@@ -408,6 +408,28 @@ TEST_F(NodeThreads, ChangesOfOneMemberKeepTheirOrder) {
   EXPECT_EQ(node.status().members.size(), 2U);
 }
 
+TEST_F(NodeThreads, ACommandThatIsTooLargeDoesNotBlockItsSession) {
+  common_.members = {member("a")};
+  common_.apply_on_loop = true;
+  common_.timeout = 60s;
+  const Group<Counter> group = open_all().front();
+  const std::uint64_t session = patiently([&] { return group.open_session(); });
+  std::promise<void> blocked;
+  std::promise<void> submitted;
+  auto blocking = group.read([&](const Counter& counter) {  // delays the loop's refusal
+    blocked.set_value();
+    submitted.get_future().wait();
+    return counter.value;
+  });
+  blocked.get_future().wait();
+  Pending<std::string> large = group.submit(std::string(common_.max_command_bytes + 1, '1'), Once{session, 1});
+  Pending<std::string> next = group.submit("1", Once{session, 2});
+  submitted.set_value();
+  EXPECT_TRUE(blocking.get());
+  EXPECT_EQ(code_of(large.get()), ErrorCode::refused);
+  EXPECT_TRUE(next.get());
+}
+
 /// The callbacks count without a lock, so ThreadSanitizer sees if two of one group overlap.
 TEST_F(NodeThreads, TheCallsOfOneGroupNeverOverlapInThePool) {
   constexpr GroupNumber kGroups = 8;

@@ -75,6 +75,12 @@ void ApplyQueue::open_state_machine(v1::detail::StateMachineType type, Done<void
   }
 }
 
+void ApplyQueue::close_state_machine() {
+  status_.is_open = false;
+  replayed_ = enqueued_ = manifest_.index;  // the next state machine begins there, as after a restart
+  queue_.add([this] { runner_.end(); });
+}
+
 void ApplyQueue::on_loaded(std::uint64_t size_bytes) {
   status_.saved_bytes = size_bytes;
   if (opened_) {
@@ -117,7 +123,7 @@ void ApplyQueue::erase(std::function<void()> done) {
     std::ignore = files_.remove_all();  // the next start retries
     next();
   };
-  close_state_machine();
+  queue_.add([this] { runner_.end(); });
   queue_.add(
       on(Worker::saving, on(queue_.worker(), on(Worker::transfer, on(Worker::saving, std::move(remove_files))))));
 }
@@ -150,7 +156,7 @@ StateMachineStatus ApplyQueue::status() const {
 
 bool ApplyQueue::admit_entries(std::size_t bytes) {
   bytes_since_stop_ = status_.stopped ? bytes_since_stop_ + bytes : 0;
-  return !is_sealed_ && is_timeline_confirmed_() && bytes_since_stop_ <= config_.save_after_bytes;
+  return may_append() && bytes_since_stop_ <= config_.save_after_bytes;
 }
 
 bool ApplyQueue::takes_entries() const {

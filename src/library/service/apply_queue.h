@@ -58,9 +58,9 @@ class ApplyQueue final : public group::FileStateMachine, private RunnerEvents, p
   void erase(std::function<void()> done);
   void seal() { is_sealed_ = true; }
   [[nodiscard]] std::optional<LogIndex> replay_log(group::LogReader& log);
-  void close_state_machine() {
-    queue_.add([this] { runner_.end(); });
-  }
+  void close_state_machine();
+  /// False if this timeline was replaced, or may have been.
+  [[nodiscard]] bool may_append() const { return !is_sealed_ && is_timeline_confirmed_(); }
 
   // group::StateMachine
   [[nodiscard]] Result<LogIndex> recover(Generation generation) override;

@@ -104,6 +104,10 @@ class GroupServiceImpl final : public GroupService, private service::ServiceStat
   [[nodiscard]] std::optional<Version> first_version_of(std::uint8_t kind, ByteView /*request*/) const override {
     return kind == kOperationsKind ? std::optional<Version>(0) : std::nullopt;
   }
+  [[nodiscard]] std::optional<service::Growth> admit(std::uint8_t /*kind*/, ByteView /*request*/,
+                                                     const service::GrowthInFlight& /*in_flight*/) override {
+    return apply_queue_.may_append() ? std::optional(service::Growth()) : std::nullopt;
+  }
   [[nodiscard]] bool slows_clients() const override { return true; }
   [[nodiscard]] WallTime command_time(const env::MajorityTime& now) const override { return now.earliest; }
   [[nodiscard]] std::uint64_t decide(std::uint8_t /*kind*/, ByteView /*request*/) const override {

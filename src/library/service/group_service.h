@@ -39,7 +39,7 @@ struct GroupEnvironment {
   Workers& workers;
   /// Called on the loop when the leader, the members or StateMachineStatus::stopped may have changed. May be empty.
   std::function<void()> on_changed{};
-  /// While it returns false, the replica acknowledges no entries.
+  /// While it returns false, the replica acknowledges no entries, and as a leader it proposes no commands.
   std::function<bool()> is_timeline_confirmed = [] { return true; };
 };
 
@@ -88,7 +88,7 @@ class GroupService : public service::ReplicatedService {
   [[nodiscard]] virtual std::optional<LogIndex> replay_log() = 0;
   /// After replay_log(): writes the state as the first state of `successor`. `done` runs on the loop.
   virtual void seed(GroupId successor, Done<std::uint64_t> done) = 0;
-  /// After seed(): destroys the state machine before the successor's is created, and keeps the files.
+  /// After seed(): destroys the state machine before the successor's is created. It can be opened again.
   virtual void close_state_machine() = 0;
 
   // ---- leaving this member, in two steps

@@ -156,8 +156,9 @@ void MemberGroups::on_seeded(std::uint64_t id, Status flushed) {
     replicas_.at(GroupId(id)).next_seeding = step_deadline(context);
     schedule_tick(Duration());
   } else if (const Status started = start_replica(GroupId(id)); started) {
-    if (GroupService* const origin = running_service(table().placement_of(GroupId(id))->origin)) {
-      origin->close_state_machine();
+    if (const GroupId origin = table().placement_of(GroupId(id))->origin; running_service(origin) != nullptr) {
+      running_service(origin)->close_state_machine();
+      replicas_.at(origin).machine = Replica::Machine::closed;  // a later plan may need it again
     }
     context.notify(
         {node::Severity::warning, "a group continues from this member's copy", {{"group", std::to_string(id)}}});

@@ -1,5 +1,5 @@
 #pragma once
-// The test cluster (testing/fakes/cluster_for_test.h) with three members of the library, and group 1. A test can also
+// The test cluster (testing/fakes/cluster_for_test.h) with members of the library, and group 1. A test can also
 // block each worker of a member.
 
 #include <chrono>
@@ -63,23 +63,29 @@ class TestMembers : public testing::Test, public fakes::TestCluster<fakes::TestN
     std::shared_ptr<std::optional<v1::Result<T>>> result = std::make_shared<std::optional<v1::Result<T>>>();
   };
 
-  TestMembers() : TestCluster(std::size(kNumbers)) {}
+  explicit TestMembers(std::uint64_t size = std::size(kNumbers)) : TestCluster(size) {}
   ~TestMembers() override {
     nodes.clear();
     std::filesystem::remove_all(root);
   }
 
   [[nodiscard]] v1::Options options_of(std::uint64_t number) const {
-    return {.name = std::to_string(number),
-            .directory = root / std::to_string(number),
-            .members = {{"1", "n1:1"}, {"2", "n2:1"}, {"3", "n3:1"}},
-            .timeout = std::chrono::seconds(2),
-            .election_timeout = std::chrono::milliseconds(100),
-            .save_after_bytes = 1000};
+    v1::Options options{.name = std::to_string(number),
+                        .directory = root / std::to_string(number),
+                        .timeout = std::chrono::seconds(2),
+                        .election_timeout = std::chrono::milliseconds(100),
+                        .save_after_bytes = 1000};
+    options.protocol = protocol;
+    for (std::uint64_t member = 1; member <= nodes.size(); ++member) {
+      options.members.push_back({std::to_string(member), std::string("n").append(std::to_string(member)) + ":1"});
+    }
+    return options;
   }
   [[nodiscard]] MemberConfig config_of(std::uint64_t number) {
     const v1::Options options = options_of(number);
-    MemberConfig config = member_config(options, initial_member_identity(options), {Incarnation(++starts)});
+    ++starts;  // with equal ids of its starts, a member would take its disk for rolled back
+    MemberConfig config =
+        member_config(options, initial_member_identity(options), {.incarnation = Incarnation(starts), .start = starts});
     config.group.files.syncs_real_files = false;
     config.group.files.block_bytes = 64;
     config.group.max_queued_bytes = 500;
@@ -116,7 +122,7 @@ class TestMembers : public testing::Test, public fakes::TestCluster<fakes::TestN
                                     [&one](v1::Result<GroupService*> group) { one.group = group ? *group : nullptr; });
   }
   void start_all(const v1::detail::StateMachineType& type) {
-    for (const std::uint64_t number : kNumbers) {
+    for (std::uint64_t number = 1; number <= nodes.size(); ++number) {
       start(number, type);
     }
     run_until([this] { return leader() != 0; });
@@ -142,7 +148,7 @@ class TestMembers : public testing::Test, public fakes::TestCluster<fakes::TestN
   [[nodiscard]] v1::GroupStatus status(std::uint64_t number) { return process(number).member->status_of(1); }
   /// 0: none.
   [[nodiscard]] std::uint64_t leader() {
-    for (const std::uint64_t number : kNumbers) {
+    for (std::uint64_t number = 1; number <= nodes.size(); ++number) {
       if (is_reachable(number) && status(number).is_leader) {
         return number;
       }
@@ -169,6 +175,7 @@ class TestMembers : public testing::Test, public fakes::TestCluster<fakes::TestN
   const std::filesystem::path root = testing::TempDir() + "quorate_" +
                                      testing::UnitTest::GetInstance()->current_test_info()->name() +
                                      std::to_string(std::random_device()());
+  v1::Protocol protocol = v1::Protocol::raft;
   std::size_t max_waiting_bytes = GroupConfig().max_waiting_bytes;
   std::function<void(std::uint64_t number, MemberConfig&)> configure = [](std::uint64_t, MemberConfig&) {};
   std::uint64_t starts = 0;

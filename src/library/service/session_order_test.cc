@@ -33,6 +33,13 @@ TEST_F(OrderOfASession, ACommandFollowsTheLastOneThatCanBeRetried) {
   EXPECT_EQ(submit({1, 60}), 0U);
 }
 
+TEST_F(OrderOfASession, TheFirstFailureOutlastsAWindowOfLaterOnes) {
+  for (std::uint64_t number = 1; number <= Sessions::kWindow + 1; ++number) {
+    EXPECT_EQ(submit({1, number}, v1::ErrorCode::not_done), number - 1);
+  }
+  EXPECT_EQ(submit({1, 2}), 1U);
+}
+
 TEST_F(OrderOfASession, OnlyAbandonedSessionsAreForgotten) {
   for (std::uint64_t session = 1; session < 3 * Sessions::kMaxSessions; ++session) {
     submit({session, 1}, v1::ErrorCode::not_done);

@@ -120,8 +120,10 @@ v1::Result<v1::RecoveryPlan> GroupView::plan(const ReplicaReports& reports) cons
   if (!best.members.voters.empty() && service::has_quorum({{.membership = best.members}}, can_vote)) {
     return v1::Error{v1::ErrorCode::refused, "a majority of " + group_text(id) + " responds, so it needs no recovery"};
   }
-  if (best.group == id && best.reaches_majority) {
-    return v1::Error{v1::ErrorCode::not_done, name_of(source) + " still reaches a majority of " + group_text(id)};
+  for (const auto& [member, copy] : reports) {
+    if (copy.group == id && copy.reaches_majority && is_host(member)) {
+      return v1::Error{v1::ErrorCode::not_done, name_of(member) + " still reaches a majority of " + group_text(id)};
+    }
   }
   if (best.last.index.is_none()) {
     return v1::Error{v1::ErrorCode::refused, "no reachable member has a copy of " + group_text(id) +

@@ -55,6 +55,8 @@ TEST_F(GroupRecoveryPlan, TheMostRecentLogIsTheSource) {
 TEST_F(GroupRecoveryPlan, AGroupWithAMajorityHasNone) {
   report(1, 20, 2).reaches_majority = true;
   EXPECT_FALSE(plan());
+  report(2, 21, 2);
+  EXPECT_FALSE(plan()) << "the longest log is on a member that is cut off from that majority";
   report(1, 20, 2);
   report(2, 20, 2);
   report(3, 20, 2).is_sound = false;
