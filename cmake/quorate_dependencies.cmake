@@ -13,6 +13,7 @@ elseif(NOT QUORATE_PURE_ONLY)
   find_package(Threads REQUIRED)
   find_package(OpenSSL 3 QUIET)
   find_package(ZLIB QUIET)
+  find_package(CURL 7.87 QUIET)
   # Only protobuf's own package file names Abseil, which it needs since version 22. Debian has no such file.
   find_package(Protobuf CONFIG QUIET)
   if(NOT Protobuf_FOUND)
@@ -25,6 +26,8 @@ elseif(NOT QUORATE_PURE_ONLY)
   find_path(MIMALLOC_INCLUDE_DIR mimalloc.h PATH_SUFFIXES mimalloc)
   find_library(NGHTTP2_LIBRARY nghttp2)
   find_path(NGHTTP2_INCLUDE_DIR nghttp2/nghttp2.h)
+  find_library(ZSTD_LIBRARY zstd)
+  find_path(ZSTD_INCLUDE_DIR zstd.h)
   find_path(GSSAPI_INCLUDE_DIR gssapi/gssapi_ext.h)
   find_path(CRYPT_INCLUDE_DIR crypt.h)
   if(TARGET protobuf::protoc)
@@ -37,6 +40,7 @@ elseif(NOT QUORATE_PURE_ONLY)
     "has_protoc|protoc|protobuf-compiler" "Snappy_FOUND|Snappy|libsnappy-dev" "RocksDB_FOUND|RocksDB|librocksdb-dev"
     "CLI11_FOUND|CLI11|libcli11-dev" "spdlog_FOUND|spdlog|libspdlog-dev" "yaml-cpp_FOUND|yaml-cpp|libyaml-cpp-dev"
     "prometheus-cpp_FOUND|prometheus-cpp|prometheus-cpp-dev" "MIMALLOC_LIBRARY|mimalloc|libmimalloc-dev"
+    "CURL_FOUND|libcurl 7.87|libcurl4-openssl-dev" "ZSTD_INCLUDE_DIR|zstd|libzstd-dev"
     "NGHTTP2_INCLUDE_DIR|nghttp2|libnghttp2-dev" "GSSAPI_INCLUDE_DIR|MIT Kerberos|libkrb5-dev" "CRYPT_INCLUDE_DIR|libxcrypt|libcrypt-dev")
   if(QUORATE_TESTS OR QUORATE_FUZZ)
     find_package(GTest QUIET)
@@ -57,6 +61,8 @@ elseif(NOT QUORATE_PURE_ONLY)
   set_target_properties(nghttp2::nghttp2 PROPERTIES
     IMPORTED_LOCATION ${NGHTTP2_LIBRARY}
     INTERFACE_INCLUDE_DIRECTORIES ${NGHTTP2_INCLUDE_DIR})
+  add_library(quorate_zstd UNKNOWN IMPORTED)
+  set_target_properties(quorate_zstd PROPERTIES IMPORTED_LOCATION ${ZSTD_LIBRARY} INTERFACE_INCLUDE_DIRECTORIES ${ZSTD_INCLUDE_DIR})
   if(NOT TARGET yaml-cpp::yaml-cpp) # before version 0.8
     add_library(yaml-cpp::yaml-cpp ALIAS yaml-cpp)
   endif()

@@ -10,6 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "backup/command.h"
 #include "base/text.h"
 #include "bench/command.h"
 #include "cluster/member_command.h"
@@ -18,7 +19,6 @@
 #include "cluster/top_command.h"
 #include "cluster/users_command.h"
 #include "consensus/protocols/protocols.h"
-#include "data/backup_command.h"
 #include "data/export_command.h"
 #include "data/import_command.h"
 #include "data/snapshot_command.h"
@@ -98,10 +98,11 @@ constexpr MainCommand kMainCommands[] = {
     {"member", member_command, "list, add, remove and promote members"},
     {"replicas", replicas_command, "check that the members have the same data"},
     {"users", users_command, "create etcd users from a file, and enable authentication"},
-    {"range", range_cli::range_main, "list, split, merge, move and back up TiKV ranges, and drain nodes"},
+    {"range", range_cli::range_main, "list, split, merge and move TiKV ranges, and drain nodes"},
     {"paxos", paxos_command, "propose and read write-once keys in a cluster with --consensus paxos"},
-    {"snapshot", snapshot_command, "save, verify and restore backups"},
-    {"backup", backup_command, "back up several services at once, and delete old backups"},
+    {"backup", backup_cli::backup_main, "back up all services, once or continuously, and undo changes"},
+    {"restore", backup_cli::restore_main, "create a cluster from a backup, at any point in time"},
+    {"snapshot", snapshot_command, "exchange snapshot files with etcd's tools"},
     {"migrate", follow::migrate_command, "follow a running etcd with a standby, and switch to it"},
     {"import", import_command, "import data from a stopped etcd or a ZooKeeper ensemble"},
     {"export", export_command, "export the znode tree for migration to a ZooKeeper ensemble"},

@@ -9,7 +9,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: Prometheus cannot scrape any member of a cluster.
-          runbook: docs/operating/disaster-recovery.md#failure-modes
+          runbook: docs/operating/failures.md#failure-modes
 
       - alert: QuorateNoLeader
         expr: max by (job, service) (quorate_service_has_leader) == 0
@@ -25,7 +25,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} is down. The cluster may not tolerate another failure."
-          runbook: docs/operating/disaster-recovery.md#failure-modes
+          runbook: docs/operating/failures.md#failure-modes
 
       - alert: QuorateMemberDisconnected
         expr: min by (job) (etcd_network_active_peers{job=~".*quorate.*"}) == 0 unless on (job) up == 0
@@ -40,7 +40,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has restarted at least five times in 15 minutes. Check its log."
-          runbook: docs/operating/disaster-recovery.md#failure-modes
+          runbook: docs/operating/failures.md#failure-modes
 
       - alert: QuorateFrequentElections
         expr: max by (job) (increase(etcd_server_leader_changes_seen_total{job=~".*quorate.*"}[15m])) > 5
@@ -64,7 +64,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has a damaged log, and is still waiting for repair from its peers."
-          runbook: docs/operating/disaster-recovery.md#damaged-log
+          runbook: docs/operating/failures.md#damaged-log
 
       - alert: QuorateRollbackRepairStalled
         expr: quorate_disk_rolled_back > 0
@@ -86,7 +86,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} took part in a comparison that found different data on the members."
-          runbook: docs/operating/disaster-recovery.md#data-inconsistency
+          runbook: docs/operating/failures.md#data-inconsistency
 
       - alert: QuorateClientMemoryExhausted
         expr: increase(quorate_client_memory_cut_offs_total[10m]) > 0
@@ -117,7 +117,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The members of {{ $labels.job }} have different data, so etcd writes fail."
-          runbook: docs/operating/disaster-recovery.md#data-inconsistency
+          runbook: docs/operating/failures.md#data-inconsistency
 
       - alert: QuorateEtcdRequestsFailing
         expr: |
@@ -166,3 +166,14 @@ groups:
         annotations:
           summary: "The GC safe point of {{ $labels.job }} is more than an hour overdue, so disk usage grows."
           runbook: docs/ranges/transactions.md#monitoring
+
+  - name: quorate-backups
+    rules:
+      - alert: QuorateBackupOverdue # looks back a week, because a restarted member knows of no backup
+        expr: >
+          time() - max by (job, service) (max_over_time(quorate_backup_restorable_timestamp_seconds[7d]))
+          > (max by (job, service) (max_over_time(quorate_backup_max_age_seconds[7d])) > 0)
+        labels: {severity: warning}
+        annotations:
+          summary: "The last restorable point of {{ $labels.service }} in {{ $labels.job }} is too old."
+          runbook: docs/operating/backups.md#monitoring

@@ -301,7 +301,7 @@ std::string Bootstrap::advice_for_joining(const PeerResponse& reported) const {
   }
   return "the others must reach this server at " + own_urls_ +
          ", and need a majority without it; run `quorate doctor` on them to see what is missing "
-         "(docs/operating/disaster-recovery.md#quorum-loss-in-one-service)";
+         "(docs/operating/disaster-recovery.md#quorum-loss)";
 }
 
 std::string Bootstrap::advice_for_lost_quorum(const std::vector<PeerResponse>& responses) const {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/injected_bug.h"
+#include "base/utc_text.h"
 #include "group/conditions/condition_monitor.h"
 #include "group/range_groups.h"
 #include "node/consistency/consistency_check.h"
@@ -15,18 +16,6 @@ namespace quorate::node {
 namespace {
 
 constexpr Duration kTickInterval = std::chrono::seconds(1);
-
-/// Formats a Unix time as, for example, "2026-02-11T20:18:00Z".
-std::string utc_text(std::int64_t unix_ms) {
-  const std::chrono::sys_time<std::chrono::milliseconds> time{std::chrono::milliseconds(unix_ms)};
-  const std::chrono::sys_days day = std::chrono::floor<std::chrono::days>(time);
-  const std::chrono::year_month_day date(day);
-  const auto second = static_cast<unsigned>((time - day) / std::chrono::seconds(1));
-  const auto two = [](unsigned number) { return std::to_string(100 + number).substr(1); };
-  return std::to_string(static_cast<int>(date.year())) + "-" + two(static_cast<unsigned>(date.month())) + "-" +
-         two(static_cast<unsigned>(date.day())) + "T" + two(second / 3600) + ":" + two(second / 60 % 60) + ":" +
-         two(second % 60) + "Z";
-}
 
 std::string span_text(Duration span) {
   const auto seconds = span / std::chrono::seconds(1);
@@ -135,12 +124,40 @@ health::NodeReport HealthMonitor::report() {
   return report;
 }
 
+void HealthMonitor::on_backup(const std::string& service, BackupState reported) {
+  if (std::ranges::count(node_.services(), service, &Service::name) != 0) {
+    BackupState& state = backups_[service];
+    const bool is_in_future = state.restorable_ms > context_.clock.majority_time().latest.unix_ms;
+    state.restorable_ms = std::max(is_in_future ? 0 : state.restorable_ms, reported.restorable_ms);
+    state.max_age_ms = reported.max_age_ms > 0 ? reported.max_age_ms : state.max_age_ms;
+  }
+}
+
+void HealthMonitor::add_backup(health::ServiceReport& report) const {
+  const auto found = backups_.find(report.name);
+  if (found == backups_.end()) {
+    return;
+  }
+  const auto [restorable_ms, max_age_ms] = found->second;
+  const std::int64_t age_ms = std::max(context_.clock.majority_time().earliest.unix_ms, restorable_ms) - restorable_ms;
+  report.backup_age = std::chrono::milliseconds(age_ms);
+  if (max_age_ms > 0 && age_ms > max_age_ms) {
+    report.alarms.push_back(
+        {.kind = std::string(health::kBackupFinding),
+         .headline = "the last restorable point of " + report.name + " is " + span_text(*report.backup_age) + " old",
+         .impact = "later writes are in no backup",
+         .advice = "check that `quorate backup` runs, and read its output; see docs/operating/backups.md#monitoring",
+         .resolved_message = "the backup of " + report.name + " is up to date again"});
+  }
+}
+
 health::ServiceReport HealthMonitor::describe(const Service& service, const std::vector<GroupId>& groups) const {
   health::ServiceReport report = service.health();
   report.name = service.name();
   if (report.not_ready.empty() && !ready_.contains(&service) && !QUORATE_INJECTED_BUG(ready_while_starting)) {
     report.not_ready = "it is starting";
   }
+  add_backup(report);
   report.first_group = groups.front();
   GroupId shown = groups.front();
   consensus::CoreStatus status = node_.host().status(shown);

@@ -5,6 +5,7 @@
 // Owned by the node, on the loop, while it runs.
 
 #include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -31,7 +32,18 @@ class HealthMonitor {
   /// One line for each logged condition that still holds, except those that the member list or the alarm list shows.
   [[nodiscard]] std::vector<std::string> warnings() const;
 
+  struct BackupState {
+    std::int64_t restorable_ms = 0;  ///< Unix time
+    std::int64_t max_age_ms = 0;     ///< an older backup is overdue; 0: no limit was given
+  };
+  /// Records what a backup command reports. Ignores a service that this node does not run.
+  void on_backup(const std::string& service, BackupState reported);
+  [[nodiscard]] BackupState backup_of(const std::string& service) const {
+    return backups_.contains(service) ? backups_.at(service) : BackupState();
+  }
+
  private:
+  void add_backup(health::ServiceReport& report) const;
   void on_tick(std::uint64_t);
   [[nodiscard]] health::ServiceReport describe(const Service& service, const std::vector<GroupId>& groups) const;
   void add_peers(health::NodeReport& report) const;
@@ -43,6 +55,7 @@ class HealthMonitor {
   health::Trends trends_;
   health::FindingLog conditions_;
   std::set<const Service*> ready_;
+  std::map<std::string, BackupState> backups_;  ///< by service
   /// False until the node is ready or knows a leader. Until then no health conditions are logged, because the startup
   /// code already logs "waiting for a majority".
   bool has_begun_ = false;

@@ -504,6 +504,15 @@ std::string Daemon::metrics_text() const {
                     service.leader.is_none() ? 0 : 1, {{"service", service.name}});
     }
   }
+  for (const auto& hosted : node_->services()) {
+    const std::string service = hosted->name();
+    const node::HealthMonitor::BackupState backup = node_->health().backup_of(service);
+    metrics.gauge("quorate_backup_restorable_timestamp_seconds",
+                  "The latest time to which a backup can restore the service; 0 if unknown.",
+                  static_cast<double>(backup.restorable_ms) / 1000, {{"service", service}});
+    metrics.gauge("quorate_backup_max_age_seconds", "The --max-age of the backup command; 0 if it gave none.",
+                  static_cast<double>(backup.max_age_ms) / 1000, {{"service", service}});
+  }
   const group::Host& host = node_->host();
   const consensus::CoreConfig& core = node_->options().core;
   if (const node::ConsistencyCheck* check = node_->consistency(); check != nullptr) {

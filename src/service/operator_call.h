@@ -25,6 +25,9 @@ struct OperatorCall {
 
   bool needs_root = true;
   std::function<void(Buffer request, Done done)> serve{};
+  /// Replaces the fields above, for a call that checks rights itself and must work without a leader. `is_local_root`:
+  /// the caller is root in this member's current state, so it may see data up to that state.
+  std::function<void(Buffer request, bool is_local_root, Done done)> check_and_serve{};
 };
 /// Keyed by name, such as "ranges/list".
 using OperatorCalls = std::map<std::string, OperatorCall, std::less<>>;
@@ -32,7 +35,8 @@ using OperatorCalls = std::map<std::string, OperatorCall, std::less<>>;
 [[nodiscard]] std::string encode_operator_request(std::string_view name, ByteView request);
 /// Dispatches an encoded request to the call that it names. Fails with ErrorCode::foreign if this member has no such
 /// call.
-void serve_operator_request(const OperatorCalls& calls, const Buffer& message, bool is_root, OperatorCall::Done done);
+void serve_operator_request(const OperatorCalls& calls, const Buffer& message, bool is_root, OperatorCall::Done done,
+                            bool is_local_root = false);
 
 [[nodiscard]] std::string encode_operator_response(const Result<std::string>& response);
 [[nodiscard]] Result<std::string> decode_operator_response(ByteView message);

@@ -234,7 +234,7 @@ def test_an_operator_for_kubernetes_grows_an_ensemble(tmp_path, start):
 
 
 def test_a_tree_without_a_majority_begins_again_from_one_server(tmp_path, start):
-    """As docs/operating/disaster-recovery.md#quorum-loss-in-one-service says."""
+    """As docs/operating/disaster-recovery.md#quorum-loss says."""
     ensemble = three_servers(tmp_path, start)
     ensemble.assert_one_cluster(3)
     survivor, *lost = ensemble.servers

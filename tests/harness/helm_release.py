@@ -268,6 +268,7 @@ class Release(Containers):
                 value = expand(variable["value"])
             environment[variable["name"]] = value
         claims = claims | {one["name"]: one["persistentVolumeClaim"]["claimName"] for one in spec.get("volumes", []) if "persistentVolumeClaim" in one}
+        claims |= {one["name"]: f"{name}-{one['name']}" for one in spec.get("volumes", []) if "emptyDir" in one}
         for claim in claims.values():
             (self.directory / claim).mkdir(exist_ok=True)
             os.chown(self.directory / claim, 0, spec["securityContext"]["fsGroup"])

@@ -158,9 +158,10 @@ class TxnClient(_Client):
         errors = self._ask("KvPessimisticLock", key, (2, encode([(1, 5), (2, key)])), (3, primary), (4, start), (5, ttl_ms), (6, start))[0][2]
         assert not errors, errors
 
-    def prewrite(self, key, value, start, primary=None, ttl_ms=3000):
-        mutation = encode([(2, key), (3, value)])
-        errors = self._ask("KvPrewrite", key, (2, mutation), (3, primary or key), (4, start), (5, ttl_ms))[0][2]
+    def prewrite(self, key, value, start, primary=None, ttl_ms=3000, min_commit_ts=0):
+        """A value of None deletes the key."""
+        mutation = encode([(1, 1), (2, key)] if value is None else [(2, key), (3, value)])
+        errors = self._ask("KvPrewrite", key, (2, mutation), (3, primary or key), (4, start), (5, ttl_ms), (10, min_commit_ts))[0][2]
         assert not errors, errors
 
     def commit(self, key, start, end):

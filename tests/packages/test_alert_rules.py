@@ -35,6 +35,9 @@ CASES = {
     "QuorateLogRepairStalled": (11, N1, [("quorate_groups_in_repair", "", "1x11", "0x8 1x3")]),
     "QuorateRollbackRepairStalled": (11, N1, [("quorate_disk_rolled_back", "", "1x11", "0x8 1x3")]),
     "QuorateHistoryForked": (1, N1, [("quorate_quarantined", "", "0 1", "0 0"), ("quorate_diverged_peers", "", "0 0", "0 0")]),
+    "QuorateBackupOverdue": (10, {"service": "etcd"}, [
+        ("quorate_backup_restorable_timestamp_seconds", 'service="etcd"', "0 60 0x8", "0+60x10"),
+        ("quorate_backup_max_age_seconds", 'service="etcd"', "300 300 0x8", "300x10")]),
     "QuorateReplicasDiffer": (15, N1, [("quorate_replica_mismatches_total", "", "0x12 1x3", "0x15")]),
     "QuorateClientMemoryExhausted": (15, N1, [("quorate_client_memory_cut_offs_total", "", "0x12 1x3", "0 1x15")]),
     "QuorateEtcdQuotaNearlyFull": (11, {}, [

@@ -128,10 +128,11 @@ class Clients:
 
 
 def back_up(release):
-    """Returns the name of the only backup."""
+    """Returns the id of the new backup."""
+    before = set(release.directory.glob("backups/manifests/*"))
     release.run_job("backup", release.resource("CronJob")["spec"]["jobTemplate"]["spec"]["template"]["spec"])
-    (folder,) = (release.directory / "backups").iterdir()
-    return folder.name
+    (manifest,) = set(release.directory.glob("backups/manifests/*")) - before
+    return manifest.name
 
 
 def wait_for_log(release, ordinal, pattern):
@@ -205,29 +206,20 @@ def test_scaling_with_all_apis_and_users(release):
 
 
 @needs_root
-def test_backup_and_restore_of_each_api(release):
+def test_backup_and_restore_of_all_apis(release):
     clients = Clients(release)
     release.install(ALL_APIS | USERS | BACKUPS)
     clients.check_after("install")
     first = back_up(release)
     release.upgrade(extraArgs=["--max-txn-ops=256"])
     clients.check_after("a rolling upgrade")
-    folder = back_up(release)
-    assert folder > first
-
-    def restore(api):
-        release.uninstall_and_delete_volumes()
-        release.install(ALL_APIS | USERS | BACKUPS | {"restore": {"claim": "backups", "folder": folder, "api": api}})
-
-    restore("etcd")
-    release.upgrade(restore={})
-    release.upgrade(restore={"claim": "backups", "folder": folder, "api": "tikv"})
+    assert back_up(release) > first
+    release.uninstall_and_delete_volumes()
+    release.install(ALL_APIS | USERS | BACKUPS | {"restore": {"claim": "backups", "folder": "latest"}})
     release.upgrade(restore={})
     with pytest.raises(JobFailed, match="no-rollback-to-restore"):
         release.roll_back_to_install()
     assert [clients.etcd_keys(2), *clients.tikv_keys()] == [clients.keys] * 3
-    restore("zookeeper")
-    release.upgrade(restore={})
     assert set(clients.zookeeper("get_children", "/app", ordinal=2)) == clients.keys
 
 

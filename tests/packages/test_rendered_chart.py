@@ -15,7 +15,7 @@ from helm_release import CHART, HELM, NAME, NAMESPACE, ROOT, Immutable, by_id, c
 from test_chart import ALL_APIS, BACKUPS, RESTORE, TLS, USERS  # noqa: E402
 
 KUSTOMIZE = ROOT / "build/peers/kustomize/bin/kustomize"  # provide_kustomize in ./dev
-ALL_JOBS = ALL_APIS | USERS | TLS | {"bootstrap": True, "restore": RESTORE["restore"] | {"api": "tikv"}}
+ALL_JOBS = ALL_APIS | USERS | TLS | {"bootstrap": True}
 ACCESS = {"serviceAccount": {"create": True}, "networkPolicy": {"enabled": True, "clients": [{"podSelector": {}}]}}
 
 
@@ -91,7 +91,7 @@ def test_common_values_reach_all_resources_and_jobs():
     assert clients == {"ports": [{"port": port} for port in (2379, 2281, 20160, 21160)], "from": [{"podSelector": {}}]}
     assert metrics == {"ports": [{"port": 2381}]}
     jobs = [*of_kind("Job", resources), resources[-1]["spec"]["jobTemplate"]]
-    assert len(jobs) == 7
+    assert len(jobs) == 4
     for job in jobs:
         pod = job["spec"]["template"]
         assert job["metadata"]["annotations"]["job"] == "c" and pod["metadata"]["annotations"] == {"mesh": "off"}
@@ -111,6 +111,19 @@ def test_values_add_to_the_members_pods():
     (container,) = pod["spec"]["containers"]
     assert volume in pod["spec"]["volumes"] and mount in container["volumeMounts"] and variable in container["env"]
     assert pod["spec"]["serviceAccountName"] == "mine"
+
+
+def test_a_continuous_backup_and_its_restore_use_the_same_bucket_and_key():
+    backup = {"backup": {"continuous": True, "repository": "s3://b/p", "encryptionSecret": "key", "env": [{"name": "AWS_REGION", "value": "r"}]}}
+    (deployment,) = of_kind("Deployment", template(backup))
+    archiver = deployment["spec"]["template"]
+    assert deployment["spec"]["selector"]["matchLabels"].items() <= archiver["metadata"]["labels"].items()
+    restoring = template(backup | {"restore": {"folder": "latest"}})
+    assert not of_kind("Deployment", restoring)
+    for pod, kind in ((archiver["spec"], "containers"), (member_pod(restoring)["spec"], "initContainers")):
+        (container,) = pod[kind]
+        assert "s3://b/p" in container["command"] and {"AWS_REGION", "QUORATE_ENCRYPTION_KEY_FILE"} <= {one["name"] for one in container["env"]}
+        assert {one["name"] for one in container["volumeMounts"]} - {"data"} <= {one["name"] for one in pod["volumes"]}
 
 
 def test_a_standby_uses_only_its_own_port():

@@ -30,7 +30,7 @@ def test_a_seed_decides_the_schedule():
 
 
 def nemesis(tmp_path, *flags):
-    return subprocess.run([sys.executable, "-B", NEMESIS / "run.py", f"--binary={BINARY}", *flags], text=True,
+    return subprocess.run([sys.executable, "-B", NEMESIS / "run.py", f"--binary={BINARY}", "--restores=0", *flags], text=True,
                           capture_output=True, timeout=120, env={**os.environ, "TMPDIR": str(tmp_path)})
 
 

@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import os
 import random
 import signal
 import subprocess
@@ -120,6 +121,9 @@ def test_holds_and_old_locks_are_reported_and_a_backup_leaves_no_hold(tmp_path):
         client.hold(b"slow reader", now - 3600 * SECOND, ttl_s=3600)
         client.prewrite(b"key", b"old", start := now - 150 * SECOND, ttl_ms=LONG_TTL_MS)  # each backup waits for it
         client.raise_safe_point(now)
+
+        os.mkfifo(tmp_path / "fifo")
+        assert "is not a regular file" in refusal(cluster, "backup", tmp_path / "fifo")
 
         def holds_of_backups():
             return [hold["timestamp"] for hold in state_of(cluster)["holds"] if hold["name"].startswith("backup-")]

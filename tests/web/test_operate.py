@@ -123,7 +123,7 @@ def test_a_tree_without_a_majority_is_not_green_and_a_dead_node_shows_no_leader(
         page.waits_for("findings", "start n2 and n3 with --zookeeper-listen")
         cluster.nodes[2].kill()
         cluster.nodes[1].kill()
-        page.waits_for("findings", "run quorate snapshot save")
+        page.waits_for("findings", "run quorate backup create")
         assert "`" not in page.text("findings")
         first.kill()
         page.waits_for("verdict", "This node is not responding")

@@ -16,7 +16,7 @@
 
 #include "base/text.h"
 #include "bench/put_report.h"
-#include "cluster/http_get.h"
+#include "cluster/http_client.h"
 #include "codec/varint.h"
 #include "consensus/protocols/protocols.h"
 #include "dev/cluster.h"

@@ -63,7 +63,7 @@ class ReplicaComparer {
     }
     print_line("groups: " + std::to_string(equal) + " equal, " + std::to_string(different) + " different, " +
                std::to_string(finished_ - equal - different) + " incomplete; " + std::to_string(records_) + " records" +
-               (different > 0 ? "\nNext: docs/operating/disaster-recovery.md#data-inconsistency" : ""));
+               (different > 0 ? "\nNext: docs/operating/failures.md#data-inconsistency" : ""));
     return equal == finished_;
   }
 

@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "codec/json.h"
+#include "server/config/flag_values.h"
 #include "ui/cluster_json.h"
 
 namespace quorate {
@@ -87,15 +88,28 @@ ClusterStatus summarize_cluster(const std::vector<NodeResponse>& responses) {
     status.members.push_back({&member, response, state_of_member(view, health.summary, member, response)});
   }
   for (Finding& problem : health.findings) {
-    // Past restarts are not a current problem, and must not fail the command: scripts wait for it to succeed.
+    // Past restarts and old backups do not affect clients, and must not fail the command: scripts wait for it to
+    // succeed.
     if (problem.kind == health::kStandbyFinding) {
       status.standby = std::move(problem.headline);
-    } else if (problem.kind != "member_restarts") {
+    } else if (problem.kind != "member_restarts" && problem.kind != health::kBackupFinding) {
       status.problems.push_back(std::move(problem.headline));
     }
   }
   status.summary.emplace(std::move(health.summary));
   return status;
+}
+
+std::string describe_backups(const health::ClusterSummary& summary) {
+  std::vector<std::string> ages;
+  for (const health::ServiceSummary& service : summary.services()) {
+    if (const std::optional<Duration> age = summary.backup_age(service)) {
+      const bool is_overdue = std::ranges::count(service.report->alarms, health::kBackupFinding, &Finding::kind) != 0;
+      ages.push_back(service.report->name + " " + server::duration_text(std::chrono::ceil<std::chrono::seconds>(*age)) +
+                     (is_overdue ? " ago (overdue)" : " ago"));
+    }
+  }
+  return ages.empty() ? "" : "last restorable point: " + join(ages, ", ") + "\n";
 }
 
 std::string describe_status(const ClusterStatus& status) {
@@ -117,6 +131,7 @@ std::string describe_status(const ClusterStatus& status) {
   }
   std::string text = table_of(std::move(rows)) + "\n" + describe_services(*status.summary) + "\ncluster version " +
                      std::to_string(status.view->node.cluster_version()) + "\n";
+  text += describe_backups(*status.summary);
   text += status.standby.empty() ? "" : status.standby + "\n";
   text += status.problems.empty() ? "cluster is healthy: " + status.summary->scope() + "\n" : "cluster is unhealthy:\n";
   for (const std::string& problem : status.problems) {

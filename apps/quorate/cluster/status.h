@@ -31,6 +31,8 @@ struct ClusterStatus {
 /// Combines the nodes' responses into one status. The result holds pointers into `responses`.
 [[nodiscard]] ClusterStatus summarize_cluster(const std::vector<NodeResponse>& responses);
 
+/// A line with the age of each service's last restorable point; empty if no member knows of a backup.
+[[nodiscard]] std::string describe_backups(const health::ClusterSummary& summary);
 /// Formats the status as text. At least one node must have responded.
 [[nodiscard]] std::string describe_status(const ClusterStatus& status);
 [[nodiscard]] std::string status_as_json(const ClusterStatus& status);

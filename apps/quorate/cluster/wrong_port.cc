@@ -5,7 +5,7 @@
 #include <optional>
 #include <string_view>
 
-#include "cluster/http_get.h"
+#include "cluster/http_client.h"
 #include "net/client/tcp_connect.h"
 #include "net/peer/frame.h"
 #include "net/peer/handshake.h"

@@ -188,19 +188,7 @@ void add_zookeeper(CLI::App& app, ImportOptions& options) {
                        "snapshot. If several are given, the one with the latest transaction is used, since only that "
                        "one is guaranteed to contain every acknowledged write");
   zookeeper.add_option("--zookeeper-log-dir", options.zookeeper_log_dir, "ZooKeeper's dataLogDir, if it was set");
-  zookeeper.add_option_function<std::string>(
-      "--zookeeper-config",
-      [&options](const std::string& file) {  // runs first, so that the other flags override the file
-        const Result<std::string> java_flags = zookeeper::read_java_flags(file);
-        if (!java_flags) {
-          throw CLI::ValidationError(java_flags.error().text);
-        }
-        if (const auto read = zookeeper::apply_zookeeper_config(file, *java_flags, {options.server, options.zookeeper});
-            !read) {
-          throw CLI::ValidationError(read.error().text);
-        }
-      },
-      "path to the zoo.cfg that the member will use");
+  add_zookeeper_flags(zookeeper, options.server, options.zookeeper);
   zookeeper
       .add_option("--from", options.live.servers,
                   "client addresses of a running ensemble: replicate from it until --take-over, then create the data "
@@ -213,8 +201,6 @@ void add_zookeeper(CLI::App& app, ImportOptions& options) {
       ->type_name("HOST:PORT");
   zookeeper.add_flag("--take-over", options.live.takes_over,
                      "with --from: tell all replicating members to cut over now");
-  zookeeper.add_option("--zookeeper-consensus", options.zookeeper.consensus,
-                       "consensus protocol for the znode tree, as in `quorate serve` (default: zab)");
   add_member_flags(zookeeper, options.server.member);
 }
 

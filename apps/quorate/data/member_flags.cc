@@ -4,6 +4,8 @@
 #include <string>
 
 #include "server/config/server_flags.h"
+#include "zookeeper/config/config.h"
+#include "zookeeper/config/shell_script.h"
 
 namespace quorate {
 namespace {
@@ -33,6 +35,23 @@ void add_member_flags(CLI::App& command, server::MemberOptions& member) {
         },
         flag.description + (flag.default_text.empty() ? "" : " (default: " + flag.default_text + ")"));
   }
+}
+
+void add_zookeeper_flags(CLI::App& command, server::ServerOptions& server, zookeeper::ZookeeperSettings& settings) {
+  command.add_option_function<std::string>(
+      "--zookeeper-config",
+      [&server, &settings](const std::string& file) {  // runs first, so that the other flags override the file
+        const Result<std::string> java_flags = zookeeper::read_java_flags(file);
+        if (!java_flags) {
+          throw CLI::ValidationError(java_flags.error().text);
+        }
+        if (const auto read = zookeeper::apply_zookeeper_config(file, *java_flags, {server, settings}); !read) {
+          throw CLI::ValidationError(read.error().text);
+        }
+      },
+      "path to the zoo.cfg that the member will use");
+  command.add_option("--zookeeper-consensus", settings.consensus,
+                     "consensus protocol for the znode tree, as in `quorate serve` (default: zab)");
 }
 
 Status complete_member(server::MemberOptions& member) {

@@ -5,11 +5,14 @@
 
 #include "base/result.h"
 #include "server/config/options.h"
+#include "zookeeper/config/settings.h"
 
 namespace quorate {
 
 /// Adds the flags to `command`, with the same names and checks as in `quorate serve`.
 void add_member_flags(CLI::App& command, server::MemberOptions& member);
+/// Adds --zookeeper-config and --zookeeper-consensus. Call it before add_member_flags().
+void add_zookeeper_flags(CLI::App& command, server::ServerOptions& server, zookeeper::ZookeeperSettings& settings);
 /// Fills in defaults for missing flags. Call it after all flags were parsed.
 [[nodiscard]] Status complete_member(server::MemberOptions& member);
 

@@ -8,7 +8,7 @@
 #include <CLI/CLI.hpp>
 
 #include "base/text.h"
-#include "cluster/http_get.h"
+#include "cluster/http_client.h"
 #include "cluster/metrics_text.h"
 #include "data/member_flags.h"
 #include "data/snapshot_save.h"
@@ -71,7 +71,7 @@ void warn_of_tree(const std::string& file, const std::vector<client::Endpoint>& 
       if (nodes > kNodesOfNewTree) {
         std::fprintf(stderr,
                      "quorate snapshot: warning: '%s' contains only the etcd keys, not the %.0f nodes of the ZooKeeper "
-                     "tree. To back up the tree, see docs/zookeeper/backups.md\n",
+                     "tree. `quorate backup create` saves all services\n",
                      file.c_str(), nodes);
       }
       return;

@@ -11,7 +11,7 @@
 #include <sys/socket.h>
 
 #include "base/text.h"
-#include "cluster/http_get.h"
+#include "cluster/http_client.h"
 #include "dev/process.h"
 #include "env/posix/data_directory.h"
 #include "env/posix/port_owner.h"

@@ -8,7 +8,8 @@
 
 #include "base/text.h"
 #include "cluster/health_evaluation.h"
-#include "cluster/http_get.h"
+#include "cluster/http_client.h"
+#include "cluster/status.h"
 #include "doctor/cluster_findings.h"
 #include "etcd/service/standby_calls.h"
 
@@ -124,6 +125,7 @@ Diagnosis examine_responses(const ClusterClient& cluster, std::vector<NodeRespon
   diagnosis.findings = examine_cluster(observed);
   examine_replaced_etcd(cluster, observed.responses, diagnosis.findings);
   const ClusterHealth health = evaluate_health(observed.responses);
+  diagnosis.summary += describe_backups(health.summary);
   diagnosis.checked = health.summary.scope();
   diagnosis.not_checked = health.summary.gaps();
   for (const health::NodeReport& report : health.summary.reports()) {

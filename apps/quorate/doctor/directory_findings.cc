@@ -81,7 +81,7 @@ void check_log(const StoppedDirectory& directory, std::vector<Finding>& findings
                                   (directory.log_damage.size() == 1 ? " place: " : " places: ") + places,
                       .impact = "the member recovers the lost entries from its peers when it starts",
                       .advice = "check the disk, and start all members. If most of them are damaged, copy all data "
-                                "directories first: docs/operating/disaster-recovery.md#damaged-log"});
+                                "directories first: docs/operating/failures.md#damaged-log"});
 }
 
 void check_files(const StoppedDirectory& directory, std::vector<Finding>& findings) {

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/text.h"
-#include "cluster/http_get.h"
+#include "cluster/http_client.h"
 #include "etcd/rpc.pb.h"
 #include "follow/poster.h"
 

@@ -1,4 +1,4 @@
-// `quorate range backup`.
+// Reads a key space for `quorate backup`, and for `quorate range backup`, its spelling in 0.4.
 //
 // A backup iterates over keys, not over ranges. It requests the range that contains the next key, reads it, and
 // continues at the end that the range had then. So splits and merges cause no gap and no overlap. Each raw range is
@@ -80,7 +80,7 @@ class ServiceSafePointGuard {
 
 class Saver {
  public:
-  Saver(RangeClient& client, BackupWriter& file) : client_(client), file_(file) {}
+  Saver(RangeClient& client, BackupSink& sink) : client_(client), sink_(sink) {}
 
   Status save_raw() {
     do {
@@ -91,7 +91,7 @@ class Saver {
   Status save_transactional() {
     ServiceSafePointGuard service_safe_point(client_);
     QUORATE_TRY(client_.repeat([&service_safe_point] { return service_safe_point.take(); }));
-    QUORATE_TRY(file_.set_timestamp(service_safe_point.at()));
+    QUORATE_TRY(sink_.set_timestamp(service_safe_point.at()));
     do {
       QUORATE_TRY(client_.repeat([&] { return save_page(service_safe_point); }));
     } while (!from_.empty());
@@ -101,12 +101,12 @@ class Saver {
  private:
   /// One attempt to save the keys from `from_` to the end of its range.
   Status save_range() {
-    QUORATE_TRY(file_.drop_open_range());
+    QUORATE_TRY(sink_.drop_open_range());
     Result<ranges::Reply> page = read_first_page(client_, from_);
     QUORATE_TRY(page);
     const ranges::Descriptor range = page->ranges.front();
     const std::uint64_t moment = unix_seconds();  // the remaining TTLs in all pages count from this time
-    QUORATE_TRY(file_.begin_range(from_, range.is_manual_split && range.start == from_));
+    QUORATE_TRY(sink_.begin_range(from_, range.is_manual_split && range.start == from_));
     for (;;) {
       for (ranges::Pair& pair : page->pairs) {
         pair.ttl_s += pair.ttl_s == 0 ? 0 : moment;
@@ -118,7 +118,7 @@ class Saver {
       page = read_next_page(client_, *page, from_);
       QUORATE_TRY(page);
     }
-    file_.end_range();
+    sink_.end_range();
     from_ = range.end;
     return {};
   }
@@ -128,31 +128,36 @@ class Saver {
     const Result<ranges::Reply> page = read_page_at(client_, service_safe_point.at(), from_);
     QUORATE_TRY(page);
     const ranges::Descriptor& range = page->ranges.front();
-    QUORATE_TRY(range.start == from_ ? file_.begin_range(from_, range.is_manual_split) : Status());
+    QUORATE_TRY(range.start == from_ ? sink_.begin_range(from_, range.is_manual_split) : Status());
     from_ = page->next.view();
     return add(*page);
   }
   Status add(const ranges::Reply& page) {
-    QUORATE_TRY(file_.add(page.pairs));
-    progress_.report("saved " + file_.totals().text() + " of about " + std::to_string(client_.nodes().ranges));
+    QUORATE_TRY(sink_.add(page.pairs));
+    progress_.report("read " + std::to_string(keys_ += page.pairs.size()) + " keys");
     return {};
   }
 
   RangeClient& client_;
-  BackupWriter& file_;
+  BackupSink& sink_;
   Progress progress_;
+  std::uint64_t keys_ = 0;
   std::string from_;  ///< the next key to save; empty at the beginning and at the end
 };
 
 }  // namespace
 
+Status read_key_space(RangeClient& client, BackupSink& sink) {
+  Saver saver(client, sink);
+  return client.kind() == ranges::KeySpaceKind::raw ? saver.save_raw() : saver.save_transactional();
+}
+
 Status back_up(RangeClient& client, const Options& options) {
   catch_interruptions();
   BackupWriter file(options.file);
   QUORATE_TRY(file.open());
-  Saver saver(client, file);
   const bool is_raw = client.kind() == ranges::KeySpaceKind::raw;
-  if (const Status saved = is_raw ? saver.save_raw() : saver.save_transactional(); !saved) {
+  if (const Status saved = read_key_space(client, file); !saved) {
     return fail(saved.error().code, saved.error().text + ". Nothing was saved");
   }
   QUORATE_TRY(file.finish());

@@ -98,6 +98,9 @@ BackupWriter::~BackupWriter() {
 }
 
 Status BackupWriter::open() {
+  if (std::error_code error; std::filesystem::is_other(path_, error)) {
+    return fail(ErrorCode::invalid, "'" + path_ + "' is not a regular file; use `quorate backup create`");
+  }
   file_ = posix::Descriptor(::open(part_.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
   QUORATE_TRY(check_call(file_.is_open(), "create '" + part_ + "'"));
   QUORATE_TRY(write(kBackupMark));

@@ -15,7 +15,7 @@
 
 #include "codec/json.h"
 #include "env/posix/files.h"
-#include "ranges/store/request.h"
+#include "range/backup_sink.h"
 
 namespace quorate::range_cli {
 
@@ -37,22 +37,20 @@ struct BackupTotals {
   [[nodiscard]] json::Object as_json() const;
 };
 
-class BackupWriter {
+class BackupWriter final : public BackupSink {
  public:
   explicit BackupWriter(std::string path);
   /// Deletes an unfinished file.
-  ~BackupWriter();
+  ~BackupWriter() override;
   BackupWriter(const BackupWriter&) = delete;
   BackupWriter& operator=(const BackupWriter&) = delete;
 
   [[nodiscard]] Status open();
-  /// Writes the snapshot timestamp of a transactional backup. Call it before the first begin_range().
-  [[nodiscard]] Status set_timestamp(ranges::mvcc::Timestamp timestamp);
-  [[nodiscard]] Status begin_range(ByteView start, bool is_manual_split);
-  [[nodiscard]] Status add(std::span<const ranges::Pair> pairs);
-  void end_range() { ended_ = now_; }
-  /// Drops everything after the last end_range().
-  [[nodiscard]] Status drop_open_range();
+  [[nodiscard]] Status set_timestamp(ranges::mvcc::Timestamp timestamp) override;
+  [[nodiscard]] Status begin_range(ByteView start, bool is_manual_split) override;
+  [[nodiscard]] Status add(std::span<const ranges::Pair> pairs) override;
+  void end_range() override { ended_ = now_; }
+  [[nodiscard]] Status drop_open_range() override;
   [[nodiscard]] Status finish();
 
   [[nodiscard]] const BackupTotals& totals() const { return now_.totals; }

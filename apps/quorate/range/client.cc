@@ -1,6 +1,7 @@
 #include "range/client.h"
 
 #include <algorithm>
+#include <atomic>
 #include <csignal>
 #include <cstdio>
 #include <thread>
@@ -17,10 +18,10 @@ constexpr int kConnectTimeoutMs = 5000;
 constexpr int kCallTimeoutMs = 15'000;  // must cover the server's request timeout plus the call's own timeout
 constexpr auto kLongestPause = std::chrono::milliseconds(250);
 
-volatile std::sig_atomic_t g_is_range_command_interrupted = 0;
+std::atomic<bool> g_is_range_command_interrupted = false;
 
 void note_interruption(int signal) {
-  g_is_range_command_interrupted = 1;
+  g_is_range_command_interrupted = true;
   std::signal(signal, SIG_DFL);
 }
 
@@ -149,7 +150,7 @@ Status RangeClient::repeat(const std::function<Status()>& attempt) const {
   std::optional<std::chrono::steady_clock::time_point> deadline;
   Progress progress;
   for (auto pause = std::chrono::milliseconds(10);; pause = std::min(2 * pause, kLongestPause)) {
-    if (g_is_range_command_interrupted != 0) {
+    if (is_interrupted()) {
       return fail(ErrorCode::io, "interrupted");
     }
     Status done = attempt();
@@ -283,6 +284,8 @@ void catch_interruptions() {
     }
   }
 }
+
+bool is_interrupted() { return g_is_range_command_interrupted; }
 
 void Progress::report(const std::string& line) {
   if (const auto now = std::chrono::steady_clock::now(); now >= next_ && line != last_line_) {

@@ -88,6 +88,7 @@ class RangeClient {
 /// From now on SIGINT, SIGTERM and SIGHUP make RangeClient::repeat() fail, so that the command can clean up. A second
 /// signal of the same kind terminates the process.
 void catch_interruptions();
+[[nodiscard]] bool is_interrupted();
 
 /// Reports the progress of a long command on stderr: at most one line per second, and only if it has changed.
 class Progress {

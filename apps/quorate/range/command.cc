@@ -85,10 +85,13 @@ void add_repairs(CLI::App& app, Options& options) {
       ->add_option("--keep", options.keep_s, "seconds of history to keep; transactions that are older fail")
       ->check(whole_number())
       ->required();
+  // Hidden: these two write and read the files of 0.4.
   app.add_subcommand("backup", "back up all keys to a file (txn: at a single timestamp; raw: one range at a time)")
+      ->group("")
       ->add_option("FILE", options.file, "output file; an existing file is replaced once the backup is complete")
       ->required();
-  CLI::App* load = app.add_subcommand("restore", "verify a backup and restore its keys to a running cluster");
+  CLI::App* load =
+      app.add_subcommand("restore", "verify a backup and restore its keys to a running cluster")->group("");
   load->add_option("FILE", options.file, "a file written by `quorate range backup`")->required();
   load->add_flag("--overwrite", options.overwrites,
                  "restore even if the cluster is not empty; keys not in the backup are kept");
@@ -163,15 +166,14 @@ int range_main(std::span<const std::string> arguments) {
   client::Security security;
   std::string key_space;
   int wait_s = 60;
-  CLI::App app("inspect, manage and back up the ranges that serve TiKV clients", std::string(kRangeCommand));
+  CLI::App app("inspect and manage the ranges that serve TiKV clients", std::string(kRangeCommand));
   app.require_subcommand(1);
   add_security_flags(app, security);
   app.add_option("--endpoints", endpoints, "comma-separated client endpoints")
       ->envname("ETCDCTL_ENDPOINTS")
       ->capture_default_str();
   add_format_flag(app, options.format);
-  app.add_option("--key-space", key_space,
-                 "key space to use; required for split, backup and show --at if the cluster has both")
+  app.add_option("--key-space", key_space, "key space to use; required for split and show --at if the cluster has both")
       ->check(CLI::IsMember({"raw", "txn"}));
   app.add_flag("--hex", options.is_hex, "treat keys as hexadecimal instead of text with \\xNN escapes");
   app.add_option("--wait", wait_s, "give up after this many seconds without progress")

@@ -124,15 +124,18 @@ std::string services_as_json(const health::ClusterSummary& summary) {
   std::vector<std::string> services;
   for (const health::ServiceSummary& service : summary.services()) {
     const health::ServiceReport& report = *service.report;
-    services.push_back(json::Object()
-                           .text("name", report.name)
-                           .flag("serves", service.is_available())
-                           .text("leader", report.leader.is_none() ? "" : summary.name_of(report.leader))
-                           .number("voters", report.membership.voters.size())
-                           .number("working", service.working.size())
-                           .number("alarms", report.alarms.size())
-                           .flag("survives_failure", service.survives_failure)
-                           .done());
+    const std::optional<Duration> backup_age = summary.backup_age(service);
+    services.push_back(
+        json::Object()
+            .text("name", report.name)
+            .flag("serves", service.is_available())
+            .text("leader", report.leader.is_none() ? "" : summary.name_of(report.leader))
+            .number("voters", report.membership.voters.size())
+            .number("working", service.working.size())
+            .number("alarms", report.alarms.size())
+            .flag("survives_failure", service.survives_failure)
+            .add("backup_age_ms", backup_age ? std::to_string(*backup_age / std::chrono::milliseconds(1)) : "null")
+            .done());
   }
   return json::list(services);
 }

@@ -4,23 +4,11 @@
 #include <vector>
 
 #include "base/text.h"
-#include "cluster/http_get.h"
+#include "cluster/http_client.h"
 #include "cluster/membership_view.h"
 #include "codec/json.h"
 
 namespace quorate {
-namespace {
-
-std::string percent_encoded(std::string_view text) {
-  std::string encoded;
-  for (const std::string digits = bytes_to_hex(text); const char digit : digits) {
-    encoded += encoded.size() % 3 == 0 ? "%" : "";
-    encoded += digit;
-  }
-  return encoded;
-}
-
-}  // namespace
 
 std::optional<ui::ApiResponse> local_response(const server::MemberView& member, const ui::ApiRequest& api_request) {
   if (api_request.is_change) {
@@ -49,8 +37,10 @@ ui::ApiResponse query_member_api(const std::string& endpoint, const client::Secu
   }
   const std::string token =
       api_request.token.empty() && security.login != nullptr ? security.login->token() : api_request.token;
-  const std::string headers =
-      "X-Quorate-Page: 1\r\n" + (token.empty() ? "" : "Authorization: Bearer " + token + "\r\n");
+  std::vector<std::string> headers{"X-Quorate-Page: 1"};
+  if (!token.empty()) {
+    headers.push_back("Authorization: Bearer " + token);
+  }
   const Result<client::Endpoint> member = client::Endpoint::parse(endpoint, security);
   const std::optional<HttpResult> response = member ? http_get(*member, path, timeout_ms, headers) : std::nullopt;
   if (response && response->status == 200) {

@@ -98,7 +98,7 @@ service:
   type: ClusterIP
   annotations: {}
 
-# Admits only the chart's own pods to the peer port and to ZooKeeper's AdminServer.
+# Admits only the chart's own pods to the peer port.
 networkPolicy:
   enabled: false
   clients: [] # who may use the APIs, as in a rule's `from`; empty: anyone
@@ -109,16 +109,21 @@ serviceMonitor:
   labels: {}
 
 backup:
-  schedule: "" # as in a CronJob, for example "0 * * * *"; empty: no backups
-  claim: "" # an existing PersistentVolumeClaim
+  continuous: false # runs `quorate backup run`, so that any moment can be restored
+  schedule: "" # or single backups, as in a CronJob, for example "0 * * * *"
+  maxAge: 25h # with a schedule: an older backup raises an alert
+  claim: "" # the repository: an existing PersistentVolumeClaim
+  repository: "" # or s3://BUCKET/PREFIX
+  env: [] # for S3: AWS_ACCESS_KEY_ID and the other variables, as in a container
+  encryptionSecret: "" # a Secret with the key `key`
+  extraArgs: [] # for example --services=etcd
   keep: 24
   zookeeperLoginSecret: "" # a Secret with the key login (NAME:PASSWORD), if the ACL of / is restricted
 
 restore:
-  claim: "" # the PersistentVolumeClaim with the backups
-  folder: "" # for example 20261229T170000Z; empty: no restore
-  api: etcd # or zookeeper, or tikv
-  bumpRevision: 1000000000 # makes etcd's watchers notice the restore; 0: keep the revision
+  claim: "" # the PersistentVolumeClaim with the backups; empty: backup.repository
+  folder: "" # a backup's ID, or latest; empty: no restore
+  extraArgs: [] # for example --to-time=2027-01-04T12:00:00Z
 
 # Whether the cluster is the standby of a running etcd, on port 2479. restore.folder then names the follower's seed.
 standby: false

@@ -12,7 +12,8 @@ namespace quorate::etcd {
   return {.name = "etcd",
           .revision = revision,
           .recovery_advice =
-              "do not restart the survivors, run `quorate snapshot save FILE --endpoints ENDPOINT`, and follow "
+              "do not restart the survivors, run `quorate backup create DIR --without-quorum --endpoints ENDPOINT`, "
+              "and follow "
               "docs/operating/disaster-recovery.md#quorum-loss"};
 }
 

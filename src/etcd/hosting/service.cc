@@ -265,6 +265,12 @@ Status EtcdService::open_ports(rpc::HttpHandler& http) {
 }
 
 void EtcdService::add_operator_calls(service::OperatorCalls& calls) {
+  const auto authorize = [](bool is_root, ByteView /*login*/) -> Status {
+    return is_root ? Status() : fail(ErrorCode::invalid, "permission denied: the user needs the root role");
+  };
+  backup_source_ = std::make_unique<archive::Source>(node_, name(), node::kFirstGroup, authorize,
+                                                     std::bind_front(&KvService::barrier_read, service_.get()));
+  backup_source_->add_to(calls);
   calls[std::string(kStandbyCall)].serve = [this](const Buffer& request, service::OperatorCall::Done done) {
     service_->serve_standby_call(request, std::move(done));
   };
@@ -302,6 +308,7 @@ void EtcdService::shut_down() {
 }
 
 void EtcdService::close() {
+  backup_source_.reset();
   compaction_.reset();
   corruption_.reset();
   front_end_.reset();

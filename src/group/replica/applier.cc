@@ -167,21 +167,25 @@ bool Applier::apply(const LogEntry& entry, Work& work) {
 void Applier::configure(const LogEntry& entry) {
   const std::optional<consensus::Configuration> read = consensus::decode_configuration(entry.payload.view());
   QUORATE_ASSERT(read.has_value(), "the core accepts only valid configurations", group_, entry.id.index);
-  const std::vector<NodeId> members = read->membership.all_nodes();
+  apply_configuration(*read, entry.id.index, state_machine_);
+}
+
+void apply_configuration(const consensus::Configuration& next, LogIndex index, StateMachine& state_machine) {
+  const std::vector<NodeId> members = next.membership.all_nodes();
   std::vector<std::string> texts;
-  for (const consensus::MemberUrls& member : read->member_urls) {
+  for (const consensus::MemberUrls& member : next.member_urls) {
     texts.push_back(consensus::member_urls_text(member));
   }
   std::vector<MemberWithUrls> member_urls;
   for (std::size_t i = 0; i < texts.size(); ++i) {
-    member_urls.push_back({read->member_urls[i].node, texts[i]});
+    member_urls.push_back({next.member_urls[i].node, texts[i]});
   }
   std::vector<NodeId> voters;
   std::vector<NodeId> learners;
   for (const NodeId member : members) {
-    (read->membership.is_voter(member) ? voters : learners).push_back(member);
+    (next.membership.is_voter(member) ? voters : learners).push_back(member);
   }
-  state_machine_.configure(entry.id.index, {members, voters, learners, read->membership.is_joint(), member_urls});
+  state_machine.configure(index, {members, voters, learners, next.membership.is_joint(), member_urls});
 }
 
 /// Lets the state machine prefetch records for the upcoming commands. Otherwise entries that each miss the cache would

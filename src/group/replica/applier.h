@@ -115,4 +115,7 @@ class Applier {
   StateViews views_;
 };
 
+/// Passes the membership change at `index` to the state machine.
+void apply_configuration(const consensus::Configuration& next, LogIndex index, StateMachine& state_machine);
+
 }  // namespace quorate::group

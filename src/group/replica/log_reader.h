@@ -1,6 +1,6 @@
 #pragma once
-// Reads a replica's log, including entries that are not known to be committed. Used for unsafe recovery of a group that
-// has lost its quorum.
+// Reads a replica's log, including entries that are not known to be committed. Used for backups, and for unsafe
+// recovery of a group that has lost its quorum.
 //
 // Every Replica of a host implements this interface. On the node's loop.
 
@@ -8,6 +8,7 @@
 
 #include "base/callback.h"
 #include "base/result.h"
+#include "group/lineage/lineage.h"
 #include "group/replica/replica.h"
 
 namespace quorate::group {
@@ -19,8 +20,14 @@ class LogReader {
 
   /// If the protocol allows gaps, this is the last entry before the first gap.
   [[nodiscard]] virtual EntryId last_entry() const = 0;
-  /// Appends to `out` one slice of the entries from `first` to `last`, which must be in the log. Returns false if
-  /// the entries must first be read from disk; call again after `ready` is called.
+  [[nodiscard]] virtual LogIndex last_discarded() const = 0;
+  /// The lineage of the applied entries; empty unless the replica is running.
+  [[nodiscard]] virtual Lineage applied_lineage() = 0;
+  /// Keeps the entries after `index` within the limits for a disconnected member, while disk space is ample. None
+  /// releases them.
+  virtual void retain_after(LogIndex index) = 0;
+  /// Appends to `out` one slice of the entries from `first` to `last`, which must be in the log. Returns false if the
+  /// entries must first be read from disk; call again after `ready` is called.
   [[nodiscard]] virtual bool read_entries(LogIndex first, LogIndex last, std::vector<consensus::Entry>& out,
                                           Callback<Status> ready) = 0;
 };

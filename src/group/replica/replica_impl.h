@@ -136,6 +136,9 @@ class ReplicaImpl final : public CoreDriver,
 
   // LogReader
   [[nodiscard]] EntryId last_entry() const override;
+  [[nodiscard]] LogIndex last_discarded() const override { return discarded_.index; }
+  [[nodiscard]] Lineage applied_lineage() override;
+  void retain_after(LogIndex index) override { retained_after_ = index; }
   [[nodiscard]] bool read_entries(LogIndex first, LogIndex last, std::vector<consensus::Entry>& out,
                                   Callback<Status> ready) override;
 
@@ -257,6 +260,7 @@ class ReplicaImpl final : public CoreDriver,
   SnapshotSender sender_;
   SnapshotReceiver receiver_;
   RecordPins pins_;
+  LogIndex retained_after_;
   struct Opening {
     LogIndex min_index;
     bool replaces_payloads = false;

@@ -50,7 +50,9 @@ LogIndex ReplicaImpl::discardable() const {
   };
   const LogNeeds needs = log_needs(status);
   const std::uint64_t tail_bytes = needs.any_restarts ? limits_.catch_up_bytes : limits_.tail_bytes;
-  const LogIndex target = std::max(status.min_match, before_last(limits_.tail_entries, tail_bytes));
+  const bool retains = !retained_after_.is_none() && !node_.owner.is_log_full() && !has_disk_pressure();
+  const LogIndex copied = retains ? std::min(retained_after_, status.min_match) : status.min_match;
+  const LogIndex target = std::max(copied, before_last(limits_.tail_entries, tail_bytes));
   const LogIndex not_needed = std::min(needs.not_needed, sender_.oldest().value_or(target));
   if (not_needed >= target || !node_.owner.is_log_full()) {
     return std::min(not_needed, target);
@@ -167,6 +169,10 @@ void ReplicaImpl::send_snapshot(NodeId to, bool replaces_payloads) {
 }
 
 // ---- backups ------------------------------------------------------------------------------------------------
+
+Lineage ReplicaImpl::applied_lineage() {
+  return started_ && !stopped_ ? lineage_.up_to({applied(), term_at(applied())}) : Lineage();
+}
 
 void ReplicaImpl::pin_records(Callback<PinnedRecords> to) {
   pins_.request_pin(applier_.applied(), to);

@@ -27,6 +27,7 @@ class Login {
   /// The same user, for another cluster.
   [[nodiscard]] std::shared_ptr<Login> without_token() const { return std::make_shared<Login>(user_, password_); }
   [[nodiscard]] const std::string& user() const { return user_; }
+  [[nodiscard]] std::string user_and_password() const { return user_ + ":" + password_; }
   /// Returns the login request, an encoded etcdserverpb.AuthenticateRequest.
   [[nodiscard]] std::string request() const;
 

@@ -154,7 +154,7 @@ std::map<GroupId, health::Finding> ConsistencyCheck::findings() const {
                          .impact = "clients may have read different data from different members",
                          .advice =
                              "the members' logs name the first difference; follow "
-                             "docs/operating/disaster-recovery.md#data-inconsistency",
+                             "docs/operating/failures.md#data-inconsistency",
                          .resolved_message = "the replicas of " + node_.name_of(group) + " no longer differ"};
     }
   }

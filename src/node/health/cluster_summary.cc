@@ -198,6 +198,16 @@ std::string ClusterSummary::names_of(const std::vector<NodeId>& members) const {
   return list_of_members(std::move(names));
 }
 
+std::optional<Duration> ClusterSummary::backup_age(const ServiceSummary& service) const {
+  std::optional<Duration> age;
+  for (const NodeReport& node : reports_) {
+    if (const ServiceReport* its = node.find_service(*service.report); its != nullptr && its->backup_age) {
+      age = std::min(age.value_or(Duration::max()), *its->backup_age);
+    }
+  }
+  return age;
+}
+
 std::string ClusterSummary::scope() const {
   std::vector<std::string> services;
   for (const ServiceSummary& service : services_) {

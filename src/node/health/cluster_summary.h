@@ -59,6 +59,9 @@ class ClusterSummary {
   /// Lists the members' names, such as "n1 and n2".
   [[nodiscard]] std::string names_of(const std::vector<NodeId>& members) const;
 
+  /// The age of the service's last restorable point; none if no member knows one.
+  [[nodiscard]] std::optional<Duration> backup_age(const ServiceSummary& service) const;
+
   /// The services and members that were checked: "one and two on n1, n2 and n3".
   [[nodiscard]] std::string scope() const;
   /// Describes the parts of the cluster that were not checked, one line each.

@@ -81,6 +81,7 @@ void each_field(ServiceReport& service, const auto& visit) {
   visit(21, service.progress);
   visit(22, service.policy);
   visit(23, service.not_ready);
+  visit(24, service.backup_age);
 }
 
 void each_field(NodeReport& node, const auto& visit) {

@@ -68,7 +68,7 @@ struct ServiceReport {
   std::vector<Finding> alarms{};  ///< service-specific problems; several members may report the same one
   std::uint64_t revision = 0;     ///< the revision of the service's data on this node; 0: the service has no revisions
   /// Advice for a permanently lost majority. The word ENDPOINT stands for the survivor with the newest data.
-  std::string recovery_advice = "see docs/operating/disaster-recovery.md#quorum-loss-in-one-service";
+  std::string recovery_advice = "see docs/operating/disaster-recovery.md#quorum-loss";
   std::string
       not_ready{};  ///< why this node fails the service's check in /readyz, even with a leader; empty: it passes
 
@@ -82,6 +82,7 @@ struct ServiceReport {
   LogIndex commit{};
   consensus::Membership membership{};
   std::vector<Progress> progress{};
+  std::optional<Duration> backup_age{};  ///< of the last restorable point that this process was told of
 
   friend bool operator==(const ServiceReport&, const ServiceReport&) = default;
 };

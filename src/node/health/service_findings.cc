@@ -218,7 +218,7 @@ void evaluate_replica(const NodeReport& node, const ServiceReport& service, std:
                         .kind = "log_in_repair",
                         .headline = "the log of " + where + " is damaged",
                         .impact = "the member cannot become leader until its peers have repaired its log",
-                        .advice = "start all other members; see docs/operating/disaster-recovery.md#damaged-log",
+                        .advice = "start all other members; see docs/operating/failures.md#damaged-log",
                         .member = node.self});
   }
   for (const ReachedLimit& limit : service.limits) {

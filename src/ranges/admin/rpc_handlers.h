@@ -48,6 +48,7 @@ class AdminRpcHandlers {
     Result<std::string> response{};
     Descriptor range{};               ///< for a transactional scan: the range being read, with user keys as bounds
     std::vector<mvcc::Lock> locks{};  ///< the locks that blocked the call
+    mvcc::Scan scan{};
   };
   /// This table needs no timeout sweep: an admin call ends when its key space requests do, and they have the same
   /// deadline.
@@ -88,7 +89,11 @@ class AdminRpcHandlers {
   void serve_backup_page(const Buffer& request, Done done);
   [[nodiscard]] static mvcc::Prewrite as_transaction(const Put& put, mvcc::Timestamp start_ts);
   void on_timestamp(std::uint64_t number, const Result<mvcc::Timestamp>& ts);
+  void read_page(Waiting& call);
   void on_page(std::uint64_t number, const Reply& reply);
+  /// Asks the transaction of the first lock to commit after the scan's timestamp. False if no request was sent.
+  [[nodiscard]] bool push_transaction(Waiting& call);
+  void on_pushed(std::uint64_t number, const Reply& reply);
   /// Adds the locks that the errors of `reply` report to `call.locks`. Any other error sets `call.response` to `busy`.
   static void take_errors(Waiting& call, const mvcc::Reply& reply);
   /// Tries to resolve the locks that the call ran into (Waiting::locks), and then ends it with Waiting::response.

@@ -75,10 +75,14 @@ void AdminRpcHandlers::serve_backup_page(const Buffer& request, Done done) {
   }
   Waiting& call = wait(std::move(done));
   call.range = with_user_keys(**range);
-  const mvcc::Scan scan{
+  call.scan = {
       .from = Buffer::copy_of(query->from), .snapshot = {.ts = query->at}, .limit = UINT32_MAX, .is_paged = true};
+  read_page(call);
+}
+
+void AdminRpcHandlers::read_page(Waiting& call) {
   call.tickets.push_back(
-      space_.route({.range = call.range.id, .version = call.range.version, .operation = mvcc::Operation(scan)},
+      space_.route({.range = call.range.id, .version = call.range.version, .operation = mvcc::Operation(call.scan)},
                    call.deadline, ReplyCallback::to<&AdminRpcHandlers::on_page>(this, call.ticket)));
 }
 
@@ -88,7 +92,9 @@ void AdminRpcHandlers::on_page(std::uint64_t number, const Reply& reply) {
   if (reply.code != ReplyCode::done || !read.errors.empty()) {
     call.response = refusal_of(reply);
     take_errors(call, read);
-    resolve_and_finish(number);
+    if (call.locks.empty() || !push_transaction(call)) {
+      resolve_and_finish(number);
+    }
     return;
   }
   Reply page{.ranges = {call.range}, .next = read.next.empty() ? Buffer::copy_of(call.range.end) : read.next};
@@ -96,6 +102,31 @@ void AdminRpcHandlers::on_page(std::uint64_t number, const Reply& reply) {
     page.pairs.push_back({.key = row.key, .value = row.value});
   }
   waiting_.pass(number, std::string(encode_reply(page).view()));
+}
+
+bool AdminRpcHandlers::push_transaction(Waiting& call) {
+  const mvcc::Lock& lock = call.locks.front();
+  const Result<const Descriptor*> range = locate(lock.primary.view());
+  if (!range) {
+    return false;
+  }
+  const mvcc::Timestamp at = call.scan.snapshot.ts;
+  const mvcc::CheckTxnStatus push{
+      .primary = lock.primary, .start_ts = lock.start_ts, .caller_start_ts = at, .current_ts = at};
+  call.tickets.push_back(space_.route({(*range)->id, (*range)->version, mvcc::Operation(push)}, call.deadline,
+                                      ReplyCallback::to<&AdminRpcHandlers::on_pushed>(this, call.ticket)));
+  return true;
+}
+
+void AdminRpcHandlers::on_pushed(std::uint64_t number, const Reply& reply) {
+  if (reply.code != ReplyCode::done || reply.transactional().action != mvcc::Action::min_commit_ts_pushed) {
+    resolve_and_finish(number);
+    return;
+  }
+  Waiting& call = waiting_.at(number);
+  call.scan.snapshot.resolved.push_back(call.locks.front().start_ts);
+  call.locks.clear();
+  read_page(call);
 }
 
 /// Turns a put into a one-phase commit, so that an interrupted restore leaves no locks. A delayed duplicate cannot

@@ -19,7 +19,7 @@ namespace {
 
 std::vector<std::string> names_of_subcommands(const CLI::App& app) {
   std::vector<std::string> names;
-  for (const CLI::App* command : app.get_subcommands([](const CLI::App*) { return true; })) {
+  for (const CLI::App* command : app.get_subcommands([](const CLI::App* one) { return !one->get_group().empty(); })) {
     names.push_back(command->get_name());
   }
   return names;
@@ -180,7 +180,7 @@ Usage usage_of_app(const CLI::App& app, const Usage* parent = nullptr) {
       }
     }
   }
-  for (const CLI::App* command : app.get_subcommands([](const CLI::App*) { return true; })) {
+  for (const CLI::App* command : app.get_subcommands([](const CLI::App* one) { return !one->get_group().empty(); })) {
     usage.commands.push_back(usage_of_app(*command, &usage));
   }
   return usage;

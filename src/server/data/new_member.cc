@@ -67,8 +67,12 @@ class NewDirectory final : wal::LogEvents {
     const Result<posix::Descriptor> log_lock =
         prepare_wal_directory(path_, plan.options->wal_dir, directory->data_dir_id());
     QUORATE_TRY(log_lock);
+    if (!plan.engine.empty() && ::rename(plan.engine.c_str(), (path_ + "/engine").c_str()) != 0) {
+      return std::unexpected(posix::system_error("move '" + plan.engine + "' into '" + path_ + "'", errno));
+    }
     QUORATE_TRY(write_records(groups));
     QUORATE_TRY(write_log(plan.identity, groups));
+    QUORATE_TRY(sync_directory(path_));
     return directory->cluster();
   }
 
@@ -96,7 +100,7 @@ class NewDirectory final : wal::LogEvents {
     QUORATE_TRY(records);
     EngineSink sink(**records);
     for (const NewGroup& group : groups) {
-      QUORATE_TRY(group.write_records(sink));
+      QUORATE_TRY(group.write_records ? group.write_records(sink) : Status());
     }
     QUORATE_TRY(sink.write());
     (*records)->flush(Callback<Status>::to<&NewDirectory::on_flushed>(this));
@@ -113,8 +117,9 @@ class NewDirectory final : wal::LogEvents {
         wal::Log::open(**files, *loop_, *loop_, entropy, "log", {.segment_bytes = kSegmentBytes}, recovery);
     QUORATE_TRY(log);
     (*log)->set_events(this);
-    consensus::Membership membership = identity.first_membership();
     for (const NewGroup& group : groups) {
+      consensus::Membership membership =
+          group.voters.empty() ? identity.first_membership() : consensus::Membership{.voters = group.voters};
       membership.weights = group.weights;
       last_group_ = group.group;
       last_write_ = WriteSeq(group.later.size() + 1);

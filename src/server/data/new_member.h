@@ -30,16 +30,19 @@ struct MemberPlan {
   const consensus::Protocol* protocol = nullptr;
   ClusterIdentity identity;
   std::uint64_t restored = 0;  ///< a hash of the cluster's initial data
+  /// If set, a closed record store with the groups' records, on the same file system. It is moved into the directory.
+  std::string engine{};
 };
 
 struct NewGroup {
   GroupId group;
   const consensus::Protocol* protocol = nullptr;
-  /// Writes the state as of group::kRestoredEntry, in the record space of group::kFirstGeneration.
+  /// Writes the state as of group::kRestoredEntry, in the record space of group::kFirstGeneration. Optional.
   std::function<Status(group::RecordSink&)> write_records;
   /// Commands that the group applies on top of that state, in order.
   std::vector<Buffer> later{};
   std::vector<quorum::VoterWeight> weights{};  ///< the weights of the group's voters; empty: majority quorums
+  std::vector<NodeId> voters{};                ///< empty: the group has the members of the cluster
 };
 
 /// Prepares to create a member. Fails with ErrorCode::already_exists if the directory is not empty. `options` must

@@ -14,6 +14,7 @@
 #include "server/logging/log_rate_limiter.h"
 #include "server/members/server_file_bootstrap.h"
 #include "zookeeper/api/admin/server.h"
+#include "zookeeper/api/auth/credentials.h"
 #include "zookeeper/api/front_end.h"
 #include "zookeeper/api/mntr_metrics.h"
 #include "zookeeper/config/consensus_protocol.h"
@@ -318,7 +319,36 @@ void ZookeeperService::begin_graceful_stop() {
 
 bool ZookeeperService::has_clients() const { return front_end_->clients.connection_count() > 0; }
 
-void ZookeeperService::close() { front_end_.reset(); }
+void ZookeeperService::close() {
+  backup_source_.reset();
+  front_end_.reset();
+}
+
+void ZookeeperService::add_operator_calls(service::OperatorCalls& calls) {
+  backup_source_ = std::make_unique<archive::Source>(context_.node, name(), group_,
+                                                     std::bind_front(&ZookeeperService::authorize_backup, this),
+                                                     std::bind_front(&ZnodeService::read, tree_.get(), Buffer()));
+  backup_source_->add_to(calls);
+}
+
+/// As for ZooKeeper's snapshot command, the login needs all permissions on /. Everyone has them in a new tree, so they
+/// then count only for the cluster's root, and only if the tree's own port admits anonymous clients.
+Status ZookeeperService::authorize_backup(bool is_root, ByteView login) const {
+  const std::optional<tree::Identity> user = identity_of("digest", login, {});
+  const auto identities = user ? front_end_->protocol.identities_of(*user) : std::vector<tree::Identity>();
+  const bool is_super = std::ranges::count(identities, "super", &tree::Identity::scheme) != 0;
+  if (!tree_->has_root(identities)) {
+    return fail(ErrorCode::invalid,
+                "permission denied: --user or --zookeeper-login must be a digest user with all permissions on /");
+  }
+  const bool admits_anyone = settings_.listen && settings_.required_schemes.empty();
+  if (!(is_root && admits_anyone) && !is_super && tree_->has_root({})) {
+    return fail(ErrorCode::invalid,
+                "permission denied: while / is open to everyone, a backup needs ZooKeeper's superuser" +
+                    std::string(admits_anyone ? " or the root role" : ""));
+  }
+  return {};
+}
 
 /// The web UI has no ZooKeeper authentication, so it shows only world-readable znodes.
 void ZookeeperService::add_ui_handlers(ui::ApiHandlers& parts) const {

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "env/posix/entropy.h"
+#include "node/archive/source.h"
 #include "server/hosted_service.h"
 #include "zookeeper/config/settings.h"
 #include "zookeeper/service/znode_service.h"
@@ -42,6 +43,7 @@ class ZookeeperService final : public server::HostedService {
   void add_watches(service::UsageTables& watches) const override;
   void add_load(std::vector<server::ServiceLoad>& services) const override;
   void add_ui_handlers(ui::ApiHandlers& parts) const override;
+  void add_operator_calls(service::OperatorCalls& calls) override;
 
  private:
   struct FrontEnd;
@@ -56,6 +58,7 @@ class ZookeeperService final : public server::HostedService {
   /// Reads the SASL users and the Kerberos key from the JAAS file.
   [[nodiscard]] Status read_sasl_config(FrontEndConfig& config);
   [[nodiscard]] Status open_tls();
+  [[nodiscard]] Status authorize_backup(bool is_root, ByteView login) const;
   [[nodiscard]] Status open_admin_server(const server::Url& place);
   void add_broken_connections(server::Metrics& metrics) const;
 
@@ -69,6 +72,7 @@ class ZookeeperService final : public server::HostedService {
   std::map<std::string_view, BrokenConnections> broken_;  ///< by reason; must outlive the frontend, which adds to it
   std::unique_ptr<ZnodeService> tree_;
   std::unique_ptr<FrontEnd> front_end_;
+  std::unique_ptr<archive::Source> backup_source_;
 };
 
 }  // namespace quorate::zookeeper

@@ -33,13 +33,14 @@ class EnsembleClient {
   [[nodiscard]] Status replace(std::string_view path, std::string_view before, std::string_view data);
   [[nodiscard]] const std::string& server() const { return server_; }
 
- private:
   struct Response {
     std::int32_t error = 0;
     std::string body;
   };
-  EnsembleClient(client::Socket socket, std::string server) : socket_(std::move(socket)), server_(std::move(server)) {}
   [[nodiscard]] Result<Response> send_request(std::int32_t operation, std::string_view body);
+
+ private:
+  EnsembleClient(client::Socket socket, std::string server) : socket_(std::move(socket)), server_(std::move(server)) {}
   [[nodiscard]] Result<std::string> receive();
   [[nodiscard]] Status send(std::string_view frame);
 

@@ -75,6 +75,7 @@ class Store final : public group::StateMachine {
 
   [[nodiscard]] const Tree& tree() const { return live_->tree; }
   [[nodiscard]] std::int64_t zxid() const { return live_->zxid; }
+  [[nodiscard]] std::int64_t next_zxid(Term term) const;
   [[nodiscard]] std::uint64_t memory_bytes() const override {
     return live_->tree.nodes().memory_bytes() + live_->tree.acls().memory_bytes();
   }
@@ -150,7 +151,6 @@ class Store final : public group::StateMachine {
   [[nodiscard]] bool erase_ephemerals(group::Work& work);
   void finish_closing_session();
   [[nodiscard]] std::int64_t new_session(const EntryId& id, NodeId origin) const;
-  [[nodiscard]] std::int64_t next_zxid(Term term) const;
   /// Allocates the next zxid.
   [[nodiscard]] std::int64_t take_zxid(Term term);
 

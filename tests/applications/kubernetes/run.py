@@ -23,6 +23,7 @@ from helm_release import CHART, helm  # noqa: E402
 from kubeadm import Kubeadm  # noqa: E402
 from load import KINDS, NAMESPACE, SECRET, WIDGETS, Follower, Ledger, Shell, Writer, create_all  # noqa: E402
 from processes import BINARY, choose_consensus, consensus, wait_for  # noqa: E402
+from recovery import check_recovery  # noqa: E402
 
 CHART_VALUES = {"zookeeper": {"enabled": True, "jaasSecret": "jaas"}, "tikv": {"raw": True, "txn": True}, "requireSeparateNodes": True,
                 "tls": {"secret": "tls"}, "backup": {"schedule": "@daily", "claim": "backups"},
@@ -86,8 +87,8 @@ class Trial:
         kubectl("label", "namespace", "chart", "pod-security.kubernetes.io/enforce=restricted")
         run_helm("install", "quorate", restore=restore)
         self.wait_for_pods("chart", 1)
-        run_helm("upgrade", "quorate", waitForRemoval=False, bootstrap=True, restore=restore | {"api": "tikv"})
-        self.wait_for_pods("chart", 3 + 4)  # the members, and the Jobs for the bootstrap, the users and two key spaces
+        run_helm("upgrade", "quorate", waitForRemoval=False, bootstrap=True)
+        self.wait_for_pods("chart", 3 + 2)  # the members, and the Jobs for the bootstrap and the users
         run_helm("upgrade", "quorate", waitForRemoval=False, replicas=5)
         kubectl("create", "job", "-n", "chart", "backup", "--from=cronjob/quorate-backup")
         kubectl("apply", "-n", "chart", "-f", "-", stdin=run_helm("template", "quorate", "--set=helmHooks=true", "--show-only=templates/members.yaml"))
@@ -118,7 +119,8 @@ class Trial:
         restored = wait_for(claims, TIMEOUT, "the first claim")
         apply()
         wait_for(lambda: len(claims()) == 3, TIMEOUT, "three claims")
-        apply(image={"tag": "next"}, serviceAccount={"create": True}, networkPolicy={"enabled": True}, commonLabels={"team": "a"})
+        apply(image={"tag": "next"}, serviceAccount={"create": True}, networkPolicy={"enabled": True}, commonLabels={"team": "a"},
+              backup={"continuous": True, "repository": "s3://bucket", "encryptionSecret": "key"})
         apply(replicas=1)
         assert restored < claims() and len(claims()) == 3
         for values in (restore, {"consensus": "zab"}, {"fullnameOverride": "other"}):
@@ -248,6 +250,8 @@ def try_store(name, program, options, directory):
         try:
             trial = Trial(stack.enter_context(ControlPlane(directory, options.programs, kubeadm)), store, options)
             trial.run()
+            if program[0] == BINARY:
+                check_recovery(trial.control_plane, store)
         except AssertionError as error:
             findings = trial.findings if trial else []
             return trial.figures if trial else {}, [*findings, str(error)]

@@ -6,6 +6,7 @@ died by itself, or a cluster that did not recover. 2: too few kinds of fault for
 
 import argparse
 import collections
+import contextlib
 import pathlib
 import random
 import shutil
@@ -19,6 +20,7 @@ sys.path[:0] = [str(pathlib.Path(__file__).resolve().parent), str(pathlib.Path(_
 from faults import KINDS  # noqa: E402
 from field import Field  # noqa: E402
 from processes import BINARY, choose_consensus, consensus, wait_for  # noqa: E402
+from restores import Restores  # noqa: E402
 from schedule import strikes  # noqa: E402
 from second_judge import disagreement  # noqa: E402
 from verdict import judge  # noqa: E402
@@ -38,6 +40,7 @@ def parse(arguments):
     parser.add_argument("--seed", type=int, default=1, help="decides the schedule: kinds, victims, amounts (1)")
     parser.add_argument("--nodes", type=int, default=3, choices=(3, 5), help="of the cluster (3)")
     parser.add_argument("--kinds", default=",".join(kinds), help="only these, separated by commas: " + ", ".join(kinds))
+    parser.add_argument("--restores", type=int, default=50, help="points to restore from a continuous backup; 0: no backup (50)")
     parser.add_argument("--keep", action="store_true", help="logs and history stay, also of a clean run")
     parser.add_argument("--binary", type=pathlib.Path, default=BINARY)
     parser.add_argument("--consensus", help="the protocol of the cluster, of those of `quorate protocols`")
@@ -100,14 +103,17 @@ class Nemesis:
         return time.monotonic() - ended
 
 
-def torture(nemesis, history):
+def torture(nemesis, history, restores):
     """The first violation, or an empty text."""
     try:
         nemesis.inject()
+        finding = judge(nemesis.load, history) or disagreement(nemesis.load, history)
+        if restores and not finding:
+            restores.check(nemesis.load, nemesis.options.restores)
     except AssertionError as error:
         nemesis.load.write(history)
-        return str(error)
-    return judge(nemesis.load, history) or disagreement(nemesis.load, history)
+        return str(error) or repr(error)
+    return finding
 
 
 def summary(nemesis):
@@ -123,7 +129,8 @@ def run(options, directory):
         load = Workload(field.cluster, clients=CLIENTS, seed=options.seed, pause=PAUSE, timeout=TIMEOUT).start()
         nemesis = Nemesis(options, field, load)
         try:
-            finding = torture(nemesis, directory / "history")
+            with Restores(field.cluster, directory, options.seed) if options.restores else contextlib.nullcontext() as restores:
+                finding = torture(nemesis, directory / "history", restores)
         finally:
             load.abandon()
         field.keeps_disks = bool(finding)

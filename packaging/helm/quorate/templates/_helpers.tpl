@@ -104,15 +104,6 @@ the remedy. Only Helm itself can look this up; `helm template` finds nothing.
 {{ list (ternary "raw" "" .Values.tikv.raw) (ternary "txn" "" .Values.tikv.txn) | compact | join "," }}
 {{- end }}
 
-{{/* Not empty while the first pod restores its volume, and runs alone. */}}
-{{- define "quorate.restoresOffline" -}}
-{{ if and .Values.restore.folder (ne .Values.restore.api "tikv") }}true{{ end }}
-{{- end }}
-
-{{- define "quorate.servesZookeeperAdmin" -}}
-{{ if and .Values.zookeeper.enabled .Values.backup.schedule }}true{{ end }}
-{{- end }}
-
 {{- define "quorate.labels" -}}
 app.kubernetes.io/name: {{ include "quorate.appName" . | quote }}
 app.kubernetes.io/instance: {{ .Release.Name | quote }}

@@ -1,35 +1,90 @@
-{{- define "quorate.backupJob" -}}
+{{- /* The next four take the root context and the claim. Without a claim, the repository is backup.repository. */ -}}
+{{- define "quorate.repository" -}}
+{{ ternary (first .).Values.backup.repository "/backups" (empty (last .)) | required "set backup.claim (restore.claim for a restore), or backup.repository" | quote }}
+{{- end }}
+
+{{- define "quorate.repositoryEnv" -}}
+{{- range (first .).Values.backup.env }}
+- {{ toJson . }}
+{{- end }}
+{{- if (first .).Values.backup.encryptionSecret }}
+- {name: QUORATE_ENCRYPTION_KEY_FILE, value: /etc/quorate/backup/key}
+{{- end }}
+{{- end }}
+
+{{- define "quorate.repositoryMounts" -}}
+{{- if last . }}
+- {name: backups, mountPath: /backups, readOnly: {{ not (empty (first .).Values.restore.folder) }}}
+{{- end }}
+{{- if (first .).Values.backup.encryptionSecret }}
+- {name: backup-key, mountPath: /etc/quorate/backup, readOnly: true}
+{{- end }}
+{{- end }}
+
+{{- define "quorate.repositoryVolumes" -}}
+{{- if last . }}
+- {name: backups, persistentVolumeClaim: {claimName: {{ last . | quote }}, readOnly: {{ not (empty (first .).Values.restore.folder) }}}}
+{{- end }}
+{{- with (first .).Values.backup.encryptionSecret }}
+- {name: backup-key, secret: {secretName: {{ . | quote }}}}
+{{- end }}
+{{- end }}
+
+{{- define "quorate.backupPod" -}}
+{{- $repository := list . .Values.backup.claim -}}
 containers:
   - name: quorate
     {{- include "quorate.jobContainer" . | nindent 4 }}
     command:
       - quorate
       - backup
-      - /backups
+      - {{ if .Values.backup.continuous }}run{{ else }}create{{ end }}
+      - {{ include "quorate.repository" $repository }}
       - --keep={{ .Values.backup.keep }}
-      {{- with include "quorate.keySpaces" . }}
-      - --key-spaces={{ . }}
+      {{- if .Values.backup.continuous }}
+      - --keep-for={{ .Values.backup.keep }}h # also if gaps cause more backups
+      {{- else if .Values.backup.maxAge }}
+      - --max-age={{ .Values.backup.maxAge }}
       {{- end }}
-      {{- if .Values.zookeeper.enabled }}
-      - --zookeeper-admin={{ include "quorate.clientHost" . }}:8080
+      {{- range .Values.backup.extraArgs }}
+      - {{ . | quote }}
       {{- end }}
     env:
       {{- include "quorate.rootEnv" . | nindent 6 }}
+      {{- include "quorate.repositoryEnv" $repository | indent 6 }}
       {{- with .Values.backup.zookeeperLoginSecret }}
       - {name: QUORATE_ZOOKEEPER_LOGIN, valueFrom: {secretKeyRef: {name: {{ . | quote }}, key: login}}}
       {{- end }}
     volumeMounts:
-      - {name: backups, mountPath: /backups}
+      - {name: scratch, mountPath: /tmp} # for `kubectl exec` of verify, diff and undo
+      {{- include "quorate.repositoryMounts" $repository | indent 6 }}
       {{- include "quorate.tlsMount" . | indent 6 }}
 volumes:
-  - {name: backups, persistentVolumeClaim: {claimName: {{ required "backup.schedule needs backup.claim" .Values.backup.claim | quote }}}}
+  - {name: scratch, emptyDir: {}}
+  {{- include "quorate.repositoryVolumes" $repository | indent 2 }}
   {{- include "quorate.tlsVolume" . | indent 2 }}
 {{- end }}
 
-{{- if and .Values.backup.schedule (not .Values.restore.folder) (not .Values.standby) }}
+{{- if and .Values.backup.schedule .Values.backup.continuous }}
+{{- fail "set either backup.schedule or backup.continuous" }}
+{{- end }}
+{{- if and .Values.backup.claim .Values.backup.repository }}
+{{- fail "set either backup.claim or backup.repository" }}
+{{- end }}
+{{- if and (or .Values.backup.schedule .Values.backup.continuous) (not .Values.restore.folder) (not .Values.standby) }}
+{{- $pod := include "quorate.jobPod" (dict "root" . "spec" (include "quorate.backupPod" .)) }}
+{{ include "quorate.metadata" (dict "root" . "name" (printf "%s-backup" (include "quorate.name" .))) }}
+{{- if .Values.backup.continuous }}
+{{- $selector := set (include "quorate.labels" . | fromYaml) "app.kubernetes.io/component" "backup" }}
+apiVersion: apps/v1
+kind: Deployment
+spec:
+  strategy: {type: Recreate}
+  selector: {matchLabels: {{ toJson $selector }}}
+  template: {{ mergeOverwrite (fromYaml $pod) (dict "metadata" (dict "labels" $selector) "spec" (dict "restartPolicy" "Always")) | toJson }}
+{{- else }}
 apiVersion: batch/v1
 kind: CronJob
-{{ include "quorate.metadata" (dict "root" . "name" (printf "%s-backup" (include "quorate.name" .))) }}
 spec:
   schedule: {{ .Values.backup.schedule | quote }}
   concurrencyPolicy: Forbid
@@ -38,5 +93,6 @@ spec:
     metadata: {annotations: {{ toJson . }}}
     {{- end }}
     spec:
-      template: {{- include "quorate.jobPod" (dict "root" . "spec" (include "quorate.backupJob" .)) | nindent 8 }}
+      template: {{- $pod | nindent 8 }}
+{{- end }}
 {{- end }}

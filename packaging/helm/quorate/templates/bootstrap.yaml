@@ -2,7 +2,7 @@
 {{- $hooks := include "quorate.usesHooks" . }}
 {{- $file := printf "%s-bootstrap" (include "quorate.stableName" .) }}
 {{- $bootstraps := .Values.bootstrap }}
-{{- if or (include "quorate.restoresOffline" .) .Values.standby }}
+{{- if or .Values.restore.folder .Values.standby }}
 {{- if $bootstraps }}
 {{- fail "bootstrap=true creates an empty cluster; set it to false for a restore or a standby" }}
 {{- end }}

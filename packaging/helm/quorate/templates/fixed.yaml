@@ -6,7 +6,7 @@ It also refuses to make it mutable again, which prevents a restore beside existi
 {{- $fixed := dict "name" (include "quorate.name" .) "nameLabel" (include "quorate.appName" .) "consensus" .Values.consensus
       "clusterDomain" .Values.clusterDomain "tls.secret" (include "quorate.tlsSecret" .)
       "zookeeper.enabled" (toString .Values.zookeeper.enabled) "tikv" (include "quorate.keySpaces" .) }}
-{{- $restores := include "quorate.restoresOffline" . }}
+{{- $restores := .Values.restore.folder }}
 {{- /* Helm must fail earlier, because its hooks run first, and it continues after a refused resource. */}}
 {{- $live := lookup "v1" "ConfigMap" .Release.Namespace $name }}
 {{- if $restores }}

@@ -1,24 +1,26 @@
 {{- /*
-etcd's and ZooKeeper's data is written to the first pod's volume, as a cluster of one. The other pods join it later.
+The backup is written to the first pod's volume, as a cluster of one. The other pods join it later.
 This is an init container, because a Job would need a rendered claim, which a tool could prune. It refuses a volume that has data.
 */ -}}
 {{- define "quorate.restoreContainer" -}}
 {{- $pod := printf "%s-0" (include "quorate.name" .) -}}
+{{- $repository := list . .Values.restore.claim -}}
 - name: restore
   {{- include "quorate.container" . | nindent 2 }}
   command:
     - quorate
-    {{- if or .Values.standby (eq .Values.restore.api "zookeeper") }}
+    {{- if .Values.standby }}
     - import
-    - {{ .Values.restore.api }}
+    - etcd
     - /backups/{{ .Values.restore.folder }}
     {{- else }}
-    - snapshot
     - restore
-    - /backups/{{ .Values.restore.folder }}/etcd.db
-    {{- with int64 .Values.restore.bumpRevision }}
-    - --bump-revision={{ . }}
-    - --mark-compacted
+    - {{ include "quorate.repository" $repository }}
+    {{- if ne .Values.restore.folder "latest" }}
+    - --backup={{ .Values.restore.folder }}
+    {{- end }}
+    {{- range .Values.restore.extraArgs }}
+    - {{ . | quote }}
     {{- end }}
     {{- end }}
     - --name=$(POD_NAME) # fails in any other pod, as after `kubectl scale`
@@ -29,10 +31,11 @@ This is an init container, because a Job would need a rendered claim, which a to
     - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
     # The container cannot start without this key, which cannot be added once a cluster exists.
     - {name: MAY_RESTORE, valueFrom: {configMapKeyRef: {name: {{ include "quorate.stableName" . }}-fixed, key: mayRestore}}}
+    {{- include "quorate.repositoryEnv" $repository | indent 4 }}
   resources: {{ toJson .Values.resources }}
   volumeMounts:
     - {name: data, mountPath: /var/lib/quorate}
-    - {name: backups, mountPath: /backups, readOnly: true}
+    {{- include "quorate.repositoryMounts" $repository | indent 4 }}
 {{- end }}
 
 {{- /* A rollback to this revision would repeat the restore. This hook fails, because there is no such command. */ -}}
@@ -43,38 +46,12 @@ containers:
     command: [quorate, no-rollback-to-restore]
 {{- end }}
 
-{{- /* A key space is written to the running cluster, if it is empty there. Takes the root context and the key space. */ -}}
-{{- define "quorate.keySpaceRestoreJob" -}}
-{{- $ := first . -}}
-containers:
-  - name: quorate
-    {{- include "quorate.jobContainer" $ | nindent 4 }}
-    command: [quorate, range, restore, /backups/{{ $.Values.restore.folder }}/{{ last . }}.backup]
-    env: {{- include "quorate.rootEnv" $ | nindent 6 }}
-    volumeMounts:
-      - {name: backups, mountPath: /backups, readOnly: true}
-      {{- include "quorate.tlsMount" $ | indent 6 }}
-volumes:
-  - {name: backups, persistentVolumeClaim: {claimName: {{ $.Values.restore.claim | quote }}, readOnly: true}}
-  {{- include "quorate.tlsVolume" $ | indent 2 }}
+{{- if and .Values.restore.folder .Values.standby (not .Values.restore.claim) }}
+{{- fail "a standby needs restore.claim" }}
 {{- end }}
-
-{{- if and .Values.restore.folder (not .Values.restore.claim) }}
-{{- fail "restore.folder needs restore.claim" }}
-{{- end }}
-{{- if and .Values.restore.folder .Values.standby (ne .Values.restore.api "etcd") }}
-{{- fail "standby needs restore.api=etcd" }}
+{{- if regexMatch "^[0-9]{8}T[0-9]{6}Z$" (.Values.restore.folder | default "") }}
+{{- fail "restore.folder names a backup of 0.4: restore it with the chart of 0.4, and then upgrade" }}
 {{- end }}
 {{- if and .Values.restore.folder (include "quorate.usesHooks" .) }}
 {{ include "quorate.job" (dict "root" . "purpose" "no-rollback-to-restore" "spec" (include "quorate.noRollbackJob" .) "hook" "pre-rollback" "wave" -3) }}
-{{- end }}
-{{- if include "quorate.restoresOffline" . }}
-{{- if and (eq .Values.restore.api "zookeeper") (not .Values.zookeeper.enabled) }}
-{{- fail "restore.api=zookeeper needs zookeeper.enabled" }}
-{{- end }}
-{{- else if .Values.restore.folder }}
-{{- range required "restore.api=tikv needs tikv.raw or tikv.txn" (include "quorate.keySpaces" .) | splitList "," }}
----
-{{ include "quorate.job" (dict "root" $ "purpose" (printf "restore-%s" .) "spec" (include "quorate.keySpaceRestoreJob" (list $ .))) }}
-{{- end }}
 {{- end }}

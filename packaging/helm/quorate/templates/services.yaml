@@ -33,12 +33,9 @@ spec:
   type: {{ .Values.service.type }}
   selector: {{- include "quorate.labels" . | nindent 4 }}
     {{- /* Clients must not use the single pod of an unfinished restore. */}}
-    app.kubernetes.io/component: {{ if include "quorate.restoresOffline" . }}none{{ else }}member{{ end }}
+    app.kubernetes.io/component: {{ if .Values.restore.folder }}none{{ else }}member{{ end }}
   ports:
     {{- include "quorate.clientPorts" . | nindent 4 }}
-    {{- if include "quorate.servesZookeeperAdmin" . }}
-    - {name: zookeeper-admin, port: 8080}
-    {{- end }}
 {{- if .Values.serviceMonitor.enabled }}
 ---
 apiVersion: monitoring.coreos.com/v1

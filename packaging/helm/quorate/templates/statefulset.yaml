@@ -21,7 +21,7 @@ kind: StatefulSet
 {{ include "quorate.metadata" (dict "root" . "name" $name) }}
 spec:
   serviceName: {{ $name }}-peers
-  replicas: {{ if include "quorate.restoresOffline" . }}1{{ else }}{{ add .Values.replicas .Values.surplusReplicas }}{{ end }}
+  replicas: {{ if .Values.restore.folder }}1{{ else }}{{ add .Values.replicas .Values.surplusReplicas }}{{ end }}
   podManagementPolicy: Parallel # no member is ready before a majority runs
   minReadySeconds: 5
   selector:
@@ -54,7 +54,7 @@ spec:
           labelSelector:
             matchLabels: {{- include "quorate.selector" $ | nindent 14 }}
         {{- end }}
-      {{- if include "quorate.restoresOffline" . }}
+      {{- if .Values.restore.folder }}
       initContainers: {{- include "quorate.restoreContainer" . | nindent 8 }}
       {{- end }}
       containers:
@@ -98,9 +98,6 @@ spec:
             {{- end }}
             {{- if and .Values.zookeeper.enabled .Values.zookeeper.jaasSecret }}
             - --zookeeper-jaas-file=/etc/quorate/jaas/jaas.conf
-            {{- end }}
-            {{- if include "quorate.servesZookeeperAdmin" . }}
-            - --zookeeper-admin-listen=0.0.0.0:8080
             {{- end }}
             {{- if .Values.tikv.raw }}
             - --tikv-raw-listen=0.0.0.0:20160
@@ -163,8 +160,8 @@ spec:
         {{- with .Values.zookeeper.jaasSecret }}
         - {name: jaas, secret: {secretName: {{ . | quote }}}}
         {{- end }}
-        {{- if include "quorate.restoresOffline" . }}
-        - {name: backups, persistentVolumeClaim: {claimName: {{ .Values.restore.claim | quote }}, readOnly: true}}
+        {{- if .Values.restore.folder }}
+        {{- include "quorate.repositoryVolumes" (list . .Values.restore.claim) | indent 8 }}
         {{- end }}
         {{- include "quorate.items" .Values.extraVolumes | indent 8 }}
   volumeClaimTemplates:

@@ -17,7 +17,7 @@ volumes:
 {{- if and .Values.etcd.users (not .Values.etcd.passwordsSecret) }}
 {{- fail "etcd.users needs etcd.passwordsSecret" }}
 {{- end }}
-{{- if and .Values.etcd.passwordsSecret (not .Values.standby) (not (include "quorate.restoresOffline" .)) }}
+{{- if and .Values.etcd.passwordsSecret (not .Values.standby) (not .Values.restore.folder) }}
 apiVersion: v1
 kind: ConfigMap
 {{ include "quorate.metadata" (dict "root" . "name" (printf "%s-users" (include "quorate.name" .))) }}

@@ -40,7 +40,9 @@ void pass_to_service(Request& request, bool is_root) {
   const auto call = std::make_shared<OperatorsCall>(request.api.responder, request.call);
   service::serve_operator_request(
       request.api.config.operator_calls, request.message, is_root,
-      [call](const Result<std::string>& response) { call->respond(service::encode_operator_response(response)); });
+      [call](const Result<std::string>& response) { call->respond(service::encode_operator_response(response)); },
+      request.group.authorizer->check(Authorizer::Subject::maintenance, request.client).outcome ==
+          service::Outcome::ok);
 }
 
 void pass_if_root(Request& request, const service::Response& /*round*/) {

@@ -1,6 +1,6 @@
 // A row for each service, with its availability and load.
 
-import { $, bytes, cell, count, draw, latency, list, make, orDash, rate, setRows } from "./make.js";
+import { $, bytes, cell, count, draw, latency, list, make, orDash, rate, setRows, span } from "./make.js";
 import { leases } from "./hour.js";
 import { TREND_MS, load } from "./load.js";
 import { isPartitioned } from "./members.js";
@@ -50,6 +50,7 @@ function row(service, partitioned) {
     cell("Errors/s", make(busy.errors ? "b" : "span", { class: busy.errors > 0 && "refused" }, orDash(busy.errors, rate))),
     cell("Clients", describe(figures, CLIENTS)),
     cell("Data", describe(figures, DATA)),
+    cell("Backup", orDash(service.backup_age_ms ?? undefined, (age) => `${span(age)} ago`)),
   );
 }
 

@@ -1,0 +1,133 @@
+#include "backup/key_spaces.h"
+
+#include <optional>
+
+#include "consensus/protocols/protocols.h"
+#include "range/backup_sink.h"
+#include "ranges/admin/key_spaces.h"
+#include "ranges/hosting/flags.h"
+#include "ranges/range_table/restored_key_space.h"
+
+namespace quorate::backup_cli {
+namespace {
+
+class KeySpaceWriter final : public range_cli::BackupSink {
+ public:
+  /// `parent` is at its first record.
+  KeySpaceWriter(archive::PartWriter out, archive::PartReader& parent) : out_(std::move(out)), parent_(parent) {}
+
+  Status set_timestamp(ranges::mvcc::Timestamp timestamp) override {
+    out_.part.version = static_cast<std::int64_t>(timestamp);
+    return {};
+  }
+
+  Status begin_range(ByteView start, bool is_manual_split) override {
+    constexpr std::size_t kMaxCopiedBytes = 256U << 10;
+    QUORATE_TRY(out_.flush(kMaxCopiedBytes));
+    before_range_ = out_;
+    splits_.push_back({std::string(start), is_manual_split});
+    return {};
+  }
+  void end_range() override { before_range_.reset(); }
+  Status drop_open_range() override {
+    if (before_range_) {
+      out_ = *std::exchange(before_range_, std::nullopt);
+      splits_.pop_back();
+    }
+    return {};
+  }
+
+  Status add(std::span<const ranges::Pair> pairs) override {
+    for (const ranges::Pair& pair : pairs) {
+      codec::Writer record;
+      record.varint(pair.ttl_s * 1000);
+      record.bytes(pair.value.view());
+      QUORATE_TRY(add_deletions(pair.key.view()));
+      const bool is_known = parent_.has_record && parent_.key == pair.key.view();
+      QUORATE_TRY(is_known && parent_.value == record.view() ? Status() : out_.add(pair.key.view(), record.view()));
+      QUORATE_TRY(is_known ? parent_.next() : Status());
+    }
+    return {};
+  }
+
+  Result<archive::Part> finish() {
+    QUORATE_TRY(add_deletions(std::nullopt));
+    QUORATE_TRY(out_.flush());
+    out_.part.splits = std::move(splits_);
+    return out_.part;
+  }
+
+ private:
+  Status add_deletions(std::optional<ByteView> before) {
+    while (parent_.has_record && (!before || parent_.key < *before)) {
+      QUORATE_TRY(out_.add(parent_.key, {}));
+      QUORATE_TRY(parent_.next());
+    }
+    return {};
+  }
+
+  archive::PartWriter out_;
+  archive::PartReader& parent_;
+  std::optional<archive::PartWriter> before_range_;
+  std::vector<archive::Part::Split> splits_;
+};
+
+Status merge_with_parent(archive::ObjectStore& store, const archive::Part& part, ByteView prefix,
+                         ranges::RestoredKeySpace& out) {
+  const Result<archive::Part> parent =
+      part.parent.empty() ? archive::Part() : archive::read_part(store, part.parent, part.service);
+  QUORATE_TRY(parent);
+  archive::PartReader older(store, *parent);
+  archive::PartReader newer(store, part);
+  QUORATE_TRY(older.next());
+  QUORATE_TRY(newer.next());
+  while (older.has_record || newer.has_record) {
+    QUORATE_TRY(older.has_record && newer.has_record && older.key == newer.key ? older.next() : Status());
+    archive::PartReader& first = !newer.has_record || (older.has_record && older.key < newer.key) ? older : newer;
+    const std::optional<ranges::records::Value> value = ranges::records::decode_value(first.value);
+    QUORATE_TRY(value && first.key.starts_with(prefix) ? out.add(first.key, *value) : Status());
+    QUORATE_TRY(first.next());
+  }
+  return out.finish();
+}
+
+}  // namespace
+
+Result<archive::Part> save_key_space(range_cli::RangeClient& client, archive::ObjectStore& store,
+                                     const archive::Part& part, const archive::Part* parent) {
+  const archive::Part base = parent == nullptr ? archive::Part() : *parent;
+  archive::PartReader older(store, base);
+  QUORATE_TRY(older.next());
+  archive::PartWriter out(store, part);
+  out.part.parent = base.backup;
+  KeySpaceWriter writer(std::move(out), older);
+  QUORATE_TRY(range_cli::read_key_space(client, writer));
+  return writer.finish();
+}
+
+Result<std::vector<server::NewGroup>> restore_key_space(archive::ObjectStore& store, const archive::Part& part,
+                                                        ByteView prefix, const std::vector<NodeId>& voters, NodeId self,
+                                                        env::RecordStore& records) {
+  const auto kind = part.version == 0 ? ranges::KeySpaceKind::raw : ranges::KeySpaceKind::transactional;
+  std::vector<ranges::Descriptor> bounds(1);
+  for (const archive::Part::Split& split : part.splits) {
+    if (std::string start = ranges::bound_of(kind, split.key);
+        start > bounds.back().start && split.key.starts_with(prefix)) {
+      bounds.push_back({.start = std::move(start), .is_manual_split = split.is_manual});
+    }
+  }
+  const GroupId table = ranges::range_table_group(kind);
+  ranges::RestoredKeySpace out(
+      {table, static_cast<ranges::mvcc::Timestamp>(part.version), std::move(bounds), voters, self}, records);
+  QUORATE_TRY(merge_with_parent(store, part, prefix, out));
+  std::vector<server::NewGroup> groups{{.group = table}};
+  for (const ranges::Descriptor& range : out.ranges()) {
+    if (range.has_voter(self)) {
+      groups.push_back(
+          {.group = ranges::group_of(range.id), .protocol = protocols::find("raft"), .voters = range.voters});
+    }
+  }
+  return groups;
+}
+
+}  // namespace quorate::backup_cli

@@ -1,0 +1,190 @@
+#include "backup/live_keys.h"
+
+#include <utility>
+
+#include "etcd/rpc.pb.h"
+#include "zookeeper/migration/ensemble_client.h"
+#include "zookeeper/tree/jute.h"
+#include "zookeeper/tree/tree.h"
+
+namespace quorate::backup_cli {
+namespace {
+
+namespace tree = zookeeper::tree;
+
+class EtcdKeys final : public LiveKeys {
+ public:
+  EtcdKeys(MemberClient& members, std::size_t member) : members_(members), member_(member) {}
+
+  Result<MaybeItem> read(const std::string& key) override {
+    etcdserverpb::RangeRequest request;
+    etcdserverpb::RangeResponse response;
+    request.set_key(key);
+    QUORATE_TRY(call("KV/Range", request, response));
+    if (response.kvs().empty()) {
+      return std::nullopt;
+    }
+    const mvccpb::KeyValue& kv = response.kvs(0);
+    return group::Item{
+        .value = kv.value(), .version = kv.mod_revision(), .owner = kv.lease(), .is_ephemeral = kv.lease() != 0};
+  }
+
+  Status replace(const std::string& key, const MaybeItem& current, const MaybeItem& wanted) override {
+    etcdserverpb::TxnRequest request;
+    etcdserverpb::Compare& unchanged = *request.add_compare();
+    unchanged.set_key(key);
+    unchanged.set_target(etcdserverpb::Compare::MOD);
+    unchanged.set_mod_revision(current ? current->version : 0);
+    if (wanted) {
+      revive_lease(*wanted);
+      etcdserverpb::PutRequest& put = *request.add_success()->mutable_request_put();
+      put.set_key(key);
+      put.set_value(*wanted->value);
+      put.set_lease(wanted->owner);
+    } else {
+      request.add_success()->mutable_request_delete_range()->set_key(key);
+    }
+    etcdserverpb::TxnResponse response;
+    QUORATE_TRY(call("KV/Txn", request, response));
+    return response.succeeded() ? Status() : fail(ErrorCode::busy, "it has just changed");
+  }
+
+ private:
+  /// The grant fails if the lease still exists. After any other failure, the put fails too.
+  void revive_lease(const group::Item& item) {
+    if (item.owner != 0) {
+      etcdserverpb::LeaseGrantRequest request;
+      etcdserverpb::LeaseGrantResponse response;
+      request.set_id(item.owner);
+      request.set_ttl(item.lease_ttl_s);
+      static_cast<void>(call("Lease/LeaseGrant", request, response));
+    }
+  }
+
+  Status call(const std::string& method, const google::protobuf::Message& request,
+              google::protobuf::Message& response) {
+    const Result<std::string> bytes = members_.send(member_, "/etcdserverpb." + method, request.SerializeAsString());
+    return bytes && response.ParseFromString(*bytes)
+               ? Status()
+               : fail(ErrorCode::io, bytes ? "the response is malformed" : bytes.error().text);
+  }
+
+  MemberClient& members_;
+  const std::size_t member_;
+};
+
+class Znodes final : public LiveKeys {
+ public:
+  explicit Znodes(const Options& options) : servers_(options.zookeeper_servers), login_(options.zookeeper_login) {}
+
+  /// The versions come from the first read, so a change between the two reads fails the write.
+  Result<MaybeItem> read(const std::string& path) override {
+    QUORATE_TRY(session_ ? Status() : connect());
+    request_.string(path);
+    request_.boolean(false);
+    const Result<std::string> data = call(tree::Operation::get_data);
+    if (!data && data.error().code == ErrorCode::not_found) {
+      return std::nullopt;
+    }
+    QUORATE_TRY(data);
+    request_.string(path);
+    const Result<std::string> acl = call(tree::Operation::get_acl);
+    QUORATE_TRY(acl);
+    tree::JuteReader in(*data);
+    tree::JuteReader acl_in(*acl);
+    const std::optional<std::string> value(in.buffer());
+    stat_ = tree::Stat::read(in);
+    return group::Item{.value = value,
+                       .acl = tree::encode_acl(tree::take_acl(acl_in)),
+                       .version = stat_.mzxid,
+                       .is_ephemeral = tree::Tree::is_session(stat_.ephemeral_owner)};
+  }
+
+  Status replace(const std::string& path, const MaybeItem& current, const MaybeItem& wanted) override {
+    if (!current) {
+      return create(path, *wanted);
+    }
+    if (!wanted || wanted->value != current->value) {
+      request_.string(path);
+      if (wanted) {
+        request_.buffer(wanted->value);
+      }
+      request_.int32(stat_.version);
+      QUORATE_TRY(call(wanted ? tree::Operation::set_data : tree::Operation::erase));
+    }
+    if (wanted && wanted->acl != current->acl) {
+      request_.string(path);
+      request_.encoded(wanted->acl);
+      request_.int32(stat_.aversion);
+      QUORATE_TRY(call(tree::Operation::set_acl));
+    }
+    return {};
+  }
+
+ private:
+  Status connect() {
+    Result<zookeeper::migration::EnsembleClient> session = zookeeper::migration::EnsembleClient::open(servers_);
+    if (!session) {
+      return fail(ErrorCode::io, "--zookeeper: " + session.error().text);
+    }
+    session_.emplace(std::move(*session));
+    if (!login_.empty()) {
+      request_.int32(0);
+      request_.string("digest");
+      request_.string(login_);
+      QUORATE_TRY(call(tree::Operation::auth));
+    }
+    return {};
+  }
+
+  /// An ephemeral node becomes persistent, because no client can create it for another session.
+  Status create(const std::string& path, const group::Item& node) {
+    constexpr std::int32_t kContainerMode = 4;
+    constexpr std::int32_t kTtlMode = 5;
+    const bool is_container = node.owner == tree::Tree::kContainer;
+    const bool has_ttl = node.owner != 0 && !is_container && !node.is_ephemeral;
+    request_.string(path);
+    request_.buffer(node.value);
+    request_.encoded(node.acl);
+    request_.int32(is_container ? kContainerMode : has_ttl ? kTtlMode : 0);
+    if (has_ttl) {
+      request_.int64(node.owner & tree::Tree::kMaxTimeToLive);
+    }
+    QUORATE_TRY(call(is_container ? tree::Operation::create_container
+                     : has_ttl    ? tree::Operation::create_ttl
+                                  : tree::Operation::create));
+    return {};
+  }
+
+  /// Sends `request_`.
+  Result<std::string> call(tree::Operation operation) {
+    const auto response = session_->send_request(std::to_underlying(operation), request_.take());
+    if (!response) {
+      return fail(ErrorCode::io, response.error().text);
+    }
+    switch (static_cast<tree::ErrorCode>(response->error)) {
+      case tree::ErrorCode::ok: return response->body;
+      case tree::ErrorCode::no_node: return fail(ErrorCode::not_found, "it or its parent does not exist");
+      case tree::ErrorCode::node_exists:
+      case tree::ErrorCode::bad_version: return fail(ErrorCode::busy, "it has just changed");
+      case tree::ErrorCode::not_empty: return fail(ErrorCode::busy, "it has children that are kept");
+      case tree::ErrorCode::no_auth: return fail(ErrorCode::invalid, "an ACL forbids it; see --zookeeper-login");
+      default: return fail(ErrorCode::invalid, "ZooKeeper error " + std::to_string(response->error));
+    }
+  }
+
+  std::vector<std::string> servers_;
+  const std::string login_;
+  std::optional<zookeeper::migration::EnsembleClient> session_;
+  tree::JuteWriter request_;
+  tree::Stat stat_;  ///< from the last read()
+};
+
+}  // namespace
+
+std::unique_ptr<LiveKeys> live_etcd_keys(MemberClient& members, std::size_t member) {
+  return std::make_unique<EtcdKeys>(members, member);
+}
+std::unique_ptr<LiveKeys> live_znodes(const Options& options) { return std::make_unique<Znodes>(options); }
+
+}  // namespace quorate::backup_cli

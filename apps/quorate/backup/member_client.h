@@ -1,0 +1,47 @@
+#pragma once
+// Connections to all members of a running cluster. Blocking. A copy has its own connections, for another thread.
+
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "backup/subcommands.h"
+#include "net/client/rpc_client.h"
+#include "node/archive/archiver.h"
+
+namespace quorate::backup_cli {
+
+class MemberClient final : public archive::Members {
+ public:
+  /// Finds the members and the services. Followers come first, and unreachable members last.
+  [[nodiscard]] static Result<MemberClient> discover(const Options& options);
+  MemberClient(const MemberClient& other) : cluster_(other.cluster_) {}
+  void add_new_members(const Options& options);
+
+  [[nodiscard]] const std::vector<std::string>& endpoints() const { return cluster_.endpoints; }
+  [[nodiscard]] const client::Security& security() const { return cluster_.security; }
+  [[nodiscard]] const std::set<std::string>& services() const { return cluster_.services; }
+
+  [[nodiscard]] std::size_t size() const override { return endpoints().size(); }
+  [[nodiscard]] Result<archive::Response> call(std::size_t member, const std::string& service,
+                                               archive::Request request) override;
+  /// Sends the request to each member, and ignores failures.
+  void tell_all(const std::string& service, const archive::Request& request);
+  [[nodiscard]] Result<std::string> send(std::size_t member, std::string_view path, std::string_view message);
+
+ private:
+  struct Cluster {
+    std::vector<std::string> endpoints{};
+    std::set<std::string> services{};
+    client::Security security{};
+    std::string zookeeper_login{};
+  };
+  explicit MemberClient(Cluster cluster) : cluster_(std::move(cluster)) {}
+
+  Cluster cluster_;
+  std::map<std::size_t, client::RpcClient> connections_;
+};
+
+}  // namespace quorate::backup_cli

@@ -1,0 +1,180 @@
+#include "backup/repository.h"
+
+#include <fstream>
+#include <mutex>
+#include <utility>
+
+#include <openssl/evp.h>
+#include <openssl/rand.h>
+#include <zstd.h>
+
+#include "base/text.h"
+#include "cluster/status.h"
+#include "codec/crc32c.h"
+#include "codec/reader.h"
+#include "codec/sha256.h"
+#include "codec/writer.h"
+#include "range/client.h"
+
+namespace quorate::backup_cli {
+namespace {
+
+constexpr std::string_view kObjectMagic = "QBAK";
+constexpr std::uint8_t kObjectFormat = 1;
+constexpr std::size_t kChecksumBytes = 4;
+constexpr std::size_t kMinSecretBytes = 32;
+constexpr std::size_t kMaxSecretBytes = 4096;
+constexpr std::size_t kKeyIdBytes = 8;
+constexpr int kNonceBytes = 12;
+constexpr int kTagBytes = 16;
+
+enum class Direction : std::uint8_t { decrypt, encrypt };
+
+unsigned char* octets(std::string& bytes) { return reinterpret_cast<unsigned char*>(bytes.data()); }
+
+/// AES-256-GCM in place. `sealed` is the nonce, the text and the tag. `name` is authenticated too.
+bool run_cipher(Direction direction, std::string key, std::string name, std::string& sealed) {
+  const std::unique_ptr<EVP_CIPHER_CTX, decltype(&EVP_CIPHER_CTX_free)> context(EVP_CIPHER_CTX_new(),
+                                                                                EVP_CIPHER_CTX_free);
+  const int size = static_cast<int>(sealed.size()) - kNonceBytes - kTagBytes;
+  if (size < 0) {
+    return false;
+  }
+  const bool encrypts = direction == Direction::encrypt;
+  unsigned char* const text = octets(sealed) + kNonceBytes;
+  int written = 0;
+  return (!encrypts || RAND_bytes(octets(sealed), kNonceBytes) == 1) &&
+         EVP_CipherInit(context.get(), EVP_aes_256_gcm(), octets(key), octets(sealed), encrypts ? 1 : 0) == 1 &&
+         EVP_CipherUpdate(context.get(), nullptr, &written, octets(name), static_cast<int>(name.size())) == 1 &&
+         EVP_CipherUpdate(context.get(), text, &written, text, size) == 1 &&
+         (encrypts || EVP_CIPHER_CTX_ctrl(context.get(), EVP_CTRL_AEAD_SET_TAG, kTagBytes, text + size) == 1) &&
+         EVP_CipherFinal_ex(context.get(), text + size, &written) == 1 &&
+         (!encrypts || EVP_CIPHER_CTX_ctrl(context.get(), EVP_CTRL_AEAD_GET_TAG, kTagBytes, text + size) == 1);
+}
+
+class Repository final : public archive::ObjectStore {
+ public:
+  Repository(StorePointer base, std::string key) : base_(std::move(base)), key_(std::move(key)) {}
+
+  Status put(const std::string& name, ByteView bytes) override {
+    QUORATE_TRY(count(name.starts_with("log/") ? 0 : bytes.size()));
+    const std::size_t nonce_bytes = key_.empty() ? 0 : kNonceBytes;
+    std::string body(nonce_bytes + ZSTD_compressBound(bytes.size()), '\0');
+    const std::size_t size =
+        ZSTD_compress(body.data() + nonce_bytes, body.size() - nonce_bytes, bytes.data(), bytes.size(), 1);
+    if (ZSTD_isError(size) != 0 || body.size() > kMaxObjectBytes) {
+      return fail(ErrorCode::io, name + " cannot be compressed, or exceeds " + size_text(kMaxObjectBytes));
+    }
+    body.resize(nonce_bytes + size + (key_.empty() ? 0 : kTagBytes));
+    if (!key_.empty() && !run_cipher(Direction::encrypt, key_, name, body)) {
+      return fail(ErrorCode::io, "OpenSSL cannot encrypt " + name);
+    }
+    codec::Writer object;
+    object.bytes(kObjectMagic);
+    object.u8(kObjectFormat);
+    object.sized_bytes(name);
+    object.sized_bytes(key_id_);
+    object.reserve(object.size() + body.size() + kChecksumBytes);
+    object.bytes(body);
+    object.u32(codec::crc32c(object.view()));
+    return base_->put(name, object.view());
+  }
+
+  Result<std::string> get(const std::string& name) override {
+    const Result<std::string> object = base_->get(name);
+    QUORATE_TRY(object);
+    Result<ByteView> body = body_of(name, *object);
+    QUORATE_TRY(body);
+    std::string decrypted;
+    if (!key_.empty()) {
+      decrypted = *body;
+      if (!run_cipher(Direction::decrypt, key_, name, decrypted)) {
+        return fail(ErrorCode::corrupt, name + " was changed after it was encrypted");
+      }
+      body = ByteView(decrypted).substr(kNonceBytes, decrypted.size() - kNonceBytes - kTagBytes);
+    }
+    const auto size = ZSTD_getFrameContentSize(body->data(), body->size());
+    std::string bytes(size <= kMaxObjectBytes ? size : 0, '\0');
+    if (ZSTD_decompress(bytes.data(), bytes.size(), body->data(), body->size()) != bytes.size()) {
+      return fail(ErrorCode::corrupt, name + " cannot be decompressed");
+    }
+    QUORATE_TRY(count(bytes.size()));
+    return bytes;
+  }
+
+  Result<std::vector<std::string>> list(const std::string& folder) override { return base_->list(folder); }
+  Status remove(const std::string& name) override { return base_->remove(name); }
+
+ private:
+  Result<ByteView> body_of(const std::string& name, ByteView object) const {
+    const ByteView content = object.substr(0, std::max(object.size(), kChecksumBytes) - kChecksumBytes);
+    if (!content.starts_with(kObjectMagic) ||
+        codec::Reader(object.substr(content.size())).u32() != codec::crc32c(content)) {
+      return fail(ErrorCode::corrupt, name + " is damaged or truncated");
+    }
+    codec::Reader in(content.substr(kObjectMagic.size()));
+    if (in.u8() != kObjectFormat) {
+      return fail(ErrorCode::newer_format, name + " was written by a newer version of Quorate");
+    }
+    if (in.sized_bytes() != name) {
+      return fail(ErrorCode::foreign, name + " is a copy of another object");
+    }
+    if (const ByteView key_id = in.sized_bytes(); key_id != key_id_) {
+      return fail(ErrorCode::invalid,
+                  name + (key_id.empty() ? " is not encrypted; omit --encryption-key-file, or use a new repository"
+                          : key_.empty() ? " is encrypted; add --encryption-key-file"
+                                         : " is encrypted with another key; nothing can be restored without it"));
+    }
+    return in.rest();
+  }
+
+  Status count(std::size_t bytes) {
+    if (const std::scoped_lock lock(mutex_); bytes > 0) {
+      progress_.report("transferred " + size_text(transferred_ += bytes));
+    }
+    return range_cli::is_interrupted() ? fail(ErrorCode::io, "interrupted") : Status();
+  }
+
+  const StorePointer base_;
+  const std::string key_;  ///< empty: no encryption
+  const std::string key_id_ = key_.empty() ? "" : sha256_of("id" + key_).substr(0, kKeyIdBytes);
+  std::mutex mutex_;
+  range_cli::Progress progress_;
+  std::uint64_t transferred_ = 0;
+};
+
+Result<std::string> read_key(const std::string& path) {
+  std::string content(kMaxSecretBytes, '\0');
+  std::ifstream file(path, std::ios::binary);
+  content.resize(static_cast<std::size_t>(file.read(content.data(), std::ssize(content)).gcount()));
+  const std::string_view secret = trim(content, " \r\n");
+  if (secret.size() < kMinSecretBytes) {
+    return fail(ErrorCode::invalid,
+                "--encryption-key-file: '" + path +
+                    "' must be a readable file with at least 32 random characters, as from `openssl rand -hex 32`");
+  }
+  return sha256_of(secret);
+}
+
+}  // namespace
+
+std::string sha256_of(ByteView bytes) {
+  codec::Sha256 hash;
+  hash.add(bytes);
+  return hash.finish();
+}
+
+Result<StorePointer> open_repository(const std::string& location, const std::string& key_file) {
+  constexpr std::string_view kS3 = "s3://";
+  if (location.empty() || (location.contains("://") && !location.starts_with(kS3))) {
+    return fail(ErrorCode::invalid, "the repository '" + location + "' is neither a directory nor s3://BUCKET/PREFIX");
+  }
+  const Result<std::string> key = key_file.empty() ? Result<std::string>() : read_key(key_file);
+  QUORATE_TRY(key);
+  Result<StorePointer> base =
+      location.starts_with(kS3) ? open_bucket(location.substr(kS3.size())) : open_directory(location);
+  QUORATE_TRY(base);
+  return std::make_unique<Repository>(std::move(*base), *key);
+}
+
+}  // namespace quorate::backup_cli

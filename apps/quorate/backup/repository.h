@@ -1,0 +1,25 @@
+#pragma once
+// The object stores behind a repository. Blocking and thread-safe. Format: docs/internals/formats/backup.md.
+
+#include <memory>
+#include <string>
+
+#include "node/archive/object_store.h"
+
+namespace quorate::backup_cli {
+
+inline constexpr std::size_t kMaxObjectBytes = 256U << 20;
+
+using StorePointer = std::unique_ptr<archive::ObjectStore>;
+
+/// `location` is a directory or s3://BUCKET/PREFIX. Objects are compressed, checksummed and bound to their names. With
+/// a `key_file` they are encrypted, and no others are accepted. Reports progress, and fails after an interruption.
+[[nodiscard]] Result<StorePointer> open_repository(const std::string& location, const std::string& key_file);
+
+// These store the bytes as they are.
+[[nodiscard]] StorePointer open_directory(const std::string& path);
+[[nodiscard]] Result<StorePointer> open_bucket(std::string_view bucket_and_prefix);
+
+[[nodiscard]] std::string sha256_of(ByteView bytes);
+
+}  // namespace quorate::backup_cli

@@ -1,0 +1,166 @@
+// `quorate restore`.
+//
+// It builds the records of all services in a scratch engine, which then becomes that of the new data directory. The
+// cluster's id depends on what was restored, so members that reached different points refuse each other.
+
+#include "etcd/files/restore.h"
+
+#include <algorithm>
+#include <filesystem>
+
+#include "backup/key_spaces.h"
+#include "backup/past_state.h"
+#include "backup/scratch_engine.h"
+#include "base/utc_text.h"
+#include "group/host/restored_log.h"
+#include "server/command_line/output.h"
+#include "zookeeper/config/config.h"
+#include "zookeeper/config/consensus_protocol.h"
+
+namespace quorate::backup_cli {
+namespace {
+
+class MemberRestore {
+ public:
+  MemberRestore(archive::ObjectStore& store, const Options& options, archive::Catalog catalog, server::MemberPlan plan)
+      : store_(store), options_(options), catalog_(std::move(catalog)), plan_(std::move(plan)) {}
+
+  Status run() {
+    const server::MemberOptions& member = options_.server.member;
+    plan_.engine = (std::filesystem::path(member.data_dir) / "").parent_path().string() + ".restoring-engine";
+    QUORATE_TRY(engine_.open(plan_.engine));
+    for (const std::string& name : services()) {
+      QUORATE_TRY(restore_service(name));
+    }
+    if (std::ranges::count(groups_, node::kFirstGroup, &server::NewGroup::group) == 0) {
+      groups_.push_back({node::kFirstGroup, plan_.protocol, etcd::write_empty_store});
+      summary_ += "etcd: empty, so authentication on the client port is disabled\n";
+    }
+    QUORATE_TRY(engine_.close());
+    content_.add(options_.prefix);
+    content_.add(static_cast<std::uint64_t>(options_.bumps));
+    plan_.restored = content_.value();
+    const Result<ClusterId> cluster = server::create_member(plan_, groups_);
+    QUORATE_TRY(cluster);
+    print_line(summary_ + "restored member " + member.name + " of cluster " + hex(cluster->value()) + " into '" +
+               member.data_dir + "'");
+    if (member.initial_cluster.size() > 1) {
+      print_line("Restore the same point on each member. All must print this cluster ID.");
+    }
+    return {};
+  }
+
+ private:
+  /// The service whose revision or zxid is the target comes first, because it gives the time for the others.
+  [[nodiscard]] std::vector<std::string> services() const {
+    const Target& target = options_.target;
+    std::set<std::string> others(options_.services.begin(), options_.services.end());
+    for (const archive::Window& window : catalog_.windows) {
+      if (target.backup.empty() || window.part.backup == target.backup) {
+        others.insert(window.part.service);
+      }
+    }
+    std::vector<std::string> names;
+    if (target.revision || target.zxid || others.empty()) {
+      others.erase(names.emplace_back(target.zxid ? kTree : kEtcd));
+    }
+    names.insert(names.end(), others.begin(), others.end());
+    return names;
+  }
+
+  Result<archive::RestorePoint> point_of(const std::string& service) const {
+    if (!reached_) {
+      return find_point(store_, catalog_, service, options_.target);
+    }
+    const archive::Window* const beside = catalog_.find(reached_->backup, service);
+    if (beside != nullptr && beside->covers(*reached_->time_ms)) {
+      return find_point(store_, catalog_, service, *reached_);
+    }
+    const auto exact = find_point(store_, catalog_, service, {options_.target.backup, reached_->time_ms});
+    if (exact || exact.error().code != ErrorCode::not_found || beside == nullptr || beside->is_broken()) {
+      return exact;
+    }
+    return *reached_->time_ms < beside->part.time_ms ? archive::RestorePoint::start_of(*beside)
+                                                     : archive::RestorePoint::end_of(*beside);
+  }
+
+  Status restore_service(const std::string& name) {
+    const Result<Service> service = find_service(name);
+    QUORATE_TRY(service);
+    const Result<archive::RestorePoint> point = point_of(name);
+    QUORATE_TRY(point);
+    const Result<std::string> state = service->key_space ? restore_ranges(*point) : restore_group(*service, *point);
+    QUORATE_TRY(state);
+    const std::string line = name + ": " + *state + ", from backup " + point->window->part.backup;
+    content_.add(line);
+    summary_ += line + ", as of " + precise_utc_text(point->version ? *reached_->time_ms : point->time_ms) + "\n";
+    return {};
+  }
+
+  Result<std::string> restore_group(const Service& service, const archive::RestorePoint& point) {
+    server::NewGroup group{node::kFirstGroup, plan_.protocol};
+    if (service.name == kTree) {
+      const Result<const consensus::Protocol*> protocol =
+          zookeeper::choose_zookeeper_protocol(options_.zookeeper.consensus, {});
+      QUORATE_TRY(protocol);
+      QUORATE_TRY(zookeeper::check_weights_fit(**protocol, plan_.identity));
+      group = {
+          .group = zookeeper::zookeeper_group_of(**protocol), .protocol = *protocol, .weights = plan_.identity.weights};
+    }
+    groups_.push_back(group);
+    PastState past(store_, service, group.group, engine_);
+    QUORATE_TRY(past.go_to(catalog_, point));
+    if (point.version) {
+      reached_ = {.backup = point.window->part.backup, .time_ms = past.replay.time_ms()};
+    }
+    const std::string state = version_text(point.window->part.service, past.state->version()) + ", log index " +
+                              std::to_string(past.replay.position().index.value());
+    QUORATE_TRY(past.state->begin_timeline(group::kRestoredEntry.index, options_.bumps));
+    return state;
+  }
+
+  Result<std::string> restore_ranges(const archive::RestorePoint& point) {
+    const archive::Part& part = point.window->part;
+    auto groups = restore_key_space(store_, part, options_.prefix, plan_.identity.first_membership().voters,
+                                    plan_.identity.self, engine_);
+    if (!groups) {
+      return with_advice(groups.error(), catalog_, point);
+    }
+    groups->front().protocol = plan_.protocol;
+    groups_.insert(groups_.end(), groups->begin(), groups->end());
+    return version_text(part.service, part.version);
+  }
+
+  archive::ObjectStore& store_;
+  const Options& options_;
+  const archive::Catalog catalog_;
+  server::MemberPlan plan_;
+  ScratchEngine engine_;
+  std::vector<server::NewGroup> groups_;
+  std::optional<Target> reached_;  ///< where the target's revision or zxid was found
+  Hasher content_;
+  std::string summary_;
+};
+
+}  // namespace
+
+Status restore_member(archive::ObjectStore& store, const Options& options) {
+  const server::MemberOptions& member = options.server.member;
+  if (member.initial_cluster.size() > 1 && std::ranges::any_of(member.advertise_peer_urls, &server::Url::is_wildcard)) {
+    return fail(ErrorCode::invalid, "the address of " + member.name +
+                                        " is a wildcard; restore with the address that the other members use");
+  }
+  const Result<server::MemberPlan> plan = server::plan_member(member);
+  QUORATE_TRY(plan);
+  if (!plan->protocol->keeps_log()) {
+    return fail(ErrorCode::invalid,
+                "--consensus=" + std::string(plan->protocol->name()) + " runs none of the services in a backup");
+  }
+  Result<archive::Catalog> catalog = select_timeline(store, options, options.timeline);
+  QUORATE_TRY(catalog);
+
+  QUORATE_TRY(zookeeper::make_zookeeper_directories(options.zookeeper));
+  return MemberRestore(store, options, std::move(*catalog), *plan).run();
+}
+
+}  // namespace quorate::backup_cli

@@ -1,0 +1,86 @@
+#pragma once
+// The commands of `quorate backup`, and `quorate restore`. Each prints its result on stdout and its progress on stderr.
+
+#include <chrono>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "net/client/tls_and_auth_options.h"
+#include "node/archive/retention.h"
+#include "server/config/options.h"
+#include "zookeeper/config/settings.h"
+
+namespace quorate::backup_cli {
+
+/// A point in a repository. Without any field, the latest one.
+struct Target {
+  std::string backup{};  ///< alone: its snapshots. Otherwise no other backup is used
+  std::optional<std::int64_t> time_ms{};
+  std::optional<std::int64_t> revision{};
+  std::optional<std::int64_t> zxid{};
+
+  [[nodiscard]] bool needs_log() const { return time_ms || revision || zxid; }
+};
+
+struct Options {
+  std::string repository;
+  std::string key_file;
+  std::vector<std::string> services;  ///< empty: all
+  std::string timeline;
+  std::string format = "simple";
+  Target target;  ///< for diff and undo: --since
+
+  // The running cluster.
+  std::string endpoints;
+  client::Security security;
+  std::string zookeeper_login;
+  int wait_s = 60;
+
+  // create, run and prune
+  std::optional<std::size_t> keep;
+  std::chrono::milliseconds keep_for{};
+  std::chrono::milliseconds max_age{};
+  std::chrono::milliseconds interval = std::chrono::seconds(1);
+  std::chrono::milliseconds snapshot_interval = std::chrono::hours(1);
+  bool is_full = false;
+  bool lacks_quorum = false;
+  bool is_dry_run = false;
+
+  // diff and undo
+  std::optional<Target> until;
+  std::string prefix;  ///< also `restore --range-prefix`
+  std::string path;
+  std::vector<std::string> zookeeper_servers;
+  bool applies = false;
+  bool overwrites = false;
+  bool includes_ephemeral = false;
+
+  // restore
+  server::ServerOptions server;
+  zookeeper::ZookeeperSettings zookeeper;
+  int bumps = 1;  ///< see group::OfflineState::begin_timeline()
+};
+
+[[nodiscard]] inline std::int64_t now_ms() {
+  return std::chrono::system_clock::now().time_since_epoch() / std::chrono::milliseconds(1);
+}
+
+// create.cc
+[[nodiscard]] Status create_backup(archive::ObjectStore& store, const Options& options);
+[[nodiscard]] Status run_archiver(archive::ObjectStore& store, const Options& options);
+
+// inspect.cc
+[[nodiscard]] Status list_backups(archive::ObjectStore& store, const Options& options);
+[[nodiscard]] Status verify_backups(archive::ObjectStore& store, const Options& options);
+[[nodiscard]] Status prune_backups(archive::ObjectStore& store, const Options& options);
+[[nodiscard]] Status apply_retention(archive::ObjectStore& store, const Options& options, const std::string& spared);
+
+// restore.cc
+[[nodiscard]] Status restore_member(archive::ObjectStore& store, const Options& options);
+
+// undo.cc
+[[nodiscard]] Status show_changes(archive::ObjectStore& store, const Options& options);
+[[nodiscard]] Status undo_changes(archive::ObjectStore& store, const Options& options);
+
+}  // namespace quorate::backup_cli

@@ -1,0 +1,73 @@
+#pragma once
+// The backups in a repository, and the times that each can restore.
+//
+// Invariants:
+//   1. A backup exists once its manifest does. The manifest is written last, and deleted first.
+//   2. Each backup has its own log, so the logs of two histories never mix.
+// Blocking. Format: docs/internals/formats/backup.md.
+
+#include <compare>
+#include <map>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "node/archive/part.h"
+
+namespace quorate::archive {
+
+/// The clocks of two members that both agree with the majority differ by less than this.
+inline constexpr std::int64_t kClockSkewMs = 1000;
+
+/// An object with the entries in (after, last]. The log up to it has all writes that were acknowledged by `time_ms`.
+struct Segment {
+  LogIndex after{};
+  LogIndex last{};
+  std::int64_t time_ms = 0;
+
+  [[nodiscard]] std::string name(const Part& part) const;
+  friend auto operator<=>(const Segment&, const Segment&) = default;
+};
+
+/// A part with the log that continues it.
+struct Window {
+  Part part;
+  std::vector<Segment> segments{};  ///< without holes; they may overlap
+  std::int64_t end_ms = part.time_ms;
+  std::int64_t lost_until_ms = 0;  ///< if a segment is missing: the time of the last one after it
+
+  [[nodiscard]] LogIndex end() const { return segments.empty() ? part.position.index : segments.back().last; }
+  [[nodiscard]] bool is_broken() const { return lost_until_ms != 0; }
+  [[nodiscard]] bool covers(std::int64_t time_ms) const { return part.time_ms <= time_ms && time_ms <= end_ms; }
+};
+
+struct Catalog {
+  std::vector<Window> windows;           ///< by ascending Part::time_ms
+  std::map<std::string, Error> damaged;  ///< the backups with an unreadable manifest
+
+  bool advises_since = false;  ///< errors name a point as --since of diff and undo takes it
+
+  /// Reads the manifests, but not the logs. Fails if access to all of them fails, as with a wrong key.
+  [[nodiscard]] static Result<Catalog> read(ObjectStore& store);
+  /// Fails if a manifest that could not be read may be intact.
+  [[nodiscard]] Status check_access() const;
+  /// Lists the logs that are needed from `since_ms` on, and one earlier log of each service.
+  [[nodiscard]] Status list_logs(ObjectStore& store, std::int64_t since_ms = 0);
+  [[nodiscard]] const Window* find(const std::string& backup, const std::string& service) const;
+};
+
+/// For example "20270104T120000Z-5f3a9c01".
+[[nodiscard]] std::string backup_id(std::int64_t time_ms, std::uint32_t random);
+[[nodiscard]] bool is_backup_id(std::string_view name);
+
+[[nodiscard]] Status write_manifest(ObjectStore& store, const std::vector<Part>& parts);
+[[nodiscard]] Result<Part> read_part(ObjectStore& store, const std::string& backup, const std::string& service);
+[[nodiscard]] Status remove_backup(ObjectStore& store, const std::string& backup);
+
+/// The entries point into `bytes`.
+[[nodiscard]] Result<std::vector<Entry>> read_segment(ObjectStore& store, const Part& part, const Segment& segment,
+                                                      Buffer& bytes);
+/// The leader's time of a command; 0 if the entry has none.
+[[nodiscard]] std::int64_t time_of(const Entry& entry);
+
+}  // namespace quorate::archive

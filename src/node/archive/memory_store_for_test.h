@@ -1,0 +1,41 @@
+#pragma once
+// A repository in memory.
+
+#include <functional>
+#include <map>
+#include <set>
+
+#include "node/archive/object_store.h"
+
+namespace quorate::archive {
+
+class MemoryStore final : public ObjectStore {
+ public:
+  Status put(const std::string& name, ByteView bytes) override {
+    QUORATE_TRY(fault());
+    objects[name] = bytes;
+    return fault();
+  }
+  Result<std::string> get(const std::string& name) override {
+    return objects.contains(name) ? Result<std::string>(objects[name])
+                                  : fail(ErrorCode::not_found, name + " is missing");
+  }
+  Result<std::vector<std::string>> list(const std::string& folder) override {
+    std::set<std::string> names;
+    for (const auto& [name, bytes] : objects) {
+      if (name.starts_with(folder + "/")) {
+        names.insert(name.substr(0, name.find('/', folder.size() + 1)).substr(folder.size() + 1));
+      }
+    }
+    return std::vector(names.begin(), names.end());
+  }
+  Status remove(const std::string& name) override {
+    objects.erase(name);
+    return {};
+  }
+
+  std::map<std::string, std::string> objects;
+  std::function<Status()> fault = [] { return Status(); };  ///< called before and after each write
+};
+
+}  // namespace quorate::archive

@@ -1,0 +1,52 @@
+#include "node/archive/part.h"
+
+#include "codec/crc32c.h"
+
+namespace quorate::archive {
+namespace {
+
+constexpr std::size_t kChunkBytes = 8U << 20;
+
+std::string chunk_name(const Part& part, std::uint64_t number) {
+  return "data/" + part.backup + "/" + part.service + "-" + std::to_string(number);
+}
+
+}  // namespace
+
+std::uint32_t add_to_digest(std::uint32_t digest, ByteView key, ByteView value) {
+  return codec::crc32c(value, codec::crc32c(key, digest));
+}
+
+Status PartWriter::add(ByteView key, ByteView value) {
+  chunk_.sized_bytes(key);
+  chunk_.sized_bytes(value);
+  part.bytes += key.size() + value.size();
+  part.digest = add_to_digest(part.digest, key, value);
+  return flush(kChunkBytes);
+}
+
+Status PartWriter::flush(std::size_t min_bytes) {
+  return chunk_.size() < min_bytes ? Status() : store_->put(chunk_name(part, part.chunks++), chunk_.take());
+}
+
+Status PartReader::next() {
+  if (rest_.at_end() && next_chunk_ < part_.chunks) {
+    Result<std::string> chunk = store_.get(chunk_name(part_, next_chunk_++));
+    QUORATE_TRY(chunk);
+    chunk_ = std::move(*chunk);
+    rest_ = codec::Reader(chunk_);
+  }
+  has_record = !rest_.at_end();
+  if (has_record) {
+    key = rest_.sized_bytes();
+    value = rest_.sized_bytes();
+    digest_ = add_to_digest(digest_, key, value);
+  }
+  if (!rest_.ok() || (!has_record && digest_ != part_.digest)) {
+    return fail(ErrorCode::corrupt,
+                "the records of " + part_.service + " in backup " + part_.backup + " do not match their digest");
+  }
+  return {};
+}
+
+}  // namespace quorate::archive

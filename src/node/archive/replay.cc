@@ -1,0 +1,111 @@
+#include "node/archive/replay.h"
+
+#include <array>
+#include <utility>
+
+#include "consensus/contract/membership_codec.h"
+#include "group/replica/applier.h"
+
+namespace quorate::archive {
+namespace {
+
+constexpr std::size_t kLoadedBytesAtOnce = 1U << 20;
+constexpr std::uint64_t kEntriesAtOnce = 1024;
+
+}  // namespace
+
+Status Replay::load(const Part& part) {
+  group::StateMachine& machine = state_.machine();
+  machine.begin_restore(state_.space.generation);
+  const Buffer space = state_.space.first();
+  env::RecordBatch batch;
+  std::size_t bytes = 0;
+  PartReader in(store_, part);
+  QUORATE_TRY(in.next());
+  while (in.has_record) {
+    QUORATE_TRY(machine.restore(in.key, in.value));
+    batch.put(Buffer::concat(std::array{space.view(), in.key}), Buffer::copy_of(in.value));
+    bytes += in.key.size() + in.value.size();
+    QUORATE_TRY(in.next());
+    if (bytes >= kLoadedBytesAtOnce || !in.has_record) {
+      QUORATE_TRY(state_.records.write(std::exchange(batch, {})));
+      bytes = 0;
+    }
+  }
+  const Result<LogIndex> index = machine.finish_restore();
+  QUORATE_TRY(index);
+  if (*index != part.position.index || index->is_none()) {
+    return fail(ErrorCode::corrupt, "the records of " + part.service + " in backup " + part.backup +
+                                        " are not from the index that its manifest names");
+  }
+  machine.adopt_restored();
+  position_ = part.position;
+  time_ms_ = part.time_ms;
+  return {};
+}
+
+Status Replay::run(const Window& window, LogIndex last, std::optional<std::int64_t> version) {
+  const auto is_done = [&] { return position_.index >= last || (version && state_.version() >= *version); };
+  for (const Segment& segment : window.segments) {
+    if (segment.last < position_.index || is_done()) {
+      continue;
+    }
+    Buffer bytes;
+    const Result<std::vector<Entry>> entries = read_segment(store_, window.part, segment, bytes);
+    QUORATE_TRY(entries);
+    for (auto entry = entries->begin(); entry != entries->end() && !is_done(); ++entry) {
+      if (entry->position.index == position_.index.next()) {
+        QUORATE_TRY(apply(*entry, bytes, version));
+      } else if (entry->position.index >= position_.index && !entry->position.matches(position_)) {
+        return fail(ErrorCode::foreign, segment.name(window.part) + " belongs to another history");
+      }
+    }
+    QUORATE_TRY(write_records());
+  }
+  return {};
+}
+
+Status Replay::apply(const Entry& entry, const Buffer& segment, std::optional<std::int64_t> version) {
+  const EntryId id{entry.position.index, entry.position.term};
+  position_ = entry.position;
+  if (entry.kind != consensus::EntryKind::command) {
+    const auto change = entry.kind == consensus::EntryKind::configuration
+                            ? consensus::decode_configuration(entry.payload)
+                            : std::nullopt;
+    change ? group::apply_configuration(*change, id.index, state_.machine()) : state_.machine().skip(id.index);
+    return {};
+  }
+  Result<std::string> author = state_.author_of(entry.payload);
+  QUORATE_TRY(author);
+  author_ = std::move(*author);
+  time_ms_ = time_of(entry);
+  const Buffer whole = segment.slice_of(entry.payload);
+  const Buffer command = version ? state_.cut(id, whole, *version) : whole;
+  for (auto status = group::WorkStatus::paused; status != group::WorkStatus::done;) {
+    group::Work work;
+    status = state_.machine().apply(id, command, work, Callback<>::to<&Replay::on_ready>(this));
+    if (status == group::WorkStatus::pending) {
+      return fail(ErrorCode::io, "a restored record cannot be read back; check the local disk");
+    }
+  }
+  return id.index.value() % kEntriesAtOnce == 0 ? write_records() : Status();
+}
+
+Status Replay::write_records() {
+  state_.compact();
+  for (LogIndex written; written < position_.index;) {
+    env::RecordBatch batch;
+    written = state_.machine().collect(position_.index, batch);
+    QUORATE_TRY(state_.records.write(std::move(batch)));
+    state_.machine().on_saved(written);
+  }
+  return {};
+}
+
+std::uint64_t Replay::state_hash() const {
+  Hasher hasher;
+  state_.machine().hash_into(hasher);
+  return hasher.value();
+}
+
+}  // namespace quorate::archive

@@ -1,0 +1,176 @@
+#include "node/archive/restore_point.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <ranges>
+
+#include "base/utc_text.h"
+
+namespace quorate::archive {
+namespace {
+
+auto newest_first(const Catalog& catalog, const std::string& service) {
+  return std::views::reverse(catalog.windows) |
+         std::views::filter([&service](const Window& one) { return one.part.service == service; });
+}
+
+/// The segments that may have commands from around `time_ms`. A segment's commands precede the time of the next one.
+std::span<const Segment> segments_around(std::span<const Segment> all, std::int64_t time_ms) {
+  while (all.size() > 1 && std::max(all[0].time_ms, all[1].time_ms) < time_ms - kClockSkewMs) {
+    all = all.subspan(1);
+  }
+  while (all.size() > 1 && std::min(all.back().time_ms, all[all.size() - 2].time_ms) > time_ms + kClockSkewMs) {
+    all = all.first(all.size() - 1);
+  }
+  return all;
+}
+
+Result<RestorePoint> search_log(ObjectStore& store, const Catalog& catalog, const Window& window,
+                                std::int64_t time_ms) {
+  const std::span<const Segment> segments = segments_around(window.segments, time_ms);
+  LogIndex seen = std::max(window.part.position.index, segments.empty() ? LogIndex() : segments.front().after);
+  RestorePoint point{&window, seen, time_ms};
+  std::int64_t latest_ms = 0;
+  bool is_covered = time_ms == window.part.time_ms;
+  for (const Segment& segment : segments) {
+    Buffer bytes;
+    const Result<std::vector<Entry>> entries = read_segment(store, window.part, segment, bytes);
+    if (!entries && is_damage(entries.error())) {
+      return is_covered
+                 ? Result<RestorePoint>(point)
+                 : fail(entries.error().code,
+                        entries.error().text + nearest_point(without_damage(catalog, window.part, seen), time_ms));
+    }
+    QUORATE_TRY(entries);
+    for (const Entry& entry : *entries) {
+      const std::int64_t its_ms = entry.position.index > seen ? time_of(entry) : 0;
+      latest_ms = std::max(latest_ms, its_ms);
+      if (its_ms == 0 || its_ms > time_ms) {
+        continue;
+      }
+      if (latest_ms > time_ms) {
+        return fail(ErrorCode::invalid, precise_utc_text(time_ms) + " is ambiguous for " + window.part.service +
+                                            ", because the clock went back at log index " +
+                                            std::to_string(entry.position.index.value()) + ". The candidates are " +
+                                            precise_utc_text(its_ms - 1) + " and " + precise_utc_text(latest_ms));
+      }
+      point.index = entry.position.index;
+    }
+    seen = segment.last;
+    is_covered = is_covered || segment.time_ms >= time_ms;
+  }
+  return point;
+}
+
+}  // namespace
+
+Result<RestorePoint> latest_point(const Catalog& catalog, const std::string& service) {
+  auto windows = newest_first(catalog, service);
+  const auto latest =
+      std::ranges::max_element(windows, {}, [](const Window& one) { return std::pair(one.end(), one.end_ms); });
+  if (latest == windows.end()) {
+    return fail(ErrorCode::not_found, "there is no backup of " + service);
+  }
+  for (const auto& [backup, error] : catalog.damaged) {
+    if (backup >= backup_id(latest->part.time_ms, 0) || backup > latest->part.backup) {
+      return fail(error.code, error.text + nearest_point(catalog, latest->end_ms));
+    }
+  }
+  for (const Window& window : windows) {
+    if (!window.part.lacks_quorum && window.end_ms > latest->end_ms + kClockSkewMs) {
+      return fail(ErrorCode::invalid, "the latest point of " + service +
+                                          " is ambiguous, because disks or clocks went back: backup " +
+                                          latest->part.backup + " has the longest log, but " + window.part.backup +
+                                          " is newer" + nearest_point(catalog, window.end_ms));
+    }
+    if (window.lost_until_ms > latest->end_ms) {
+      return fail(ErrorCode::not_found, "the log of " + service + " in backup " + window.part.backup +
+                                            " is missing after index " + std::to_string(window.end().value()) +
+                                            nearest_point(catalog, latest->end_ms));
+    }
+  }
+  return RestorePoint::end_of(*latest);
+}
+
+Result<RestorePoint> point_at_time(ObjectStore& store, const Catalog& catalog, const std::string& service,
+                                   std::int64_t time_ms) {
+  const Window* best = nullptr;
+  for (const Window& window : newest_first(catalog, service)) {
+    // A snapshot's time is from its member's clock, so it may have slightly later commands. Then an older log is exact.
+    if (window.part.has_log() && window.covers(time_ms) &&
+        (best == nullptr || time_ms < best->part.time_ms + kClockSkewMs)) {
+      best = &window;
+    }
+    if (!window.part.has_log() && window.part.time_ms <= time_ms) {
+      const auto lost = catalog.damaged.upper_bound(window.part.backup);
+      if (lost != catalog.damaged.end() && lost->first <= backup_id(time_ms, UINT32_MAX)) {
+        return fail(lost->second.code, lost->second.text + nearest_point(catalog, time_ms));
+      }
+      return RestorePoint::start_of(window);
+    }
+  }
+  if (best != nullptr) {
+    return search_log(store, catalog, *best, time_ms);
+  }
+  return fail(ErrorCode::not_found,
+              "no backup has " + service + " at " + precise_utc_text(time_ms) + nearest_point(catalog, time_ms));
+}
+
+Result<RestorePoint> point_at_version(const Catalog& catalog, const std::string& service, std::int64_t version) {
+  std::optional<RestorePoint> point;
+  std::int64_t near_ms = 0;
+  for (const Window& window : newest_first(catalog, service)) {
+    near_ms = std::max(near_ms, window.part.version <= version ? window.end_ms : 0);
+    if (window.part.version > version || (window.part.version < version && window.segments.empty())) {
+      continue;
+    }
+    if (!point) {
+      point = {&window, window.end(), window.end_ms, version};
+    } else if (const Part& later = point->window->part;
+               window.end() > later.position.index && window.end_ms + kClockSkewMs < later.time_ms) {
+      return fail(ErrorCode::invalid,
+                  "the disks of the cluster were rolled back, so the target is ambiguous. Add --backup " +
+                      window.part.backup + " or --backup " + later.backup);
+    }
+  }
+  return point ? Result<RestorePoint>(*point)
+               : fail(ErrorCode::not_found,
+                      "no backup has " + service + " at " + std::to_string(version) + nearest_point(catalog, near_ms));
+}
+
+std::string nearest_point(const Catalog& catalog, std::int64_t time_ms) {
+  std::map<std::string, std::pair<std::int64_t, std::int64_t>> spans;  // what all services of a backup can restore
+  for (const Window& window : catalog.windows) {
+    auto& [begin_ms, end_ms] = spans.try_emplace(window.part.backup, 0, INT64_MAX).first->second;
+    begin_ms = window.part.time_ms;
+    end_ms = window.part.has_log() ? std::min(end_ms, window.end_ms) : end_ms;
+  }
+  std::string text = ". The repository has no other restorable point";
+  std::int64_t distance_ms = INT64_MAX;
+  for (const auto& [backup, span] : spans) {
+    const bool has_log = span.first < span.second && span.second != INT64_MAX;
+    const std::int64_t near_ms = has_log ? std::clamp(time_ms, span.first, span.second) : span.first;
+    if (std::abs(near_ms - time_ms) <= distance_ms) {
+      distance_ms = std::abs(near_ms - time_ms);
+      const std::string time = precise_utc_text(near_ms);
+      text = ". The nearest restorable point is " +
+             (catalog.advises_since ? (has_log ? time : backup)
+                                    : "--backup " + backup + (has_log ? " --to-time " + time : ""));
+    }
+  }
+  return text;
+}
+
+Catalog without_damage(Catalog catalog, const Part& damaged, LogIndex intact) {
+  std::erase_if(catalog.windows,
+                [&](const Window& one) { return intact.is_none() && one.part.backup == damaged.backup; });
+  for (Window& window : catalog.windows) {
+    if (window.part.backup == damaged.backup && window.part.service == damaged.service) {
+      std::erase_if(window.segments, [intact](const Segment& one) { return one.last > intact; });
+      window.end_ms = window.segments.empty() ? window.part.time_ms : window.segments.back().time_ms;
+    }
+  }
+  return catalog;
+}
+
+}  // namespace quorate::archive
