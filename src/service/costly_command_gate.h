@@ -20,8 +20,8 @@ class CostlyCommandGate {
  public:
   /// A command is costly from this Cost::work, which takes about 60 ms.
   static constexpr std::uint64_t kMinWork = 2'000'000;
-  /// Well below the request timeout, so that a client that sends one costly command at a time is not refused.
-  static constexpr Duration kMaxPause = std::chrono::seconds(3);
+  /// A command may also have been slow because there was no quorum.
+  static constexpr Duration kMaxPause = std::chrono::seconds(15);
 
   /// `last`: the end of the log. The entries up to there may be costly.
   explicit CostlyCommandGate(LogIndex last = {}) : costly_(last) {}
