@@ -30,7 +30,7 @@ void Reads::begin_round(std::uint64_t) {
   }
   const RequestId request_id = context_.requests.new_request_id();
   context_.trace(TracePoint::round_began, next_.size());
-  rounds_.push_back({request_id, context_.clock.now(), std::exchange(next_, {})});
+  rounds_.push_back({request_id, context_.clock.now(), context_.replica->committed(), std::exchange(next_, {})});
   context_.replica->read(request_id);
 }
 
@@ -81,11 +81,15 @@ void Reads::retry() {
     return;
   }
   const Duration usual = context_.config.election_timeout / 2;
-  const Instant old = context_.clock.now() - usual - backoff_;
-  if (!rounds_.empty() && rounds_.front().began <= old) {
+  // A round that waits for the state machine is not lost. A new one would wait for even more entries.
+  const auto is_lost = [this, now = context_.clock.now(), timeout = usual + backoff_](const Round& round) {
+    return now - round.began >=
+           (context_.replica->applied() < round.committed ? context_.config.request_timeout : timeout);
+  };
+  if (!rounds_.empty() && is_lost(rounds_.front())) {
     backoff_ = std::min(backoff_ + usual, 3 * usual);
   }
-  while (!rounds_.empty() && rounds_.front().began <= old) {
+  while (!rounds_.empty() && is_lost(rounds_.front())) {
     context_.trace(TracePoint::round_without_response, rounds_.front().requests.size());
     dropped_.insert(dropped_.end(), rounds_.front().requests.begin(), rounds_.front().requests.end());
     rounds_.pop_front();

@@ -39,6 +39,7 @@ class Reads {
   struct Round {
     RequestId request_id;
     Instant began;
+    LogIndex committed;  ///< when it began
     std::vector<Ticket> requests;
   };
 

@@ -91,6 +91,23 @@ TEST(Reads, RoundsWithoutAResponseAreStartedAgain) {
   EXPECT_EQ(cluster.traces.counts["service.round_without_response"], 1);
 }
 
+TEST(Reads, ARoundThatWaitsForTheStateMachineIsNotStartedAgain) {
+  Cluster cluster;
+  cluster.drops_reads = false;
+  cluster.elect(1);
+  cluster.wait_for_catch_up(2);
+  cluster[2].applies = false;
+  cluster.put(1, "a", "1");
+  cluster.settle();
+  Submitted& read = cluster.range(2, "a");
+  cluster.pass(4s);
+  EXPECT_EQ(cluster.traces.counts["service.round_without_response"], 0);
+  cluster[2].applies = true;
+  cluster.commit();
+  cluster.pass(100ms);
+  EXPECT_TRUE(read.ok());
+}
+
 TEST(Reads, ReadsWaitForValuesThatMustBeFetched) {
   Cluster cluster;
   cluster.elect(1);
