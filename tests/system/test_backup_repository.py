@@ -145,6 +145,7 @@ def test_any_moment_is_restored_from_an_encrypted_bucket(tmp_path):
 
 def test_each_error_names_a_point_that_can_be_restored(tmp_path, repository):
     with Cluster(tmp_path / "old", 1) as old:
+        repository.variables["ETCDCTL_ENDPOINTS"] = "127.0.0.1:1"  # the flag wins
         first = repository.create(old.start())
         with repository.archiver(old, OFTEN):
             for number in range(4):
@@ -152,6 +153,10 @@ def test_each_error_names_a_point_that_can_be_restored(tmp_path, repository):
                 client_of(old).put(b"key", b"%d" % number)
             repository.wait_until_archived()
     folder, last = repository.location, repository.windows()[-1]["backup"]
+
+    (tmp_path / "empty").mkdir()
+    (tmp_path / "link").symlink_to("empty")
+    assert "link/member" in repository.run("restore", "--data-dir", tmp_path / "link", code=1)
 
     def refused(*flags):
         with Cluster(tmp_path / "new", 1) as new:

@@ -142,6 +142,27 @@ class MemberRestore {
   std::string summary_;
 };
 
+/// The finished directory is renamed to `data_dir`. If that cannot work, say so before the download.
+Status check_replaceable(const std::string& data_dir) {
+  namespace fs = std::filesystem;
+  const std::string path = (fs::path(data_dir) / "").parent_path().string();
+  std::error_code error;
+  if (!fs::exists(path, error)) {
+    return {};
+  }
+  if (!fs::is_symlink(path, error)) {
+    fs::rename(path, path + ".moved", error);
+    if (!error) {
+      fs::rename(path + ".moved", path, error);
+      return {};
+    }
+  }
+  return fail(ErrorCode::invalid, "cannot replace '" + path +
+                                      "', which may be a mount point, a link or in a read-only directory; restore "
+                                      "and serve with --data-dir " +
+                                      path + "/member");
+}
+
 }  // namespace
 
 Status restore_member(archive::ObjectStore& store, const Options& options) {
@@ -152,6 +173,7 @@ Status restore_member(archive::ObjectStore& store, const Options& options) {
   }
   const Result<server::MemberPlan> plan = server::plan_member(member);
   QUORATE_TRY(plan);
+  QUORATE_TRY(check_replaceable(member.data_dir));
   if (!plan->protocol->keeps_log()) {
     return fail(ErrorCode::invalid,
                 "--consensus=" + std::string(plan->protocol->name()) + " runs none of the services in a backup");

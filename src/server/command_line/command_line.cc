@@ -192,6 +192,16 @@ Usage usage_of_typed(const CLI::App& app, const Usage* parent = nullptr) {
   return app.get_subcommands().empty() ? usage : usage_of_typed(*app.get_subcommands().front(), &usage);
 }
 
+/// CLI11 also reads the variables of subcommands that were not typed. They would overwrite the typed one's flags.
+void ignore_variables_of_others(CLI::App& app, const CLI::App* typed) {
+  for (CLI::App* other :
+       app.get_subcommands([typed](CLI::App* one) { return one != typed && !one->get_name().empty(); })) {
+    for (CLI::Option* option : other->get_options()) {
+      option->envname("");
+    }
+  }
+}
+
 }  // namespace
 
 CLI::Validator whole_number() {
@@ -281,6 +291,9 @@ std::string nearest_name(std::string_view word, const std::vector<std::string>& 
 std::optional<int> parse_command_line(CLI::App& app, std::span<const std::string> args) {
   if (is_usage_query(args)) {
     return handle_usage_request(usage_of_app(app), args);
+  }
+  for (CLI::App* command : app.get_subcommands([](CLI::App* one) { return !one->get_name().empty(); })) {
+    command->preparse_callback([&app, command](std::size_t) { ignore_variables_of_others(app, command); });
   }
   std::vector<std::string> reversed(args.rbegin(), args.rend());
   try {
