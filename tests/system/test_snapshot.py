@@ -18,6 +18,7 @@ PUTS_A_TXN = 100
 VALUE_BYTES = 1000
 #: Limit for segments of 8 MiB: four segments between two flushes of the engine, the tail, and spare files.
 LOG_LIMIT = 96 << 20
+DISCARDS = 'quorate_trace_total{trace_point="group.discards"}'
 
 
 def write(endpoint, txns, prefix, in_flight=16):
@@ -86,9 +87,12 @@ def leave_behind(cluster, txns, prefix):
     away.kill()
     largest = 0
     for part in range(10):
+        if part == 6:  # any later discard passes the end of the follower's log
+            discards = {node: node.metric(DISCARDS) for node in cluster.nodes if node is not away}
         write(cluster.leader().endpoint, txns // 10, f"{prefix}{part}/")
         largest = max(largest, *(log_bytes(node) for node in cluster.nodes if node is not away))
     assert largest < LOG_LIMIT, f"a log took {largest >> 20} MiB while a member was away"
+    wait_for(lambda: all(node.metric(DISCARDS) > count for node, count in discards.items()), 60, "the logs are discarded")
     return away
 
 
