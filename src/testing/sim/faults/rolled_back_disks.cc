@@ -8,6 +8,7 @@
 #include <variant>
 
 #include "codec/crc32c.h"
+#include "consensus/quorum/quorum.h"
 #include "group/range_groups.h"
 #include "testing/sim/core_checks.h"
 
@@ -198,7 +199,14 @@ class Rollback final : ClusterObserver {
   /// Groups may differ in their voters or weights, so a fork in one can quarantine the majority of another.
   [[nodiscard]] bool may_have_lost_quorum() const {
     const std::size_t quarantined = cluster_.servers(is_quarantined).size();
-    if (!cluster_.settings().weights.empty() && 2 * quarantined >= all_.size()) {
+    const auto remains = [this](NodeId voter) {
+      return std::ranges::count(cluster_.servers(is_quarantined), voter, &Server::id) == 0;
+    };
+    const auto& weights = cluster_.settings().weights;
+    const auto lacks_weight = [&](GroupId, const std::vector<NodeId>& voters) {
+      return !voters.empty() && !quorum::has_quorum({voters, {}, weights}, remains);
+    };
+    if (!weights.empty() && (2 * quarantined >= all_.size() || any_replica(lacks_weight))) {
       return true;
     }
     return quarantined > 0 && any_replica([&](GroupId group, const std::vector<NodeId>& voters) {
