@@ -136,7 +136,8 @@ def back_up(release):
 
 
 def wait_for_log(release, ordinal, pattern):
-    before = len(release.log(host_of(ordinal)))
+    """Searches all that the pod has logged since it last stopped, because a warning may come before this call."""
+    before = max(release.log(host_of(ordinal)).rfind('"msg":"stopped"'), 0)
     return wait_for(lambda: re.search(pattern, release.log(host_of(ordinal))[before:]), SECONDS, f"pod {ordinal} logs {pattern}")
 
 
