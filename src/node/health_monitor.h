@@ -12,7 +12,7 @@
 
 #include "env/timer.h"
 #include "node/health/finding_log.h"
-#include "node/health/lag_skew_and_restarts.h"
+#include "node/health/trends.h"
 #include "node/node_context.h"
 #include "node/service.h"
 

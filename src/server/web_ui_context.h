@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "env/posix/loop.h"
-#include "net/client/tls_and_auth_options.h"
+#include "net/client/security.h"
 #include "net/rpc/server.h"
 #include "server/config/options.h"
 #include "server/ui/api.h"

@@ -24,11 +24,11 @@
 #include "group/state_machine/command.h"
 #include "service/engine_context.h"
 #include "service/leadership_transfer.h"
-#include "service/leases/lease_renewal_and_revocation.h"
+#include "service/leases/lessor.h"
 #include "service/linearizable_reads.h"
 #include "service/members/member_changer.h"
 #include "service/service_transport.h"
-#include "service/write_routing_and_retries.h"
+#include "service/write_router.h"
 
 namespace quorate::service {
 

@@ -3,7 +3,7 @@
 //
 // Input: requests, each prefixed by a byte with its etcd::store::CommandKind; 0 is a RangeRequest.
 
-#include "etcd/auth/roles_and_permissions.h"
+#include "etcd/auth/auth_state.h"
 #include "etcd/store/store_world_for_test.h"
 #include "etcd/store/validate.h"
 #include "target.h"

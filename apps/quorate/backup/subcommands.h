@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "net/client/tls_and_auth_options.h"
+#include "net/client/security.h"
 #include "node/archive/retention.h"
 #include "server/config/options.h"
 #include "zookeeper/config/settings.h"

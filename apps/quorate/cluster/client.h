@@ -9,7 +9,7 @@
 
 #include "base/result.h"
 #include "cluster/membership_view.h"
-#include "net/client/tls_and_auth_options.h"
+#include "net/client/security.h"
 
 namespace quorate {
 

@@ -5,7 +5,7 @@
 #include "base/text.h"
 #include "cluster/membership_view.h"
 #include "node/health/evaluation.h"
-#include "node/health/lag_skew_and_restarts.h"
+#include "node/health/trends.h"
 #include "server/command_line/output.h"
 
 namespace quorate {

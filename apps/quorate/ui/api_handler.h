@@ -7,7 +7,7 @@
 #include <string>
 
 #include "cluster/client.h"
-#include "net/client/tls_and_auth_options.h"
+#include "net/client/security.h"
 #include "server/ui/api.h"
 
 namespace quorate {

@@ -8,7 +8,7 @@
 #include <string>
 
 #include "base/result.h"
-#include "net/client/tls_and_auth_options.h"
+#include "net/client/security.h"
 
 namespace quorate {
 

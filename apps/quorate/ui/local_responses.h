@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "net/client/tls_and_auth_options.h"
+#include "net/client/security.h"
 #include "server/ui/api.h"
 #include "server/web_ui_context.h"
 

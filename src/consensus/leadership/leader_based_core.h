@@ -9,7 +9,7 @@
 // Invariants:
 //   1. At most one heartbeat round for reads is in flight; reads that arrive meanwhile share the next round.
 //   2. A follower that is in touch with its leader supports no other candidate (thesis 4.2.3).
-// Part of a core. The definitions are in election_timeout_and_stickiness.h, leader_step_down.h, deferred_appends.h,
+// Part of a core. The definitions are in election_timeout.h, leader_step_down.h, deferred_appends.h,
 // local_readers.h, read_index.h and here.
 
 #include <algorithm>
@@ -95,7 +95,7 @@ class LeaderBasedCore : public Core {
     trace(Point::malformed_message, from.value(), entries.size());
   }
 
-  // ---- election_timeout_and_stickiness.h
+  // ---- election_timeout.h
   void on_election_timer();
   /// Called when a message from this node's leader arrives.
   void on_leader_contact();
@@ -293,7 +293,7 @@ void LeaderBasedCore<Self, Point, Leadership>::hash_shared(Hasher& hasher) const
 }  // namespace quorate::consensus
 
 #include "consensus/leadership/deferred_appends.h"
-#include "consensus/leadership/election_timeout_and_stickiness.h"
+#include "consensus/leadership/election_timeout.h"
 #include "consensus/leadership/leader_step_down.h"
 #include "consensus/leadership/local_readers.h"
 #include "consensus/leadership/read_index.h"

@@ -1,4 +1,4 @@
-// Elections: pre-votes and role changes. The timers are in leadership/election_timeout_and_stickiness.h.
+// Elections: pre-votes and role changes. The timers are in leadership/election_timeout.h.
 
 #include <algorithm>
 #include <utility>

@@ -1,5 +1,5 @@
 // Raft's election messages and their handlers. ../replicated_log/election.h counts the votes and changes roles.
-// ../leadership/election_timeout_and_stickiness.h decides when an election begins.
+// ../leadership/election_timeout.h decides when an election begins.
 
 #include "base/injected_bug.h"
 #include "consensus/raft/core.h"

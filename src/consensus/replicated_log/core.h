@@ -153,7 +153,7 @@ class ReplicatedLogCore : public LeaderBasedCore<typename Types::Core, Replicate
   void learn_commit(LogIndex leader_commit);
   void set_commit(LogIndex index);
 
-  // ---- commit_and_heartbeats.h
+  // ---- leader.h
   void append_proposals(std::span<const Proposal> batch);
   void append_noop();
   /// Tracks and replicates entries that the leader has just appended. `commands` holds the new commands; it is empty if
@@ -588,10 +588,10 @@ void ReplicatedLogCore<Types>::notify_deposed_leader(NodeId from, const One& mes
 }  // namespace quorate::consensus
 
 #include "consensus/replicated_log/append_entries.h"
-#include "consensus/replicated_log/commit_and_heartbeats.h"
 #include "consensus/replicated_log/election.h"
 #include "consensus/replicated_log/follower.h"
 #include "consensus/replicated_log/injected_bugs.h"
+#include "consensus/replicated_log/leader.h"
 #include "consensus/replicated_log/leadership_transfer.h"
 #include "consensus/replicated_log/membership.h"
 #include "consensus/replicated_log/reads.h"

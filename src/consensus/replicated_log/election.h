@@ -1,6 +1,6 @@
 #pragma once
 // Part of core.h: role changes and vote counting. Each protocol defines its own election messages. The election timers
-// are in ../leadership/election_timeout_and_stickiness.h.
+// are in ../leadership/election_timeout.h.
 
 #include "consensus/replicated_log/core.h"
 

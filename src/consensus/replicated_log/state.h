@@ -25,13 +25,13 @@ struct Campaign {
   bool by_transfer = false;
 };
 
-/// A write of the leader that is not durable yet (commit_and_heartbeats.h).
+/// A write of the leader that is not durable yet (leader.h).
 struct OwnWrite {
   WriteSeq write_seq;
   LogIndex last;
 };
 
-/// The state that only a leader has (commit_and_heartbeats.h, reads.h, quiescence.h).
+/// The state that only a leader has (leader.h, reads.h, quiescence.h).
 struct Leadership : LeaderState {
   std::vector<Progress> followers;  ///< sorted by node, without self
   LogIndex own_match;               ///< the leader's own match index: its log is durable up to here

@@ -6,7 +6,7 @@
 
 #include "base/bytes.h"
 #include "base/result.h"
-#include "etcd/auth/roles_and_permissions.h"
+#include "etcd/auth/auth_state.h"
 
 namespace quorate::etcd::auth {
 

@@ -1,5 +1,5 @@
 #pragma once
-// The active alarms, such as NOSPACE. etcd/service/quota_and_alarms.h decides what they forbid. Owned by the store.
+// The active alarms, such as NOSPACE. etcd/service/storage_quota.h decides what they forbid. Owned by the store.
 
 #include <set>
 #include <utility>

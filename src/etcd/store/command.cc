@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "etcd/auth/roles_and_permissions.h"
+#include "etcd/auth/auth_state.h"
 #include "etcd/store/standby.h"
 
 namespace quorate::etcd::store {

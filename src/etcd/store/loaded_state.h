@@ -16,7 +16,7 @@
 
 #include "base/bytes.h"
 #include "base/result.h"
-#include "etcd/auth/roles_and_permissions.h"
+#include "etcd/auth/auth_state.h"
 #include "etcd/store/index/key_index.h"
 #include "etcd/store/lease_table.h"
 #include "etcd/store/records/record.h"

@@ -22,7 +22,7 @@
 #include "base/version.h"
 #include "env/files.h"
 #include "env/record_store.h"
-#include "etcd/auth/roles_and_permissions.h"
+#include "etcd/auth/auth_state.h"
 #include "etcd/store/command.h"
 #include "etcd/store/index/key_entry.h"
 #include "etcd/store/store_stats.h"

@@ -181,7 +181,7 @@ class ReplicaImpl final : public CoreDriver,
   /// The lineage that the log's base and a snapshot carry; empty if this node keeps none.
   [[nodiscard]] Lineage lineage_up_to(EntryId id) { return node_.history.is_checked ? lineage_.up_to(id) : Lineage(); }
 
-  // snapshots: snapshot_transfer_and_log_retention.cc
+  // snapshots: replica_snapshots.cc
   void send_snapshot(NodeId to, bool replaces_payloads);
   void on_snapshot_slot(std::uint64_t to);
   void open_snapshot(NodeId to, LogIndex min_index, bool replaces_payloads);

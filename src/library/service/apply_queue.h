@@ -20,11 +20,11 @@
 
 #include "group/replica/log_reader.h"
 #include "group/state_machine/file_state_machine.h"
-#include "library/service/calls_and_retries.h"
+#include "library/service/calls.h"
 #include "library/service/group_service.h"
 #include "library/service/job_queue.h"
 #include "library/service/snapshot_policy.h"
-#include "library/service/snapshot_transfer_and_backup.h"
+#include "library/service/snapshots.h"
 #include "library/service/state_machine_runner.h"
 #include "library/state/manifest.h"
 

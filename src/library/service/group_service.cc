@@ -8,9 +8,9 @@
 #include <utility>
 
 #include "library/service/apply_queue.h"
-#include "library/service/calls_and_retries.h"
+#include "library/service/calls.h"
 #include "library/service/leader_announcer.h"
-#include "library/service/leader_transfer_and_polling.h"
+#include "library/service/leader_tasks.h"
 #include "library/service/state_machine_exceptions.h"
 #include "library/state/backup.h"
 #include "library/state/group_number.h"

@@ -12,7 +12,7 @@
 #include <utility>
 
 #include "base/result.h"
-#include "net/client/tls_and_auth_options.h"
+#include "net/client/security.h"
 
 namespace quorate::client {
 

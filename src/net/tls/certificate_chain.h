@@ -9,7 +9,7 @@
 //   1. Each certificate of the chain is valid now, is for this purpose, and has no unknown critical extension.
 //   2. Each is signed by the next, which is a CA and whose constraints it meets. The last one is trusted.
 //   3. Keys and signatures are as strong as OpenSSL's security level demands.
-// Host names and revocation are checked by the caller: see allowed_names_and_revocation.h.
+// Host names and revocation are checked by the caller: see certificate_rules.h.
 
 #include <string>
 

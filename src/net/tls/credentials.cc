@@ -6,7 +6,7 @@
 #include <openssl/err.h>
 #include <sys/stat.h>
 
-#include "net/tls/allowed_names_and_revocation.h"
+#include "net/tls/certificate_rules.h"
 #include "net/tls/key_store.h"
 #include "net/tls/session.h"
 

@@ -9,8 +9,8 @@
 #include <openssl/err.h>
 
 #include "base/assert.h"
-#include "net/tls/allowed_names_and_revocation.h"
 #include "net/tls/certificate_chain.h"
+#include "net/tls/certificate_rules.h"
 
 namespace quorate::tls {
 namespace {

@@ -12,7 +12,7 @@
 #include <gtest/gtest.h>
 #include <openssl/x509v3.h>
 
-#include "net/tls/allowed_names_and_revocation.h"
+#include "net/tls/certificate_rules.h"
 #include "net/tls/certificates_for_test.h"
 
 namespace quorate::tls {

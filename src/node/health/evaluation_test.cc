@@ -5,8 +5,8 @@
 #include <gtest/gtest.h>
 
 #include "net/peer/handshake.h"
-#include "node/health/lag_skew_and_restarts.h"
 #include "node/health/reports_for_test.h"
+#include "node/health/trends.h"
 
 namespace quorate::health {
 namespace {

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "node/health/evaluation.h"
-#include "node/health/lag_skew_and_restarts.h"
+#include "node/health/trends.h"
 
 namespace quorate::health {
 namespace {

@@ -4,8 +4,8 @@
 
 #include <gtest/gtest.h>
 
-#include "node/health/lag_skew_and_restarts.h"
 #include "node/health/reports_for_test.h"
+#include "node/health/trends.h"
 
 namespace quorate::health {
 namespace {

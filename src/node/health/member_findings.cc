@@ -6,9 +6,9 @@
 #include <utility>
 
 #include "node/health/evaluation.h"
-#include "node/health/lag_skew_and_restarts.h"
 #include "node/health/link_refusals.h"
 #include "node/health/service_findings.h"
+#include "node/health/trends.h"
 
 namespace quorate::health {
 namespace {

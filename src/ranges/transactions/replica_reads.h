@@ -16,7 +16,7 @@
 #include <optional>
 #include <utility>
 
-#include "ranges/transactions/lock_waits_and_deadlocks.h"
+#include "ranges/transactions/lock_wait_manager.h"
 #include "ranges/transactions/safe_timestamps.h"
 
 namespace quorate::ranges {

@@ -9,7 +9,7 @@
 
 #include <CLI/CLI.hpp>
 
-#include "net/client/tls_and_auth_options.h"
+#include "net/client/security.h"
 
 namespace quorate {
 

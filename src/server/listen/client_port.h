@@ -8,9 +8,9 @@
 
 #include "env/posix/loop.h"
 #include "server/hosted_service.h"
+#include "server/listen/browser_access.h"
 #include "server/listen/client_listener.h"
 #include "server/listen/client_transport.h"
-#include "server/listen/cors_and_host_whitelist.h"
 #include "server/listen/unimplemented_handler.h"
 #include "server/logging/event_log.h"
 

@@ -16,7 +16,7 @@
 
 #include "service/engine_context.h"
 #include "service/linearizable_reads.h"
-#include "service/write_routing_and_retries.h"
+#include "service/write_router.h"
 
 namespace quorate::service {
 

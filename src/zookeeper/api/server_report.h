@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "base/time.h"
+#include "zookeeper/api/listing.h"
 #include "zookeeper/api/server_info.h"
 #include "zookeeper/api/traffic_counters.h"
-#include "zookeeper/api/watch_and_ephemeral_listing.h"
 #include "zookeeper/service/znode_service.h"
 
 namespace quorate::zookeeper {

@@ -33,7 +33,7 @@
 #include "consensus/replicated_log/hard_state.h"
 #include "consensus/zab/messages_for_test.h"
 #include "env/memory/record_store.h"
-#include "etcd/auth/roles_and_permissions.h"
+#include "etcd/auth/auth_state.h"
 #include "etcd/store/command.h"
 #include "etcd/store/loaded_state.h"
 #include "etcd/store/records/record.h"

@@ -2,9 +2,9 @@
 
 #include <memory>
 
-#include "etcd/api/recipes/lock_and_campaign.h"
+#include "etcd/api/recipes/contender.h"
+#include "etcd/api/recipes/one_step.h"
 #include "etcd/api/recipes/recipe.h"
-#include "etcd/api/recipes/unlock_and_election_calls.h"
 #include "etcd/election.pb.h"
 #include "etcd/lock.pb.h"
 

@@ -16,7 +16,7 @@
 
 #include "etcd/api/call_list.h"
 #include "etcd/api/pending_requests.h"
-#include "etcd/auth/roles_and_permissions.h"
+#include "etcd/auth/auth_state.h"
 
 namespace quorate::etcd {
 

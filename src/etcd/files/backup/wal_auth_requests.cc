@@ -5,8 +5,8 @@
 
 #include "codec/base64.h"
 #include "codec/proto_fields.h"
+#include "etcd/auth/auth_state.h"
 #include "etcd/auth/messages.h"
-#include "etcd/auth/roles_and_permissions.h"
 
 namespace quorate::etcd::backup {
 namespace {

@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "etcd/auth/roles_and_permissions.h"
+#include "etcd/auth/auth_state.h"
 #include "etcd/store/command.h"
 
 namespace quorate::etcd::backup {

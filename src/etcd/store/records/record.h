@@ -15,7 +15,7 @@
 #include "base/bytes.h"
 #include "base/ids.h"
 #include "base/result.h"
-#include "etcd/auth/roles_and_permissions.h"
+#include "etcd/auth/auth_state.h"
 #include "etcd/store/index/key_entry.h"
 #include "etcd/wire/reply.h"
 #include "group/state_machine/state_machine.h"

@@ -1,4 +1,4 @@
-#include "service/write_routing_and_retries.h"
+#include "service/write_router.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "service/leases/lease_renewal_and_revocation.h"
+#include "service/leases/lessor.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,6 +1,6 @@
 // Host names and origins, in every form in which a browser may send them.
 
-#include "server/listen/cors_and_host_whitelist.h"
+#include "server/listen/browser_access.h"
 
 #include <gtest/gtest.h>
 

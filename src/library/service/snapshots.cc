@@ -1,4 +1,4 @@
-#include "library/service/snapshot_transfer_and_backup.h"
+#include "library/service/snapshots.h"
 
 #include <limits>
 #include <string>

@@ -1,4 +1,4 @@
-#include "server/listen/cors_and_host_whitelist.h"
+#include "server/listen/browser_access.h"
 
 #include <algorithm>
 #include <iterator>

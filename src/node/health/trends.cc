@@ -1,4 +1,4 @@
-#include "node/health/lag_skew_and_restarts.h"
+#include "node/health/trends.h"
 
 #include <algorithm>
 

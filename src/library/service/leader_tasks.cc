@@ -1,4 +1,4 @@
-#include "library/service/leader_transfer_and_polling.h"
+#include "library/service/leader_tasks.h"
 
 #include <algorithm>
 #include <chrono>

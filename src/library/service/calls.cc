@@ -1,4 +1,4 @@
-#include "library/service/calls_and_retries.h"
+#include "library/service/calls.h"
 
 #include <algorithm>
 #include <chrono>

@@ -1,4 +1,4 @@
-#include "etcd/auth/roles_and_permissions.h"
+#include "etcd/auth/auth_state.h"
 
 #include <algorithm>
 #include <utility>

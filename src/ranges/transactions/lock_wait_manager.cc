@@ -1,4 +1,4 @@
-#include "ranges/transactions/lock_waits_and_deadlocks.h"
+#include "ranges/transactions/lock_wait_manager.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "etcd/api/recipes/unlock_and_election_calls.h"
+#include "etcd/api/recipes/one_step.h"
 
 #include "etcd/lock.pb.h"
 

@@ -1,4 +1,4 @@
-#include "etcd/service/quota_and_alarms.h"
+#include "etcd/service/storage_quota.h"
 
 #include <algorithm>
 #include <utility>

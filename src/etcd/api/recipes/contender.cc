@@ -1,4 +1,4 @@
-#include "etcd/api/recipes/lock_and_campaign.h"
+#include "etcd/api/recipes/contender.h"
 
 #include "base/text.h"
 #include "etcd/api/grpc_errors.h"

@@ -22,7 +22,7 @@
 #include "service/leases/lease_expiry_times.h"
 #include "service/linearizable_reads.h"
 #include "service/service_transport.h"
-#include "service/write_routing_and_retries.h"
+#include "service/write_router.h"
 
 namespace quorate::service {
 

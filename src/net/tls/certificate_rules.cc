@@ -1,4 +1,4 @@
-#include "net/tls/allowed_names_and_revocation.h"
+#include "net/tls/certificate_rules.h"
 
 #include <algorithm>
 #include <memory>

@@ -1,4 +1,4 @@
-#include "net/client/tls_and_auth_options.h"
+#include "net/client/security.h"
 
 #include <csignal>
 #include <memory>
@@ -7,8 +7,8 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 
-#include "net/tls/allowed_names_and_revocation.h"
 #include "net/tls/certificate_chain.h"
+#include "net/tls/certificate_rules.h"
 
 namespace quorate::client {
 namespace {

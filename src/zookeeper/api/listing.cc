@@ -1,4 +1,4 @@
-#include "zookeeper/api/watch_and_ephemeral_listing.h"
+#include "zookeeper/api/listing.h"
 
 #include <algorithm>
 #include <tuple>
