@@ -198,7 +198,7 @@ Status undo_changes(archive::ObjectStore& store, const Options& options) {
     const Result<std::string> action =
         range_cli::is_interrupted() ? fail(ErrorCode::io, "interrupted") : undo_change(*live, change, options);
     const std::string key = ranges::key_text(change.key);
-    if (!action && action.error().code == ErrorCode::io) {
+    if (!action && action.error().is_io()) {
       return fail(ErrorCode::io, key + ": " + action.error().text + ". It is safe to repeat the command");
     }
     if (!action) {

@@ -18,9 +18,7 @@
 
 namespace quorate::etcd::follow {
 
-[[nodiscard]] inline bool is_temporary(const Error& error) {
-  return error.code == ErrorCode::io || error.code == ErrorCode::busy;
-}
+[[nodiscard]] inline bool is_temporary(const Error& error) { return error.is_io() || error.code == ErrorCode::busy; }
 
 [[nodiscard]] inline bool is_https(std::string_view url) { return url.starts_with("https:"); }
 
