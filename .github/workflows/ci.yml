@@ -23,6 +23,8 @@ jobs:
       options: --privileged --init # the tests create network namespaces and mount file systems
     steps:
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # the upgrade test builds the last release
       - uses: actions/setup-go@v5
         with:
           go-version: "1.26"
