@@ -14,11 +14,17 @@ def pytest_addoption(parser):
 
 
 def pytest_configure(config):
-    Cluster.has_fixed_timeout = Cluster.mixes_client_threads = True
+    config.addinivalue_line("markers", "fixed_timeout: the test needs a leader that stays even if the machine stalls")
+    Cluster.mixes_client_threads = True
     try:
         choose_consensus(config.getoption("--consensus"))
     except ValueError as error:
         raise pytest.UsageError(str(error))
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtest_setup(item):
+    Cluster.has_fixed_timeout = item.get_closest_marker("fixed_timeout") is not None
 
 
 def pytest_collection_modifyitems(config, items):

@@ -5,7 +5,11 @@ import re
 import shlex
 import subprocess
 
+import pytest
+
 from processes import ROOT, wait_for
+
+pytestmark = pytest.mark.fixed_timeout
 
 #: One command a line; {lease} is the id that the grant printed. Each runs against every node in turn.
 SCRIPT = [

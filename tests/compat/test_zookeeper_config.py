@@ -31,6 +31,8 @@ from zookeeper_servers import Ensemble, Server, ask, client
 from zookeeper_tree import Tree
 from zookeeper_wire import OPEN_ACL, Link, acl, data, text
 
+pytestmark = pytest.mark.fixed_timeout
+
 FOR_EVERY_PROTOCOL = False
 
 

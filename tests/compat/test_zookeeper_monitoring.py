@@ -12,6 +12,8 @@ from processes import free_ports, wait_for
 from real_zookeeper import ZookeeperServer, running
 from zookeeper_servers import Server, ask, client
 
+pytestmark = pytest.mark.fixed_timeout
+
 FOR_EVERY_PROTOCOL = False
 DOCUMENT = pathlib.Path(__file__).parents[2] / "docs" / "zookeeper" / "monitoring.md"
 #: The same page has etcd's metrics and our own. They begin like this.

@@ -267,7 +267,7 @@ class Cluster:
     `is_strict`: members change only when connections are 5 s old, which is the default for users. Else they change at once.
     """
 
-    #: True in modules of tests (conftest.py). Many of them run at once, and most need a leader that stays although the disk stalls.
+    #: True in tests with the mark `fixed_timeout` (conftest.py). All others run with the default, adaptive election timeout.
     has_fixed_timeout = False
     #: True in modules of tests: the nodes with odd numbers have client threads, and the others have none, on any machine.
     #: ETCD_CLIENT_THREADS in the environment sets the number for all nodes instead.

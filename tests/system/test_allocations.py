@@ -9,6 +9,8 @@ import pytest
 
 from processes import NO_CLIENT_THREADS, Cluster
 
+pytestmark = pytest.mark.fixed_timeout
+
 COUNTER = pathlib.Path(__file__).with_name("allocation_count.c")
 PUTS = 20_000
 WARM = 5_000

@@ -3,7 +3,11 @@
 import re
 import subprocess
 
+import pytest
+
 from processes import BINARY
+
+pytestmark = pytest.mark.fixed_timeout
 
 FOR_EVERY_PROTOCOL = False
 

@@ -10,6 +10,8 @@ from certificates import Authority
 from etcd_client import Client
 from processes import NO_CLIENT_THREADS, Cluster, wait_for
 
+pytestmark = pytest.mark.fixed_timeout
+
 FOR_EVERY_PROTOCOL = False  # src/group/stalls_test.cc has all protocols
 
 

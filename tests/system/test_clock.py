@@ -14,6 +14,8 @@ from ranges import RangeCluster
 from raw_client import RawClient
 from zookeeper_tree import Tree
 
+pytestmark = pytest.mark.fixed_timeout
+
 CLOCK_SOURCE = pathlib.Path(__file__).resolve().parent / "nemesis" / "clock_step.c"
 TEN_YEARS = 10 * 365 * 86400
 

@@ -17,6 +17,8 @@ import pytest
 from etcd_client import Client
 from processes import NO_CLIENT_THREADS, Cluster, consensus, wait_for
 
+pytestmark = pytest.mark.fixed_timeout
+
 PUTS = 400
 KEY_BYTES = 8
 VALUE_BYTES = 256

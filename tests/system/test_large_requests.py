@@ -1,9 +1,13 @@
 """Requests for very many keys run in slices. Each gives the right answer, and small puts continue beside them."""
 
+import pytest
+
 from etcd_client import Client
 from large_work import STEPS, Scene, SmallPuts
 from processes import Cluster
 from wide_requests import STEPS as WIDE_STEPS, ZNODE_STEPS, WideZnodeRequests, tree_with_admin_servers, wide_requests
+
+pytestmark = pytest.mark.fixed_timeout
 
 FOR_EVERY_PROTOCOL = False
 

@@ -22,6 +22,8 @@ from small_disks import small_disks
 from test_tikv_port import call, context_of, field
 from zookeeper_wire import Link, acl, data, text
 
+pytestmark = pytest.mark.fixed_timeout
+
 FOR_EVERY_PROTOCOL = False
 QUICK = ["--election-timeout=500", "--heartbeat-interval=50"]
 DISK_FULL = 15  # the field of errorpb.Error

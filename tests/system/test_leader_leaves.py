@@ -5,9 +5,12 @@ import threading
 import time
 
 import grpc
+import pytest
 
 from etcd_client import Client, pb
 from processes import consensus, wait_for
+
+pytestmark = pytest.mark.fixed_timeout
 
 
 def test_writes_and_streams_survive_a_leader_that_hangs(cluster):

@@ -10,8 +10,12 @@ import time
 import urllib.request
 from concurrent import futures
 
+import pytest
+
 from etcd_client import Client
 from processes import BINARY, Cluster, free_ports, wait_for
+
+pytestmark = pytest.mark.fixed_timeout
 
 FOR_EVERY_PROTOCOL = False
 WANTED = pathlib.Path(__file__).with_name("etcd_metrics.txt")

@@ -5,6 +5,7 @@ import re
 import time
 
 import grpc
+import pytest
 
 from etcd_client import Client
 from processes import Cluster, wait_for
@@ -42,6 +43,7 @@ def has_passed(node, trace_point):
     return trace_point in node.get("/metrics")[1]
 
 
+@pytest.mark.fixed_timeout
 def test_a_time_out_that_is_given_does_not_adapt(cluster):
     old = cluster.wait_linked().leader()
     others = [node for node in cluster.nodes if node is not old]
@@ -56,7 +58,6 @@ def test_a_stopped_leader_is_suspected_before_its_links_close(tmp_path):
     """A stall of the machine rightly raises the time-out to its limit. So new clusters are started until one has had none."""
     def is_suspected():
         with Cluster(tmp_path / "cluster", extra_flags=["--log-segment-bytes=8388608"]) as cluster:
-            cluster.has_fixed_timeout = False
             old = cluster.start().wait_linked().leader()
             others = [node for node in cluster.nodes if node is not old]
             time.sleep(1.5)

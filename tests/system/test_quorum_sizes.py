@@ -11,6 +11,8 @@ from processes import BINARY, Cluster, wait_for
 from test_members import etcdctl, id_of, quorate_member
 from test_protocol import refusal
 
+pytestmark = pytest.mark.fixed_timeout
+
 FOR_EVERY_PROTOCOL = False  # needs a protocol with two phases
 
 ELECTION_SECONDS = 0.2

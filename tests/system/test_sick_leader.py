@@ -5,11 +5,15 @@ import struct
 import subprocess
 import time
 
+import pytest
+
 from etcd_client import Client
 from power import PowerDomain
 from processes import Cluster, free_ports, wait_for
 from test_lasting_faults import QUICK, doctor, needs_root, succeeds
 from zookeeper_wire import Link, acl, data, text
+
+pytestmark = pytest.mark.fixed_timeout
 
 FOR_EVERY_PROTOCOL = False
 

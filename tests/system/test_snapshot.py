@@ -13,6 +13,8 @@ from etcd_client import Client, pb
 from processes import Cluster, file_sizes, wait_for
 from test_power_loss import power  # noqa: F401: a fixture
 
+pytestmark = pytest.mark.fixed_timeout
+
 FLAGS = ["--log-segment-bytes=8388608", "--snapshot-catchup-entries=200"]
 PUTS_A_TXN = 100
 VALUE_BYTES = 1000

@@ -9,6 +9,8 @@ import pytest
 from etcd_client import Client, pb
 from processes import Cluster
 
+pytestmark = pytest.mark.fixed_timeout
+
 FOR_EVERY_PROTOCOL = False
 
 

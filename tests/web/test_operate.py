@@ -21,6 +21,8 @@ from ranges import RangeCluster, RawAndTxnNode
 from raw_client import RawClient, TxnClient
 from test_auth import PASSWORD, add_user, enable, permit
 
+pytestmark = pytest.mark.fixed_timeout
+
 TIMEOUT = 60
 HTML = "<img src=x onerror=document.title='broken'>"
 
