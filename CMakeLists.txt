@@ -6,7 +6,7 @@
 #
 # Options for work on Quorate:
 #   QUORATE_TESTS      unit tests beside the code (on by default; the shipping build turns them off)
-#   QUORATE_INJECTED_BUGS     the build with injected bugs, chosen by flag at run time; never shipped
+#   QUORATE_INJECTED_BUGS     compiles a copy of src with the bugs of tests/model/injected_bugs; never shipped
 #   QUORATE_NEXT_VERSION      with one more field and command, to test upgrades (src/base/version.h); never shipped
 #   QUORATE_LINE_TABLES       line numbers in stack traces and profiles of the release build; an eighth more compile time
 #   QUORATE_SANITIZE   e.g. "address,undefined" or "thread"
@@ -47,6 +47,7 @@ else()
 endif()
 include(quorate_dependencies)
 include(quorate_layers)
+include(quorate_injected_bugs)
 include(quorate_bundles)
 include(quorate_library)
 include(quorate_embed)

@@ -1,3 +1,6 @@
+if(QUORATE_INJECTED_BUGS)
+  add_compile_definitions("QUORATE_BUG_NAMES=\"${QUORATE_BUG_NAMES}\"")
+endif()
 quorate_executable(quorate-sim)
 
 # The web files of `quorate sim --serve`. Their names must be unique without folders and extensions.

@@ -9,8 +9,8 @@
 
 #include <CLI/CLI.hpp>
 
-#include "base/injected_bug.h"
 #include "consensus/protocols/protocols.h"
+#include "injected_bug.h"
 #include "search_progress.h"
 #include "server/command_line/command_line.h"
 #include "server/command_line/usage.h"
@@ -59,17 +59,6 @@ int run(const consensus::Protocol& protocol, explore::Bounds bounds, const std::
     return cpu_limit <= 0 || cpu_seconds() - began < cpu_limit;
   });
   return report(result, name, cpu_seconds() - began);
-}
-
-bool choose_injected_bug(const std::string& injected_bug) {
-#ifdef QUORATE_INJECTED_BUGS
-  if (!injected_bug.empty()) {
-    activate_injected_bug(injected_bug);  // without the flag, the variable QUORATE_INJECTED_BUG applies
-  }
-  return true;
-#else
-  return injected_bug.empty();
-#endif
 }
 
 struct Choices {
@@ -173,11 +162,8 @@ int explore_command(std::span<const std::string> arguments) {
                  bounds->nodes);
     return 2;
   }
-  if (!choose_injected_bug(choices.injected_bug)) {
-    std::fprintf(
-        stderr,
-        "quorate explore: --inject-bug=%s: this binary has no injected bugs; build the preset `injected-bugs`\n",
-        choices.injected_bug.c_str());
+  if (const Status activated = activate_injected_bug(choices.injected_bug); !activated) {
+    std::fprintf(stderr, "quorate explore: %s\n", activated.error().text.c_str());
     return 2;
   }
   return run(*protocol, std::move(*bounds), name, choices.cpu_limit);

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/assert.h"
-#include "base/injected_bug.h"
+#include "injected_bug.h"
 #include "library/sim/search.h"
 #include "play_server.h"
 #include "printed_run.h"
@@ -127,9 +127,10 @@ int sim_command(std::span<const std::string> arguments) {
   if (options->list) {
     return list_scenarios(options->protocol);
   }
-#ifdef QUORATE_INJECTED_BUGS
-  activate_injected_bug(options->injected_bug);
-#endif
+  if (const Status activated = activate_injected_bug(options->injected_bug); !activated) {
+    std::fprintf(stderr, "quorate sim: %s\n", activated.error().text.c_str());
+    return 2;
+  }
   if (!options->serve.empty()) {
     return serve_play_ui(options->serve);
   }

@@ -131,12 +131,6 @@ std::string validate_options(const SimOptions& options) {
   if (!overrides.faults.empty() && !sim::parse_faults(overrides.faults)) {
     return "--faults " + overrides.faults + ": must be a list such as crash@412/2/87,partition@500/1/230, or none";
   }
-#ifndef QUORATE_INJECTED_BUGS
-  if (!options.injected_bug.empty()) {
-    return "--inject-bug=" + options.injected_bug +
-           ": this binary has no injected bugs; build the preset `injected-bugs`";
-  }
-#endif
   return {};
 }
 

@@ -7,7 +7,6 @@
 #include <set>
 
 #include "base/assert.h"
-#include "base/injected_bug.h"
 
 namespace quorate::env {
 namespace {
@@ -336,9 +335,7 @@ class RemappingStore::Writer {
       cut_out(replaced);
     }
     for (const Extent& extent : owner_.extents_of(from, to)) {
-      if (!QUORATE_INJECTED_BUG(moved_records_stay_shared)) {
-        cut_out(extent);
-      }
+      cut_out(extent);
       set_row(key_in(space, extent.from), {end_in(space, extent.from, extent.row.to), extent.row.base_prefix});
     }
   }

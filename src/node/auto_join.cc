@@ -4,7 +4,6 @@
 #include <set>
 #include <utility>
 
-#include "base/injected_bug.h"
 #include "base/text.h"
 #include "net/peer/handshake.h"
 
@@ -83,8 +82,7 @@ JoinStatus AutoJoin::join_status_of(std::string_view urls) {
   const ListedServer* const server = find_by_url(list, urls);
   // Do not offer the member's old id if this node has ever been linked to that member, because it would then refuse the
   // new data directory. The member may have run even though the leader never saw it.
-  if (has_not_started && (server == nullptr || !host_.has_known_incarnation(known->node) ||
-                          QUORATE_INJECTED_BUG(lost_member_gets_its_old_id))) {
+  if (has_not_started && (server == nullptr || !host_.has_known_incarnation(known->node))) {
     if (server != nullptr && status.role == consensus::Role::leader && !status.membership.is_voter(known->node)) {
       consider_replacing(known->node, {server->name, std::string(urls), server->votes}, kTimeToTakeId);
     }

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/injected_bug.h"
 #include "base/text.h"
 #include "net/peer/handshake.h"
 #include "net/peer/member_certificate_check.h"
@@ -190,7 +189,7 @@ std::optional<BootstrapResult> Bootstrap::decide(const std::vector<PeerResponse>
                    : "waiting to join the cluster of the other servers, which has data",
            clearest->outcome->address, is_lost ? advice_for_lost_quorum(responses) : advice_for_joining(*clearest));
   }
-  if (read_list_ && !QUORATE_INJECTED_BUG(empty_pods_create_a_cluster)) {
+  if (read_list_) {
     return clearest == nullptr ? decide_on_request(responses) : std::nullopt;
   }
   if (has_data_ || (empty_servers_.size() < addresses_.size() && !has_queried_for(kTimeToBootstrap))) {

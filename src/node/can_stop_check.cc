@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/injected_bug.h"
 #include "base/text.h"
 #include "codec/field_writer.h"
 #include "codec/proto_fields.h"
@@ -187,8 +186,8 @@ std::optional<std::vector<NodeId>> CanStopCheck::missing_voters(GroupId group, L
   const std::vector<consensus::MemberProgress> progress = node_.host().replica(group).progress();
   const auto counts = [&](NodeId voter) {
     const auto known = std::ranges::find(progress, voter, &consensus::MemberProgress::node);
-    const bool has_log = voter == node_.identity().self || QUORATE_INJECTED_BUG(stop_check_counts_roles) ||
-                         (known != progress.end() && known->match >= index && !known->is_in_repair);
+    const bool has_log =
+        voter == node_.identity().self || (known != progress.end() && known->match >= index && !known->is_in_repair);
     return voter != request.member && request.alive.contains(voter) && has_log;
   };
   const consensus::Membership& members = evaluated.status.membership;

@@ -2,7 +2,6 @@
 
 #include <memory>
 
-#include "base/injected_bug.h"
 #include "base/text.h"
 #include "net/peer/handshake.h"
 #include "node/health/link_refusals.h"
@@ -40,7 +39,7 @@ Status ClonedDiskGuard::check_start() const {
   QUORATE_TRY(file);
   const Result<std::string> stored = (*file)->read(0, record().size());
   QUORATE_TRY(stored);
-  if (*stored != record() || QUORATE_INJECTED_BUG(refused_copy_starts_again)) {
+  if (*stored != record()) {
     return {};
   }
   return fail(ErrorCode::foreign, "an earlier start was refused, because member " + hex(context_.self.value()) +

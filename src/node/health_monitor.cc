@@ -4,7 +4,6 @@
 #include <chrono>
 #include <utility>
 
-#include "base/injected_bug.h"
 #include "base/utc_text.h"
 #include "group/conditions/condition_monitor.h"
 #include "group/range_groups.h"
@@ -154,7 +153,7 @@ void HealthMonitor::add_backup(health::ServiceReport& report) const {
 health::ServiceReport HealthMonitor::describe(const Service& service, const std::vector<GroupId>& groups) const {
   health::ServiceReport report = service.health();
   report.name = service.name();
-  if (report.not_ready.empty() && !ready_.contains(&service) && !QUORATE_INJECTED_BUG(ready_while_starting)) {
+  if (report.not_ready.empty() && !ready_.contains(&service)) {
     report.not_ready = "it is starting";
   }
   add_backup(report);

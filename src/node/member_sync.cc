@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/injected_bug.h"
 #include "service/members/change_safety_checks.h"
 
 namespace quorate::node {
@@ -32,7 +31,7 @@ service::PublishedMembers MemberSync::published() const {
 }
 
 void MemberSync::start(std::function<void()> joined) {
-  lacks_votes_ = members_ != nullptr && !had_votes_at_start() && !QUORATE_INJECTED_BUG(serves_before_it_votes);
+  lacks_votes_ = members_ != nullptr && !had_votes_at_start();
   is_new_ = lacks_votes_ && !members_->status().membership.is_voter(context_.self);
   if (is_new_) {
     joined_ = std::move(joined);

@@ -6,7 +6,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/injected_bug.h"
 #include "consensus/contract/membership_codec.h"
 
 namespace quorate::node {
@@ -31,7 +30,7 @@ NewMemberDiscovery::NewMemberDiscovery(NodeContext context, ClusterId cluster, c
 void NewMemberDiscovery::on_tick(std::uint64_t) {
   timer_.arm(context_.clock.now() + kElectionTimeoutsBetweenTicks * context_.election_timeout);
   const bool has_leader = !members_.status().leader.is_none();
-  if (!std::exchange(had_leader_, has_leader) && !has_leader && !QUORATE_INJECTED_BUG(new_members_not_looked_up)) {
+  if (!std::exchange(had_leader_, has_leader) && !has_leader) {
     send_query();
   }
 }

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <optional>
 
-#include "base/injected_bug.h"
 #include "env/timer.h"
 #include "node/node.h"
 
@@ -87,8 +86,7 @@ std::vector<std::string> ServerListTransport::candidates_for(std::string_view ad
   const AutoJoinConfig& config = *node_.options().auto_join;
   if ((!is_stored && std::ranges::find(list, address, listed_address) != list.end()) ||
       (!config.list_decides_addresses && has_first_address()) ||
-      (config.is_authoritative && is_stored && candidates.empty() && has_stored_address(members)) ||
-      QUORATE_INJECTED_BUG(copy_dials_stored_addresses)) {
+      (config.is_authoritative && is_stored && candidates.empty() && has_stored_address(members))) {
     add(address);
   }
   return candidates;

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/injected_bug.h"
 #include "base/text.h"
 #include "node/auto_join.h"
 
@@ -47,8 +46,7 @@ group::JoinStatus UnlistedMembers::respond_to_job(std::string_view question) con
   const ServerList list = read_list_();
   const bool is_done = names_all_of(question, list) && find_unlisted(list).empty() && !cluster.is_changing_members &&
                        std::ranges::none_of(member_sync_.following(), has_former_member);
-  return is_done || QUORATE_INJECTED_BUG(scale_down_does_not_wait) ? group::JoinStatus::member
-                                                                   : group::JoinStatus::awaited;
+  return is_done ? group::JoinStatus::member : group::JoinStatus::awaited;
 }
 
 std::vector<NodeId> UnlistedMembers::find_unlisted(const ServerList& list) const {
@@ -106,7 +104,7 @@ void UnlistedMembers::on_responses(NodeId member) {
     const std::optional<group::MembersReply> response = group::members_reply_in(outcome.response);
     return response && !response->listed_urls.empty();
   };
-  if (std::ranges::any_of(members_query_->outcomes(), lists_it) && !QUORATE_INJECTED_BUG(stale_list_removes_member)) {
+  if (std::ranges::any_of(members_query_->outcomes(), lists_it)) {
     return;
   }
   if (unlisted_ = find_unlisted(read_list_()); contains(member)) {

@@ -14,7 +14,6 @@
 //      that clients try another member.
 // Owned by the group's service, on the loop.
 
-#include "base/injected_bug.h"
 #include "base/time.h"
 
 namespace quorate::service {
@@ -27,7 +26,7 @@ class CatchUp {
  public:
   explicit CatchUp(Instant waits_until) : waits_until_(waits_until) {}
 
-  [[nodiscard]] bool is_done() const { return is_done_ || QUORATE_INJECTED_BUG(shows_state_before_caught_up); }
+  [[nodiscard]] bool is_done() const { return is_done_; }
   /// Called when this member has applied up to a read index requested after the start, or a write made after the
   /// start.
   void finish() { is_done_ = true; }

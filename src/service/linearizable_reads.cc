@@ -3,17 +3,11 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/injected_bug.h"
-
 namespace quorate::service {
 
 void Reads::add(Request& request) {
   request.stage = Stage::reading;
   if (request.is_local && context_.catch_up.is_done()) {
-    serve(request);
-    return;
-  }
-  if (QUORATE_INJECTED_BUG(serve_read_without_round) && request.kind == RequestKind::read) {
     serve(request);
     return;
   }

@@ -6,7 +6,6 @@
 
 #include <utility>
 
-#include "base/injected_bug.h"
 #include "base/version.h"
 #include "service/engine_context.h"
 #include "service/request_engine.h"
@@ -25,8 +24,7 @@ class NextVersionMark {
     if (!context_.leadership.is_leader() || context_.replica->version() < kNextVersion) {
       return;
     }
-    const bool may_use =
-        context_.replica->cluster_version() >= kNextVersion || QUORATE_INJECTED_BUG(next_version_command_too_early);
+    const bool may_use = context_.replica->cluster_version() >= kNextVersion;
     const Term term = context_.leadership.term();
     if (may_use && std::exchange(marked_in_, term) != term) {
       engine_.write_internal(kind_, Buffer(), ResponseCallback());

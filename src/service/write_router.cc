@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/injected_bug.h"
 #include "group/state_machine/command.h"
 
 namespace quorate::service {
@@ -115,7 +114,7 @@ bool WriteRouter::try_propose(RequestId request_id, const group::CommandHeader& 
       !replica.propose(request_id, group::encode_command(header, request), from)) {
     return false;
   }
-  in_flight_.add(QUORATE_INJECTED_BUG(growth_in_flight_ignored) ? Growth() : *growth);
+  in_flight_.add(*growth);
   if (is_costly) {
     costly_.on_proposed(in_flight_.last(), context_.clock.now());
   }
@@ -137,9 +136,6 @@ void WriteRouter::propose(Request& request) {
     return;
   }
   request.stage = Stage::proposed;
-  if (QUORATE_INJECTED_BUG(reply_before_apply) && request.operation == 1) {  // a put
-    context_.finish(request, Response{.revision = context_.state.revision() + 1});
-  }
 }
 
 void WriteRouter::forward(Request& request, NodeId leader) {
@@ -180,18 +176,7 @@ void WriteRouter::retry_waiting() {
   }
 }
 
-void WriteRouter::on_role_changed() {
-  if (QUORATE_INJECTED_BUG(retry_after_unknown) && context_.leadership.has_leader()) {
-    for (const Ticket number : context_.requests.all()) {
-      Request* request = context_.requests.find(number);
-      if (request->kind == RequestKind::write && !request->local_only &&
-          (request->stage == Stage::unknown || request->stage == Stage::forwarded)) {
-        wait(*request);
-      }
-    }
-  }
-  retry_waiting();
-}
+void WriteRouter::on_role_changed() { retry_waiting(); }
 
 void WriteRouter::on_term_applied(Term term) {
   bool is_any_free = false;

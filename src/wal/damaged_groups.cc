@@ -2,8 +2,6 @@
 
 #include <utility>
 
-#include "base/injected_bug.h"
-
 namespace quorate::wal {
 namespace {
 
@@ -22,7 +20,7 @@ EntryId latest_of(const RecoveredGroup& group) {
 
 std::vector<RecoveredGroup> LogDamage::recovered_groups(const LogTable& index) const {
   std::vector<RecoveredGroup> groups = index.recovered();
-  const bool all_whole = !lost_frames() || QUORATE_INJECTED_BUG(believes_frames_behind_damage);
+  const bool all_whole = !lost_frames();
   for (RecoveredGroup& group : groups) {
     const LogTable::Rewritten whole =
         all_whole ? LogTable::Rewritten{true, true} : index.rewritten_since(group.group, serial_after_loss_);

@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "base/assert.h"
-#include "base/injected_bug.h"
 #include "wal/damaged_groups.h"
 #include "wal/segment_scan.h"
 
@@ -67,9 +66,6 @@ class Replay final : public FrameVisitor {
     ++recovery_.frames;
   }
   void lost(std::uint64_t from, std::uint64_t to, std::uint64_t proof) override {
-    if (QUORATE_INJECTED_BUG(lost_frames_ignored)) {
-      return;
-    }
     damage_.note(sequence_, path_ + ", offset " + std::to_string(from) + ": no valid frame from here to offset " +
                                 std::to_string(to) + ", although offset " + std::to_string(proof) +
                                 " shows that this part was durable");
@@ -180,9 +176,7 @@ Status LogRecovery::find_files() {
   }
   QUORATE_TRY(files_.sync_directory(""));
   // Sync the directory before writing to its files: a killed process may have created them without syncing it.
-  if (!QUORATE_INJECTED_BUG(segment_names_not_synced)) {
-    QUORATE_TRY(files_.sync_directory(directory_));
-  }
+  QUORATE_TRY(files_.sync_directory(directory_));
   auto names = files_.list(directory_);
   if (!names.has_value()) {
     return std::unexpected(names.error());
@@ -363,11 +357,9 @@ Status LogRecovery::replay_segments() {
 /// failed. After a failed sync the kernel regards the pages as written, and no further sync writes them. So the header
 /// and the last batch are rewritten. Everything before was durable before the last batch began.
 Status LogRecovery::make_durable(SegmentFile& segment, ByteView bytes, const ScanEnd& end) {
-  if (!QUORATE_INJECTED_BUG(page_cache_trusted)) {
-    QUORATE_TRY(segment.file->write(0, bytes.substr(0, kSegmentHeaderBytes)));
-    const std::uint64_t from = std::min(end.last_batch, end.offset);
-    QUORATE_TRY(segment.file->write(from, bytes.substr(from, end.offset - from)));
-  }
+  QUORATE_TRY(segment.file->write(0, bytes.substr(0, kSegmentHeaderBytes)));
+  const std::uint64_t from = std::min(end.last_batch, end.offset);
+  QUORATE_TRY(segment.file->write(from, bytes.substr(from, end.offset - from)));
   return segment.file->sync();
 }
 

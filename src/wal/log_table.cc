@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/assert.h"
-#include "base/injected_bug.h"
 #include "codec/crc32c.h"
 
 namespace quorate::wal {
@@ -393,8 +392,7 @@ RewritePlan LogTable::plan_group(GroupId id, const Group& group, LogIndex from, 
     plan.ops.push_back(std::move(op));
   };
   if (is_old(group.state)) {
-    const bool lost = QUORATE_INJECTED_BUG(lost_set_state_on_rewrite);
-    move({.kind = Kind::set_state, .blob = lost ? Buffer() : group.state.blob});
+    move({.kind = Kind::set_state, .blob = group.state.blob});
   }
   if (is_old(group.base) && group.is_removed) {
     move({.kind = Kind::remove_group, .generation = group.generation});

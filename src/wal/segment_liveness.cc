@@ -33,7 +33,7 @@ void Liveness::add(std::uint64_t serial, std::size_t bytes) {
 void Liveness::remove(std::uint64_t serial, std::size_t bytes) {
   Counts* counts = counts_of(serial);
   if (counts == nullptr) {
-    return;  // the record's segment was dropped while the record was live, which only an injected bug causes
+    return;  // a record outlives its segment if disk damage destroyed the frame that replaced it
   }
   QUORATE_ASSERT(counts->records > 0 && counts->bytes >= bytes, "only counted records are removed", serial, bytes);
   --counts->records;

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstring>
 
-#include "base/injected_bug.h"
 #include "codec/crc32c.h"
 
 namespace quorate::wal {
@@ -46,9 +45,6 @@ std::uint64_t next_valid_head(ByteView segment, const SegmentIdentity& identity,
 
 /// Marks the payloads that do not match their checksums. True if all payloads are intact.
 bool check_payloads(Frame& frame, ByteView bytes) {
-  if (QUORATE_INJECTED_BUG(torn_tail_accepted) || QUORATE_INJECTED_BUG(skip_crc_check)) {
-    return true;
-  }
   bool whole = true;
   for (Frame::Payload& payload : frame.payloads) {
     payload.damaged = codec::crc32c(bytes.substr(payload.offset, payload.size)) != payload.checksum;
@@ -161,10 +157,6 @@ class Scan {
       return true;
     }
     proof_ = classify_end(segment_, identity_, batch_start_ != end_.offset, end_);
-    if (QUORATE_INJECTED_BUG(damage_taken_for_torn_tail) && proof_ != 0) {
-      end_.kind = ScanEnd::Kind::torn;
-      return false;
-    }
     return proof_ != 0;
   }
 

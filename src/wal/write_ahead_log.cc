@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/assert.h"
-#include "base/injected_bug.h"
 #include "codec/crc32c.h"
 
 namespace quorate::wal {
@@ -56,8 +55,7 @@ Status WriteAheadLog::recover(env::FileSystem& files, env::Entropy& entropy, con
   first_live_ = tail->first_live;
   kept_from_ = tail->kept_from;
   uncertain_ = tail->uncertain;
-  pinned_from_ = tail->first_damaged == 0 || QUORATE_INJECTED_BUG(damage_forgotten_before_noted) ? kNoSegment
-                                                                                                 : tail->first_damaged;
+  pinned_from_ = tail->first_damaged == 0 ? kNoSegment : tail->first_damaged;
   durable_serial_ = liveness_.last_serial();
   durable_position_ = position_after(segments_.active());
   index_.evict(durable_serial_);
@@ -141,10 +139,7 @@ void WriteAheadLog::end_batch_of(std::uint64_t frame) {
 /// Records in the newest batch's end frame which segments are still live. Call it before any frame of a later batch is
 /// applied.
 void WriteAheadLog::seal_newest() {
-  std::uint64_t needed = std::min(liveness_.first_needed(), pinned_from_);
-  if (QUORATE_INJECTED_BUG(recycle_too_early)) {
-    needed = std::max(needed, segments_.active().header.sequence);
-  }
+  const std::uint64_t needed = std::min(liveness_.first_needed(), pinned_from_);
   queue_.back().set_end({.first_live = std::max(needed, first_live_), .uncertain_tail = uncertain_});
 }
 
@@ -208,9 +203,6 @@ void WriteAheadLog::start_write(LogBatch batch, FrameKind end_kind) {
   }
   active.end = batch.end_offset();
   writing_ = std::make_unique<LogBatch>(std::move(batch));
-  if (QUORATE_INJECTED_BUG(ack_before_sync_in_log)) {
-    confirm(*writing_);
-  }
   write_began_ = clock_.now();
   active.file->write_durably(writing_->start(), writing_->parts(),
                              Callback<Status>::to<&WriteAheadLog::on_written>(this));
@@ -252,9 +244,7 @@ void WriteAheadLog::on_written(std::uint64_t, Status status) {
     schedule(false);  // the disk is idle now: write without deferring
   }
   note_activity();
-  if (!QUORATE_INJECTED_BUG(ack_before_sync_in_log)) {
-    confirm(*batch);
-  }
+  confirm(*batch);
   if (batch->memory_bytes() <= kKeptMemory && unused_.size() < kKeptBatches) {
     batch->clear();
     unused_.push_back(std::move(*batch));
@@ -444,7 +434,7 @@ Status WriteAheadLog::check(const FetchPlan& plan, const Result<Buffer>& bytes) 
     const ByteView all = bytes->view();
     const ByteView payload = all.substr(std::min<std::size_t>(item.offset, all.size()), item.size);
     const bool whole = payload.size() == item.size && codec::crc32c(payload) == item.checksum;
-    if (!whole && !QUORATE_INJECTED_BUG(skip_crc_check)) {
+    if (!whole) {
       return fail(ErrorCode::corrupt, "The write-ahead log is damaged: segment " + std::to_string(plan.sequence) +
                                           ", offset " + std::to_string(plan.offset + item.offset) +
                                           ": the payload of an entry has a wrong checksum. After a restart, it will be "

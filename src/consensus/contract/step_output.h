@@ -27,9 +27,6 @@ class StepOutput {
   [[nodiscard]] std::vector<PersistOp>& write();
   void write_state(Buffer blob);
 
-  /// For injected bugs: overrides which hard state write must be durable before messages are sent.
-  void injected_bug_state_write(WriteSeq write_seq) { state_write_seq_ = write_seq; }
-
   /// Begins a new step. Its writes go into a new Persist.
   void begin_step() { open_write_.reset(); }
   /// Records that every write up to `write_seq` is durable.

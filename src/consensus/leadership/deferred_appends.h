@@ -35,11 +35,6 @@ void LeaderBasedCore<Self, Point, Leadership>::replicate_new(LogIndex first, std
     if (may_defer && follower.is_spare && keeps_up && !follower.has_waiting_client() && !is_delay_visible(follower)) {
       trace(Point::append_deferred, follower.node().value(), first.value());
       follower.has_deferred = true;
-      if constexpr (requires { follower.on_accepted(first); }) {
-        if (QUORATE_INJECTED_BUG(deferred_append_counts_as_ack)) {
-          (void)follower.on_accepted(first);
-        }
-      }
     } else {
       self().replicate_to(follower);
     }

@@ -18,7 +18,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/injected_bug.h"
 #include "consensus/contract/core.h"
 #include "consensus/contract/membership_codec.h"
 #include "consensus/contract/step_output.h"

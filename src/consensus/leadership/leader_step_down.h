@@ -13,7 +13,7 @@ bool LeaderBasedCore<Self, Point, Leadership>::check_quorum() {
   leader_state_->confirmed_at_tick = leader_state_->confirmed_round;
   leader_state_->silent_ticks = has_responses ? 0 : leader_state_->silent_ticks + 1;
   const std::uint64_t limit = std::max<std::uint64_t>(heartbeats_per_election_timeout(config_) - 1, 1);
-  if (!config_.check_quorum || leader_state_->silent_ticks < limit || QUORATE_INJECTED_BUG(leads_without_quorum)) {
+  if (!config_.check_quorum || leader_state_->silent_ticks < limit) {
     return true;
   }
   trace(Point::quorum_lost, self().round());

@@ -74,9 +74,8 @@ void LeaderBasedCore<Self, Point, Leadership>::mark_reads_begun() {
 
 template <class Self, class Point, class Leadership>
 void LeaderBasedCore<Self, Point, Leadership>::serve_confirmed_reads() {
-  const std::uint64_t confirmed =
-      QUORATE_INJECTED_BUG(read_index_without_quorum) ? leader_state_->round : leader_state_->confirmed_round;
-  while (const std::optional<ReadQueue::Read> read = leader_state_->reads.take_confirmed(confirmed)) {
+  while (const std::optional<ReadQueue::Read> read =
+             leader_state_->reads.take_confirmed(leader_state_->confirmed_round)) {
     serve(*read);
   }
   begin_read_round();

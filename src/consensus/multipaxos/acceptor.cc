@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/assert.h"
-#include "base/injected_bug.h"
 #include "consensus/contract/membership_codec.h"
 #include "consensus/multipaxos/core.h"
 
@@ -27,17 +26,11 @@ void MultiPaxosCore::on(NodeId from, const Prepare& message) {
       trace(TracePoint::prepare_ignored_leader_alive, from.value(), requested);
       return;
     }
-    const WriteSeq written = output_.state_write();
     adopt_ballot(message.ballot, NodeId(), RoleCause::higher_prepare);
     state_.proposer = from;
     write_state();
     trace(is_uncertain() ? TracePoint::promise_given_conditionally : TracePoint::promise_given, from.value(),
           requested);
-    if (QUORATE_INJECTED_BUG(promise_forgotten)) {
-      // The injected bug sends the new promise, but leaves the old one on disk.
-      std::erase_if(output_.write(), [](const PersistOp& op) { return std::holds_alternative<SetState>(op); });
-      output_.injected_bug_state_write(written);
-    }
     promise(from, message.first);
     return;
   }
@@ -56,8 +49,8 @@ void MultiPaxosCore::on(NodeId from, const Prepare& message) {
 /// the value as accepted in the ballot just promised, which forces the candidate to propose that value.
 void MultiPaxosCore::promise(NodeId to, LogIndex first) {
   const LogIndex decided = decided_reported_to(to);
-  QUORATE_ASSERT(decided >= log_.discarded().index || QUORATE_INJECTED_BUG(cut_slots_reported_open),
-                 "discarded slots are reported as decided", decided, log_.discarded().index);
+  QUORATE_ASSERT(decided >= log_.discarded().index, "discarded slots are reported as decided", decided,
+                 log_.discarded().index);
   send(to, Promise{.ballot = state_.promised,
                    .first = first,
                    .decided = decided,
@@ -100,10 +93,9 @@ void MultiPaxosCore::on(NodeId from, const Accept& message, Entries entries) {
     trace_refused(from, entries);
     return;
   }
-  const bool is_below_promise = message.ballot < state_.promised;
-  QUORATE_ASSERT(!is_below_promise || QUORATE_INJECTED_BUG(accept_below_promise),
-                 "nothing is accepted below the promise", message.ballot, state_.promised);
-  if (!is_below_promise && !follow(from)) {
+  QUORATE_ASSERT(message.ballot >= state_.promised, "nothing is accepted below the promise", message.ballot,
+                 state_.promised);
+  if (!follow(from)) {
     return;
   }
   if (const auto other = std::ranges::find_if(entries, [&](const Entry& one) { return one.id.term != message.term; });
@@ -116,9 +108,7 @@ void MultiPaxosCore::on(NodeId from, const Accept& message, Entries entries) {
   if (last.value() > commit_.value() + Follower::kMaxAhead) {
     trace(TracePoint::stale_message_ignored, from.value(), Ballot::of(message.ballot).round);
   } else if (accept(entries, message.term)) {
-    const Term ballot = is_below_promise ? message.ballot : state_.promised;
-    send(from, Accepted{.ballot = ballot, .first = first, .last = last},
-         QUORATE_INJECTED_BUG(ack_before_sync) ? WriteSeq() : log_write_seq_);
+    send(from, Accepted{.ballot = state_.promised, .first = first, .last = last}, log_write_seq_);
   }
   learn_watermark(message.decided);
 }

@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "base/assert.h"
-#include "base/injected_bug.h"
 #include "consensus/contract/membership_codec.h"
 #include "consensus/contract/received_message.h"
 
@@ -241,7 +240,7 @@ bool MultiPaxosCore::admit(NodeId from, const Message& message) {
   const bool is_of_this_ballot_only =
       std::holds_alternative<Promise>(message) || std::holds_alternative<PromisedRun>(message) ||
       std::holds_alternative<HeartbeatResponse>(message) || std::holds_alternative<DecideAck>(message) ||
-      (std::holds_alternative<Accepted>(message) && !QUORATE_INJECTED_BUG(ack_of_older_ballot_counted));
+      std::holds_alternative<Accepted>(message);
   if (is_of_this_ballot_only && ballot != state_.promised) {
     trace(TracePoint::stale_message_ignored, from.value(), Ballot::of(ballot).round);
     return false;
@@ -262,8 +261,7 @@ bool MultiPaxosCore::admit_from_leader(NodeId from, const Message& message) {
     adopt_ballot(ballot, from, RoleCause::higher_message);
     return true;
   }
-  if (ballot == state_.promised ||
-      (std::holds_alternative<Accept>(message) && QUORATE_INJECTED_BUG(accept_below_promise))) {
+  if (ballot == state_.promised) {
     return true;
   }
   if (std::holds_alternative<Accept>(message) || std::holds_alternative<Heartbeat>(message)) {
@@ -305,9 +303,6 @@ void MultiPaxosCore::send(NodeId to, const Message& message, WriteSeq after) {
 // ---- accessors ------------------------------------------------------------------------------------------
 
 std::size_t MultiPaxosCore::needed(Phase phase, std::size_t voters) const {
-  if (phase == Phase::one && QUORATE_INJECTED_BUG(quorums_do_not_intersect)) {
-    return 1;
-  }
   return phase == Phase::one ? config_.quorum_sizes.phase_1_of(voters) : config_.quorum_sizes.phase_2_of(voters);
 }
 

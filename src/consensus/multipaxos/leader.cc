@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/assert.h"
-#include "base/injected_bug.h"
 #include "consensus/contract/message_fields.h"
 #include "consensus/multipaxos/core.h"
 
@@ -76,10 +75,6 @@ void MultiPaxosCore::finish_own_write(LogIndex first, LogIndex last, std::span<c
     write_decided();
   }
   replicate_new(first, commands);
-  if (QUORATE_INJECTED_BUG(leader_counts_itself_early)) {
-    leader_state_->own_accepted.set(first, last, Term(1));
-    advance_chosen();
-  }
 }
 
 // ---- Accepts --------------------------------------------------------------------------------------------
@@ -165,10 +160,6 @@ void MultiPaxosCore::advance_chosen() {
   const LogIndex limit = leader_state_->change ? leader_state_->change->previous() : leader_state_->last;
   for (LogIndex end = chosen_; chosen_ < limit; chosen_ = end) {
     end = std::min(chosen_until(chosen_.next(), voters()), limit);
-    if (end == chosen_ && QUORATE_INJECTED_BUG(gap_skipped_in_commit) && chosen_.next() < limit) {
-      end = std::min(chosen_until(chosen_.next().next(), voters()), limit);
-      end = end == chosen_.next() ? chosen_ : end;
-    }
     if (end == chosen_) {
       break;
     }

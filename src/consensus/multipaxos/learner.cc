@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/assert.h"
-#include "base/injected_bug.h"
 #include "consensus/multipaxos/core.h"
 
 namespace quorate::multipaxos {
@@ -160,8 +159,7 @@ LogIndex MultiPaxosCore::decided_reported_to(NodeId node) const {
   const LogIndex change = memberships_.latest().id.index;
   const bool may_have_left = !leader_state_ && !membership().is_voter(node);
   const bool may_be_noted_only_here = commit_ == change && log_.discarded().index < change;
-  const bool reports_less = may_have_left && (may_be_noted_only_here || QUORATE_INJECTED_BUG(cut_slots_reported_open));
-  return reports_less ? std::min(commit_, change.previous()) : commit_;
+  return may_have_left && may_be_noted_only_here ? std::min(commit_, change.previous()) : commit_;
 }
 
 void MultiPaxosCore::on(NodeId from, const LearnRequest& message) {

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "base/assert.h"
-#include "base/injected_bug.h"
 #include "consensus/contract/membership_codec.h"
 #include "consensus/leadership/membership_change_validation.h"
 #include "consensus/multipaxos/core.h"
@@ -58,7 +57,7 @@ ReconfigureRefusal MultiPaxosCore::why_not_reconfigure(const Membership& target)
 /// True if every phase-1 quorum intersects every phase-2 quorum (P-12). Quorums of different memberships need not be
 /// compared: only the slot of a membership change involves two, and a phase-2 quorum of each must accept that slot.
 bool MultiPaxosCore::quorums_fit(const Membership& membership) const {
-  return config_.quorum_sizes.fit(membership.voters.size()) || QUORATE_INJECTED_BUG(quorums_do_not_intersect);
+  return config_.quorum_sizes.fit(membership.voters.size());
 }
 
 /// True if all members, old and new, have distinct member numbers (see number_of()), so that their ballots differ.

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "base/assert.h"
-#include "base/injected_bug.h"
 #include "consensus/multipaxos/core.h"
 
 namespace quorate::multipaxos {
@@ -129,10 +128,7 @@ void MultiPaxosCore::on(NodeId from, const PromisedRun& message, Entries entries
   }
   for (const Entry& entry : entries) {
     AcceptedValue& found = campaign_->found[entry.id.index];
-    const bool is_higher = QUORATE_INJECTED_BUG(wrong_value_in_phase_1)
-                               ? found.accepted.is_none() || message.accepted < found.accepted
-                               : message.accepted > found.accepted;
-    if (is_higher) {
+    if (message.accepted > found.accepted) {
       found = {message.accepted, entry};
     }
   }
@@ -163,7 +159,7 @@ bool MultiPaxosCore::has_promised(NodeId node, bool unconditionally) const {
 }
 
 void MultiPaxosCore::check_phase_1() {
-  if (is_preparing() && commit_ < chosen_ && !QUORATE_INJECTED_BUG(led_by_promises_of_before)) {
+  if (is_preparing() && commit_ < chosen_) {
     advance_commit();  // commit first: that may change the voters, which invalidates the promises so far
   }
   if (!is_preparing()) {
@@ -174,9 +170,7 @@ void MultiPaxosCore::check_phase_1() {
         std::ranges::count_if(voters(), [&](NodeId node) { return has_promised(node, unconditionally); }));
   };
   const bool has_unconditional_quorum = count(true) >= needed(Phase::one, voters().size());
-  const bool is_skipped =
-      QUORATE_INJECTED_BUG(phase_1_skipped) && heard_any_leader_ && campaign_->own_promise.is_none();
-  if (!has_unconditional_quorum && count(false) < voters().size() && !is_skipped) {
+  if (!has_unconditional_quorum && count(false) < voters().size()) {
     return;
   }
   if (learn_from_acceptors()) {
@@ -199,9 +193,6 @@ bool MultiPaxosCore::learn_from_acceptors() {
     }
   }
   if (furthest == nullptr) {
-    if (commit_ < chosen_ && QUORATE_INJECTED_BUG(led_by_promises_of_before)) {
-      advance_commit();
-    }
     return commit_ < chosen_;  // wait until the decided index is durable on this node
   }
   if (furthest->decided > chosen_ && (!learning_ || learning_->target < furthest->decided)) {
@@ -253,8 +244,7 @@ void MultiPaxosCore::propose_recovered_values() {
   for (LogIndex slot = leader_state_->first; slot <= end; slot = slot.next()) {
     const Term own = log_.accepted_at(slot);
     const auto found = campaign_->found.find(slot);
-    const bool is_ignored = QUORATE_INJECTED_BUG(noop_over_chosen) && own.is_none();
-    if (found != campaign_->found.end() && found->second.accepted > own && !is_ignored) {
+    if (found != campaign_->found.end() && found->second.accepted > own) {
       trace(TracePoint::value_adopted, slot.value(), Ballot::of(found->second.accepted).round);
       put(found->second.entry);
     } else if (own.is_none()) {

@@ -2,7 +2,6 @@
 #include <type_traits>
 #include <variant>
 
-#include "base/injected_bug.h"
 #include "consensus/contract/message_fields.h"
 #include "consensus/multipaxos/acceptor_state.h"
 #include "consensus/multipaxos/ballot.h"
@@ -58,8 +57,7 @@ bool ignores(const consensus::CoreStatus& replica, ByteView message) {
         // Accept is not listed, because an Accept with an old ballot is not ignored: the replica responds with Refused.
         constexpr bool is_for_follower = is_one_of<One, Decide, CampaignNow>;
         if (one.ballot < replica.term) {
-          return is_promise || (is_acceptance && !QUORATE_INJECTED_BUG(ack_of_older_ballot_counted)) || is_for_leader ||
-                 is_for_follower || is_one_of<One, Refused>;
+          return is_promise || is_acceptance || is_for_leader || is_for_follower || is_one_of<One, Refused>;
         }
         if (one.ballot > replica.term) {
           return false;

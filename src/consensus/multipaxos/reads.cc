@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "base/injected_bug.h"
 #include "consensus/multipaxos/core.h"
 
 namespace quorate::multipaxos {
@@ -11,8 +10,7 @@ using namespace consensus;  // NOLINT(google-build-using-namespace)
 
 /// A new leader does not know what earlier leaders have decided until its own first slot is decided (L-02).
 bool MultiPaxosCore::has_committed_in_term() const {
-  return (!leader_state_->own_from.is_none() && commit_ >= leader_state_->own_from) ||
-         QUORATE_INJECTED_BUG(read_before_own_slot);
+  return !leader_state_->own_from.is_none() && commit_ >= leader_state_->own_from;
 }
 
 /// A heartbeat round confirms this node's leadership once a phase-2 quorum has responded: none of those voters had
@@ -31,8 +29,7 @@ void MultiPaxosCore::confirm_round() {
     return quorum::reached_by_count<std::uint64_t>(those, round_of, needed(Phase::two, those.size()));
   };
   std::uint64_t confirmed = confirmed_by(voters());
-  if (leader_state_->change && chosen_ >= *leader_state_->change &&
-      !QUORATE_INJECTED_BUG(read_confirmed_by_old_members)) {
+  if (leader_state_->change && chosen_ >= *leader_state_->change) {
     confirmed = std::min(confirmed, confirmed_by(target_membership().voters));
   }
   leader_state_->confirmed_round = std::max(leader_state_->confirmed_round, confirmed);

@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "base/assert.h"
-#include "base/injected_bug.h"
 #include "consensus/multipaxos/core.h"
 
 namespace quorate::multipaxos {
@@ -68,8 +67,8 @@ void MultiPaxosCore::handle(const SnapshotReceived& input) {
     become_follower(NodeId(), RoleCause::members_changed);
     reset_election_timer(LeaderContact::none);
   }
-  output_.write().emplace_back(
-      ResetTo{input.id, input.membership, input.generation, !QUORATE_INJECTED_BUG(snapshot_drops_slots)});
+  output_.write().emplace_back(ResetTo{
+      .snapshot = input.id, .membership = input.membership, .generation = input.generation, .keeps_later = true});
   log_write_seq_ = output_.issued();
   log_.discard_below(input.id);
   chosen_ = std::max(chosen_, input.id.index);

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/assert.h"
-#include "base/injected_bug.h"
 #include "consensus/paxos/core.h"
 
 namespace quorate::paxos {
@@ -48,11 +47,7 @@ void PaxosCore::on(NodeId from, const Prepare& message) {
     Cell& cell = cell_of(message.cell);
     trace(TracePoint::promise_given, from.value(), message.ballot.round);
     cell.promised = message.ballot;
-    if (QUORATE_INJECTED_BUG(promise_forgotten)) {
-      highest_round_ = std::max(highest_round_, message.ballot.round);  // the promise is sent, but not written to disk
-    } else {
-      write(cells_.find(message.cell)->first, cell);
-    }
+    write(cells_.find(message.cell)->first, cell);
     send(from, Promise{message.cell, message.ballot, cell.accepted, cell.value.view()}, cell.written);
     return;
   }
@@ -74,7 +69,7 @@ void PaxosCore::on(NodeId from, const Accept& message) {
   const auto known = cells_.find(message.cell);
   const Cell nothing;
   const Ballot promise = known == cells_.end() ? floor_ : promised(known->second);
-  if (message.ballot < promise && !QUORATE_INJECTED_BUG(accept_below_promise)) {
+  if (message.ballot < promise) {
     trace(TracePoint::accept_refused, from.value(), message.ballot.round);
     refuse(from, message.cell, message.ballot, known == cells_.end() ? nothing : known->second);
     return;
@@ -90,8 +85,7 @@ void PaxosCore::on(NodeId from, const Accept& message) {
     cell.value = Buffer::copy_of(message.value);
     write(cells_.find(message.cell)->first, cell);
   }
-  send(from, Accepted{message.cell, message.ballot},
-       QUORATE_INJECTED_BUG(accepted_before_durable) ? WriteSeq() : cell.written);
+  send(from, Accepted{message.cell, message.ballot}, cell.written);
 }
 
 // ---- the proposer's own acceptor: the same rules, without messages ------------------------------------------

@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "base/assert.h"
-#include "base/injected_bug.h"
 #include "consensus/contract/received_message.h"
 
 namespace quorate::paxos {
@@ -170,9 +169,7 @@ Cell& PaxosCore::cell_of(ByteView name) {
 
 // ---- accessors ------------------------------------------------------------------------------------------
 
-bool PaxosCore::votes() const {
-  return is_voter(config_.self) && (!is_uncertain() || QUORATE_INJECTED_BUG(wiped_acceptor_votes));
-}
+bool PaxosCore::votes() const { return is_voter(config_.self) && !is_uncertain(); }
 
 std::size_t PaxosCore::needed(Phase phase) const {
   const std::size_t count = voters().size();

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/assert.h"
-#include "base/injected_bug.h"
 #include "consensus/contract/message_fields.h"
 #include "consensus/paxos/core.h"
 
@@ -57,9 +56,7 @@ void PaxosCore::begin_round(const Buffer& name, Attempt& attempt) {
   const Ballot& seen = cell == cells_.end() ? floor_ : std::max(floor_, cell->second.promised);
   attempt.phase = Phase::preparing;
   const std::uint64_t round = std::max({seen.round, attempt.ballot.round, attempt.refused_for.round}) + 1;
-  const Incarnation incarnation =
-      QUORATE_INJECTED_BUG(ballot_without_incarnation) ? Incarnation(1) : config_.incarnation;
-  attempt.ballot = {.round = round, .proposer = config_.self, .incarnation = incarnation};
+  attempt.ballot = {.round = round, .proposer = config_.self, .incarnation = config_.incarnation};
   attempt.found = {};
   attempt.value = {};
   attempt.tally.clear();
@@ -109,16 +106,12 @@ void PaxosCore::check_phase_1(const Buffer& name, Attempt& attempt) {
     }
     return;
   }
-  if (attempt.found.is_none() || (QUORATE_INJECTED_BUG(own_value_over_found) && attempt.client_value)) {
+  if (attempt.found.is_none()) {
     trace(TracePoint::own_value_proposed, attempt.ballot.round);
     attempt.value = *attempt.client_value;
   } else {
     trace(attempt.client_value ? TracePoint::value_adopted : TracePoint::read_finishes, attempt.ballot.round,
           attempt.found.round);
-    if (QUORATE_INJECTED_BUG(reader_takes_found_for_chosen) && !attempt.client_value) {
-      decide(name, Buffer(attempt.value));
-      return;
-    }
   }
   begin_phase_2(name, attempt);
 }
@@ -154,8 +147,7 @@ void PaxosCore::check_phase_2(const Buffer& name, Attempt& attempt) {
 // ---- responses ------------------------------------------------------------------------------------------
 
 quorum::Outcome PaxosCore::outcome_of(const Attempt& attempt) const {
-  const std::size_t needed_votes =
-      attempt.phase == Phase::preparing && QUORATE_INJECTED_BUG(quorums_do_not_intersect) ? 1 : needed(attempt.phase);
+  const std::size_t needed_votes = needed(attempt.phase);
   std::size_t granted = 0;
   std::size_t missing = 0;
   for (const NodeId voter : voters()) {
@@ -188,17 +180,13 @@ void PaxosCore::count(NodeId from, Buffer name, Attempt& attempt, bool granted) 
 void PaxosCore::on(NodeId from, const Promise& message) {
   const auto at = attempts_.find(message.cell);
   const bool is_of_this_round =
-      at != attempts_.end() && at->second.phase == Phase::preparing &&
-      (at->second.ballot == message.ballot || QUORATE_INJECTED_BUG(promise_of_older_round_counts));
+      at != attempts_.end() && at->second.phase == Phase::preparing && at->second.ballot == message.ballot;
   if (!is_of_this_round || !is_voter(from)) {
     trace(TracePoint::promise_late, from.value(), message.ballot.round);
     return;
   }
   Attempt& attempt = at->second;
-  const bool is_better = QUORATE_INJECTED_BUG(wrong_value_in_phase_1)
-                             ? attempt.found.is_none() || message.accepted < attempt.found
-                             : message.accepted > attempt.found;
-  if (!message.accepted.is_none() && is_better) {
+  if (!message.accepted.is_none() && message.accepted > attempt.found) {
     attempt.found = message.accepted;
     attempt.value = Buffer::copy_of(message.value);
   }

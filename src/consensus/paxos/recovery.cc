@@ -14,7 +14,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/injected_bug.h"
 #include "consensus/paxos/core.h"
 
 namespace quorate::paxos {
@@ -125,7 +124,7 @@ void PaxosCore::check_recovery() {
   // Responses from all voters suffice even if each may have lost its last write: at least one voter still has each
   // chosen value. That does not hold if this node has lost durable data.
   const bool is_unanimous = !is_damaged() && all + 1 == voters().size();
-  if (sure >= needed(Phase::preparing) || is_unanimous || QUORATE_INJECTED_BUG(recovered_without_quorum)) {
+  if (sure >= needed(Phase::preparing) || is_unanimous) {
     write_recovered_state();
   }
 }

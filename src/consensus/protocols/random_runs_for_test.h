@@ -1,12 +1,11 @@
 #pragma once
 // Selects the random schedules that a test runs. QUORATE_RANDOM_RUNS and QUORATE_RANDOM_SEED choose them; a single
-// schedule is printed. In a build with injected bugs QUORATE_INJECTED_BUG names the bug that the test must find.
+// schedule is printed.
 
 #include <cstdio>
 #include <cstdlib>
 #include <string>
 
-#include "base/injected_bug.h"
 #include "testing/scenarios/cluster.h"
 
 namespace quorate::protocols {
@@ -24,10 +23,6 @@ struct RandomRuns {
 
 /// The runs selected by the environment variables, else `count` from seed 1 on.
 inline RandomRuns choose_runs(std::uint64_t count) {
-#ifdef QUORATE_INJECTED_BUGS
-  const char* injected_bug = std::getenv("QUORATE_INJECTED_BUG");
-  activate_injected_bug(injected_bug == nullptr ? "" : injected_bug);
-#endif
   const auto from_environment = [](const char* variable, std::uint64_t otherwise) {
     const char* text = std::getenv(variable);
     return text == nullptr ? otherwise : std::strtoull(text, nullptr, 10);

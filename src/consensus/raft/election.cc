@@ -1,7 +1,7 @@
 // Raft's election messages and their handlers. ../replicated_log/election.h counts the votes and changes roles.
 // ../leadership/election_timeout.h decides when an election begins.
+// Each trace point names the case that its branch handles. The scenarios in testdata/ show these names.
 
-#include "base/injected_bug.h"
 #include "consensus/raft/core.h"
 
 namespace quorate::raft {
@@ -10,6 +10,7 @@ using namespace consensus;  // NOLINT(google-build-using-namespace)
 
 // ---- asking for votes -----------------------------------------------------------------------------------
 
+/// Pre-vote (thesis 9.6): asks whether this node could win the next term, without starting that term.
 void RaftCore::become_pre_candidate() {
   trace(TracePoint::pre_vote_started, hard_.term.value());
   begin_pre_campaign();
@@ -17,6 +18,7 @@ void RaftCore::become_pre_candidate() {
   count_vote(config_.self, true, uncertain_tail_);
 }
 
+/// Starts the next term, votes for this node, and requests the other votes (paper 5.2).
 void RaftCore::become_candidate(bool by_transfer) {
   begin_campaign(hard_.term.next(), by_transfer);
   send_vote_request(VoteRequest{.term = hard_.term, .last = log_.last(), .by_transfer = by_transfer});
@@ -30,7 +32,7 @@ bool RaftCore::is_up_to_date(const EntryId& last) const {
   const auto covers = [&last](const EntryId& own) {
     return last.term > own.term || (last.term == own.term && last.index >= own.index);
   };
-  return covers(log_.last()) && (covers(repair_.loss().end) || QUORATE_INJECTED_BUG(damaged_replica_counts));
+  return covers(log_.last()) && covers(repair_.loss().end);
 }
 
 void RaftCore::on(NodeId from, const PreVoteRequest& message) {
@@ -41,7 +43,7 @@ void RaftCore::on(NodeId from, const PreVoteRequest& message) {
     trace(TracePoint::pre_vote_refused_leader_alive, from.value());
   } else if (message.term <= hard_.term) {
     trace(TracePoint::pre_vote_refused_old_term, from.value(), message.term.value());
-  } else if (!is_up_to_date(message.last) && !QUORATE_INJECTED_BUG(vote_for_shorter_log)) {
+  } else if (!is_up_to_date(message.last)) {
     trace(TracePoint::pre_vote_refused_log_behind, from.value());
   } else {
     trace(TracePoint::pre_vote_granted, from.value(), message.term.value());
@@ -76,6 +78,7 @@ void RaftCore::on(NodeId from, const PreVoteResponse& message) {
   count_vote(from, message.granted, message.conditional);
 }
 
+/// The receiver of RequestVote (paper, figure 2). A node that hears from a leader ignores it (thesis 4.2.3).
 void RaftCore::on(NodeId from, const VoteRequest& message) {
   if (message.term > hard_.term) {
     if (config_.check_quorum && !message.by_transfer && trusts_leader()) {
@@ -92,9 +95,9 @@ void RaftCore::on(NodeId from, const VoteRequest& message) {
   } else if (hard_.vote == from) {
     trace(TracePoint::vote_repeated, from.value(), hard_.term.value());
     granted = true;
-  } else if ((!hard_.vote.is_none() || !leader_.is_none()) && !QUORATE_INJECTED_BUG(vote_given_twice)) {
+  } else if (!hard_.vote.is_none() || !leader_.is_none()) {
     trace(TracePoint::vote_refused_already_voted, from.value(), hard_.term.value());
-  } else if (!is_up_to_date(message.last) && !QUORATE_INJECTED_BUG(vote_for_shorter_log)) {
+  } else if (!is_up_to_date(message.last)) {
     trace(TracePoint::vote_refused_log_behind, from.value(), hard_.term.value());
   } else {
     trace(uncertain_tail_ ? TracePoint::vote_granted_conditionally : TracePoint::vote_granted, from.value(),
@@ -104,12 +107,12 @@ void RaftCore::on(NodeId from, const VoteRequest& message) {
     write_state();
     reset_election_timer(LeaderContact::none);
   }
-  send_vote(from, VoteResponse{.term = hard_.term, .granted = granted, .conditional = uncertain_tail_});
+  // Like every message, the response is sent only when the term and the vote are durable.
+  send(from, VoteResponse{.term = hard_.term, .granted = granted, .conditional = uncertain_tail_});
 }
 
 void RaftCore::on(NodeId from, const VoteResponse& message) {
-  const bool is_stale = message.term != hard_.term && !QUORATE_INJECTED_BUG(stale_vote_counted);
-  if (role_ != Role::candidate || is_stale) {
+  if (role_ != Role::candidate || message.term != hard_.term) {
     trace(Point::stale_vote_ignored, from.value(), message.term.value());
     return;
   }

@@ -73,12 +73,6 @@ void ReplicatedLogCore<Types>::on(NodeId from, const AppendAccepted& message) {
     trace(Point::stale_message_ignored, from.value(), message.term.value());
     return;
   }
-  if (QUORATE_INJECTED_BUG(early_ack_refused) && follower->match().is_none() &&
-      log_.term_at(message.match.previous()) == hard_.term) {
-    // This injected bug reproduces ZOOKEEPER-4685: acknowledgements are ignored until the term's first entry is
-    // acknowledged separately.
-    return;
-  }
   if (follower->mode() == Progress::Mode::snapshot && message.match >= log_.discarded().index) {
     follower->probe_from(std::max(follower->match(), message.match).next());  // the snapshot is no longer needed
   }
@@ -106,7 +100,7 @@ void ReplicatedLogCore<Types>::on(NodeId from, const AppendRejected& message) {
     follower->has_loss = true;
     // A follower that has lost its log rejects entries that it had acknowledged. The code below would ignore such a
     // rejection as stale, and the follower would never be sent a snapshot.
-    if (follower->has_lost_log(message.hint.index) && !QUORATE_INJECTED_BUG(uninitialized_rejection_ignored)) {
+    if (follower->has_lost_log(message.hint.index)) {
       trace(Point::follower_lost_log, from.value(), follower->match().value());
       follower->on_restarted();
       replicate_to(*follower, true);
@@ -118,9 +112,6 @@ void ReplicatedLogCore<Types>::on(NodeId from, const AppendRejected& message) {
     return;
   }
   const LogIndex hint = std::min(message.hint.index, message.rejected.previous());
-  if (QUORATE_INJECTED_BUG(reject_counted_as_ack)) {
-    (void)follower->on_accepted(hint);  // injected bug for scenario R-08
-  }
   if (hint < log_.discarded().index) {
     send_snapshot(*follower);
     return;
@@ -139,11 +130,6 @@ template <class Types>
 void ReplicatedLogCore<Types>::handle_append_entries(NodeId from, EntryId previous, LogIndex leader_commit,
                                                      Entries entries) {
   const LogIndex covered(previous.index.value() + entries.size());
-  const AppendBugs bugs = injected_append_bugs(previous);
-  if (bugs.acks_unwritten) {
-    send(from, AppendAccepted{.term = hard_.term, .match = covered});
-    return;
-  }
   if (previous.index < log_.discarded().index) {
     // Discarded entries are committed, so they equal the leader's: only later ones can be new.
     const std::uint64_t known =
@@ -157,13 +143,13 @@ void ReplicatedLogCore<Types>::handle_append_entries(NodeId from, EntryId previo
     return;
   }
   verified_ = std::max(verified_, covered);  // the log equals the leader's up to here
-  learn_commit(bugs.commits_all ? covered : leader_commit);
+  learn_commit(leader_commit);
   send(from,
        AppendAccepted{.term = hard_.term,
                       .match = covered,
                       .uncounted = !repair_.may_vote(),
                       .loss = repair_.loss_to_report(config_)},
-       bugs.acks_unsynced ? WriteSeq() : log_write_seq_);
+       log_write_seq_);
 }
 
 /// Rejects an append, with a hint that names the last entry at which the logs can still agree. The hint lets the leader
@@ -207,12 +193,10 @@ bool ReplicatedLogCore<Types>::store(Entries entries) {
   while (known < entries.size() && log_.has(entries[known].id)) {
     ++known;
   }
-  inject_kept_conflicts(entries, known);
   if (known > 0) {
     trace(Point::entries_already_there, known);
   }
   if (known == entries.size()) {
-    inject_truncation_after(entries);
     return true;
   }
   entries = entries.subspan(known);
@@ -268,7 +252,7 @@ void ReplicatedLogCore<Types>::truncate_from(LogIndex index) {
   log_.truncate_from(index);
   verified_ = std::min(verified_, log_.last_index());
   const LogIndex rolled_back = memberships_.latest().id.index;
-  if (!QUORATE_INJECTED_BUG(membership_not_rolled_back) && memberships_.truncate_from(index)) {
+  if (memberships_.truncate_from(index)) {
     trace(Point::membership_rolled_back, rolled_back.value());
     const MembershipHistory::Version& latest = memberships_.latest();
     emit(ConfigurationChanged{

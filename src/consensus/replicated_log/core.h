@@ -25,7 +25,6 @@
 #include <vector>
 
 #include "base/assert.h"
-#include "base/injected_bug.h"
 #include "consensus/contract/membership_codec.h"
 #include "consensus/contract/message_fields.h"
 #include "consensus/contract/received_message.h"
@@ -111,8 +110,6 @@ class ReplicatedLogCore : public LeaderBasedCore<typename Types::Core, Replicate
   void adopt_term(Term term, NodeId leader, RoleCause cause);
   void change_role(Role role, NodeId leader, RoleCause cause);
   void send_vote_request(const Message& question) { context().send_to_voters(encode(question)); }
-  /// Sends the response to a candidate once the vote is durable.
-  void send_vote(NodeId to, const Message& response);
   void count_vote(NodeId from, bool granted, bool conditional);
   void check_campaign();
   void retry_split_vote();
@@ -209,18 +206,6 @@ class ReplicatedLogCore : public LeaderBasedCore<typename Types::Core, Replicate
   void step_down_if_removed();
   void try_transfer();
   void on(NodeId from, const TimeoutNow& message);
-
-  // ---- injected_bugs.h
-  struct AppendBugs {
-    bool acks_unwritten;
-    bool acks_unsynced;
-    bool commits_all;
-  };
-  [[nodiscard]] AppendBugs injected_append_bugs(EntryId previous) const;
-  void inject_kept_conflicts(Entries entries, std::size_t& known) const;
-  void inject_truncation_after(Entries entries);
-  [[nodiscard]] bool injected_election_by_learners() const;
-  [[nodiscard]] bool injected_forced_snapshot(EntryId id) const;
 
   // ---- accessors
   [[nodiscard]] std::uint64_t round() const { return hard_.term.value(); }
@@ -590,7 +575,6 @@ void ReplicatedLogCore<Types>::notify_deposed_leader(NodeId from, const One& mes
 #include "consensus/replicated_log/append_entries.h"
 #include "consensus/replicated_log/election.h"
 #include "consensus/replicated_log/follower.h"
-#include "consensus/replicated_log/injected_bugs.h"
 #include "consensus/replicated_log/leader.h"
 #include "consensus/replicated_log/leadership_transfer.h"
 #include "consensus/replicated_log/membership.h"

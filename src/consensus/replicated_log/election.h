@@ -132,16 +132,6 @@ Duration::rep ReplicatedLogCore<Types>::election_back_off() const {
 // ---- votes ----------------------------------------------------------------------------------------------
 
 template <class Types>
-void ReplicatedLogCore<Types>::send_vote(NodeId to, const Message& response) {
-  const WriteSeq written = output_.state_write();
-  if (QUORATE_INJECTED_BUG(vote_not_persisted)) {
-    output_.injected_bug_state_write(WriteSeq());  // the response leaves before the vote is durable (ZOOKEEPER-335)
-  }
-  send(to, response);
-  output_.injected_bug_state_write(written);
-}
-
-template <class Types>
 void ReplicatedLogCore<Types>::count_vote(NodeId from, bool granted, bool conditional) {
   campaign_->votes.record(from, granted);
   if (!granted || !conditional) {
@@ -154,7 +144,7 @@ template <class Types>
 void ReplicatedLogCore<Types>::check_campaign() {
   const bool has_unconditional_quorum = campaign_->unconditional_votes.outcome(voters()) == quorum::Outcome::won;
   const bool is_unanimous = campaign_->votes.is_unanimous(voters());
-  if (has_unconditional_quorum || is_unanimous || injected_election_by_learners()) {
+  if (has_unconditional_quorum || is_unanimous) {
     if (!has_unconditional_quorum) {
       // All voters have granted their votes, so no voter's log is more up to date than this node's. Conditional votes
       // (from damaged disks) therefore count too.

@@ -111,8 +111,6 @@ void ReplicatedLogCore<Types>::learn_commit(LogIndex leader_commit) {
   const LogIndex known = std::min(leader_commit, verified_);
   if (known > commit_) {
     set_commit(known);
-  } else if (known < commit_ && QUORATE_INJECTED_BUG(commit_regress)) {
-    commit_ = known;  // injected bug for scenario R-06
   }
   settle_tail(leader_commit);
   repair_.on_leader_commit(leader_commit);

@@ -46,10 +46,6 @@ void ReplicatedLogCore<Types>::finish_own_append(std::span<const Proposal> comma
   verified_ = log_.last_index();
   leader_state_->own_writes.push_back({output_.issued(), log_.last_index()});
   replicate_new(LogIndex(log_.last_index().value() + 1 - std::max<std::size_t>(commands.size(), 1)), commands);
-  if (QUORATE_INJECTED_BUG(leader_counts_itself_early)) {
-    leader_state_->own_match = log_.last_index();
-    advance_commit();
-  }
 }
 
 // ---- commits --------------------------------------------------------------------------------------------
@@ -63,16 +59,12 @@ void ReplicatedLogCore<Types>::advance_commit() {
     const Progress* follower = find_follower(node);
     return follower == nullptr || !follower->counts ? LogIndex() : follower->match();
   };
-  quorum::Voters deciding = voters();
-  if (QUORATE_INJECTED_BUG(commit_without_weights)) {
-    deciding.weights = {};
-  }
-  const LogIndex reached = quorum::reached_by_quorum<LogIndex>(deciding, match_of);
+  const LogIndex reached = quorum::reached_by_quorum<LogIndex>(voters(), match_of);
   if (reached <= commit_) {
     return;
   }
   const Term term = log_.term_at(reached).value_or(Term());
-  if (term != hard_.term && !QUORATE_INJECTED_BUG(commit_older_term_by_counting)) {
+  if (term != hard_.term) {
     // An entry of an older term can still be replaced, even if a quorum has it (paper, figure 8). So it is committed
     // only together with an entry of this term.
     trace(Point::older_term_not_committed, reached.value(), term.value());

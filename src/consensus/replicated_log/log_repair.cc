@@ -5,7 +5,7 @@
 
 namespace quorate::consensus {
 
-LogRepair::LogRepair(const Loss& loss) : loss_(QUORATE_INJECTED_BUG(damaged_replica_counts) ? Loss() : loss) {}
+LogRepair::LogRepair(const Loss& loss) : loss_(loss) {}
 
 /// Asks other voters for their current terms, and retries on a timer. It sends a ReadRequest, because that message
 /// type already guards against stale responses that were meant for an earlier incarnation (L-03).
@@ -64,8 +64,7 @@ bool LogRepair::is_complete(const StepContext& replica, LogIndex verified) const
   }
   const bool has_all_committed =
       !replica.leader.is_none() && leader_commit_ <= verified && replica.log.term_at(leader_commit_) == replica.term;
-  const bool may_still_be_counted = replica.config.may_quiesce && has_lost_tail && loss_.end.term == replica.term &&
-                                    !QUORATE_INJECTED_BUG(uninitialized_repaired_early);
+  const bool may_still_be_counted = replica.config.may_quiesce && has_lost_tail && loss_.end.term == replica.term;
   return has_all_committed && !may_still_be_counted && (may_vote() || voters_to_query(replica).empty());
 }
 

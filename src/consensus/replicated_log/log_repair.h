@@ -27,7 +27,6 @@
 #include <vector>
 
 #include "base/hash.h"
-#include "base/injected_bug.h"
 #include "consensus/contract/core.h"
 #include "consensus/replicated_log/step_context.h"
 
@@ -41,9 +40,7 @@ class LogRepair {
   [[nodiscard]] bool is_damaged() const { return loss_.kind != Loss::Kind::none; }
   /// False if disk damage destroyed the record of the replica's votes and acknowledgements. Such a replica grants no
   /// votes and counts toward no quorum.
-  [[nodiscard]] bool may_vote() const {
-    return loss_.kind != Loss::Kind::promises || QUORATE_INJECTED_BUG(damaged_replica_counts);
-  }
+  [[nodiscard]] bool may_vote() const { return loss_.kind != Loss::Kind::promises; }
   /// The value of the field `loss` in the replica's responses.
   [[nodiscard]] std::uint64_t loss_to_report(const CoreConfig& config) const {
     return config.may_quiesce ? static_cast<std::uint64_t>(loss_.kind) : 0;

@@ -37,7 +37,7 @@ ReconfigureRefusal ReplicatedLogCore<Types>::why_not_reconfigure(const Membershi
   // A leader of an earlier term may have appended another change that this leader does not know about. Two different
   // changes of the same membership can have majorities without a common node (M-01). That cannot happen once the leader
   // has committed an entry of its own term.
-  if (log_.term_at(commit_) != hard_.term && !QUORATE_INJECTED_BUG(membership_before_own_term)) {
+  if (log_.term_at(commit_) != hard_.term) {
     return ReconfigureRefusal::no_own_entry_committed;
   }
   if (memberships_.latest().id.index > commit_ || membership().is_joint()) {

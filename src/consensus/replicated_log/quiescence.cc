@@ -4,8 +4,6 @@
 #include <utility>
 #include <variant>
 
-#include "base/injected_bug.h"
-
 namespace quorate::consensus {
 namespace {
 
@@ -32,8 +30,7 @@ bool is_caught_up(const StepContext& replica, const Progress& follower) {
 /// True if the leader must wait for this follower before quiescing: it is connected but not caught up. A disconnected
 /// follower is not waited for, because PeerUp will announce its return. So a group can quiesce while a member is down.
 bool is_awaited(const StepContext& replica, const Progress& follower) {
-  return replica.links.is_up(follower.node()) && !is_caught_up(replica, follower) &&
-         !QUORATE_INJECTED_BUG(quiesces_without_member);
+  return replica.links.is_up(follower.node()) && !is_caught_up(replica, follower);
 }
 
 bool awaits_follower(const StepContext& replica) {
@@ -63,7 +60,7 @@ void quiesce_followers(const StepContext& replica) {
 // ---- each step ------------------------------------------------------------------------------------------
 
 void Quiescence::begin_step(const StepContext& replica, const Input& input) {
-  if (!is_quiesced_ || replica.leader_state != nullptr || QUORATE_INJECTED_BUG(request_does_not_wake)) {
+  if (!is_quiesced_ || replica.leader_state != nullptr) {
     return;
   }
   if (std::holds_alternative<Read>(input)) {
@@ -112,7 +109,7 @@ bool Quiescence::is_idle(const StepContext& replica) const {
     const Progress* follower = progress_of(replica, node);
     return node == replica.config.self || (follower != nullptr && is_caught_up(replica, *follower));
   };
-  return quorum::has_quorum(replica.voters, has_all) || (is_quiesced_ && QUORATE_INJECTED_BUG(quiesces_without_quorum));
+  return quorum::has_quorum(replica.voters, has_all);
 }
 
 bool Quiescence::is_quiesced_with(const StepContext& replica, const Progress& follower) const {
@@ -218,9 +215,6 @@ bool Quiescence::on_peer_without_leader(const StepContext& replica, NodeId node)
     note_awake(replica, node);
     return false;
   }
-  if (QUORATE_INJECTED_BUG(quiesced_follower_ignores_candidates)) {
-    return false;
-  }
   if (node == replica.leader) {
     distrust_leader(replica);
     return true;
@@ -246,7 +240,7 @@ bool Quiescence::on_peer_up(const StepContext& replica, NodeId node, bool has_re
 }
 
 bool Quiescence::on_peer_down(const StepContext& replica, NodeId node) {
-  if (node != replica.leader || (is_quiesced_ && QUORATE_INJECTED_BUG(quiesces_without_link))) {
+  if (node != replica.leader) {
     return false;
   }
   distrust_leader(replica);

@@ -8,7 +8,7 @@ namespace quorate::consensus {
 /// True if an entry of the current term is committed. Until then, a new leader's commit index may be stale (L-02).
 template <class Types>
 bool ReplicatedLogCore<Types>::has_committed_in_term() const {
-  return log_.term_at(commit_) == hard_.term || QUORATE_INJECTED_BUG(read_before_own_term);
+  return log_.term_at(commit_) == hard_.term;
 }
 
 template <class Types>

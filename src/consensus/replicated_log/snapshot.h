@@ -71,7 +71,7 @@ void ReplicatedLogCore<Types>::handle(const SnapshotOffered& input) {
 
 template <class Types>
 void ReplicatedLogCore<Types>::handle(const SnapshotReceived& input) {
-  if (!injected_forced_snapshot(input.id) && has_all_of(input.id)) {
+  if (has_all_of(input.id)) {
     trace(Point::snapshot_outrun_by_log, input.id.index.value(), commit_.value());
     return;
   }

@@ -1,7 +1,6 @@
 #pragma once
 // Identifies the messages that can no longer have an effect on a replica, for the model checker (Protocol::ignores).
 
-#include "base/injected_bug.h"
 #include "consensus/contract/core.h"
 #include "consensus/replicated_log/common_messages.h"
 
@@ -16,7 +15,7 @@ template <class Vote, class One>
   constexpr bool is_for_leader = is_one_of<One, AppendAccepted, AppendRejected, HeartbeatResponse>;
   constexpr bool is_for_follower = is_one_of<One, CommitNotice, ReadResponse, TimeoutNow>;
   if (message.term < replica.term) {
-    return (is_vote && !QUORATE_INJECTED_BUG(stale_vote_counted)) || is_for_leader || is_for_follower;
+    return is_vote || is_for_leader || is_for_follower;
   }
   // A follower or learner can never become the leader of its current term: only a candidate of that term can, and a new
   // campaign starts a new term.

@@ -8,7 +8,6 @@
 #include <string_view>
 #include <variant>
 
-#include "base/injected_bug.h"
 #include "consensus/contract/core.h"
 #include "consensus/contract/step_output.h"
 #include "consensus/leadership/leader_based_core.h"
@@ -53,7 +52,7 @@ struct StepContext {
   void send_to_voters(const Buffer& bytes) const {
     const Membership& members = memberships.current();
     for (const NodeId node : members.all_nodes()) {
-      if (node != config.self && (members.is_voter(node) || QUORATE_INJECTED_BUG(learners_elect))) {
+      if (node != config.self && members.is_voter(node)) {
         output.send(node, bytes);
       }
     }

@@ -6,7 +6,6 @@
 
 #include <algorithm>
 
-#include "base/injected_bug.h"
 #include "consensus/zab/core.h"
 
 namespace quorate::zab {
@@ -17,19 +16,17 @@ using namespace consensus;  // NOLINT(google-build-using-namespace)
 
 void ZabCore::become_candidate(bool by_transfer) {
   const Term highest = role_ == Role::pre_candidate ? std::max(hard_.term, highest_epoch_) : hard_.term;
-  const bool is_used_twice = QUORATE_INJECTED_BUG(epoch_used_twice) && !highest.is_none();  // ZOOKEEPER-1343
   histories_.clear();
-  begin_campaign(is_used_twice ? highest : highest.next(), by_transfer);
+  begin_campaign(highest.next(), by_transfer);
   send_vote_request(NewEpoch{.term = hard_.term, .by_transfer = by_transfer});
 }
 
 void ZabCore::on(NodeId from, const AckEpoch& message) {
-  const bool is_stale = message.term != hard_.term && !QUORATE_INJECTED_BUG(stale_vote_counted);
-  if (role_ != Role::candidate || is_stale) {
+  if (role_ != Role::candidate || message.term != hard_.term) {
     trace(Point::stale_vote_ignored, from.value(), message.term.value());
     return;
   }
-  const bool is_behind = is_newer(message.last, history_end()) && !QUORATE_INJECTED_BUG(vote_for_shorter_log);
+  const bool is_behind = is_newer(message.last, history_end());
   if (message.promised && is_behind) {
     trace(TracePoint::newer_history_found, from.value(), message.last.index.value());
   }
@@ -59,7 +56,7 @@ void ZabCore::on(NodeId from, const NewEpoch& message) {
   } else if (hard_.vote == from) {
     trace(TracePoint::promise_repeated, from.value(), hard_.term.value());
     promised = true;
-  } else if ((!hard_.vote.is_none() || !leader_.is_none()) && !QUORATE_INJECTED_BUG(vote_given_twice)) {
+  } else if (!hard_.vote.is_none() || !leader_.is_none()) {
     trace(TracePoint::epoch_refused_already_promised, from.value(), hard_.term.value());
   } else {
     trace(uncertain_tail_ ? TracePoint::epoch_promised_conditionally : TracePoint::epoch_promised, from.value(),
@@ -69,8 +66,8 @@ void ZabCore::on(NodeId from, const NewEpoch& message) {
     write_state();
     reset_election_timer(LeaderContact::none);
   }
-  send_vote(from,
-            AckEpoch{.term = hard_.term, .last = history_end(), .promised = promised, .conditional = uncertain_tail_});
+  // Like every message, the response is sent only when the promise is durable.
+  send(from, AckEpoch{.term = hard_.term, .last = history_end(), .promised = promised, .conditional = uncertain_tail_});
 }
 
 // ---- phase 2 --------------------------------------------------------------------------------------------

@@ -9,24 +9,15 @@
 #include <algorithm>
 #include <tuple>
 
-#include "base/injected_bug.h"
 #include "consensus/zab/core.h"
 
 namespace quorate::zab {
 
 using namespace consensus;  // NOLINT(google-build-using-namespace)
 
-bool is_newer(const EntryId& a, const EntryId& b) {
-  if (QUORATE_INJECTED_BUG(counter_overflows_into_epoch)) {  // ZOOKEEPER-1277
-    return a.term.value() + a.index.value() > b.term.value() + b.index.value();
-  }
-  return std::tie(a.term, a.index) > std::tie(b.term, b.index);
-}
+bool is_newer(const EntryId& a, const EntryId& b) { return std::tie(a.term, a.index) > std::tie(b.term, b.index); }
 
 EntryId ZabCore::history_end() const {
-  if (QUORATE_INJECTED_BUG(epoch_ahead_of_history)) {  // ZOOKEEPER-4643
-    return {log_.last_index(), hard_.term};
-  }
   return is_newer(repair_.loss().end, log_.last()) ? repair_.loss().end : log_.last();
 }
 
@@ -41,7 +32,7 @@ void ZabCore::become_pre_candidate() {
 
 void ZabCore::on(NodeId from, const Notification& message) {
   const bool is_looking = (role_ == Role::pre_candidate && !looks_again_) || role_ == Role::candidate;
-  const bool is_behind = is_newer(history_end(), message.last) && !QUORATE_INJECTED_BUG(vote_for_shorter_log);
+  const bool is_behind = is_newer(history_end(), message.last);
   const bool has_lower_id = is_looking && from < config_.self && !is_newer(message.last, history_end());
   const bool granted = repair_.may_vote() && !trusts_leader() && !is_behind && !has_lower_id;
   if (granted) {

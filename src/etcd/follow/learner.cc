@@ -4,7 +4,6 @@
 #include <string>
 #include <utility>
 
-#include "base/injected_bug.h"
 #include "codec/proto_fields.h"
 #include "etcd/files/backup/wal_commands.h"
 
@@ -29,10 +28,8 @@ void Learner::handle(RaftMessage message) {
   if (message.term > term_) {
     term_ = message.term;
     leader_ = message.from;
-    if (!QUORATE_INJECTED_BUG(learner_keeps_old_term)) {
-      uncommitted_.clear();
-      received_ = committed_;
-    }
+    uncommitted_.clear();
+    received_ = committed_;
     early_bytes_ = 0;
     leader_last_ = leader_commit_ = acknowledged_ = 0;
     has_append_ = false;
@@ -119,9 +116,8 @@ std::vector<RaftMessage> Learner::flush() {
   // A promoted learner counts in etcd's quorum, so its removal may need its acknowledgement. It acknowledges entries
   // that it does not store. That is safe because it never votes: each quorum that includes it also includes a member of
   // every quorum that can elect a leader, before and after the removal.
-  const bool acknowledges_all = stop_reason_ && !QUORATE_INJECTED_BUG(promoted_learner_blocks_etcd);
   // A deposed leader may lack entries that are in the spool.
-  const std::uint64_t index = acknowledges_all ? leader_last_ : std::min(spool_.last_index(), leader_last_);
+  const std::uint64_t index = stop_reason_ ? leader_last_ : std::min(spool_.last_index(), leader_last_);
   if (std::exchange(has_append_, false) && index > acknowledged_) {
     acknowledged_ = index;
     responses_.push_back(response(Type::append_response, index));

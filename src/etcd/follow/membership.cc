@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <optional>
 
-#include "base/injected_bug.h"
 #include "base/text.h"
 #include "etcd/follow/etcd_version.h"
 #include "etcd/follow/quorum_fence.h"
@@ -165,7 +164,7 @@ Status give_up(Etcd& etcd, StandbyCluster& standby, env::FileSystem& files) {
     if (status && status->phase == store::StandbyState::Phase::ended) {
       return too_late();
     }
-    if (state.may_have_ended && !state.is_given_up && !status && !QUORATE_INJECTED_BUG(give_up_without_standby)) {
+    if (state.may_have_ended && !state.is_given_up && !status) {
       return fail(ErrorCode::busy, "the switch may be complete, and only the standby knows: " + status.error().text);
     }
   }

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "base/assert.h"
-#include "base/injected_bug.h"
 #include "base/text.h"
 #include "codec/crc32c.h"
 #include "codec/reader.h"
@@ -110,9 +109,7 @@ Status Spool::append(std::uint64_t previous, std::span<const EtcdEntry> entries)
     out.bytes(bytes);
   }
   QUORATE_TRY(writer_.file->write(writer_.offset, out.view()));
-  if (!QUORATE_INJECTED_BUG(spool_not_synced)) {
-    QUORATE_TRY(writer_.file->sync());
-  }
+  QUORATE_TRY(writer_.file->sync());
   writer_.offset += out.size();
   last_index_ = previous + entries.size();
   return {};

@@ -5,7 +5,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/injected_bug.h"
 #include "base/text.h"
 #include "etcd/follow/comparison.h"
 #include "etcd/follow/membership.h"
@@ -202,8 +201,7 @@ Status TakeOver::await_stop() {
     return alarms && *alarms != std::vector{fence_of(state_.learner)} ? alarms_changed() : Status();
   }
   stopped_at_ = stopped_at_.value_or(now_());
-  if (now_() >= *stopped_at_ + std::chrono::seconds(options_.restart_wait_seconds) ||
-      QUORATE_INJECTED_BUG(switch_ignores_restarts)) {
+  if (now_() >= *stopped_at_ + std::chrono::seconds(options_.restart_wait_seconds)) {
     step_ = Step::end;
   }
   return {};
@@ -241,8 +239,7 @@ Status TakeOver::end() {
   if (log.has_unspooled_alarm && !has_removed_quorum_) {  // without a quorum, it is never committed
     return alarms_changed();
   }
-  const Result<StandbyStatus> caught_up =
-      wait_for_entry(standby_, QUORATE_INJECTED_BUG(switch_ignores_spool) ? 0 : log.last_index);
+  const Result<StandbyStatus> caught_up = wait_for_entry(standby_, log.last_index);
   QUORATE_TRY(caught_up);
   const Result<StandbyStatus> status =
       standby_.write_one({.action = Action::end,

@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "base/injected_bug.h"
 #include "etcd/service/lease_messages.h"
 
 namespace quorate::etcd {
@@ -57,10 +56,6 @@ Ticket Authorizer::back_up(const Client& client, Callback<group::PinnedRecords> 
       is_allowed ? add({.client = client, .to = refused}) : authorize(Subject::maintenance, client, refused);
   Call& call = calls_.at(number);
   call.pinned = pinned;
-  if (QUORATE_INJECTED_BUG(backup_checked_on_old_state) &&
-      check_permissions(Subject::maintenance, client).outcome == service::Outcome::ok) {
-    call.client = Client::node(client.deadline);
-  }
   if (is_allowed) {
     service_.pin_records(Callback<group::PinnedRecords>::to<&Authorizer::on_pinned>(this, number));
   }
@@ -100,10 +95,6 @@ void Authorizer::on_pinned(Ticket number, group::PinnedRecords records) {
 // ---- changes --------------------------------------------------------------------------------------------------
 
 Ticket Authorizer::change_members(service::MemberChange wanted, const Client& client, service::ResponseCallback to) {
-  if (QUORATE_INJECTED_BUG(members_checked_on_old_state) &&
-      check_permissions(Subject::maintenance, client).outcome == service::Outcome::ok) {
-    return service_.change_members(std::move(wanted), client.deadline, to);
-  }
   wanted.caller = auth::encode_caller(client.caller());
   return change(client, to,
                 [this, wanted = std::move(wanted), deadline = client.deadline](service::ResponseCallback done) {

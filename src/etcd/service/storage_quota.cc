@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/injected_bug.h"
 #include "etcd/wire/request.h"
 
 namespace quorate::etcd {
@@ -12,9 +11,8 @@ namespace {
 using service::Growth;
 
 Growth put_cost(const wire::PutRequest& request, const store::Store& store, std::uint64_t min_record_bytes) {
-  const bool copies = request.ignore_value && !QUORATE_INJECTED_BUG(quota_ignores_copies);
   return {.sent_bytes = 256 + request.key.size() + request.value.size(),
-          .copied_bytes = copies ? std::max(store.record_bytes(request.key), min_record_bytes) : 0};
+          .copied_bytes = request.ignore_value ? std::max(store.record_bytes(request.key), min_record_bytes) : 0};
 }
 
 Growth txn_cost(const wire::TxnRequest& txn, const store::Store& store, std::uint64_t min_record_bytes) {
@@ -62,7 +60,7 @@ service::Outcome check_alarms(std::span<const store::Alarm> alarms, store::Comma
 
 service::Outcome StorageQuota::check(const auth::Caller& caller, store::CommandKind kind, ByteView request,
                                      std::uint64_t cost) {
-  if (cost == 0 || context_.settings.quota_bytes == 0 || QUORATE_INJECTED_BUG(quota_ignored)) {
+  if (cost == 0 || context_.settings.quota_bytes == 0) {
     return service::Outcome::ok;
   }
   const std::uint64_t size = context_.store->size_bytes() + cost;
@@ -89,7 +87,7 @@ std::optional<Growth> StorageQuota::admit(const auth::Caller& caller, store::Com
   constexpr std::uint64_t kMaxCopiedBytes = 8U << 20;
   const Growth growth = growth_of(kind, request);
   const std::uint64_t quota = context_.settings.quota_bytes;
-  if (growth.bytes() > 0 && quota != 0 && !QUORATE_INJECTED_BUG(quota_ignored) &&
+  if (growth.bytes() > 0 && quota != 0 &&
       context_.store->size_bytes() + in_flight.total().bytes() + growth.bytes() >= quota) {
     // If the store is full even without the writes in flight, the alarm ends the wait.
     (void)check(caller, kind, request, growth.bytes());

@@ -6,7 +6,6 @@
 
 #include "base/assert.h"
 #include "base/hash.h"
-#include "base/injected_bug.h"
 #include "etcd/service/watch_progress_notify.h"
 
 namespace quorate::etcd {
@@ -69,7 +68,7 @@ auth::AuthError Watchers::check(const WatchSpec& spec) const {
 
 void Watchers::on_auth_changed() {
   const auth::AuthState& state = context_.store->auth();
-  if (!state.is_enabled() || QUORATE_INJECTED_BUG(watch_outlives_its_right)) {
+  if (!state.is_enabled()) {
     return;
   }
   // Iterate by index, because on_refused() may create watchers and so add slots.
@@ -204,7 +203,7 @@ bool Watchers::wants(const Watcher& watcher, const store::Event& event) const {
 void Watchers::on_replaced(std::int64_t revision) {
   QUORATE_ASSERT(!is_flushing_ && revision >= applied_, "a state is replaced by a later one", revision, applied_);
   applied_ = revision;
-  if (!index_.empty() && !QUORATE_INJECTED_BUG(watch_forgets_snapshot)) {
+  if (!index_.empty()) {
     resync_all();
   }
   serve_late();
@@ -339,11 +338,6 @@ void Watchers::become_unsynced(Watcher& watcher, std::int64_t next) {
   watcher.first_hit = kNone;
   watcher.last_hit = kNone;
   watcher.next = next;
-  if (QUORATE_INJECTED_BUG(watch_skips_revision_on_resync)) {
-    ++watcher.next;
-  } else if (QUORATE_INJECTED_BUG(watch_duplicate_on_resync)) {
-    --watcher.next;
-  }
   watcher.slice_events = std::min<std::uint16_t>(watcher.slice_events, kFirstSlice);
   ++unsynced_count_;
 }
@@ -663,7 +657,7 @@ void Watchers::on_progress_timer(std::uint64_t number) {
     }
     const bool had_events = std::exchange(watcher->had_events, false);
     const bool is_due = watcher->is_synced && is_progress_notify_due(had_events, watcher->next, revision);
-    if ((is_due && watcher->sink->can_take()) || QUORATE_INJECTED_BUG(progress_too_early)) {
+    if (is_due && watcher->sink->can_take()) {
       watcher->sink->on_progress(id, revision);
     }
   }

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "base/injected_bug.h"
 #include "codec/varint.h"
 
 namespace quorate::etcd::store {
@@ -18,7 +17,7 @@ void LeaseTable::attach(KeyEntry& entry, std::int64_t id) {
       cursor->changed.try_emplace(std::string(entry.key()), cursor->lease == old);
     }
   }
-  if (old != 0 && !QUORATE_INJECTED_BUG(lease_detach_forgotten)) {
+  if (old != 0) {
     if (const auto lease = leases_.find(old); lease != leases_.end()) {
       lease->second.key_bytes -= lease->second.keys.erase(&entry) * entry.key().size();
     }

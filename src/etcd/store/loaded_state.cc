@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "base/injected_bug.h"
 #include "codec/crc32c.h"
 #include "codec/reader.h"
 #include "etcd/auth/status_record.h"
@@ -77,9 +76,7 @@ Status LoadedState::add_lease(ByteView key, ByteView value) {
   if (!key_reader.finished()) {
     return fail(ErrorCode::corrupt, "the key of a lease's record is not readable");
   }
-  if (!QUORATE_INJECTED_BUG(snapshot_loses_lease) || id % 2 == 0) {
-    leases.grant(id, *ttl, idle_ms);
-  }
+  leases.grant(id, *ttl, idle_ms);
   return {};
 }
 

@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "base/assert.h"
-#include "base/injected_bug.h"
 #include "codec/field_list.h"
 
 namespace quorate::etcd::store {
@@ -91,13 +90,11 @@ Failure Standby::admit(ApplyTask& task) {
 
 bool Standby::is_allowed(const StandbyCommand& command) const {
   if (state_.phase != Phase::following) {
-    return command.action == Action::end && QUORATE_INJECTED_BUG(abandoned_standby_ends);
+    return false;
   }
   switch (command.action) {
     case Action::apply:
-    case Action::alarms:
-      return (command.previous == state_.index || QUORATE_INJECTED_BUG(standby_accepts_any_index)) &&
-             command.index > command.previous;
+    case Action::alarms: return command.previous == state_.index && command.index > command.previous;
     case Action::verify: return state_.fence_index != 0 && command.index == state_.fence_index;
     case Action::end: return state_.is_verified && state_.difference.empty() && command.index == state_.index;
     case Action::heartbeat:

@@ -8,7 +8,6 @@
 #include <utility>
 
 #include "base/assert.h"
-#include "base/injected_bug.h"
 #include "etcd/store/alarms.h"
 #include "etcd/store/auth_store.h"
 #include "etcd/store/members.h"
@@ -240,9 +239,6 @@ group::WorkStatus StoreImpl::apply(const EntryId& id, const Buffer& command, gro
     }
     task.reply.revision = mvcc_.revision();
     task.reply.work = task.spent_work * kKeysPerUnit;
-    if (QUORATE_INJECTED_BUG(reply_revision_off) && task.kind() == CommandKind::put) {
-      task.reply.revision = mvcc_.revision() - 1;
-    }
     observer_.on_reply(task.command.header.request, std::move(task.reply));
   }
   writes_.end_command();

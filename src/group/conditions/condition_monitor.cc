@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/injected_bug.h"
 #include "consensus/quorum/quorum.h"
 #include "group/conditions/leader_policy.h"
 #include "group/host/engine_writer.h"
@@ -42,8 +41,7 @@ void ConditionMonitor::tick() {
     penalty -= penalty > 0 ? 1 : 0;
   }
   const bool has_slow_log = measure_writes();
-  own_.has_slow_disk =
-      slow_disk_.update(measure_engine() || has_slow_log) && !QUORATE_INJECTED_BUG(hung_disk_unnoticed);
+  own_.has_slow_disk = slow_disk_.update(measure_engine() || has_slow_log);
   own_.is_slow = slow_responses_.update(config_.leader_priority && responds_slowly());
   if (own_.has_slow_disk && !before.has_slow_disk) {
     node_.traces.trace({"group.disk_slow"});
@@ -143,7 +141,7 @@ bool ConditionMonitor::measure_engine() {
   const bool is_behind =
       std::ranges::any_of(peers_, [this](const auto& peer) { return is_engine_behind(peer.second); });
   own_.write_stall = std::max(own_.write_stall, is_behind ? engine_stall() : Duration());
-  return is_behind && !QUORATE_INJECTED_BUG(hung_engine_unnoticed);
+  return is_behind;
 }
 
 bool ConditionMonitor::poll_engine_stalled() {
@@ -163,8 +161,7 @@ Duration ConditionMonitor::stall_limit() const {
 }
 
 bool ConditionMonitor::is_engine_behind(const NodeCondition& peer) const {
-  const int factor = QUORATE_INJECTED_BUG(common_stall_moves_leader) ? 0 : kSlowDiskFactor;
-  return engine_stall() >= stall_limit() + factor * peer.engine_stall;
+  return engine_stall() >= stall_limit() + kSlowDiskFactor * peer.engine_stall;
 }
 
 /// True if even this node's nearest peer is much further away than two other nodes are from each other.
@@ -236,7 +233,7 @@ std::uint32_t ConditionMonitor::move_penalty(MoveReason reason) const {
   for (const auto& [peer, condition] : peers_) {
     highest = std::max(highest, condition.move_penalties[std::to_underlying(reason)]);
   }
-  return QUORATE_INJECTED_BUG(moves_without_back_off) ? 0 : highest;
+  return highest;
 }
 
 bool ConditionMonitor::is_reachable_only_for_others(NodeId node) const {
@@ -302,7 +299,7 @@ bool ConditionMonitor::has_quorum_within(GroupId group, const consensus::Members
 bool ConditionMonitor::admit_growth(GroupId group, const consensus::CoreStatus& status, std::size_t bytes) {
   const consensus::Membership& members = status.membership;
   // Without any quorum, the write waits and times out as usual.
-  if (!has_quorum_within(group, members, DiskPressure::exhausted) || QUORATE_INJECTED_BUG(full_disks_take_writes)) {
+  if (!has_quorum_within(group, members, DiskPressure::exhausted)) {
     return true;
   }
   const NodeCondition* const leader = find(status.leader);
@@ -311,7 +308,7 @@ bool ConditionMonitor::admit_growth(GroupId group, const consensus::CoreStatus& 
       if (!is_range(group)) {
         added_bytes_.erase(service_of(group));
       }
-      return !QUORATE_INJECTED_BUG(full_follower_stops_writes);
+      return true;
     }
     std::uint64_t& added = added_bytes_[service_of(group)];
     if (has_quorum_within(group, members, DiskPressure::almost_full) && added < allowance_bytes_) {
@@ -366,7 +363,7 @@ bool ConditionMonitor::admit_data(GroupId group, const consensus::Membership& me
       quorum::has_quorum({members.voters, members.outgoing_voters, members.weights}, works)) {
     return false;
   }
-  if (own_.disk.pressure != DiskPressure::exhausted || QUORATE_INJECTED_BUG(exhausted_follower_takes_entries)) {
+  if (own_.disk.pressure != DiskPressure::exhausted) {
     return true;
   }
   const bool has_space = own_.disk.free_bytes >= own_.disk.reserve_bytes / 8;

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/injected_bug.h"
 #include "consensus/quorum/quorum.h"
 
 namespace quorate::group {
@@ -165,8 +164,7 @@ bool LeaderMover::must_wait(const LeaderMove& move, const Led& led) const {
   const bool is_paused =
       (conditions_.own().move_pause.is_active && now_ > pause_began_ + kTicksOfAReason) ||
       std::ranges::any_of(conditions_.peers(), [](const auto& peer) { return peer.second.move_pause.is_active; });
-  return led.reason_ticks < kTicksOfAReason * back_off ||
-         (is_paused && move.reason != MoveReason::links && !QUORATE_INJECTED_BUG(no_pause_between_moves));
+  return led.reason_ticks < kTicksOfAReason * back_off || (is_paused && move.reason != MoveReason::links);
 }
 
 void LeaderMover::begin_pause() {

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/assert.h"
-#include "base/injected_bug.h"
 
 namespace quorate::group {
 namespace {
@@ -116,7 +115,7 @@ void EngineWriter::write() {
   bool has_more = false;
   round_.swap(to_write_);
   for (EngineClient* client : round_) {
-    const LogIndex limit = QUORATE_INJECTED_BUG(engine_ahead_of_log) ? client->applied() : client->writable();
+    const LogIndex limit = client->writable();
     if (limit > client->write_progress.written) {
       const std::size_t before = batch.ops.size();
       const LogIndex written_before = std::exchange(client->write_progress.written, client->collect(limit, batch));
@@ -187,10 +186,6 @@ void EngineWriter::start_flush() {
   if (!anything) {
     // Nothing to flush. Still call on_flushed(), which retries discarding the log entries that were kept for a lagging
     // member.
-    on_flushed(0, Status());
-    return;
-  }
-  if (QUORATE_INJECTED_BUG(discard_too_early)) {
     on_flushed(0, Status());
     return;
   }

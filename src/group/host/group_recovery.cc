@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "base/assert.h"
-#include "base/injected_bug.h"
 #include "consensus/contract/membership_codec.h"
 #include "group/host/force_new_cluster.h"
 #include "group/host/recovered_state.h"
@@ -25,7 +24,7 @@ Generation generation_of(const wal::RecoveredGroup* recovered) {
   if (recovered == nullptr || recovered->generation.is_none()) {
     return kFirstGeneration;
   }
-  return QUORATE_INJECTED_BUG(keeps_old_generation) ? recovered->generation.previous() : recovered->generation;
+  return recovered->generation;
 }
 
 /// Returns the membership at the state machine's applied index, which is therefore a committed membership.
@@ -66,7 +65,7 @@ bool never_had_entries(const wal::RecoveredGroup& group) {
 /// Returns the index up to which the log is known to be committed. Returns none if disk damage made the replica forget
 /// its term and vote, because that replica may since have accepted other entries from a deposed leader.
 LogIndex known_commit(LogIndex persisted_commit, const consensus::PersistedState& state) {
-  if (state.loss.kind == consensus::Loss::Kind::promises || QUORATE_INJECTED_BUG(secured_commit_forgotten)) {
+  if (state.loss.kind == consensus::Loss::Kind::promises) {
     return {};
   }
   return std::min(persisted_commit, state.log.empty() ? state.discarded.index : state.log.back().id.index);
@@ -236,7 +235,7 @@ Status GroupRecovery::keep_only_self(const GroupConfig& config, wal::RecoveredGr
       (is_damaged || config.core.initial_membership.voters.empty())) {
     return {};  // this replica has never received the group's state, so it stays without a leader
   }
-  if (config_.commits_forced_change && config.may_omit_members && !QUORATE_INJECTED_BUG(recovery_forces_every_group) &&
+  if (config_.commits_forced_change && config.may_omit_members &&
       (is_damaged || !latest_membership(config.core.initial_membership, recovered).contains(config.core.self))) {
     return {};  // this copy is incomplete, which must neither go unnoticed nor keep the other groups from recovering
   }

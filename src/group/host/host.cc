@@ -11,7 +11,6 @@
 #include <utility>
 
 #include "base/assert.h"
-#include "base/injected_bug.h"
 #include "consensus/contract/membership_codec.h"
 #include "group/conditions/leader_mover.h"
 #include "group/host/engine_writer.h"
@@ -385,8 +384,7 @@ void HostImpl::stop_leaving(std::uint64_t number) {
     begin_removal(group, nullptr, recovery_.loss_of_absent(group));
     return;
   }
-  if (found->replica != nullptr && found->replica->awaits_persisted_commit() &&
-      !QUORATE_INJECTED_BUG(parent_removed_early)) {
+  if (found->replica != nullptr && found->replica->awaits_persisted_commit()) {
     node_.traces.trace({"group.removal_waits", number});
     engine_.flush_soon(Callback<Status>::to<&HostImpl::on_flushed_for_removal>(this, number));
     return;

@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "base/injected_bug.h"
 #include "group/conditions/condition_monitor.h"
 #include "group/range_groups.h"
 #include "group/snapshot/message.h"
@@ -106,7 +105,7 @@ void MessageRouter::start_late(CoreDriver& replica) {
 /// Tells the other nodes that this node's replica of `group` has changed. It tells all of them, because an
 /// uninitialized replica does not know the group's members.
 void MessageRouter::announce_change(GroupId group) {
-  if (!is_range(group) || QUORATE_INJECTED_BUG(replica_change_not_announced)) {
+  if (!is_range(group)) {
     return;
   }
   const Buffer message = Buffer::copy_of(kReplicaChanged);

@@ -5,7 +5,6 @@
 #include <string_view>
 #include <utility>
 
-#include "base/injected_bug.h"
 #include "codec/added_fields.h"
 #include "codec/reader.h"
 #include "codec/writer.h"
@@ -170,7 +169,7 @@ void reset_to_bootstrapped(RecoveredGroup& group, LogRepair& repair_log, const c
   if (repair_log.loss.kind == Loss::Kind::tail && repair_log.loss.end.index <= kRestoredEntry.index) {
     repair_log.loss = {};
   }
-  if (group.state.empty() || QUORATE_INJECTED_BUG(bootstrap_forgets_vote)) {
+  if (group.state.empty()) {
     group.state = std::move(first_state);
   }
   group.discarded = kRestoredEntry;
@@ -189,11 +188,7 @@ Loss loss_without_entries(RecoveredGroup group) {
 }
 
 Tombstone make_tombstone(GroupId group, Buffer state, const Loss& loss, Generation unused) {
-  const bool has_lost_nothing =
-      (loss.kind == Loss::Kind::tail && loss.end.index.is_none()) || QUORATE_INJECTED_BUG(tombstone_forgets_last_entry);
-  if (QUORATE_INJECTED_BUG(tombstone_forgets_vote)) {
-    state = {};
-  }
+  const bool has_lost_nothing = loss.kind == Loss::Kind::tail && loss.end.index.is_none();
   const LogOp note = note_of(has_lost_nothing ? Loss() : loss, kTombstoneVersion);
   return {.frame = {{.kind = LogOp::Kind::reset_to, .generation = unused},
                     {.kind = LogOp::Kind::set_state, .blob = state},

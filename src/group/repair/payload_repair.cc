@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/assert.h"
-#include "base/injected_bug.h"
 #include "base/match.h"
 #include "consensus/contract/membership_codec.h"
 
@@ -47,9 +46,6 @@ void PayloadRepair::resend_request(std::uint64_t) {
     if (link.up) {
       on_peer_up(link.node);
     }
-  }
-  if (QUORATE_INJECTED_BUG(payloads_requested_once)) {
-    return;
   }
   timer_.arm(node_.clock.now() + intervals_.retry_interval);
 }
@@ -214,9 +210,6 @@ void PayloadRepair::on_message(NodeId from, GroupId group, const PayloadRepairMe
 // ---- payloads that other nodes lack -----------------------------------------------------------------------
 
 void PayloadRepair::respond(NodeId from, GroupId group, const PayloadRequest& question) {
-  if (QUORATE_INJECTED_BUG(waiting_replica_gives_no_payload) && !gaps_.empty()) {
-    return;
-  }
   for (const EntryId& entry : question.entries) {
     const PendingRequest requested{from, group, entry, question.accepts_snapshot, entry == question.entries.back()};
     if (node_.log.term_of(group, entry.index) == entry.term) {

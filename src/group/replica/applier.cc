@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/assert.h"
-#include "base/injected_bug.h"
 #include "consensus/contract/membership_codec.h"
 #include "group/range_groups.h"
 #include "group/replica/apply_time_budget.h"
@@ -153,12 +152,9 @@ bool Applier::apply(const LogEntry& entry, Work& work) {
     return false;
   }
   if (progress == WorkStatus::pending) {
-    if (!QUORATE_INJECTED_BUG(skip_entry_on_pending)) {
-      waiting_ = Waiting::record;
-      node_.traces.trace({"group.execution_pending", group_.value(), entry.id.index.value()});
-      return false;
-    }
-    state_machine_.skip(entry.id.index);
+    waiting_ = Waiting::record;
+    node_.traces.trace({"group.execution_pending", group_.value(), entry.id.index.value()});
+    return false;
   }
   applied_ = entry.id.index;
   return true;

@@ -82,12 +82,6 @@ void CoreDriver::process_effects() {
   core_->take_effects(effects_);
   executor_.admit(effects_, ready_);
   process_ready();
-  if (QUORATE_INJECTED_BUG(ack_before_sync) && executor_.durable() < executor_.issued()) {
-    const WriteSeq write_seq = executor_.issued();
-    executor_.confirm(write_seq, ready_);
-    process_ready();
-    step(Persisted{write_seq});
-  }
 }
 
 void CoreDriver::process_ready() {
@@ -132,21 +126,17 @@ void CoreDriver::on_message(NodeId from, ByteView core_bytes, std::span<const En
 
 void CoreDriver::on_durable(WriteSeq write_seq) {
   if (!stopped_ && started_) {
-    (void)confirm(write_seq);
+    confirm(write_seq);
   }
 }
 
-bool CoreDriver::confirm(WriteSeq write_seq) {
-  if (QUORATE_INJECTED_BUG(ack_before_sync)) {
-    return false;  // the injected bug has already confirmed this write
-  }
+void CoreDriver::confirm(WriteSeq write_seq) {
   if (is_range(group_)) {
     borrow(ready_);
   }
   executor_.confirm(write_seq, ready_);
   process_ready();
   handle(Persisted{write_seq});
-  return true;
 }
 
 void CoreDriver::on_peer_up(NodeId node, Incarnation incarnation) { handle(PeerUp{node, incarnation}); }

@@ -18,7 +18,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/injected_bug.h"
 #include "consensus/contract/core.h"
 #include "consensus/contract/executor.h"
 #include "group/host_context.h"
@@ -135,8 +134,8 @@ class CoreDriver {
     end_input();
   }
   void step(const consensus::Input& input);
-  /// Tells the core that its writes up to `write_seq` are durable, unless it knows that already.
-  [[nodiscard]] bool confirm(WriteSeq write_seq);
+  /// Tells the core that its writes up to `write_seq` are durable.
+  void confirm(WriteSeq write_seq);
   void schedule_iteration_end();
   /// Appends the pending operations that repair a damaged log, if any. Must be called before each write to the log.
   void write_log_repair();

@@ -6,7 +6,6 @@
 #include <variant>
 
 #include "base/assert.h"
-#include "base/injected_bug.h"
 #include "base/match.h"
 #include "group/replica/replica_impl.h"
 
@@ -152,14 +151,6 @@ void ReplicaImpl::process_effect(ServeRead& effect) {
   }
   if (effect.index > applier_.applied()) {
     trace("group.read_waits", effect.index.value() - applier_.applied().value());
-    if (QUORATE_INJECTED_BUG(read_before_applied)) {
-      request_ids_.clear();
-      reads_.take_served(effect.index, request_ids_);
-      for (const RequestId request_id : request_ids_) {
-        events_.on_read_ready(request_id);
-      }
-      return;
-    }
   }
   serve_reads();
 }

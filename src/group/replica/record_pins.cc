@@ -1,13 +1,11 @@
 #include "group/replica/record_pins.h"
 
-#include "base/injected_bug.h"
-
 namespace quorate::group {
 
 void RecordPins::serve(const RecordSpace& space, LogIndex written) {
   std::vector<Waiting> due;
   std::erase_if(waiting_, [&](const Waiting& each) {
-    const bool is_due = each.min_index <= written || QUORATE_INJECTED_BUG(backup_not_awaited);
+    const bool is_due = each.min_index <= written;
     if (is_due) {
       due.push_back(each);
     }

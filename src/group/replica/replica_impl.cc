@@ -5,7 +5,6 @@
 #include <variant>
 
 #include "base/assert.h"
-#include "base/injected_bug.h"
 #include "group/conditions/condition_monitor.h"
 #include "group/range_groups.h"
 #include "group/repair/damage_assessment.h"
@@ -20,11 +19,6 @@ namespace {
 constexpr Duration kThrottleInterval = std::chrono::milliseconds(2);
 /// After a whole period of this length without a local read, the replica tells its core that it has no local readers.
 constexpr Duration kReadersPeriod = std::chrono::minutes(1);
-
-/// The applied index to start from: `recovered`, unless an injected bug makes the replica apply the last entry again.
-LogIndex first_applied(LogIndex recovered) {
-  return QUORATE_INJECTED_BUG(apply_twice_after_restart) ? recovered.previous() : recovered;
-}
 
 }  // namespace
 
@@ -46,7 +40,7 @@ ReplicaImpl::ReplicaImpl(ReplicaStart start, HostContext& node, const ReplicaLim
                 Callback<>::to<&ReplicaImpl::campaign_now>(this),
                 Callback<NodeId, LogIndex>::to<&ReplicaImpl::offer_snapshot_as_witness>(this)),
       outbox_(start.group, node, limits, exchange_, Callback<>::to<&ReplicaImpl::report_unsent>(this)),
-      applier_(start.group, node, limits, state_machine, proposals_, first_applied(start.applied),
+      applier_(start.group, node, limits, state_machine, proposals_, start.applied,
                Callback<>::to<&ReplicaImpl::resume_apply>(this)),
       sender_(start.group, start.incarnation, node, limits.snapshots,
               Callback<const SnapshotSent&>::to<&ReplicaImpl::on_snapshot_sent>(this),
@@ -213,7 +207,8 @@ void ReplicaImpl::on_durable(WriteSeq write_seq) {
   durable_.on_durable(write_seq);
   stages_.on_durable(write_seq);
   may_be_idle_ = discarded_.index >= applier_.committed();
-  if (confirm(write_seq) && !adopting_.is_none() && write_seq >= adopting_ && !stopped_) {
+  confirm(write_seq);
+  if (!adopting_.is_none() && write_seq >= adopting_ && !stopped_) {
     adopting_ = WriteSeq();
     receiver_.on_adopted_durable();
     serve_pins(0);

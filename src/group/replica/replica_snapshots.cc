@@ -8,7 +8,6 @@
 #include <variant>
 
 #include "base/assert.h"
-#include "base/injected_bug.h"
 #include "base/match.h"
 #include "group/range_groups.h"
 #include "group/replica/replica_impl.h"
@@ -255,14 +254,14 @@ void ReplicaImpl::adopt_before_start() {
 /// durable brings back the complete old state. That is safe: a snapshot contains only committed entries, and
 /// acknowledgements of later entries wait for the frame.
 void ReplicaImpl::adopt(EntryId snapshot) {
-  QUORATE_ASSERT(snapshot.index > applier_.applied() || QUORATE_INJECTED_BUG(snapshot_lowers_commit),
-                 "a snapshot brings a replica forward", group_, snapshot.index, applier_.applied());
+  QUORATE_ASSERT(snapshot.index > applier_.applied(), "a snapshot brings a replica forward", group_, snapshot.index,
+                 applier_.applied());
   state_machine_.adopt_restored();
   write_progress.written = snapshot.index;
   write_progress.flushing = snapshot.index;
   write_progress.durable = snapshot.index;
   reported_applied_ = snapshot.index;
-  applier_.reset(QUORATE_INJECTED_BUG(snapshot_at_wrong_index) ? snapshot.index.next() : snapshot.index);
+  applier_.reset(snapshot.index);
   trace("group.snapshot_adopted", snapshot.index.value());
   serve_reads();
 }

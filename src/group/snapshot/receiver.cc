@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/assert.h"
-#include "base/injected_bug.h"
 #include "group/host/engine_writer.h"
 #include "group/range_groups.h"
 
@@ -195,10 +194,6 @@ void SnapshotReceiver::settle(const SnapshotChunk& last) {
   }
   incoming_->stage = Stage::settling;
   const auto durable = Callback<Status>::to<&SnapshotReceiver::on_durable>(this, incoming_->generation.value());
-  if (QUORATE_INJECTED_BUG(reset_before_ingest)) {
-    durable(Status());
-    return;
-  }
   if (!is_range(group_)) {
     node_.records.flush(durable);
     return;
@@ -231,7 +226,7 @@ void SnapshotReceiver::on_durable(std::uint64_t generation, Status flushed) {
     node_.owner.on_fatal(flushed.error());
     return;
   }
-  if (owner_.awaits_persisted_commit() && !QUORATE_INJECTED_BUG(snapshot_replaces_parent_early)) {
+  if (owner_.awaits_persisted_commit()) {
     node_.traces.trace({"group.snapshot_waits_for_secured", group_.value()});
     node_.engine->flush_soon(Callback<Status>::to<&SnapshotReceiver::on_durable>(this, generation));
     return;
@@ -262,7 +257,7 @@ void SnapshotReceiver::on_adopted_durable() {
   notify(SnapshotEvent::What::received);
   const Generation old = std::exchange(present_, incoming_->generation);
   end(SnapshotEnd::Outcome::succeeded);
-  drop(QUORATE_INJECTED_BUG(drops_new_generation) ? present_ : old);
+  drop(old);
 }
 
 // ---- failures -----------------------------------------------------------------------------------------------

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/assert.h"
-#include "base/injected_bug.h"
 #include "group/range_groups.h"
 #include "group/state_machine/record_space.h"
 

@@ -7,7 +7,6 @@
 #include <algorithm>
 #include <cstdint>
 
-#include "base/injected_bug.h"
 #include "codec/reader.h"
 #include "codec/writer.h"
 #include "group/state_machine/command.h"
@@ -24,7 +23,7 @@ inline void add_to_checkpoint(codec::Writer& request, std::int64_t id, std::uint
 /// True if a checkpoint or an expiry must have no effect, because a later leader may have renewed the lease. `fence` is
 /// the term of the last checkpoint that had an effect.
 [[nodiscard]] inline bool is_from_deposed_leader(const CommandHeader& header, const EntryId& entry, Term fence) {
-  return Term(header.decided) != entry.term || (entry.term < fence && !QUORATE_INJECTED_BUG(lease_fence_ignored));
+  return Term(header.decided) != entry.term || entry.term < fence;
 }
 
 /// Calls `save(id, lease)` for each lease that it changes. `leases` maps ids to values with a member `idle_ms`.

@@ -3,7 +3,6 @@
 #include <tuple>
 #include <utility>
 
-#include "base/injected_bug.h"
 #include "group/state_machine/command.h"
 
 namespace quorate::library {
@@ -249,7 +248,7 @@ void ApplyQueue::advance(std::uint64_t) {
   if (owner_ == nullptr || !is_running()) {
     return;
   }
-  if (policy_.is_due() && (owner_->writable() >= enqueued_ || QUORATE_INJECTED_BUG(library_saves_ahead_of_log))) {
+  if (policy_.is_due() && owner_->writable() >= enqueued_) {
     policy_.on_save_started();
     current_save_callbacks_ = std::exchange(next_save_callbacks_, {});
     const bool is_copied = std::exchange(needs_copy_, false) && is_on_disk_;

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "base/assert.h"
-#include "base/injected_bug.h"
 #include "library/state/group_number.h"
 
 namespace quorate::library {
@@ -43,9 +42,7 @@ void Calls::submit(const Operation& operation, Done<std::string> done) {
                    "the disks of " + group_text(context_.group) + " are full; the call had no effect"});
     return;
   }
-  const bool is_plain =
-      operation.kind == Operation::Kind::command && !QUORATE_INJECTED_BUG(library_repeats_any_command);
-  const Kind kind = is_plain ? Kind::plain : Kind::repeatable;
+  const Kind kind = operation.kind == Operation::Kind::command ? Kind::plain : Kind::repeatable;
   Open& open = open_[std::to_underlying(kind)];
   if (open.operations.size() + operation.command.size() > config_.max_entry_bytes) {
     close_batch(open);
@@ -136,7 +133,7 @@ void Calls::close_batches(std::uint64_t) {
 
 void Calls::note_session(Waiting& batch, std::uint64_t session) {
   if (SessionUse& use = sessions_[session]; std::exchange(use.last_batch, batch.ticket) != batch.ticket) {
-    batch.is_ordered |= ++use.batches > 1 && !QUORATE_INJECTED_BUG(library_session_unordered);
+    batch.is_ordered |= ++use.batches > 1;
     batch.sessions.push_back(session);
     with_sessions_.insert(batch.ticket);
   }
@@ -228,7 +225,7 @@ void Calls::note_queued(Waiting& batch) {
 
 void Calls::end_attempt(Waiting& batch, bool may_be_appended) {
   batch.attempt = 0;
-  batch.may_be_logged |= may_be_appended && !QUORATE_INJECTED_BUG(library_unknown_is_not_done);
+  batch.may_be_logged |= may_be_appended;
 }
 
 /// True if the batch must be submitted now: either no attempt to write it is in progress, or the current attempt may

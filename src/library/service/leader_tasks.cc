@@ -5,7 +5,6 @@
 #include <string>
 #include <utility>
 
-#include "base/injected_bug.h"
 #include "library/service/log_entry.h"
 #include "library/state/group_number.h"
 
@@ -154,7 +153,7 @@ void LeaderTasks::on_response(std::uint64_t number, const service::Response& res
 void LeaderTasks::raise_version() {
   std::uint32_t lowest = apply_queue_.is_running() ? version_ : 0;
   for (const NodeId member : context_.replica->status().membership.all_nodes()) {
-    if (member != context_.self && !QUORATE_INJECTED_BUG(library_version_without_all)) {
+    if (member != context_.self) {
       lowest = std::min(lowest, versions_.contains(member) ? versions_.at(member) : 0);
     }
   }

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "base/injected_bug.h"
 #include "consensus/contract/membership_codec.h"
 #include "library/service/member_options.h"
 
@@ -38,8 +37,7 @@ std::vector<peer::MemberNames> MemberAddresses::listed_names() const {
     }
   }
   for (const v1::Member& listed : listed_) {
-    if (std::ranges::count(names, listed.name, &peer::MemberNames::name) == 0 &&
-        !QUORATE_INJECTED_BUG(library_ignores_listed_members)) {
+    if (std::ranges::count(names, listed.name, &peer::MemberNames::name) == 0) {
       names.push_back({NodeId(), listed.name, listed.address});
     }
   }
@@ -65,8 +63,7 @@ std::string MemberAddresses::next_address(std::string_view stored) {
     const v1::Member known = member_at(member.urls);
     const v1::Member* const listed = find_listed(known.name);
     if (known.address == stored && listed != nullptr && listed->address != stored &&
-        (*had_all_moved_ || attempts_[member.node]++ % 2 == 0) &&
-        !QUORATE_INJECTED_BUG(library_ignores_new_addresses)) {
+        (*had_all_moved_ || attempts_[member.node]++ % 2 == 0)) {
       return listed->address;
     }
   }

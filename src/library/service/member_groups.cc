@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/injected_bug.h"
 #include "base/text.h"
 #include "group/host/restored_log.h"
 #include "library/service/member_options.h"
@@ -96,16 +95,13 @@ Status MemberGroups::reconcile_all() {
 Status MemberGroups::start_replica(GroupId id) {
   const v1::GroupNumber number = number_of(id);
   Replica& replica = replicas_[id];
-  node::GroupSpec spec{.id = id,
-                       .first_members = table().groups().at(id),
-                       .may_quiesce = config_.may_quiesce(number),
-                       .may_omit_members = true,
-                       .is_seeded = stages_.stage_of(id) == ReplicaStage::creating};
-  if (QUORATE_INJECTED_BUG(late_group_begins_with_founders)) {
-    spec.first_members.reset();
-  }
+  const node::GroupSpec spec{.id = id,
+                             .first_members = table().groups().at(id),
+                             .may_quiesce = config_.may_quiesce(number),
+                             .may_omit_members = true,
+                             .is_seeded = stages_.stage_of(id) == ReplicaStage::creating};
   service::GroupContext context = node_.group_context_of(spec);
-  context.config.first_sequence = QUORATE_INJECTED_BUG(library_reuses_request_numbers) ? 0 : replica.last_sequence;
+  context.config.first_sequence = replica.last_sequence;
   replica.service = GroupService::make(
       context, config_,
       {node_.environment().files, node_.environment().entropy, hooks_.workers_of(number),

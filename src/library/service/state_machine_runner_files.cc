@@ -9,7 +9,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/injected_bug.h"
 #include "library/service/state_machine_exceptions.h"
 #include "library/service/state_machine_runner.h"
 #include "library/state/real_files.h"
@@ -132,7 +131,7 @@ Status StateMachineRunner::open_on_disk(StateName from) {
       failure = std::unexpected(metadata.error());
     } else if (metadata->index == committed_index_) {
       metadata_ = std::move(*metadata);
-      reached_.index = QUORATE_INJECTED_BUG(library_applies_committed_again) ? from.index : index;
+      reached_.index = index;
       return check_metadata(metadata_);
     }
   }

@@ -1,7 +1,5 @@
 #include "library/state/sessions.h"
 
-#include "base/injected_bug.h"
-
 namespace quorate::library {
 namespace {
 
@@ -53,7 +51,7 @@ Sessions::Known Sessions::look_up(std::uint64_t id, std::uint64_t number, std::u
     return {Known::Kind::completed, &reply->second};
   }
   const std::uint64_t highest = session.replies.empty() ? 0 : session.replies.rbegin()->first;
-  if (highest < after && !QUORATE_INJECTED_BUG(library_session_skips_failed)) {
+  if (highest < after) {
     return {Known::Kind::too_early};
   }
   return {number < highest && highest - number >= kWindow ? Known::Kind::forgotten : Known::Kind::is_new};
@@ -104,9 +102,6 @@ void Sessions::read(codec::Reader& in) {
     for (std::uint64_t replies = in.varint(); replies > 0 && in.ok(); --replies) {
       const std::uint64_t number = in.varint();
       set_reply_bytes(id, session, session.reply_bytes + cost_of_reply(session.replies[number] = in.sized_bytes()));
-    }
-    if (QUORATE_INJECTED_BUG(library_load_forgets_replies)) {
-      session.replies.clear();
     }
     by_expiry_.emplace(session.expires_ms, id);
     if (!sessions_.emplace(id, std::move(session)).second) {

@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "base/injected_bug.h"
-
 namespace quorate::peer {
 namespace {
 
@@ -55,8 +53,7 @@ void DiskAncestry::note_written(std::uint64_t position) {
 }
 
 bool DiskAncestry::has_lost(const SeenStart& seen) const {
-  if (starts_.empty() || seen.incarnation < starts_.front().incarnation ||
-      QUORATE_INJECTED_BUG(accept_older_incarnation)) {
+  if (starts_.empty() || seen.incarnation < starts_.front().incarnation) {
     return false;
   }
   const auto own = std::ranges::find(starts_, seen.start, &Start::start);

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/assert.h"
-#include "base/injected_bug.h"
 #include "codec/crc32c.h"
 #include "codec/reader.h"
 #include "codec/short_writer.h"
@@ -125,10 +124,8 @@ bool FrameReader::read_header(ByteView bytes, Header& header) {
 }
 
 FrameReader::Found FrameReader::emit(const Header& header, Buffer body, Frame& frame) {
-  if (!QUORATE_INJECTED_BUG(deliver_without_checksum)) {
-    if (codec::crc32c(body.view()) != header.body_checksum) {
-      return damaged("the checksum of a frame's body is wrong");
-    }
+  if (codec::crc32c(body.view()) != header.body_checksum) {
+    return damaged("the checksum of a frame's body is wrong");
   }
   frame.type = static_cast<FrameType>(header.type);
   frame.channel = header.channel;

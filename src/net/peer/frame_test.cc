@@ -6,8 +6,6 @@
 
 #include <gtest/gtest.h>
 
-#include "base/injected_bug.h"
-
 namespace quorate::peer {
 namespace {
 
@@ -191,19 +189,6 @@ TEST(FrameTest, RandomBytesAreDamageNeverACrash) {
     EXPECT_EQ(outcome.damaged, bytes.size() >= kFrameHeaderBytes);
   }
 }
-
-#ifdef QUORATE_INJECTED_BUGS
-TEST(FrameTest, TheInjectedBugDeliversDamagedFrames) {
-  activate_injected_bug("deliver_without_checksum");
-  std::string bytes = encoded({"body"});
-  bytes.back() = '!';
-  FrameReader reader(kLimit);
-  Outcome outcome;
-  feed(reader, bytes, outcome);
-  activate_injected_bug("");
-  EXPECT_EQ(outcome.bodies, std::vector<std::string>{"bod!"});
-}
-#endif
 
 }  // namespace
 }  // namespace quorate::peer

@@ -4,7 +4,6 @@
 #include <string_view>
 
 #include "base/assert.h"
-#include "base/injected_bug.h"
 #include "base/text.h"
 #include "codec/reader.h"
 #include "codec/writer.h"
@@ -166,7 +165,7 @@ std::optional<Refusal> validate_hello(const Hello& hello, const Hello& self, boo
                                              hex(self.from.value()) + " speaks " +
                                              versions(self.oldest_version, self.version)};
   }
-  if (hello.cluster != self.cluster && !QUORATE_INJECTED_BUG(accept_wrong_cluster)) {
+  if (hello.cluster != self.cluster) {
     // Both sides use the same text, whichever of them connected.
     const Hello& first = hello.from < self.from ? hello : self;
     const Hello& second = hello.from < self.from ? self : hello;
@@ -217,8 +216,7 @@ std::optional<Refusal> validate_hello(const Hello& hello, const Hello& self, boo
 std::optional<Refusal> validate_incarnation(const Hello& hello, const ProcessInstance& known, NodeId self,
                                             bool checks_ancestry) {
   const std::string node = "node " + hex(hello.from.value());
-  if (known.data_dir_id != 0 && hello.instance.data_dir_id != known.data_dir_id &&
-      !QUORATE_INJECTED_BUG(accept_other_data_dir)) {
+  if (known.data_dir_id != 0 && hello.instance.data_dir_id != known.data_dir_id) {
     return Refusal{RefusalCode::other_data_dir,
                    "lost data: " + node + " was here before with another data directory than it has now, node " +
                        hex(self.value()) + " says; put the right one back, or remove the member and add a new one"};

@@ -2,8 +2,6 @@
 
 #include <gtest/gtest.h>
 
-#include "base/injected_bug.h"
-
 namespace quorate::peer {
 namespace {
 
@@ -176,16 +174,6 @@ TEST(HandshakeTest, AnOlderProgramThanTheClustersVersionIsRefused) {
             "had it; start node fffffffffffffffe with the newer program again");
   EXPECT_LE(refusal->text.size(), 256U) << "a refusal's text is cut there";
 }
-
-#ifdef QUORATE_INJECTED_BUGS
-TEST(HandshakeTest, TheInjectedBugAcceptsAnotherCluster) {
-  Hello hello = hello_from_1();
-  hello.cluster = ClusterId(0xdef);
-  activate_injected_bug("accept_wrong_cluster");
-  EXPECT_FALSE(validate_hello(hello, kSelf, true).has_value());
-  activate_injected_bug("");
-}
-#endif
 
 }  // namespace
 }  // namespace quorate::peer

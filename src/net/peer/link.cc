@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/assert.h"
-#include "base/injected_bug.h"
 #include "base/text.h"
 #include "net/peer/heartbeat.h"
 
@@ -83,8 +82,7 @@ LinkStatus Link::status() const {
 }
 
 bool Link::can_relay() const {
-  return gossip_ && gossip_->uses_detours && context_.config.uses_detours &&
-         (relay_.is_none() || QUORATE_INJECTED_BUG(detour_over_detour));
+  return gossip_ && gossip_->uses_detours && context_.config.uses_detours && relay_.is_none();
 }
 
 Duration Link::busy_for() const {
@@ -152,9 +150,8 @@ void Link::connect(std::uint64_t /*token*/) {
   accepted_ = false;
   connection_ = std::make_unique<Connection>(*this);
   const std::optional<Instant> failed_at = std::exchange(direct_failed_at_, std::nullopt);
-  const std::vector<Detours::Route> routes = failed_at && !QUORATE_INJECTED_BUG(no_detour)
-                                                 ? context_.detours->routes_to(peer_.node, *failed_at)
-                                                 : std::vector<Detours::Route>();
+  const std::vector<Detours::Route> routes =
+      failed_at ? context_.detours->routes_to(peer_.node, *failed_at) : std::vector<Detours::Route>();
   if (routes.empty()) {
     relay_ = NodeId();
     connection_->connect(context_.transport, peer_.address);
@@ -294,8 +291,7 @@ std::optional<Refusal> Link::validate_direction(const Hello& hello) {
 /// has a different data directory id, because validate_incarnation() refuses it anyway.
 bool Link::is_contested_by(const Hello& hello) const {
   const bool has_process = state_ == State::recording || state_ == State::accepted || state_ == State::up;
-  return has_process && hello.instance != peer_instance_ && hello.instance.data_dir_id == peer_instance_.data_dir_id &&
-         !QUORATE_INJECTED_BUG(newcomer_expels_member);
+  return has_process && hello.instance != peer_instance_ && hello.instance.data_dir_id == peer_instance_.data_dir_id;
 }
 
 /// After this node starts, a duplicate of the peer, running on a copy of its data directory, may connect before the
@@ -775,9 +771,6 @@ Instant Link::check_silence(Instant now) {
   if (hears_others && !std::exchange(is_suspected_, true)) {
     trace("peer.suspected");
     context_.events.on_peer_suspected(peer_.node);
-  }
-  if (is_suspected_ && QUORATE_INJECTED_BUG(suspected_link_stays_up)) {
-    last_heard_ = now;
   }
   return next_check;
 }

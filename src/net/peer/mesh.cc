@@ -350,9 +350,7 @@ std::optional<Refusal> NodeMesh::validate(const Hello& hello) {
     }
     return refusal;
   }
-  if (link == nullptr) {  // happens only with an injected bug
-    return Refusal{RefusalCode::unknown_node, "unknown node"};
-  }
+  QUORATE_ASSERT(link != nullptr, "an unknown node is refused", hello.from);
   if (std::optional<Refusal> refusal = link->validate_newer(hello)) {
     return refusal;
   }

@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "base/assert.h"
-#include "base/injected_bug.h"
 
 namespace quorate::node {
 
@@ -30,7 +29,7 @@ Status ReplicaSet::erase(GroupId group, const ReplicaFacts& facts, Callback<> er
   const ReplicaAction action = reconcile(stage_of(group), facts);
   QUORATE_ASSERT(!facts.is_needed, "a copy is erased only when enough others have its data", group);
   QUORATE_ASSERT(action == ReplicaAction::retire || action == ReplicaAction::remove, "the replica is due", group);
-  const bool leaves_tombstone = action == ReplicaAction::retire && !QUORATE_INJECTED_BUG(no_tombstone);
+  const bool leaves_tombstone = action == ReplicaAction::retire;
   QUORATE_TRY(leaves_tombstone ? node_.retire_group(group, erased) : node_.remove_group(group, erased));
   advance(group, leaves_tombstone ? ReplicaStage::retiring : ReplicaStage::removing);
   return {};

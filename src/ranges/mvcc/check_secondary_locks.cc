@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "base/injected_bug.h"
 #include "ranges/mvcc/lock_checks.h"
 #include "ranges/mvcc/percolator.h"
 
@@ -20,9 +19,7 @@ Reply check_secondary_locks(const CheckSecondaryLocks& request, Workspace& works
       return failure(BelowSafePoint{request.start_ts, gc_state.safe_point});
     }
     if (!is_prewritten(key, request.start_ts)) {
-      if (!QUORATE_INJECTED_BUG(missing_secondary_leaves_no_mark)) {
-        workspace.roll_back(key, request.start_ts);
-      }
+      workspace.roll_back(key, request.start_ts);
       return {};
     }
     reply.locks.push_back(key.head.lock_on(key.plain));

@@ -4,7 +4,6 @@
 #include <cstdint>
 #include <utility>
 
-#include "base/injected_bug.h"
 #include "ranges/mvcc/lock_checks.h"
 #include "ranges/mvcc/lock_expiry.h"
 #include "ranges/mvcc/percolator.h"
@@ -26,7 +25,7 @@ Reply check_primary_lock(const CheckTxnStatus& request, Workspace::Key& key, Wor
   if (request.verifies_primary && key.head.primary != key.plain) {
     return failure(PrimaryMismatch{key.head.lock_on(key.plain)});
   }
-  if (lock.is_async_commit && !request.forces_sync_commit && !QUORATE_INJECTED_BUG(async_primary_expires)) {
+  if (lock.is_async_commit && !request.forces_sync_commit) {
     return alive(key, Action::none);
   }
   if (is_expired(lock, request.current_ts)) {
@@ -41,7 +40,7 @@ Reply check_primary_lock(const CheckTxnStatus& request, Workspace::Key& key, Wor
   const bool reads_latest = request.caller_start_ts == kLatest;
   if (!reads_latest && lock.min_commit_ts != 0 && lock.min_commit_ts <= request.caller_start_ts) {
     lock.min_commit_ts = request.caller_start_ts + 1;
-    key.is_changed = !QUORATE_INJECTED_BUG(push_not_stored);
+    key.is_changed = true;
   }
   const bool is_pushed = reads_latest || (request.caller_start_ts != 0 && lock.min_commit_ts > request.caller_start_ts);
   return alive(key, is_pushed ? Action::min_commit_ts_pushed : Action::none);
@@ -66,9 +65,7 @@ Reply check_txn_status(const CheckTxnStatus& request, Workspace& workspace, cons
   if (request.is_for_pessimistic_lock) {
     return {.action = Action::missing_ignored};
   }
-  if (!QUORATE_INJECTED_BUG(missing_primary_leaves_no_mark)) {
-    workspace.roll_back(key, request.start_ts);
-  }
+  workspace.roll_back(key, request.start_ts);
   return {.action = Action::missing_rolled_back};
 }
 

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "base/injected_bug.h"
 #include "ranges/mvcc/lock_checks.h"
 #include "ranges/mvcc/percolator.h"
 
@@ -14,7 +13,7 @@ Reply commit(const Commit& request, Workspace& workspace, const GcState& gc_stat
     const Head& head = key.head;
     if (is_prewritten(key, request.start_ts)) {
       const Timestamp min = std::max(head.lock->min_commit_ts, head.last.commit_ts + 1);
-      if (request.commit_ts < min && !QUORATE_INJECTED_BUG(commit_ignores_min_commit_ts)) {
+      if (request.commit_ts < min) {
         return failure(CommitTsExpired{Buffer::copy_of(key.plain), request.start_ts, request.commit_ts, min});
       }
       workspace.commit(key, request.commit_ts);
@@ -22,7 +21,7 @@ Reply commit(const Commit& request, Workspace& workspace, const GcState& gc_stat
       reply.commit_ts = *key.outcome;
     } else if (is_forgotten(key, request.start_ts, gc_state)) {
       return failure(BelowSafePoint{request.start_ts, gc_state.safe_point});
-    } else if (!QUORATE_INJECTED_BUG(commit_without_lock)) {
+    } else {
       return failure(LockNotFound{Buffer::copy_of(key.plain), request.start_ts});
     }
   }

@@ -1,6 +1,5 @@
 // Removes the records that a garbage collection pass has found below the safe point.
 
-#include "base/injected_bug.h"
 #include "ranges/mvcc/key_encoding.h"
 #include "ranges/mvcc/percolator.h"
 
@@ -11,8 +10,7 @@ namespace quorate::ranges::mvcc {
 Reply gc(const RemoveGarbage& request, Workspace& workspace, GcState& gc_state) {
   for (Workspace::Key& key : workspace.keys()) {
     const Timestamp from = garbage_from(key.head);
-    if (!key.head.is_empty() &&
-        ((from != 0 && from <= request.safe_point) || QUORATE_INJECTED_BUG(removal_erases_new_head))) {
+    if (!key.head.is_empty() && from != 0 && from <= request.safe_point) {
       workspace.erase_head(key);
     }
   }

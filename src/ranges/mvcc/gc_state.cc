@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "base/injected_bug.h"
-
 namespace quorate::ranges::mvcc {
 
 void GcState::add_lock(Timestamp start_ts) {
@@ -47,15 +45,11 @@ void GcState::end_pass(Timestamp point, Timestamp oldest_kept) {
 }
 
 void GcState::merge(const GcState& source) {
-  if (!QUORATE_INJECTED_BUG(merge_forgets_limits)) {
-    txn_safe_point = std::max(txn_safe_point, source.txn_safe_point);
-    safe_point = std::max(safe_point, source.safe_point);
-  }
-  if (!QUORATE_INJECTED_BUG(merge_forgets_locks)) {
-    locks += source.locks;
-    oldest_lock = earlier_of(oldest_lock, source.oldest_lock);
-    newest_lock = std::max(newest_lock, source.newest_lock);
-  }
+  txn_safe_point = std::max(txn_safe_point, source.txn_safe_point);
+  safe_point = std::max(safe_point, source.safe_point);
+  locks += source.locks;
+  oldest_lock = earlier_of(oldest_lock, source.oldest_lock);
+  newest_lock = std::max(newest_lock, source.newest_lock);
   oldest_garbage = earlier_of(oldest_garbage, source.oldest_garbage);
 }
 

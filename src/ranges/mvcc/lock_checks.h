@@ -6,7 +6,6 @@
 #include <optional>
 #include <utility>
 
-#include "base/injected_bug.h"
 #include "ranges/mvcc/gc_state.h"
 #include "ranges/mvcc/reply.h"
 #include "ranges/mvcc/workspace.h"
@@ -34,7 +33,7 @@ std::optional<KeyError> check_alive(const auto& request, const Buffer& key, cons
   if (state.outcome == Timestamp(0)) {
     return conflict_of(request, key, WriteConflict::Reason::self_rolled_back, {request.start_ts, request.start_ts});
   }
-  if (request.start_ts < gc_state.txn_safe_point && !QUORATE_INJECTED_BUG(prewrite_ignores_txn_safe_point)) {
+  if (request.start_ts < gc_state.txn_safe_point) {
     return BelowSafePoint{request.start_ts, gc_state.txn_safe_point};
   }
   return std::nullopt;

@@ -4,7 +4,6 @@
 #include <optional>
 #include <utility>
 
-#include "base/injected_bug.h"
 #include "ranges/mvcc/lock_checks.h"
 #include "ranges/mvcc/percolator.h"
 
@@ -20,8 +19,7 @@ std::optional<KeyError> check_key(const PessimisticLock& request, const KeyToLoc
   if (head.lock && !head.is_locked_by(request.start_ts)) {
     return Locked{head.lock_on(wanted.key.view())};
   }
-  const bool is_written =
-      head.last.commit_ts > request.for_update_ts && !QUORATE_INJECTED_BUG(pessimistic_lock_ignores_conflict);
+  const bool is_written = head.last.commit_ts > request.for_update_ts;
   if (!head.lock && (is_written || state.outcome)) {
     return conflict_of(request, wanted.key, WriteConflict::Reason::pessimistic_retry, head.last);
   }
@@ -68,7 +66,7 @@ Reply pessimistic_lock(const PessimisticLock& request, Workspace& workspace, con
 Reply pessimistic_rollback(const PessimisticRollback& request, Workspace& workspace) {
   for (Workspace::Key& key : workspace.keys()) {
     if (key.head.is_locked_by(request.start_ts) && key.head.lock->for_update_ts <= request.for_update_ts &&
-        (key.head.lock->kind == Lock::Kind::pessimistic || QUORATE_INJECTED_BUG(unlock_takes_prewrite))) {
+        key.head.lock->kind == Lock::Kind::pessimistic) {
       workspace.unlock(key);
     }
   }

@@ -8,7 +8,6 @@
 #include <variant>
 #include <vector>
 
-#include "base/injected_bug.h"
 #include "ranges/mvcc/lock_checks.h"
 #include "ranges/mvcc/percolator.h"
 
@@ -31,13 +30,10 @@ std::optional<KeyError> check_others(const Prewrite& prewrite, const Mutation& m
   const Timestamp seen_ts = is_pessimistic && mutation.check == Mutation::Check::unlocked
                                 ? std::max(prewrite.start_ts, prewrite.for_update_ts)
                                 : prewrite.start_ts;
-  const bool is_locked = head.lock && !QUORATE_INJECTED_BUG(prewrite_ignores_lock);
-  const Timestamp written_ts =
-      QUORATE_INJECTED_BUG(conflict_ignores_erasure) ? head.present.commit_ts : head.last.commit_ts;
-  const bool is_written = written_ts > seen_ts && !QUORATE_INJECTED_BUG(prewrite_ignores_conflict);
+  const bool is_locked = head.lock.has_value();
+  const bool is_written = head.last.commit_ts > seen_ts;
   if (is_pessimistic && mutation.check == Mutation::Check::locked) {
-    const bool is_harmed = is_locked || (is_written && !QUORATE_INJECTED_BUG(lost_pessimistic_lock_ignored));
-    return is_harmed ? std::optional<KeyError>(lost) : std::nullopt;
+    return is_locked || is_written ? std::optional<KeyError>(lost) : std::nullopt;
   }
   if (is_locked) {
     return Locked{head.lock_on(mutation.key.view())};
@@ -61,9 +57,7 @@ std::optional<KeyError> check_existence(const Prewrite& prewrite, const Mutation
   return std::nullopt;
 }
 
-bool is_committed(const Workspace::Key& state) {
-  return state.outcome.value_or(0) != 0 && !QUORATE_INJECTED_BUG(one_phase_conflicts_with_itself);
-}
+bool is_committed(const Workspace::Key& state) { return state.outcome.value_or(0) != 0; }
 
 /// The commit timestamp, if an earlier attempt has committed all writes of the request; otherwise 0.
 Timestamp earlier_commit_of(const Prewrite& prewrite, Workspace& workspace) {
@@ -195,9 +189,7 @@ Reply prewrite(const Prewrite& request, Workspace& workspace, const GcState& gc_
     }
     reply.commit_ts = mode.commit_ts;
     if (request.commit_ts == 0) {
-      reply.min_commit_ts = QUORATE_INJECTED_BUG(repeated_prewrite_reports_new_timestamp)
-                                ? mode.async_commit_ts
-                                : min_commit_ts_of(request, workspace);
+      reply.min_commit_ts = min_commit_ts_of(request, workspace);
     }
   }
   return reply;

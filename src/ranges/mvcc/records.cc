@@ -4,7 +4,6 @@
 #include <initializer_list>
 #include <utility>
 
-#include "base/injected_bug.h"
 #include "codec/varint.h"
 #include "ranges/mvcc/key_encoding.h"
 
@@ -203,8 +202,7 @@ bool classify_record(ByteView key, ByteView record, RemoveGarbage& step) {
   }
   if (parsed && parsed->kind == RecordKind::version) {
     const std::optional<Version> version = decode_version(record);
-    if (version && is_garbage(QUORATE_INJECTED_BUG(visible_version_removed) ? version->commit_ts : parsed->ts) &&
-        version->value.is_large()) {
+    if (version && is_garbage(parsed->ts) && version->value.is_large()) {
       step.records.push_back(Buffer::adopt(encode_record_key({parsed->encoded, RecordKind::value, version->start_ts})));
       step.bytes += key.size() + version->value.size;
     }

@@ -4,7 +4,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/injected_bug.h"
 #include "ranges/mvcc/percolator.h"
 
 namespace quorate::ranges::mvcc {
@@ -14,8 +13,7 @@ Reply resolve_lock(const ResolveLock& request, Workspace& workspace) {
   std::ranges::sort(outcomes, {}, [](const Outcome& one) { return std::pair(one.start_ts, one.commit_ts); });
   for (Workspace::Key& key : workspace.keys()) {
     const auto outcome = std::ranges::lower_bound(outcomes, key.locked_by, {}, &Outcome::start_ts);
-    if (!key.head.lock || outcome == outcomes.end() ||
-        (outcome->start_ts != key.locked_by && !QUORATE_INJECTED_BUG(resolve_takes_other_lock))) {
+    if (!key.head.lock || outcome == outcomes.end() || outcome->start_ts != key.locked_by) {
       continue;
     }
     if (outcome->commit_ts == 0) {

@@ -1,6 +1,5 @@
 // Rolls a transaction back on some keys. Each key keeps a rollback record, which refuses a late prewrite.
 
-#include "base/injected_bug.h"
 #include "ranges/mvcc/lock_checks.h"
 #include "ranges/mvcc/lock_expiry.h"
 #include "ranges/mvcc/percolator.h"
@@ -38,7 +37,7 @@ Reply cleanup(const Cleanup& request, Workspace& workspace, const GcState& gc_st
   Workspace::Key& key = workspace.at(request.key);
   if (key.head.is_locked_by(request.start_ts)) {
     const Lock& lock = *key.head.lock;
-    const bool may_be_committed = lock.is_async_commit && !QUORATE_INJECTED_BUG(cleanup_rolls_back_async_commit);
+    const bool may_be_committed = lock.is_async_commit;
     if (may_be_committed || (request.current_ts != 0 && !is_expired(lock, request.current_ts))) {
       return failure(Locked{key.head.lock_on(key.plain)});
     }

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "base/injected_bug.h"
 #include "ranges/mvcc/key_encoding.h"
 
 namespace quorate::ranges::mvcc {
@@ -17,8 +16,7 @@ bool may_commit_before(ByteView encoded, const Head& head, const Snapshot& snaps
   }
   // A read at kLatest may ignore a lock on the transaction's primary key: while that key is locked, the transaction has
   // not committed, so the read can be ordered before it. An async commit does not wait for its primary key.
-  return snapshot.ts != kLatest || (lock.is_async_commit && !QUORATE_INJECTED_BUG(latest_read_ignores_async_primary)) ||
-         (encoded != encode_key(head.primary) && !QUORATE_INJECTED_BUG(latest_read_ignores_locks));
+  return snapshot.ts != kLatest || lock.is_async_commit || encoded != encode_key(head.primary);
 }
 
 }  // namespace
@@ -30,12 +28,10 @@ Visibility visibility_of(ByteView encoded, const Head& head, const Snapshot& sna
                ? Visibility{Visibility::Kind::version, {head.lock->start_ts, 0, head.pending}}
                : Visibility();
   }
-  if (head.lock && may_commit_before(encoded, head, snapshot) && !QUORATE_INJECTED_BUG(read_ignores_lock)) {
+  if (head.lock && may_commit_before(encoded, head, snapshot)) {
     return {Visibility::Kind::lock};
   }
-  const Timestamp visible_from =
-      QUORATE_INJECTED_BUG(visible_from_start) ? head.present.start_ts : head.present.commit_ts;
-  if (head.exists() && visible_from <= snapshot.ts) {
+  if (head.exists() && head.present.commit_ts <= snapshot.ts) {
     return {Visibility::Kind::version, head.present};
   }
   return {snapshot.ts < head.replaced_ts ? Visibility::Kind::old_version : Visibility::Kind::nothing};

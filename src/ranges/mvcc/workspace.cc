@@ -5,7 +5,6 @@
 #include <variant>
 
 #include "base/assert.h"
-#include "base/injected_bug.h"
 #include "ranges/mvcc/key_encoding.h"
 
 namespace quorate::ranges::mvcc {
@@ -32,7 +31,7 @@ Timestamp start_ts_of(const Operation& operation) {
 
 Workspace::Workspace(const Operation& operation, Cost budget)
     : start_ts_(start_ts_of(operation)),
-      has_budget_(budget != kUnlimitedCost && !QUORATE_INJECTED_BUG(range_write_ignores_budget)),
+      has_budget_(budget != kUnlimitedCost),
       meter_({.bytes = has_budget_ ? budget.bytes + size_bytes_of(operation) : kBytesWithoutBudget}) {
   std::vector<ByteView> plain = keys_of(operation);
   std::ranges::sort(plain);
@@ -93,8 +92,7 @@ void Workspace::load(std::optional<Buffer> record) {
   }
   meter_.charge({.bytes = record ? record->size() : 0});
 
-  const bool may_have_ended = start_ts_ != 0 && start_ts_ <= head.decided_ts && !head.is_locked_by(start_ts_) &&
-                              !QUORATE_INJECTED_BUG(old_outcomes_forgotten);
+  const bool may_have_ended = start_ts_ != 0 && start_ts_ <= head.decided_ts && !head.is_locked_by(start_ts_);
   if (wanted_kind_ < RecordKind::outcome && !key.outcome && may_have_ended) {
     want(RecordKind::outcome, start_ts_);
   } else if (wanted_kind_ < RecordKind::value && loads_values_ && head.present.value.is_large()) {
@@ -177,13 +175,11 @@ void Workspace::commit(Key& key, Timestamp commit_ts) {
 }
 
 void Workspace::roll_back(Key& key, Timestamp start_ts) {
-  if (key.head.is_locked_by(start_ts) || (key.head.lock && QUORATE_INJECTED_BUG(rollback_takes_other_lock))) {
+  if (key.head.is_locked_by(start_ts)) {
     unlock(key);
   }
-  if (!QUORATE_INJECTED_BUG(rollback_leaves_no_mark)) {
-    put_outcome(key, {start_ts, 0});
-    key.is_changed = true;
-  }
+  put_outcome(key, {start_ts, 0});
+  key.is_changed = true;
 }
 
 void Workspace::erase_head(Key& key) {

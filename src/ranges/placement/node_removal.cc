@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "base/injected_bug.h"
 #include "ranges/placement/placement.h"
 #include "ranges/placement/projected_cluster.h"
 
@@ -68,9 +67,6 @@ std::optional<std::string> needs(std::span<const NodeView> nodes, std::span<cons
   }
   const auto depends = [leaving](const placement::Range& range) { return placement::depends_on(range, *leaving); };
   const auto first = std::ranges::find_if(layout.ranges(), depends);
-  if (QUORATE_INJECTED_BUG(needed_node_is_removed)) {
-    return std::nullopt;
-  }
   if (first == layout.ranges().end()) {
     for (const placement::Range& range : layout.ranges()) {
       if (std::optional<std::string> doubt = placement::doubt_about(range, *leaving)) {

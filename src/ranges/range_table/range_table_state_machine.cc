@@ -4,7 +4,6 @@
 #include <memory>
 
 #include "base/assert.h"
-#include "base/injected_bug.h"
 #include "base/match.h"
 #include "codec/field_writer.h"
 #include "codec/proto_fields.h"
@@ -134,8 +133,7 @@ void RangeTableStateMachine::set_node(NodeEntry node) {
 /// exist if and only if a later descriptor of another range covers that key.
 void RangeTableStateMachine::report(Descriptor range) {
   const RangeTable& range_table = live_.range_table;
-  if (!range_table.lacks(range) &&
-      !(QUORATE_INJECTED_BUG(range_table_takes_old_report) && range_table.find(range.id) != nullptr)) {
+  if (!range_table.lacks(range)) {
     return;
   }
   if (const RangeEntry* owner = range_table.find(range.start); owner != nullptr && owner->descriptor.id != range.id &&

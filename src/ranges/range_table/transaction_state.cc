@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/injected_bug.h"
 #include "base/match.h"
 #include "codec/field_list.h"
 #include "codec/field_writer.h"
@@ -25,10 +24,9 @@ void reserve_window(const ReserveWindow& take, TimestampWindow& window) {
   if (take.time_ms < window.time_ms) {
     return;
   }
-  const bool is_holder = window.holder == take.node &&
-                         (window.incarnation == take.incarnation || QUORATE_INJECTED_BUG(window_survives_restart));
+  const bool is_holder = window.holder == take.node && window.incarnation == take.incarnation;
   if (!is_holder) {
-    window.begin_ms = QUORATE_INJECTED_BUG(window_begins_at_own_time) ? take.time_ms : window.end_ms;
+    window.begin_ms = window.end_ms;
   }
   window.holder = take.node;
   window.incarnation = take.incarnation;
@@ -46,8 +44,7 @@ void set_service_safe_point(const SetServiceSafePoint& set, TransactionState& st
   std::vector<ServiceSafePoint>& service_safe_points = state.service_safe_points;
   remove_expired(service_safe_points, set.time_ms);
   const bool is_release = set.service_safe_point.expires_ms <= set.time_ms;
-  if (!is_release && set.service_safe_point.at < state.txn_safe_point &&
-      !QUORATE_INJECTED_BUG(service_safe_point_granted_too_low)) {
+  if (!is_release && set.service_safe_point.at < state.txn_safe_point) {
     return;
   }
   std::erase_if(service_safe_points, [&set](const ServiceSafePoint& service_safe_point) {
@@ -62,7 +59,7 @@ void set_service_safe_point(const SetServiceSafePoint& set, TransactionState& st
 
 void raise_txn_safe_point(const RaiseTxnSafePoint& raise, TransactionState& state) {
   remove_expired(state.service_safe_points, raise.time_ms);
-  const bool is_held = !state.service_safe_points.empty() && !QUORATE_INJECTED_BUG(gc_ignores_service_safe_point);
+  const bool is_held = !state.service_safe_points.empty();
   state.txn_safe_point =
       std::max(state.txn_safe_point, is_held ? std::min(raise.to, state.service_safe_points.front().at) : raise.to);
 }

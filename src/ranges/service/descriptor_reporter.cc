@@ -2,8 +2,6 @@
 
 #include <utility>
 
-#include "base/injected_bug.h"
-
 namespace quorate::ranges {
 namespace {
 
@@ -39,7 +37,7 @@ void DescriptorReporter::report(std::uint64_t) {
       next = lacking_.erase(next);
       continue;
     }
-    const bool is_overdue = next->second <= long_ago && !QUORATE_INJECTED_BUG(only_leaders_report);
+    const bool is_overdue = next->second <= long_ago;
     if (range->is_leader || (is_overdue && range->state_machine.is_descriptor_saved())) {
       const Descriptor& descriptor = report.ranges.emplace_back(range->descriptor());
       bytes += descriptor.start.size() + descriptor.end.size() + kDescriptorBytesBesideKeys;

@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "base/injected_bug.h"
 #include "base/match.h"
 #include "ranges/service/admin_command_executor.h"
 #include "ranges/service/descriptor_reporter.h"
@@ -225,9 +224,9 @@ void KeySpace::start(const std::function<void()>& ready) {
 }
 
 health::ServiceReport KeySpace::health() const {
-  const bool is_known = parts_->is_registered || QUORATE_INJECTED_BUG(ready_while_starting);
   return {.quorum_sizes = parts_->context.node.options().service.quorum_sizes,
-          .not_ready = is_known ? parts_->readiness.missing() : "it has not registered in the range table yet"};
+          .not_ready =
+              parts_->is_registered ? parts_->readiness.missing() : "it has not registered in the range table yet"};
 }
 
 std::optional<std::string> KeySpace::needs(NodeId member) const {

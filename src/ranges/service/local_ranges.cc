@@ -4,7 +4,6 @@
 #include <iterator>
 #include <utility>
 
-#include "base/injected_bug.h"
 #include "group/state_machine/record_space.h"
 
 namespace quorate::ranges {
@@ -21,8 +20,7 @@ bool has_unsaved_split(const LocalRange& range, const std::map<RangeId, LogIndex
   const auto until = replaying.find(range.id);
   const bool replays = until != replaying.end() && range.state_machine.applied() < until->second &&
                        range.replica->status().loss.kind == consensus::Loss::Kind::none;
-  return range.may_be_parent && (replays || !range.state_machine.is_descriptor_saved()) &&
-         !QUORATE_INJECTED_BUG(removal_decided_early);
+  return range.may_be_parent && (replays || !range.state_machine.is_descriptor_saved());
 }
 
 }  // namespace
@@ -87,9 +85,6 @@ bool LocalRanges::has_all_replicas() const {
 }
 
 bool LocalRanges::is_outdated(const LocalRange& range) const {
-  if (QUORATE_INJECTED_BUG(outdated_range_serves)) {
-    return range_table_.replaced.contains(range.id);
-  }
   const RangeEntry* entry = range_table_.find(range.id);
   return !follows_range_table_ || (entry == nullptr ? range_table_.gone.contains(range.id)
                                                     : entry->descriptor.is_later_than(range.descriptor()));
@@ -123,7 +118,7 @@ Status LocalRanges::add(const NewReplica& new_replica) {
   config.core.may_quiesce = true;
   // The ranges that a split creates inherit the voters in the descriptor. Joint consensus ensures that a majority of
   // those voters has the split in its log.
-  config.core.always_joint = !QUORATE_INJECTED_BUG(split_committed_by_new_voters);
+  config.core.always_joint = true;
   config.core.campaigns_at_once = new_replica.campaigns;
   if (const Result<LogIndex> applied = range->state_machine.recover(group::kFirstGeneration); applied == LogIndex(1)) {
     config.bootstrap_membership =
@@ -166,7 +161,7 @@ bool LocalRanges::create_child(LocalRange& parent, const Descriptor& child, LogI
   const Stage stage = stage_of(child.id);
   if (stage == Stage::running || stages_.is_being_erased(group_of(child.id))) {
     context_.trace("ranges.child_exists", child.id);
-    return QUORATE_INJECTED_BUG(child_created_twice);
+    return false;
   }
   if (range_table_.gone.contains(child.id) && stage == Stage::absent) {
     // Do not create a child that the range table lists as gone. This node may have hosted and removed it already, and
@@ -174,9 +169,7 @@ bool LocalRanges::create_child(LocalRange& parent, const Descriptor& child, LogI
     return false;
   }
   group::Replica& replica = context_.node.host().replica(group_of(parent.id));
-  if (!QUORATE_INJECTED_BUG(split_not_secured)) {
-    replica.persist_commit(index);
-  }
+  replica.persist_commit(index);
   parent.may_be_parent = true;
   context_.trace(stage != Stage::absent ? "ranges.child_created_again" : "ranges.child_created", child.id);
   if (new_children_.empty()) {
@@ -186,8 +179,7 @@ bool LocalRanges::create_child(LocalRange& parent, const Descriptor& child, LogI
   // child counts as new only if the parent cannot have applied this split before. An intact parent log does not prove
   // that, because the log may have been repaired just before the replay.
   const bool is_new =
-      replica.status().loss.kind == consensus::Loss::Kind::none &&
-      ((parent.repaired_at && index > *parent.repaired_at) || QUORATE_INJECTED_BUG(repaired_parent_creates_new_child));
+      replica.status().loss.kind == consensus::Loss::Kind::none && parent.repaired_at && index > *parent.repaired_at;
   stages_.on_creating(group_of(child.id));
   new_children_.push_back({.range = child.id, .is_new = is_new, .campaigns = parent.is_leader});
   return true;
@@ -295,9 +287,7 @@ bool LocalRanges::reconcile(RangeId range) {
                      range);
       // Never mark the replica as new, not even a learner: it may have been a voter earlier, and disk corruption may
       // have destroyed the tombstone with its votes.
-      add_or_stop({.range = range,
-                   .is_new = QUORATE_INJECTED_BUG(learner_counts_as_new) &&
-                             !range_table_.find(range)->descriptor.has_voter(context_.self)});
+      add_or_stop({.range = range, .is_new = false});
   }
   return true;
 }
@@ -329,18 +319,14 @@ node::ReplicaFacts::Source LocalRanges::source_of(const RangeEntry& entry) {
     return Facts::Source::local;
   }
   // A replica that does not have the range's keys yet may replay a merge, and then the split that creates the range.
-  const bool may_be_replayed = has_log && !QUORATE_INJECTED_BUG(uninitialized_before_merge) && is_any_replaying();
-  return (may_be_replayed || may_come_from_local_split(entry.descriptor)) &&
-                 !QUORATE_INJECTED_BUG(uninitialized_before_split)
-             ? Facts::Source::parent
-             : Facts::Source::leader;
+  const bool may_be_replayed = has_log && is_any_replaying();
+  return may_be_replayed || may_come_from_local_split(entry.descriptor) ? Facts::Source::parent : Facts::Source::leader;
 }
 
 /// True if this node must keep its data of a range that is placed elsewhere (invariants 2, 4 and 5). `listed` is null
 /// if the range is gone.
 bool LocalRanges::is_needed(RangeId range, const Descriptor* listed) {
-  if (listed == nullptr && !table_state_machine_.is_durably_gone(range) &&
-      !QUORATE_INJECTED_BUG(gone_range_removed_early)) {
+  if (listed == nullptr && !table_state_machine_.is_durably_gone(range)) {
     return true;
   }
   LocalRange* const local = find(range);
@@ -357,9 +343,6 @@ bool LocalRanges::is_needed(RangeId range, const Descriptor* listed) {
 /// True if this node is no longer a member of the range. The range table's descriptor `listed` does not include this
 /// node, but may be stale: the range may have added the node again.
 bool LocalRanges::has_left(const LocalRange& range, const Descriptor& listed) const {
-  if (QUORATE_INJECTED_BUG(removed_by_older_members)) {
-    return true;
-  }
   const consensus::CoreStatus status = range.replica->status();
   return range.descriptor().members_index <= listed.members_index &&
          (status.commit < listed.members_index || !status.membership.is_voter(context_.self));
@@ -372,7 +355,7 @@ bool LocalRanges::has_left(const LocalRange& range, const Descriptor& listed) co
 bool LocalRanges::may_have_returned(const LocalRange& range, const Descriptor& listed) const {
   const consensus::CoreStatus status = range.replica->status();
   return status.last > listed.members_index && status.membership.contains(context_.self) &&
-         !(range.leader.is_none() && events_.has_leader(range.id)) && !QUORATE_INJECTED_BUG(returned_voter_removed);
+         !(range.leader.is_none() && events_.has_leader(range.id));
 }
 
 /// True if a split of a local replica may still create `range`. A false negative starts `range` uninitialized, which
@@ -414,7 +397,7 @@ bool LocalRanges::is_any_replaying() {
     return range == replicas_.end() ||
            (range->second->state_machine.applied() >= one.second && range->second->state_machine.is_descriptor_saved());
   });
-  return !replaying_.empty() && !QUORATE_INJECTED_BUG(uninitialized_parent_removed);
+  return !replaying_.empty();
 }
 
 // ---- keeping enough copies ----------------------------------------------------------------------------------
@@ -431,8 +414,7 @@ bool LocalRanges::may_give_up(LocalRange& range, const Descriptor* later) {
   if (range.state_machine.has_pending_child_for(own.end)) {
     return false;  // the descriptor excludes the keys of an applied split's children, but only this replica has them
   }
-  if (range.state().is_uninitialized() || (later != nullptr && (later->version <= own.version || later->end.empty())) ||
-      (range.replica != nullptr && QUORATE_INJECTED_BUG(parent_given_up_early))) {
+  if (range.state().is_uninitialized() || (later != nullptr && (later->version <= own.version || later->end.empty()))) {
     return true;
   }
   // Unapplied log entries may contain merges that extend the range. So the loop below continues past the range's end
@@ -510,8 +492,7 @@ bool LocalRanges::may_split(LocalRange& parent, const Split& split, Callback<> r
   parent.waits_for_replacement = false;
   for (RangeId child = children.first; child < children.end; child = child.next()) {
     parent.waits_for_replacement = range_table_.gone.contains(child) && has_pending_replacement(parent.descriptor());
-    if (parent.waits_for_replacement || ((stages_.is_being_erased(group_of(child)) || blocks_split(child)) &&
-                                         !QUORATE_INJECTED_BUG(uninitialized_blocks_split))) {
+    if (parent.waits_for_replacement || stages_.is_being_erased(group_of(child)) || blocks_split(child)) {
       waiting_splits_[parent.id] = {children, ready};
       split_timer_.arm_no_later_than(context_.now());
       return false;

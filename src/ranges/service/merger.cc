@@ -2,8 +2,6 @@
 
 #include <utility>
 
-#include "base/injected_bug.h"
-
 namespace quorate::ranges {
 
 Merger::Merger(Context& context, const RangeTable& range_table, RequestHandler& requests, RequestRouter& router,
@@ -34,8 +32,7 @@ void Merger::begin(std::uint64_t) {
 void Merger::on_sealed(std::uint64_t, const Reply& reply) {
   if (reply.code == ReplyCode::done) {
     export_from(Buffer::copy_of(target_.state().absorbed_to));
-  } else if (reply.code == ReplyCode::mismatch || reply.code == ReplyCode::version_mismatch ||
-             QUORATE_INJECTED_BUG(released_without_proof)) {
+  } else if (reply.code == ReplyCode::mismatch || reply.code == ReplyCode::version_mismatch) {
     context_.trace("ranges.seal_refused", merge_.source);
     write(Release{merge_});
   } else {

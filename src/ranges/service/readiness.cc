@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <vector>
 
-#include "base/injected_bug.h"
-
 namespace quorate::ranges {
 
 std::string Readiness::missing() const {
@@ -12,7 +10,7 @@ std::string Readiness::missing() const {
   if (const std::size_t lacking = cluster_.count_lacking_here(); lacking > 0) {
     return "it is waiting for the data of " + ranges(lacking);
   }
-  const std::size_t unrepaired = is_new() && !QUORATE_INJECTED_BUG(ready_before_repair) ? count_unrepaired() : 0;
+  const std::size_t unrepaired = is_new() ? count_unrepaired() : 0;
   return unrepaired == 0 ? "" : "it is new and is waiting for the repair of " + ranges(unrepaired);
 }
 

@@ -3,7 +3,6 @@
 #include <string>
 #include <utility>
 
-#include "base/injected_bug.h"
 #include "ranges/service/key_space_extension.h"
 #include "ranges/service/policy/key_expiry.h"
 #include "ranges/service/policy/write_budget.h"
@@ -76,7 +75,7 @@ void RequestHandler::place(Waiting& waiting) {
     begin_read(waiting, *range);
   } else if (range == nullptr || !range->is_leader) {
     place_without_leading(waiting, range);
-  } else if (request.version < range->descriptor().version && !QUORATE_INJECTED_BUG(version_checked_only_at_proposal)) {
+  } else if (request.version < range->descriptor().version) {
     finish(waiting, {.code = ReplyCode::version_mismatch, .ranges = {range->descriptor()}});
   } else if (!waiting.term.is_none() && waiting.term != range->term) {
     finish(waiting, {.code = ReplyCode::not_leader, .leader = context_.self});
@@ -89,9 +88,7 @@ void RequestHandler::place(Waiting& waiting) {
 
 void RequestHandler::begin_read(Waiting& waiting, LocalRange& range) {
   waiting.stage = Stage::reading;
-  const ReadFrom from = waiting.request.read.from;
-  if (from == ReadFrom::applied_state || QUORATE_INJECTED_BUG(range_read_without_round) ||
-      (from == ReadFrom::any_replica && QUORATE_INJECTED_BUG(replica_read_without_round))) {
+  if (waiting.request.read.from == ReadFrom::applied_state) {
     on_read_ready(range, waiting.ticket);
   } else {
     range.replica->read(RequestId(waiting.ticket));
@@ -246,8 +243,7 @@ void RequestHandler::on_command_applied(const group::RequestOrigin& origin, Repl
 /// An immediate retry would be dropped again, for example during a leadership transfer.
 void RequestHandler::on_dropped(Ticket ticket, consensus::Dropped::Outcome outcome) {
   release(ticket);
-  const bool is_never =
-      outcome == consensus::Dropped::Outcome::never || QUORATE_INJECTED_BUG(range_write_proposed_twice);
+  const bool is_never = outcome == consensus::Dropped::Outcome::never;
   Waiting* waiting = is_never ? find(ticket, Stage::proposed) : nullptr;
   waiting = waiting != nullptr ? waiting : find(ticket, Stage::reading);
   if (waiting == nullptr) {
@@ -273,8 +269,7 @@ void RequestHandler::on_read_ready(LocalRange& range, Ticket ticket) {
     return;
   }
   // LocalRange::term is not enough: a follower gets no event if its leader is elected again.
-  if (!waiting->term.is_none() && waiting->term != range.replica->status().term &&
-      !QUORATE_INJECTED_BUG(replica_read_ignores_term)) {
+  if (!waiting->term.is_none() && waiting->term != range.replica->status().term) {
     finish(*waiting, {.code = ReplyCode::not_leader, .leader = range.leader});
     return;
   }
@@ -319,7 +314,7 @@ void RequestHandler::finish(Waiting& waiting, Reply reply) {
 }
 
 void RequestHandler::end_early(Waiting& waiting, std::string_view when) {
-  const bool is_unknown = waiting.stage == Stage::proposed && !QUORATE_INJECTED_BUG(unknown_write_refused);
+  const bool is_unknown = waiting.stage == Stage::proposed;
   const std::string range = "range " + std::to_string(waiting.request.range.value());
   finish(waiting, {.code = is_unknown ? ReplyCode::unknown : ReplyCode::unavailable,
                    .reason = std::string(when) + (is_unknown ? ": the write to " + range + " may still take effect"

@@ -6,7 +6,6 @@
 #include <string>
 #include <utility>
 
-#include "base/injected_bug.h"
 #include "codec/varint.h"
 #include "ranges/mvcc/records.h"
 #include "ranges/store/merged_cursor.h"
@@ -119,7 +118,7 @@ const RangeRecords::Op* RangeRecords::last_change(ByteView record_key) const {
 env::Lookup RangeRecords::get(ByteView key, Callback<> ready) const {
   const std::string record_key = records::key_of(space_, kind_for(key), key);
   const Op* op = last_change(record_key);
-  if (op == nullptr || QUORATE_INJECTED_BUG(swap_ignores_unwritten)) {
+  if (op == nullptr) {
     return store_.get(record_key, ready);
   }
   return op->kind == Op::Kind::put ? env::Lookup{env::Lookup::State::value, op->value} : env::Lookup();
@@ -149,8 +148,7 @@ std::unique_ptr<env::RecordCursor> RangeRecords::select(std::span<const Buffer> 
 
 std::vector<env::Selection::Interval> RangeRecords::without_erased(env::Selection::Interval whole) const {
   std::vector<env::Selection::Interval> parts;
-  auto at = QUORATE_INJECTED_BUG(scan_ignores_erased_range) ? erased_.end() : erased_.first_ending_after(whole.from);
-  for (; at != erased_.end() && at->first < whole.to; ++at) {
+  for (auto at = erased_.first_ending_after(whole.from); at != erased_.end() && at->first < whole.to; ++at) {
     const auto& [from, to] = *at;
     if (whole.from < from) {
       parts.push_back({whole.from, std::string(from)});

@@ -5,7 +5,6 @@
 #include <variant>
 #include <vector>
 
-#include "base/injected_bug.h"
 #include "base/match.h"
 #include "ranges/mvcc/key_encoding.h"
 
@@ -75,7 +74,7 @@ std::optional<Reply> refusal_of_transaction(const mvcc::Operation& operation, co
   const mvcc::Timestamp safe_point = state.gc_state.safe_point;
   const auto check = [&](const auto& one) -> std::optional<Reply> {
     if constexpr (requires { one.snapshot; }) {
-      if (one.snapshot.ts < safe_point && !QUORATE_INJECTED_BUG(read_below_safe_point)) {
+      if (one.snapshot.ts < safe_point) {
         return reply_of({.errors = {mvcc::BelowSafePoint{one.snapshot.ts, safe_point}}});
       }
     } else if constexpr (requires { one.oldest_kept; }) {  // a step of a GC pass
@@ -116,18 +115,13 @@ std::optional<Reply> RangeState::refusal_of(const Request& request) const {
   if (is_export && !is_sealed()) {
     return reply_with(ReplyCode::mismatch);
   }
-  if (!is_export && is_sealed() && !QUORATE_INJECTED_BUG(sealed_range_serves)) {
+  if (!is_export && is_sealed()) {
     return reply_with(ReplyCode::sealed);
   }
   if (is_reserved()) {
     if (const Merge* named = merge_named_by(request.operation); named != nullptr && *named == *merge) {
       return std::nullopt;
     }
-  }
-  if (request.is_read()
-          ? QUORATE_INJECTED_BUG(range_read_ignores_version)
-          : QUORATE_INJECTED_BUG(range_write_ignores_version) && std::holds_alternative<Put>(request.operation)) {
-    return std::nullopt;
   }
   if (request.version != descriptor.version) {
     return reply_with(ReplyCode::version_mismatch);

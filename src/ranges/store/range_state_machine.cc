@@ -7,7 +7,6 @@
 #include <variant>
 
 #include "base/assert.h"
-#include "base/injected_bug.h"
 #include "codec/varint.h"
 #include "ranges/mvcc/key_encoding.h"
 #include "ranges/mvcc/workspace.h"
@@ -276,9 +275,6 @@ LogIndex RangeStateMachine::collect(LogIndex durable, env::RecordBatch& batch) {
   }
   if (uncollected_.empty()) {
     uncollected_ = {};  // an idle range keeps no memory
-  }
-  if (QUORATE_INJECTED_BUG(range_state_ahead_of_index)) {
-    collected_.estimates = state_;
   }
   if (!state_.is_uninitialized()) {
     write_applied(records_.space(), collected_, batch);

@@ -6,7 +6,6 @@
 #include <utility>
 #include <variant>
 
-#include "base/injected_bug.h"
 #include "ranges/mvcc/key_encoding.h"
 #include "ranges/mvcc/percolator.h"
 
@@ -116,7 +115,7 @@ Reply WriteApplier::apply(const Measured& measured) {
   state_.next_expiry_s = earlier_expiry(measured.next_expiry_s, state_.changed_bytes == 0 ? 0 : recent_s);
   for (std::size_t i = 0; i < read_.size(); ++i) {
     const std::optional<records::Value> value = records::decode_value(read_[i].view());
-    if (value && (value->is_expired(now_) || QUORATE_INJECTED_BUG(expiry_erases_new_value))) {
+    if (value && value->is_expired(now_)) {
       records_.erase(measured.expired[i].view());
     } else if (value) {
       state_.next_expiry_s = earlier_expiry(state_.next_expiry_s, value->expiry_s());
@@ -170,8 +169,7 @@ void WriteApplier::make(const mvcc::Change& change) {
 
 Reply WriteApplier::apply(const Split& split) {
   Descriptor& range = state_.descriptor;
-  if ((state_.merge && !QUORATE_INJECTED_BUG(reserved_range_splits)) ||
-      (!range.is_steady() && !QUORATE_INJECTED_BUG(split_during_member_change))) {
+  if (state_.merge || !range.is_steady()) {
     return state_.reply_with(ReplyCode::busy);
   }
   range.version += split.keys.size();
@@ -186,8 +184,6 @@ Reply WriteApplier::apply(const Split& split) {
     child.descriptor.end = i + 1 < split.keys.size() ? split.keys[i + 1].view() : ByteView(range.end);
     child.descriptor.members_index = LogIndex(1);
     child.descriptor.is_manual_split = split.is_manual;
-    child.gc_state.txn_safe_point =
-        QUORATE_INJECTED_BUG(child_forgets_txn_safe_point) ? 0 : child.gc_state.txn_safe_point;
   }
   // Erase the children's keys from the parent. Children that this split creates on this node lose nothing, because the
   // state machine moves their records out first.
@@ -237,7 +233,7 @@ Reply WriteApplier::apply(const Seal& seal) {
   if (state_.is_reserved() || state_.size_bytes + state_.changed_bytes > seal.max_bytes) {
     // After this refusal the target range cancels the merge. Increment the version, so that a delayed duplicate of this
     // Seal fails too.
-    range.version += QUORATE_INJECTED_BUG(refused_seal_keeps_version) ? 0U : 1U;
+    ++range.version;
     return state_.reply_with(ReplyCode::mismatch);
   }
   state_.merge = merge;
@@ -259,8 +255,7 @@ Reply WriteApplier::apply(const Absorb& absorb) {
   has_changed_descriptor_ = true;
   if (absorb.next.empty()) {
     Descriptor& range = state_.descriptor;
-    const std::uint64_t other = QUORATE_INJECTED_BUG(merge_ignores_source_version) ? 0 : absorb.merge.source_version;
-    range.version = std::max(range.version, other) + 1;
+    range.version = std::max(range.version, absorb.merge.source_version) + 1;
     range.end = absorb.merge.source_end;
     state_.gc_state.merge(page.gc_state);
     end_merge();

@@ -4,8 +4,6 @@
 #include <string>
 #include <vector>
 
-#include "base/injected_bug.h"
-
 namespace quorate::ranges {
 namespace {
 
@@ -37,7 +35,7 @@ Ticket ConcurrencyManager::submit(Request request, Instant deadline, ReplyCallba
 }
 
 bool ConcurrencyManager::admit_replica_read(Request request, ReplyCallback to) {
-  if (!note(request) || QUORATE_INJECTED_BUG(replica_read_overtakes_commit)) {
+  if (!note(request)) {
     return true;
   }
   hold({.request = std::move(request), .last = latches_.last(), .is_replica_read = true}, Instant::max(), to);
@@ -71,8 +69,7 @@ bool ConcurrencyManager::note(const Request& request) {
   } else if (const auto led = led_.find(request.range); led != led_.end()) {
     led->second.scan_ts = std::max(led->second.scan_ts, read.ts);
   }
-  return read.ts != 0 && latches_.blocker_of(request.range, read, latches_.last()) != 0 &&
-         !QUORATE_INJECTED_BUG(read_overtakes_one_phase);
+  return read.ts != 0 && latches_.blocker_of(request.range, read, latches_.last()) != 0;
 }
 
 Ticket ConcurrencyManager::hold(Held held, Instant deadline, ReplyCallback to) {
@@ -120,7 +117,7 @@ void ConcurrencyManager::on_abandon(std::uint64_t, Calls::Call& call) {
 }
 
 void ConcurrencyManager::on_range_changed(const LocalRange& range) {
-  if (shared_.led(range.id) == nullptr && !QUORATE_INJECTED_BUG(one_phase_forgets_other_leaders)) {
+  if (shared_.led(range.id) == nullptr) {
     led_.erase(range.id);
   }
 }
@@ -140,8 +137,7 @@ void ConcurrencyManager::begin_commit(Calls::Call& call) {
     return;
   }
   LedRange& led = led_[range->id];
-  if ((led.term != range->term && !QUORATE_INJECTED_BUG(one_phase_forgets_other_leaders)) || led.term.is_none() ||
-      led.version != request.version) {
+  if (led.term != range->term || led.version != request.version) {
     led = {.term = range->term, .version = request.version};
   }
   std::vector<Buffer> keys;
@@ -154,9 +150,7 @@ void ConcurrencyManager::begin_commit(Calls::Call& call) {
   const Latches::Id latch = latches_.take(range->id, std::move(keys));
   committing_[latch] = {call.ticket, range->id, range->term, request.version, prewrite.commit_ts == 0};
   const mvcc::Timestamp known = std::max(oracle_.highest(), highest_timestamp_of(operation_of(call.request)));
-  const bool ignores_reads = prewrite.commit_ts != 0 ? QUORATE_INJECTED_BUG(one_phase_ignores_reads)
-                                                     : QUORATE_INJECTED_BUG(async_commit_ignores_reads);
-  if (led.knows_all_reads && (read_ts <= known || ignores_reads)) {
+  if (led.knows_all_reads && read_ts <= known) {
     propose(latch, call);
   } else {
     ++shared_.counts.one_phase_rounds;

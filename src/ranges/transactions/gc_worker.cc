@@ -4,8 +4,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/injected_bug.h"
-
 namespace quorate::ranges {
 namespace {
 
@@ -60,9 +58,7 @@ void GcWorker::begin_passes() {
       continue;
     }
     const mvcc::GcState& gc_state = range->state().gc_state;
-    const mvcc::Timestamp point = QUORATE_INJECTED_BUG(removal_up_to_txn_safe_point)
-                                      ? shared_.state().txn_safe_point
-                                      : std::max(safe_point_, gc_state.safe_point);
+    const mvcc::Timestamp point = std::max(safe_point_, gc_state.safe_point);
     const bool has_garbage = gc_state.may_have_garbage_at(point);
     // After a split, GcState may report locks that the range does not have. Raising the safe point corrects that, and
     // avoids later scans for those locks.

@@ -4,7 +4,6 @@
 #include <tuple>
 #include <utility>
 
-#include "base/injected_bug.h"
 #include "ranges/mvcc/key_encoding.h"
 #include "ranges/mvcc/lock_expiry.h"
 
@@ -65,7 +64,7 @@ void LockResolver::proceed(Calls::Call& call) {
   }
   const mvcc::Lock& lock = call.locks.back();
   const bool needs_status = !is_pessimistic(lock) || call.now != mvcc::kLatest;
-  const bool asks = !call.commit_ts && needs_status && !QUORATE_INJECTED_BUG(old_lock_rolled_back_unchecked);
+  const bool asks = !call.commit_ts && needs_status;
   const Buffer& key = call.secondaries ? call.secondaries->unchecked.back() : asks ? lock.primary : lock.key;
   const std::optional<RangeView> view = shared_.key_space.locate(mvcc::encode_key(key.view()));
   call.is_paused = !view;
@@ -168,17 +167,14 @@ void LockResolver::on_secondaries(std::uint64_t ticket, const Reply& reply) {
   if (found.locks.empty()) {  // also below the safe point: see on_status()
     call->commit_ts = found.commit_ts;
     call->secondaries.reset();
-  } else if (!std::ranges::all_of(found.locks, &mvcc::Lock::is_async_commit) &&
-             !QUORATE_INJECTED_BUG(resolver_ignores_fallback)) {
+  } else if (!std::ranges::all_of(found.locks, &mvcc::Lock::is_async_commit)) {
     call->fallen_back = call->locks.back().start_ts;
     call->secondaries.reset();
   } else {
     Secondaries& secondaries = *call->secondaries;
     secondaries.unchecked.resize(secondaries.unchecked.size() - call->sent);
-    if (!QUORATE_INJECTED_BUG(resolver_commits_at_primary_timestamp)) {
-      const mvcc::Lock& latest = *std::ranges::max_element(found.locks, {}, &mvcc::Lock::min_commit_ts);
-      secondaries.min_commit_ts = std::max(secondaries.min_commit_ts, latest.min_commit_ts);
-    }
+    const mvcc::Lock& latest = *std::ranges::max_element(found.locks, {}, &mvcc::Lock::min_commit_ts);
+    secondaries.min_commit_ts = std::max(secondaries.min_commit_ts, latest.min_commit_ts);
   }
   proceed(*call);
 }

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "base/injected_bug.h"
 #include "base/match.h"
 
 namespace quorate::ranges {
@@ -17,7 +16,7 @@ ReadSet read_set_of(const mvcc::Operation& operation) {
   ReadSet read;
   std::visit(Match{[&](const mvcc::Get& one) { read = {unless_latest(one.snapshot.ts), mvcc::keys_of(operation)}; },
                    [&](const mvcc::Scan& one) {
-                     read.ts = QUORATE_INJECTED_BUG(one_phase_ignores_scans) ? 0 : unless_latest(one.snapshot.ts);
+                     read.ts = unless_latest(one.snapshot.ts);
                      read.interval = ReadSet::Interval{one.from.view(), one.to.view()};
                    },
                    // Counts as a read at `for_update_ts`. If the lock is lost, the prewrite detects only the commits

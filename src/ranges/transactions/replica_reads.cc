@@ -2,8 +2,6 @@
 
 #include <utility>
 
-#include "base/injected_bug.h"
-
 namespace quorate::ranges {
 namespace {
 
@@ -58,7 +56,7 @@ void ReplicaReads::ask_leader(Calls::Call& call) {
   if (range == nullptr || range->is_leader || !shared_.range_table.is_linked(range->leader) ||
       !shared_.has_async_commit_version()) {
     leave_to_leader(call);
-  } else if (snapshot_of(call.request) == mvcc::kLatest || QUORATE_INJECTED_BUG(replica_read_not_recorded)) {
+  } else if (snapshot_of(call.request) == mvcc::kLatest) {
     serve(call, Term());
   } else {
     call.asked_at = context_.now();

@@ -3,7 +3,6 @@
 #include <optional>
 #include <utility>
 
-#include "base/injected_bug.h"
 #include "ranges/mvcc/key_encoding.h"
 
 namespace quorate::ranges {
@@ -51,8 +50,7 @@ void ResolveLocksRound::begin_visits() {
              .range = range.id,
              .version = range.version,
              .next = Buffer::adopt(mvcc::decode_bound(keys.from))};
-    const mvcc::RaiseSafePoints raise{
-        .txn_safe_point = QUORATE_INJECTED_BUG(locks_resolved_without_txn_safe_point) ? 1 : txn_safe_point_};
+    const mvcc::RaiseSafePoints raise{.txn_safe_point = txn_safe_point_};
     visit.inner = shared_.key_space.route({range.id, range.version, mvcc::Operation(raise)}, Instant::max(),
                                           ReplyCallback::to<&ResolveLocksRound::on_txn_safe_point_raised>(this, id));
   }
@@ -62,8 +60,7 @@ void ResolveLocksRound::on_txn_safe_point_raised(std::uint64_t id, const Reply& 
   if (!accept(id, reply)) {
     return;
   }
-  if (reply.transactional().gc_state.may_have_locks_below(txn_safe_point_) &&
-      !QUORATE_INJECTED_BUG(safe_point_before_resolving)) {
+  if (reply.transactional().gc_state.may_have_locks_below(txn_safe_point_)) {
     scan_page(id);
   } else {
     end_visit(id, /*is_done=*/true);
@@ -89,7 +86,7 @@ void ResolveLocksRound::on_page(std::uint64_t id, const Reply& reply) {
   Visit& visit = visits_.at(id);
   shared_.context.trace("transactions.old_locks_resolved", visit.range, locks.size());
   visit.next = locks.back().key;
-  visit.is_last_page = locks.size() < shared_.locks_per_page() || QUORATE_INJECTED_BUG(one_page_of_old_locks);
+  visit.is_last_page = locks.size() < shared_.locks_per_page();
   visit.inner = resolver_.resolve(locks, LockResolver::Ends::all, Instant::max(),
                                   LockResolver::To::to<&ResolveLocksRound::on_resolved>(this, id));
 }
@@ -115,7 +112,7 @@ bool ResolveLocksRound::accept(std::uint64_t id, const Reply& reply) {
     obstacle_ = reply.reason;
   }
   shared_.context.trace("transactions.txn_safe_point_not_taken", visits_.at(id).range, std::to_underlying(reply.code));
-  end_visit(id, /*is_done=*/QUORATE_INJECTED_BUG(lock_round_skips_changed_range));
+  end_visit(id, /*is_done=*/false);
   return false;
 }
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/injected_bug.h"
 #include "ranges/transactions/safe_point_policy.h"
 
 namespace quorate::ranges {
@@ -146,9 +145,7 @@ void SafePointManager::tick(std::uint64_t) {
   if (is_writing_) {
     return;
   }
-  const std::uint64_t time_ms = QUORATE_INJECTED_BUG(safe_point_follows_one_clock)
-                                    ? static_cast<std::uint64_t>(shared_.context.clock.wall().unix_ms)
-                                    : oracle_.time_ms();
+  const std::uint64_t time_ms = oracle_.time_ms();
   const SafePointPlan plan = plan_safe_point(state, shared_.options, time_ms);
   if (round_ != nullptr) {
     if (round_->is_done()) {

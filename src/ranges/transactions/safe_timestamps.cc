@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/injected_bug.h"
-
 namespace quorate::ranges {
 namespace {
 
@@ -26,9 +24,7 @@ void SafeTimestamps::on_range_changed(const LocalRange& range) {
     changed_.insert(range.id);
   } else if (led_.erase(range.id) != 0) {
     changed_.erase(range.id);
-    if (!QUORATE_INJECTED_BUG(former_leader_keeps_promising)) {
-      requesters_.clear();  // each gets a complete list, without this range
-    }
+    requesters_.clear();  // each gets a complete list, without this range
   }
   const auto promise = promises_.find(range.id);
   if (promise != promises_.end() && range.replica == nullptr) {
@@ -43,9 +39,7 @@ void SafeTimestamps::on_range_changed(const LocalRange& range) {
 // ---- as a leader --------------------------------------------------------------------------------------------
 
 void SafeTimestamps::on_request(NodeId from, const SafeTimestampRequest& request) {
-  if (!QUORATE_INJECTED_BUG(leader_commits_below_safe_timestamp)) {
-    oracle_.observe(request.ts);
-  }
+  oracle_.observe(request.ts);
   Requester& requester = requesters_[from];
   for (auto& [node, one] : requesters_) {
     one.unsent.insert(changed_.begin(), changed_.end());
@@ -53,8 +47,7 @@ void SafeTimestamps::on_request(NodeId from, const SafeTimestampRequest& request
   // A proposal may not be in the log yet, so its range is reported again until it is applied.
   std::erase_if(changed_, [this](RangeId id) { return !shared_.ranges.find(id)->replica->has_pending_proposals(); });
 
-  const mvcc::Timestamp in_progress =
-      QUORATE_INJECTED_BUG(safe_timestamp_passes_commit) ? 0 : commits_.lowest_commit_ts();
+  const mvcc::Timestamp in_progress = commits_.lowest_commit_ts();
   SafeTimestampResponse response{
       .call = request.call,
       .ts = in_progress == 0 ? request.ts : std::min(request.ts, in_progress - 1),
@@ -153,8 +146,7 @@ mvcc::Timestamp SafeTimestamps::of(const LocalRange& range) const {
     return 0;
   }
   const Promise& promise = found->second;
-  const bool has_applied =
-      range.state_machine.applied() >= promise.last || QUORATE_INJECTED_BUG(stale_read_before_applied);
+  const bool has_applied = range.state_machine.applied() >= promise.last;
   // There is no event if the same node leads again. After two elections, another leader may have replaced its entries.
   const bool is_current = promise.is_followed && range.replica->status().term <= promise.term.next();
   // A replica whose log is being repaired may have forgotten a term.

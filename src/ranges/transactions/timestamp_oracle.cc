@@ -5,8 +5,6 @@
 #include <string>
 #include <utility>
 
-#include "base/injected_bug.h"
-
 namespace quorate::ranges {
 namespace {
 
@@ -92,10 +90,6 @@ void TimestampOracle::on_sweep(std::uint64_t, Calls::Call& call, CallStatus stat
 void TimestampOracle::begin_round(std::uint64_t) {
   const std::uint64_t round = ++shared_.counts.timestamp_rounds;
   rounds_[round] = std::exchange(next_round_, {});
-  if (QUORATE_INJECTED_BUG(timestamp_without_round) && holds_window()) {
-    on_round(round, {});
-    return;
-  }
   shared_.range_table.read({}, Instant::max(), service::ResponseCallback::to<&TimestampOracle::on_round>(this, round));
 }
 
@@ -159,7 +153,7 @@ std::optional<mvcc::Timestamp> TimestampOracle::take(const PendingRequest& reque
     first = mvcc::timestamp_at(mvcc::physical_ms_of(first) + 1);
   }
   const std::uint64_t first_ms = mvcc::physical_ms_of(first);
-  const bool is_beyond = first_ms >= window.end_ms && !QUORATE_INJECTED_BUG(timestamp_beyond_window);
+  const bool is_beyond = first_ms >= window.end_ms;
   const bool outruns_time = first_ms > time_ms() + whole_ms(shared_.options.timestamp_window / 4);
   if (is_beyond || outruns_time) {
     return std::nullopt;
@@ -220,10 +214,7 @@ std::uint64_t TimestampOracle::time_ms() const {
   return static_cast<std::uint64_t>(time() / std::chrono::milliseconds(1));
 }
 
-WallTime TimestampOracle::wall() const {
-  return QUORATE_INJECTED_BUG(timestamps_follow_one_clock) ? context_.clock.wall()
-                                                           : context_.clock.majority_time().earliest;
-}
+WallTime TimestampOracle::wall() const { return context_.clock.majority_time().earliest; }
 
 bool TimestampOracle::knows_other_clocks() const { return context_.clock.majority_time().has_majority; }
 

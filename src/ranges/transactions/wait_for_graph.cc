@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "base/injected_bug.h"
-
 namespace quorate::ranges {
 namespace {
 
@@ -47,7 +45,7 @@ std::vector<mvcc::Wait> WaitForGraph::cycle_with(const mvcc::Wait& wait) const {
     for (auto one = by_waiter_.lower_bound({waiter, Id()});
          one != by_waiter_.end() && one->first == waiter && ++searched <= kMaxSearchedEdges; ++one) {
       const mvcc::Wait& edge = edges_.at(one->second).wait;
-      if (reached_by.emplace(edge.holder_ts, &edge).second && !QUORATE_INJECTED_BUG(only_deadlocks_of_two_found)) {
+      if (reached_by.emplace(edge.holder_ts, &edge).second) {
         queue.push_back(edge.holder_ts);
       }
     }

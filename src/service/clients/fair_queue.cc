@@ -4,7 +4,6 @@
 #include <array>
 
 #include "base/assert.h"
-#include "base/injected_bug.h"
 
 namespace quorate::service {
 namespace {
@@ -62,9 +61,6 @@ FairQueue::FairQueue(const FairQueueOptions& options, env::Loop& loop, const env
 
 const std::shared_ptr<FairQueue::Flow>& FairQueue::flow_of(std::string_view user, std::string_view connection) {
   key_.assign(connection).append(1, '\0').append(user);
-  if (QUORATE_INJECTED_BUG(clients_share_one_flow)) {
-    key_.clear();
-  }
   if (const auto found = flows_.find(key_); found != flows_.end()) {
     return found->second;
   }

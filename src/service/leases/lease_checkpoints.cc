@@ -3,14 +3,12 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/injected_bug.h"
 #include "group/state_machine/lease_checkpoint.h"
 
 namespace quorate::service {
 
 bool LeaseCheckpoints::is_enabled() const {
-  return context_.replica->cluster_version() >= group::kLeaseCheckpointVersion &&
-         !QUORATE_INJECTED_BUG(no_lease_checkpoints);
+  return context_.replica->cluster_version() >= group::kLeaseCheckpointVersion;
 }
 
 void LeaseCheckpoints::start(std::span<const Expiring> leases) {
@@ -48,7 +46,7 @@ void LeaseCheckpoints::load() {
 
 bool LeaseCheckpoints::admit_renewal(std::int64_t id) {
   led_.silent.erase(id);
-  if (led_.marked.contains(id) && !QUORATE_INJECTED_BUG(renewal_keeps_idle_time)) {
+  if (led_.marked.contains(id)) {
     led_.to_clear.insert(id);
   } else if (fenced_term_ == led_.term || !is_enabled()) {
     return true;

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <functional>
 
-#include "base/injected_bug.h"
-
 namespace quorate::service {
 namespace {
 
@@ -19,7 +17,7 @@ void LeaseExpiryTimes::start(std::span<const Expiring> leases, Instant now, Dura
   stop();
   heap_.reserve(leases.size());
   for (const Expiring& lease : leases) {
-    const Instant due = QUORATE_INJECTED_BUG(lease_expires_early) ? now : due_after(now + grace, lease.ttl);
+    const Instant due = due_after(now + grace, lease.ttl);
     leases_.emplace_hint(leases_.end(), lease.id, Lease{lease.ttl, due, false});
     heap_.push_back({due, lease.id});
   }

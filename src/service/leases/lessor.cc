@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/injected_bug.h"
-
 namespace quorate::service {
 namespace {
 
@@ -62,10 +60,6 @@ void Lessor::route(Request& request) {
   }
   if (is_primary_) {
     request.term = primary_term_;
-    if (QUORATE_INJECTED_BUG(keepalive_by_deposed_leader)) {
-      on_confirmed(request);
-      return;
-    }
     reads_.add(request);
     return;
   }
@@ -127,7 +121,7 @@ void Lessor::on_confirmed(Request& request) {
     route(request);
     return;
   }
-  if (!QUORATE_INJECTED_BUG(renewal_checked_on_old_state) && context_.refuse_if_unauthorized(request)) {
+  if (context_.refuse_if_unauthorized(request)) {
     return;
   }
   const std::optional<std::int64_t> id = context_.state.id_in(request.bytes.view());
@@ -201,7 +195,7 @@ void Lessor::on_role_changed() {
     is_primary_ = true;
     primary_term_ = context_.leadership.term();
     restart();
-  } else if (!leads && is_primary_ && !QUORATE_INJECTED_BUG(keepalive_by_deposed_leader)) {
+  } else if (!leads && is_primary_) {
     is_primary_ = false;
     times_.stop();
     checkpoints_.stop();
@@ -262,9 +256,6 @@ void Lessor::check(std::uint64_t) {
 }
 
 void Lessor::end(std::int64_t id) {
-  if (QUORATE_INJECTED_BUG(lost_lease_revoke) && !revoking_.empty()) {
-    return;  // injected bug: drops the revoke if another one is in progress
-  }
   if (!revoking_.insert(id).second) {
     times_.requeue(id);  // a revoke from an earlier term is still in progress
     return;

@@ -4,7 +4,6 @@
 #include <map>
 #include <utility>
 
-#include "base/injected_bug.h"
 #include "base/text.h"
 #include "consensus/contract/membership_codec.h"
 #include "consensus/quorum/quorum.h"
@@ -348,7 +347,6 @@ bool is_safe_for(const FollowingGroup& group, const Membership& target, const Me
 
 bool is_safe_for_other_groups(const Membership& target, const MemberView& view) {
   return !view.is_strict || std::ranges::includes(target.voters, view.membership.voters) ||
-         QUORATE_INJECTED_BUG(members_change_for_one_group) ||
          std::ranges::all_of(view.following, [&](const auto& group) { return is_safe_for(group, target, view); });
 }
 

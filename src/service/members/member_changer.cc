@@ -5,8 +5,6 @@
 #include <string>
 #include <utility>
 
-#include "base/injected_bug.h"
-
 namespace quorate::service {
 namespace {
 
@@ -399,7 +397,7 @@ void MemberChanger::respond_to_finished() {
 /// a new voter does not host the group. So after a timeout, a group that still lacks a voter passes too, provided that
 /// the connected cluster members form a quorum of that group.
 bool MemberChanger::have_groups_followed(Instant since) const {
-  if (!context_.config.strict_reconfiguration || QUORATE_INJECTED_BUG(members_change_for_one_group)) {
+  if (!context_.config.strict_reconfiguration) {
     return true;
   }
   const consensus::Membership members = context_.replica->status().membership;

@@ -6,7 +6,6 @@
 #include <string_view>
 #include <vector>
 
-#include "base/injected_bug.h"
 #include "base/time.h"
 #include "base/version.h"
 #include "consensus/contract/core.h"
@@ -88,7 +87,7 @@ struct NodeSettings {
     config.leader_priority = static_cast<std::uint32_t>(
         random->chance(1, 6) ? random_of_option(settings, "priority", node)->between(0, 2) : 1);
   }
-  config.mesh.checks_history = settings.options_seed.has_value() && !QUORATE_INJECTED_BUG(history_unchecked);
+  config.mesh.checks_history = settings.options_seed.has_value();
   config.log = settings.log;
   config.engine_write_interval = settings.engine_write_interval;
   config.engine_flush_interval = settings.engine_flush_interval;

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/assert.h"
-#include "base/injected_bug.h"
 #include "zookeeper/service/connection_context.h"
 #include "zookeeper/service/session_timeout.h"
 #include "zookeeper/tree/read.h"
@@ -152,7 +151,7 @@ void ClientConnection::submit(std::int32_t xid, std::int32_t operation, Buffer b
   } else if (request.kind == Kind::sync) {
     using enum service::RequestEngine::ReadConsistency;
     request.ticket = node_.tree.engine().barrier_read(
-        QUORATE_INJECTED_BUG(znode_sync_without_leader) ? serializable : linearizable, Instant::max(),
+        linearizable, Instant::max(),
         node_.table.callback<&ClientConnection::on_synced, const service::Response&>(number_));
     ++syncs_;
   } else if (request.kind == Kind::reconfiguration) {
@@ -391,9 +390,7 @@ void ClientConnection::release_held() {
 
 // ---- session renewal ------------------------------------------------------------------------------------------
 
-bool ClientConnection::is_confirmed() const {
-  return node_.tree.now() - confirmed_ <= timeout_ / 2 || QUORATE_INJECTED_BUG(znode_responds_when_cut_off);
-}
+bool ClientConnection::is_confirmed() const { return node_.tree.now() - confirmed_ <= timeout_ / 2; }
 
 void ClientConnection::touch() {
   heard_ = node_.tree.now();

@@ -9,7 +9,6 @@
 #include <optional>
 
 #include "base/bytes.h"
-#include "base/injected_bug.h"
 #include "zookeeper/service/watch_table.h"
 #include "zookeeper/tree/jute.h"
 #include "zookeeper/tree/tree.h"
@@ -43,18 +42,16 @@ template <class Missed, class Watch>
     if (node == tree::kNoNode) {
       return EventType::deleted;
     }
-    const bool has_changed = tree.nodes().history(node).mzxid > since && !QUORATE_INJECTED_BUG(znode_gap_of_watch);
+    const bool has_changed = tree.nodes().history(node).mzxid > since;
     return has_changed ? std::optional(EventType::data_changed) : std::nullopt;
   });
-  each(WatchKind::data, [&](tree::NodeIndex node) {
-    const bool is_there = node != tree::kNoNode && !QUORATE_INJECTED_BUG(znode_gap_of_creation);
-    return is_there ? std::optional(EventType::created) : std::nullopt;
-  });
+  each(WatchKind::data,
+       [&](tree::NodeIndex node) { return node != tree::kNoNode ? std::optional(EventType::created) : std::nullopt; });
   each(WatchKind::children, [&](tree::NodeIndex node) -> std::optional<EventType> {
     if (node == tree::kNoNode) {
       return EventType::deleted;
     }
-    const bool has_changed = tree.children(node).zxid > since && !QUORATE_INJECTED_BUG(znode_gap_of_children);
+    const bool has_changed = tree.children(node).zxid > since;
     return has_changed ? std::optional(EventType::children_changed) : std::nullopt;
   });
   if (has_persistent) {

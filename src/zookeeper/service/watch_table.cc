@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "base/injected_bug.h"
 #include "zookeeper/tree/path.h"
 
 namespace quorate::zookeeper {
@@ -37,8 +36,7 @@ void WatchTable::add(Watcher watcher, ByteView path, WatchKind kind) {
     own.bytes += size_of_watch(path);
     ++size_;
   }
-  const auto before = static_cast<WatchKinds>(
-      QUORATE_INJECTED_BUG(znode_standard_replaces_persistent) ? it->kinds & kStandard : it->kinds);
+  const WatchKinds before = it->kinds;
   it->kinds = static_cast<WatchKinds>(before | std::to_underlying(kind));
   recursive_ += kind == WatchKind::recursive && (before & kRecursive) == 0 ? 1 : 0;
 }
@@ -137,9 +135,7 @@ void WatchTable::fire(const tree::Change& change, std::vector<Event>& events) {
   }
   const auto notify = [&](std::vector<Watcher>& watchers, tree::EventType type, ByteView path, tree::AclId acl) {
     std::ranges::sort(watchers);
-    if (!QUORATE_INJECTED_BUG(znode_event_for_each_watch)) {
-      watchers.erase(std::ranges::unique(watchers).begin(), watchers.end());
-    }
+    watchers.erase(std::ranges::unique(watchers).begin(), watchers.end());
     for (const Watcher watcher : watchers) {
       events.push_back({watcher, type, path, acl});
     }

@@ -8,7 +8,6 @@
 #include <span>
 #include <utility>
 
-#include "base/injected_bug.h"
 #include "service/next_version_mark.h"
 #include "zookeeper/service/connection_context.h"
 #include "zookeeper/service/container_manager.h"
@@ -167,7 +166,7 @@ ZnodeConnection* ZnodeServiceImpl::connect_read_only(const ZnodeConnect& request
   const tree::Session* const known = store_.find_session(request.session);
   const bool is_welcome =
       request.session == 0 || (known != nullptr && std::ranges::equal(known->password, request.password));
-  const bool is_behind = request.last_zxid_seen > store_.zxid() && !QUORATE_INJECTED_BUG(znode_reader_goes_back);
+  const bool is_behind = request.last_zxid_seen > store_.zxid();
   if (!request.may_be_read_only || !tree_.is_read_only() || !is_welcome || is_behind) {
     return nullptr;
   }

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/assert.h"
-#include "base/injected_bug.h"
 #include "base/text.h"
 #include "codec/added_fields.h"
 #include "group/state_machine/lease_checkpoint.h"
@@ -51,9 +50,6 @@ group::WorkStatus Store::apply(const EntryId& id, const Buffer& bytes, group::Wo
       finish_closing_session();
     }
   } while (is_applying() && !work.is_used_up());
-  if (QUORATE_INJECTED_BUG(znode_paused_batch_forgotten)) {
-    batch_.reset();
-  }
   if (is_applying()) {
     live_->index = before;
     return group::WorkStatus::paused;
@@ -183,7 +179,7 @@ void Store::write(const WriteCommand& request, const group::CommandHeader& heade
     report_reply(origin, {.error = ErrorCode::session_moved, .zxid = live_->zxid});
     return;
   }
-  if (request.sequence != session.sequence + 1 && !QUORATE_INJECTED_BUG(znode_write_overtakes)) {
+  if (request.sequence != session.sequence + 1) {
     report_reply(origin, {.zxid = live_->zxid, .is_out_of_order = true});
     return;
   }
@@ -204,8 +200,7 @@ void Store::expire(const group::Command& command, const EntryId& id) {
   const std::optional<ExpireCommand> request = decode_expire(command.request);
   const Session* const session = request ? find_session(request->session) : nullptr;
   const bool is_silent = session != nullptr && session->connect_index == request->connect_index;
-  if ((is_silent && !group::is_from_deposed_leader(command.header, id, live_->fence)) ||
-      (session != nullptr && QUORATE_INJECTED_BUG(znode_expires_returned_session))) {
+  if (is_silent && !group::is_from_deposed_leader(command.header, id, live_->fence)) {
     closing_ =
         ClosingSession{request->session, {next_zxid(id.term), command.header.time.unix_ms}, command.header.request};
     return;
@@ -240,7 +235,7 @@ Reply Store::change(Operation operation, ByteView body, const Caller& caller, st
                     const group::CommandHeader& header, const EntryId& id) {
   const std::int64_t zxid = take_zxid(id.term);
   const Cost budget = PackedBudget::unpack(header.decided);
-  if (budget != kUnlimitedCost && !QUORATE_INJECTED_BUG(acl_in_every_record)) {
+  if (budget != kUnlimitedCost) {
     unsaved_.share_acls();  // budgets and ACL records need the same cluster version
   }
   const WriteContext context{.caller = caller,

@@ -4,8 +4,6 @@
 #include <iterator>
 #include <utility>
 
-#include "base/injected_bug.h"
-
 namespace quorate::zookeeper::tree {
 namespace {
 
@@ -110,9 +108,7 @@ void UnsavedRecords::end_step(const StateRecord& state, Tree& tree, const Sessio
   sessions_.clear();
   bytes_ = 0;
   rare_nodes_ = 0;
-  if (!QUORATE_INJECTED_BUG(znode_repeated_change_unsaved)) {
-    ++step_;
-  }
+  ++step_;
   if (recent_.size() > kManyChanges) {
     recent_.clear();
   }

@@ -1,6 +1,5 @@
 #include "etcd/files/backup/exporter.h"
 
-#include "base/injected_bug.h"
 #include "codec/writer.h"
 #include "etcd/auth/status_record.h"
 #include "etcd/files/backup/buckets.h"
@@ -79,9 +78,6 @@ Status Exporter::add(ByteView key, ByteView value) {
 }
 
 Status Exporter::add_lease(ByteView key, ByteView value) {
-  if (QUORATE_INJECTED_BUG(backup_without_leases)) {
-    return {};
-  }
   const Result<std::int64_t> ttl = store::decode_lease(value);
   QUORATE_TRY(ttl);
   if (key.size() != sizeof(std::uint64_t)) {

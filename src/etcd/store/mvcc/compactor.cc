@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "base/injected_bug.h"
-
 namespace quorate::etcd::store {
 namespace {
 
@@ -50,14 +48,6 @@ void Compactor::remember_removed(const KeyEntry& entry, std::size_t count) {
 
 /// Removes up to `max_records` obsolete versions of the key, and returns their number. It may destroy the entry.
 std::size_t Compactor::compact_entry(KeyEntry& entry, std::size_t obsolete, std::size_t max_records) {
-  if (QUORATE_INJECTED_BUG(compaction_drops_live) && entry.is_live() &&
-      entry.latest().main < mvcc_.compact_revision() && entry.latest().main % 4 == 0) {
-    obsolete = entry.version_count();
-    mvcc_.leases().attach(entry, 0);
-  }
-  if (obsolete == 0) {
-    return 0;
-  }
   const std::size_t count = std::min(obsolete, max_records);
   remember_removed(entry, count);
   for (const auto& weak : compared_) {
@@ -82,7 +72,7 @@ void Compactor::step(std::size_t max_records, std::int64_t max_revision) {
     --keys_left;
     KeyEntry& entry = at.entry();
     const std::size_t obsolete = entry.obsolete_at(revision);
-    if (obsolete == 0 && !QUORATE_INJECTED_BUG(compaction_drops_live)) {
+    if (obsolete == 0) {
       at.next();
       continue;
     }

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "base/injected_bug.h"
 #include "codec/crc32c.h"
 
 namespace quorate::etcd::store {
@@ -94,8 +93,7 @@ void Mvcc::put(ByteView key, ByteView value, std::int64_t lease) {
                           .version = entry.version() + 1,
                           .value = value,
                           .lease = lease};
-  const std::int64_t written_sub = QUORATE_INJECTED_BUG(wrong_sub_revision) && changes_ == 1 ? 0 : changes_;
-  NewRecord record = NewRecord::make(write_buffer_.keys().revision({main, written_sub}), kv, false);
+  NewRecord record = NewRecord::make(write_buffer_.keys().revision({main, changes_}), kv, false);
   Event event{.type = Event::Type::put,
               .create_revision = kv.create_revision,
               .mod_revision = main,
@@ -163,9 +161,6 @@ void Mvcc::commit(LogIndex index) {
   changes_ = 0;
   leases_before_.clear();
   write_buffer_.add_state({index, revision_, compact_revision_});
-  if (QUORATE_INJECTED_BUG(delete_without_tombstone_event)) {
-    std::erase_if(events_, [](const Event& event) { return event.type == Event::Type::erase; });
-  }
   observer_.on_events(revision_, events_);
   events_.clear();
 }

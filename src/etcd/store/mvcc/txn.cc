@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "base/assert.h"
-#include "base/injected_bug.h"
 #include "etcd/store/chunked_reply.h"
 
 namespace quorate::etcd::store {
@@ -310,8 +309,7 @@ group::WorkStatus Txn::run(group::Work& work) {
     if (!wire::read_request(task_.command.request, request_)) {
       return task_.fail(Failure::malformed);
     }
-    comparisons_.emplace(request_, mvcc_.revision(),
-                         QUORATE_INJECTED_BUG(compares_ignore_budget) ? kUnlimitedCost : budget);
+    comparisons_.emplace(request_, mvcc_.revision(), budget);
   }
   if (frames_.empty()) {
     group::Work one_step{1 + read_limit_.keys / kKeysPerUnit};
@@ -335,12 +333,7 @@ group::WorkStatus Txn::run(group::Work& work) {
   stats_.ranges += ranges_;
   stats_.deletes += deletes_;
   stats_.txns += ops_ > 1 ? 1 : 0;
-  bool succeeded = comparisons_->branches()[0];
-  if (QUORATE_INJECTED_BUG(txn_compare_after_change)) {
-    Comparisons again(request_, view_.revision());
-    group::Work all;
-    succeeded = again.run(mvcc_.index(), view_, all) == group::WorkStatus::done && again.branches()[0];
-  }
+  const bool succeeded = comparisons_->branches()[0];
   if (frames_[0].reply.is_large()) {
     task_.reply.streamed_reply = std::make_shared<ChunkedReply>(frames_[0].reply.finish_in_chunks(succeeded));
   } else if (builds_reply()) {

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "base/injected_bug.h"
 #include "etcd/store/chunked_reply.h"
 
 namespace quorate::etcd::store {
@@ -75,8 +74,7 @@ group::WorkStatus Writes::grant_lease(ApplyTask& task, std::int64_t min_ttl) {
   // The leader decides the TTL. Entries from before version 1 carry none, so each replica computes it from its own
   // flags.
   const auto decided = static_cast<std::int64_t>(task.command.header.decided);
-  const bool is_decided = decided > 0 && !QUORATE_INJECTED_BUG(lease_ttl_by_own_flag);
-  const std::int64_t ttl = is_decided ? decided : std::max(request.ttl, min_ttl);
+  const std::int64_t ttl = decided > 0 ? decided : std::max(request.ttl, min_ttl);
   if (!mvcc_.leases().grant(request.id, ttl)) {
     return task.fail(Failure::lease_exists);
   }
@@ -114,10 +112,6 @@ group::WorkStatus Writes::revoke_lease(ApplyTask& task, group::Work& work) {
     return task.fail(Failure::lease_not_found);
   }
   while (KeyEntry* entry = mvcc_.leases().first_key(request.id)) {
-    if (QUORATE_INJECTED_BUG(lease_revoke_keeps_keys)) {
-      mvcc_.leases().attach(*entry, 0);
-      continue;
-    }
     mvcc_.erase(*entry);
     ++stats_.deletes;
     work.spend(1);

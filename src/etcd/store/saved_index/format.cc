@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "base/injected_bug.h"
 #include "codec/crc32c.h"
 
 namespace quorate::etcd::store {
@@ -17,9 +16,6 @@ codec::Reader open_checked(ByteView value, std::uint32_t& checksum) {
   checksum = codec::crc32c(content, checksum);
   codec::Reader in(content);
   const std::uint32_t written = whole.u32();
-  if (QUORATE_INJECTED_BUG(saved_index_not_checked)) {
-    checksum = written;
-  }
   if (written != checksum || !whole.finished()) {
     in.set_failed();
   }

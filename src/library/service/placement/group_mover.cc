@@ -4,7 +4,6 @@
 #include <iterator>
 #include <utility>
 
-#include "base/injected_bug.h"
 #include "group/conditions/condition_monitor.h"
 #include "library/state/group_number.h"
 #include "node/replicas/move_stages.h"
@@ -82,11 +81,7 @@ void GroupMover::begin_step(GroupId group, Move& move) {
   std::vector<NodeId> remaining;
   std::ranges::set_intersection(node_.host().status(group).membership.voters, members().table().members(),
                                 std::back_inserter(remaining));
-  if (QUORATE_INJECTED_BUG(library_group_settles_early)) {
-    settle(group);
-  } else if (remaining == placed.wanted.voters ||
-             members().table().version() < node::MemberGroup::kReplacementVersion ||
-             QUORATE_INJECTED_BUG(library_votes_before_it_runs)) {
+  if (remaining == placed.wanted.voters || members().table().version() < node::MemberGroup::kReplacementVersion) {
     confirm_table(std::nullopt);
   } else {
     survey_.ask(group, placed.wanted.voters, confirm_table);

@@ -4,7 +4,6 @@
 #include <iterator>
 #include <utility>
 
-#include "base/injected_bug.h"
 #include "group/state_machine/record_space.h"
 #include "ranges/service/local_ranges.h"
 
@@ -163,10 +162,7 @@ void LocalCopies::work(std::uint64_t) {
 bool LocalCopies::inherit(const Descriptor& replacement, env::RecordBatch& batch) {
   if (const auto copies = replacement_ ? std::nullopt : collect(replacement.start, replacement.end)) {
     std::vector<Copy> newest = newest_copies(*copies, replacement.start, replacement.end);
-    const RangeId first = newest.front().range;
-    std::erase_if(newest, [first](const Copy& copy) {
-      return copy.range.is_none() || (copy.range != first && QUORATE_INJECTED_BUG(recovery_from_one_replica));
-    });
+    std::erase_if(newest, [](const Copy& copy) { return copy.range.is_none(); });
     replacement_.emplace(Replacement{replacement.id, std::move(newest)});
     timer_.arm_no_later_than(context_.now());
   }

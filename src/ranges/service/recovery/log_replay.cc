@@ -1,6 +1,5 @@
 #include "ranges/service/recovery/log_replay.h"
 
-#include "base/injected_bug.h"
 #include "consensus/contract/membership_codec.h"
 #include "group/replica/log_reader.h"
 #include "group/state_machine/record_space.h"
@@ -36,7 +35,7 @@ Copy applied_copy_of(const LocalRange& range) {
 LogReplay::LogReplay(const LocalRange& range, LogIndex until, env::RecordStore& records)
     : base_(applied_copy_of(range)), until_(until), state_machine_(range.id, records, *this), held_{base_} {
   const Generation generation = *group::RecordSpace::generation_of(range.state_machine.records().space().view());
-  if (state_machine_.recover(generation) != base_.applied || QUORATE_INJECTED_BUG(recovery_ignores_log)) {
+  if (state_machine_.recover(generation) != base_.applied) {
     end_early();
   }
 }
