@@ -319,7 +319,7 @@ def peer_version():
 
 def main():
     parser = argparse.ArgumentParser(parents=[common_arguments()])
-    parser.add_argument("--consensus", help="the protocol that Quorate's nodes run, of those of `quorate protocols`")
+    parser.add_argument("--consensus", help="the protocol that Quorate's nodes run, of those of `quorate protocol list`")
     arguments = parse(parser)
     try:
         choose_consensus(arguments.consensus)

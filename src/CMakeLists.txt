@@ -13,7 +13,7 @@ if(NOT QUORATE_PURE_ONLY AND NOT QUORATE_LIBRARY_ONLY)
   endforeach()
 
   # Each product brings its own files of the page. All have different names without their extensions.
-  # The page shares some with `quorate sim --serve`.
+  # The page shares some with `quorate sim serve`.
   file(GLOB page CONFIGURE_DEPENDS server/ui/page/* */hosting/page/*)
   set(shared look.css icon.svg elements.js ring.js)
   list(TRANSFORM shared PREPEND ${PROJECT_SOURCE_DIR}/apps/simulator/page/)

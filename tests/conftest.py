@@ -10,7 +10,7 @@ from processes import BINARY, Cluster, choose_consensus, consensus, protocols  #
 
 
 def pytest_addoption(parser):
-    parser.addoption("--consensus", help="the protocol that clusters run, of those of `quorate protocols`")
+    parser.addoption("--consensus", help="the protocol that clusters run, of those of `quorate protocol list`")
 
 
 def pytest_configure(config):

@@ -7,17 +7,16 @@
 #include <span>
 #include <string_view>
 
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "backup/command.h"
 #include "base/text.h"
 #include "bench/command.h"
 #include "cluster/member_command.h"
-#include "cluster/replicas_command.h"
+#include "cluster/replica_command.h"
 #include "cluster/status_command.h"
 #include "cluster/top_command.h"
-#include "cluster/users_command.h"
+#include "cluster/user_command.h"
 #include "consensus/protocols/protocols.h"
 #include "data/export_command.h"
 #include "data/import_command.h"
@@ -31,6 +30,7 @@
 #include "server/command_line/command_line.h"
 #include "server/command_line/completion.h"
 #include "server/command_line/help.h"
+#include "server/command_line/old_spellings.h"
 #include "server/command_line/output.h"
 #include "server/serve.h"
 #include "simulator_program.h"
@@ -39,11 +39,12 @@
 namespace quorate {
 namespace {
 
-int list_protocols(std::span<const std::string> args) {
+int protocol_command(std::span<const std::string> args) {
   bool all = false;
-  CLI::App app("list the consensus protocols that can serve the etcd API; the first is the default",
-               "quorate protocols");
-  app.add_flag("--all", all, "also list the protocol used by the write-once register");
+  CLI::App app("show the consensus protocols of this build", "quorate protocol");
+  app.require_subcommand(1)
+      ->add_subcommand("list", "list the protocols that can serve the etcd API; the first is the default")
+      ->add_flag("--all", all, "also list the protocol used by the write-once register");
   if (const std::optional<int> ended = parse_command_line(app, args)) {
     return *ended;
   }
@@ -79,41 +80,47 @@ int completion_command(std::span<const std::string> args) {
   return 0;
 }
 
-int manual_command(std::span<const std::string> args);
+int man_command(std::span<const std::string> args);
 
 struct MainCommand {
+  const char* group;
   std::string_view name;
-  int (*run)(std::span<const std::string> args);  ///< null if quorate-sim implements the command
+  int (*run)(std::span<const std::string> args);
   const char* summary;
 };
 
+constexpr const char* kForNewUsers = "Commands for new users";
+constexpr const char* kForOperators = "Commands for operators";
+constexpr const char* kForMigrating = "Commands for users who come from etcd or ZooKeeper";
+constexpr const char* kForDevelopers = "Commands for developers and students";
+constexpr const char* kForEveryone = "Commands about this program";
+
+/// Names follow docs/internals/decisions/command-grammar.md.
 constexpr MainCommand kMainCommands[] = {
-    {"dev", dev::dev_main, "run a local three-node cluster and inject faults (start here)"},
-    {"serve", [](std::span<const std::string> args) { return serve_command(args, ".quorate"); },
+    {kForNewUsers, "dev", dev::dev_main, "run a local three-node cluster and inject faults (start here)"},
+    {kForOperators, "serve", [](std::span<const std::string> args) { return serve_command(args, ".quorate"); },
      "run a cluster member; accepts etcd flags or a zoo.cfg"},
-    {"status", status_command, "show the health of all members and services"},
-    {"doctor", doctor_command, "diagnose a running cluster or the data directories of stopped members"},
-    {"top", top_command, "show the clients, users and key prefixes that cause the most load"},
-    {"ui", ui_command, "serve the web UI locally, using your credentials"},
-    {"member", member_command, "list, add, remove and promote members"},
-    {"replicas", replicas_command, "check that the members have the same data"},
-    {"users", users_command, "create etcd users from a file, and enable authentication"},
-    {"range", range_cli::range_main, "list, split, merge and move TiKV ranges, and drain nodes"},
-    {"paxos", paxos_command, "propose and read write-once keys in a cluster with --consensus paxos"},
-    {"backup", backup_cli::backup_main, "back up all services, once or continuously, and undo changes"},
-    {"restore", backup_cli::restore_main, "create a cluster from a backup, at any point in time"},
-    {"snapshot", snapshot_command, "exchange snapshot files with etcd's tools"},
-    {"migrate", follow::migrate_command, "follow a running etcd with a standby, and switch to it"},
-    {"import", import_command, "import data from a stopped etcd or a ZooKeeper ensemble"},
-    {"export", export_command, "export the znode tree for migration to a ZooKeeper ensemble"},
-    {"sim", nullptr, "simulate a cluster under faults; --serve starts the lessons and playground"},
-    {"explore", nullptr, "model-check every schedule of a small cluster"},
-    {"bench", bench_command, "measure request latency, broken down by stage"},
-    {"check-history", nullptr, "check a recorded client history for consistency violations"},
-    {"protocols", list_protocols, "list the consensus protocols"},
-    {"completion", completion_command, "print a completion script for bash, zsh or fish"},
-    {"manual", manual_command, "generate man pages for all commands"},
-    {"version", version_command, "print the version"},
+    {kForOperators, "status", status_command, "show the health of all members and services"},
+    {kForOperators, "doctor", doctor_command, "diagnose a running cluster or the data directories of stopped members"},
+    {kForOperators, "top", top_command, "show the clients, users and key prefixes that cause the most load"},
+    {kForOperators, "ui", ui_command, "serve the web UI locally, using your credentials"},
+    {kForOperators, "member", member_command, "list, add, remove and promote members"},
+    {kForOperators, "replica", replica_command, "check that the members have the same data"},
+    {kForOperators, "user", user_command, "create etcd users from a file, and enable authentication"},
+    {kForOperators, "range", range_cli::range_main, "list, split, merge and move TiKV ranges, and drain nodes"},
+    {kForOperators, "backup", backup_cli::backup_main, "back up all services, once or continuously, and undo changes"},
+    {kForOperators, "restore", backup_cli::restore_main, "create a cluster from a backup, at any point in time"},
+    {kForMigrating, "migrate", follow::migrate_command, "follow a running etcd or ZooKeeper, and switch to Quorate"},
+    {kForMigrating, "import", import_command, "import the data of a stopped etcd or ZooKeeper"},
+    {kForMigrating, "export", export_command, "export the znode tree for migration to a ZooKeeper ensemble"},
+    {kForMigrating, "snapshot", snapshot_command, "exchange snapshot files with etcd's tools"},
+    {kForDevelopers, "sim", run_simulator, "simulate and model-check clusters, and serve the lessons and playground"},
+    {kForDevelopers, "bench", bench_command, "measure request latency, broken down by stage"},
+    {kForDevelopers, "paxos", paxos_command, "propose and read write-once keys in a cluster with --consensus paxos"},
+    {kForDevelopers, "protocol", protocol_command, "list the consensus protocols"},
+    {kForEveryone, "completion", completion_command, "print a completion script for bash, zsh or fish"},
+    {kForEveryone, "man", man_command, "generate man pages for all commands"},
+    {kForEveryone, "version", version_command, "print the version"},
 };
 
 const MainCommand* find_main_command(std::string_view name) {
@@ -130,37 +137,30 @@ Usage usage_of_quorate() {
                   "To get started, run `quorate dev`. For help on a command, run `quorate COMMAND --help`.",
               .needs_command = true};
   for (const MainCommand& command : kMainCommands) {
-    usage.commands.push_back({.name = "quorate " + std::string(command.name), .summary = command.summary});
+    usage.commands.push_back(
+        {.name = "quorate " + std::string(command.name), .summary = command.summary, .group = command.group});
   }
   return usage;
 }
 
-/// Runs a command in a child process, because the simulator's commands replace their process with exec.
-bool succeeds_in_child(const std::vector<std::string>& args) {
-  const pid_t child = ::fork();
-  if (child == 0) {
-    ::_exit(run_quorate(args));
-  }
-  int status = 0;
-  return child > 0 && ::waitpid(child, &status, 0) == child && status == 0;
-}
-
-int manual_command(std::span<const std::string> args) {
+int man_command(std::span<const std::string> args) {
   std::string folder;
-  CLI::App app("generate a man page for each command; the packages already include them", "quorate manual");
-  app.add_option("DIR", folder, "output directory, for example ~/.local/share/man/man1")->required();
+  CLI::App app("generate man pages; the packages already include them", "quorate man");
+  app.require_subcommand(1)
+      ->add_subcommand("generate", "write a man page for each command")
+      ->add_option("DIR", folder, "output directory, for example ~/.local/share/man/man1")
+      ->required();
   if (const std::optional<int> ended = parse_command_line(app, args)) {
     return *ended;
   }
-  const std::string word(kManualCommand);
   // Write the top-level man page first. That also writes a stub page for each command, which the command then
-  // overwrites with its full page.
-  const bool is_written = handle_usage_request(usage_of_quorate(), std::vector{word, folder}) == 0 &&
-                          std::ranges::all_of(kMainCommands, [&](const MainCommand& command) {
-                            return (command.run == nullptr && simulator_program().empty()) ||
-                                   succeeds_in_child({std::string(command.name), word, folder});
-                          });
-  return is_written ? 0 : 1;
+  // overwrites with its full page. The simulator comes last, because it replaces this process.
+  const std::vector request{std::string(kManualCommand), folder};
+  const auto fails = [&](const MainCommand& one) { return one.run != run_simulator && one.run(request) != 0; };
+  if (handle_usage_request(usage_of_quorate(), request) != 0 || std::ranges::any_of(kMainCommands, fails)) {
+    return 1;
+  }
+  return simulator_program().empty() ? 0 : run_simulator(request);
 }
 
 bool is_command_of_etcdctl(const std::string& word) {
@@ -235,11 +235,9 @@ int run_quorate(std::vector<std::string> args) {
     std::fputs(help_text(usage_of_quorate()).c_str(), args.empty() ? stderr : stdout);
     return args.empty() ? 2 : 0;
   }
+  args = in_current_spelling(args);
   const MainCommand* const command = find_main_command(args[0]);
-  if (command == nullptr) {
-    return unknown_command(args);
-  }
-  return command->run == nullptr ? run_simulator(args) : command->run(std::span(args).subspan(1));
+  return command == nullptr ? unknown_command(args) : command->run(std::span(args).subspan(1));
 }
 
 }  // namespace quorate

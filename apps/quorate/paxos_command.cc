@@ -66,10 +66,7 @@ int paxos_command(std::span<const std::string> arguments) {
       app.add_subcommand("learn", "print the decided value of KEY; exits with 1 if there is none");
   for (CLI::App* const verb : {proposing, learning}) {
     verb->add_option("KEY", options.key, "the key, 1 to 4,096 bytes")->required();
-    verb->add_option("--endpoints", options.endpoints,
-                     "comma-separated client endpoints; the first one that responds is used")
-        ->envname("ETCDCTL_ENDPOINTS")
-        ->capture_default_str();
+    add_endpoints_flag(*verb, options.endpoints);
   }
   proposing->add_option("VALUE", options.value, "the value, at most 1.5 MiB")->required();
   if (const std::optional<int> ended = parse_command_line(app, arguments)) {

@@ -12,10 +12,6 @@
 
 namespace quorate {
 
-const char* const kNoSimulator =
-    "the simulator is a separate binary, quorate-sim, which was not found next to this one; in a checkout, build it "
-    "with `./dev build quorate-sim`";
-
 std::string simulator_program() {
   const std::filesystem::path program = std::filesystem::path(executable_path()).replace_filename("quorate-sim");
   std::error_code error;
@@ -23,12 +19,15 @@ std::string simulator_program() {
 }
 
 int run_simulator(std::span<const std::string> args) {
-  const std::string command = "quorate " + args.front();
+  const std::string command = "quorate sim";
   std::string program = simulator_program();
   if (program.empty()) {
-    return print_error(command, kNoSimulator);
+    return print_error(command,
+                       "the simulator is a separate binary, quorate-sim, which was not found next to this one; in a "
+                       "checkout, build it with `./dev build quorate-sim`");
   }
-  std::vector<std::string> copies(args.begin(), args.end());
+  std::vector<std::string> copies{"sim"};
+  copies.insert(copies.end(), args.begin(), args.end());
   std::vector<char*> arguments{program.data()};
   for (std::string& word : copies) {
     arguments.push_back(word.data());

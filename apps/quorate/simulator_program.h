@@ -10,11 +10,7 @@ namespace quorate {
 /// The path of quorate-sim in the directory of this executable, or empty if it is missing.
 [[nodiscard]] std::string simulator_program();
 
-/// The error text for a missing quorate-sim.
-extern const char* const kNoSimulator;
-
-/// Replaces this process with quorate-sim. `args` start with the command, as in "sim --runs 10". Returns an exit code
-/// only if quorate-sim cannot be started.
+/// Runs `quorate sim`: replaces this process with quorate-sim. Returns an exit code only if that cannot be started.
 [[nodiscard]] int run_simulator(std::span<const std::string> args);
 
 }  // namespace quorate

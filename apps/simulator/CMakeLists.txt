@@ -3,6 +3,6 @@ if(QUORATE_INJECTED_BUGS)
 endif()
 quorate_executable(quorate-sim)
 
-# The web files of `quorate sim --serve`. Their names must be unique without folders and extensions.
+# The web files of `quorate sim serve`. Their names must be unique without folders and extensions.
 file(GLOB_RECURSE page CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/page/*)
 quorate_embed_texts(quorate-sim FUNCTION page_files FILES ${page})

@@ -23,13 +23,13 @@ int check_history_file(const std::string& path) {
   std::stringstream text;
   text << file.rdbuf();
   if (!file || std::filesystem::is_directory(path)) {
-    std::fprintf(stderr, "quorate check-history: cannot read '%s': %s\n", path.c_str(),
+    std::fprintf(stderr, "quorate sim check-history: cannot read '%s': %s\n", path.c_str(),
                  file ? "it is a directory" : std::strerror(errno));
     return 2;
   }
   const Result<sim::RecordedHistory> recorded = sim::parse_history(text.view());
   if (!recorded) {
-    std::fprintf(stderr, "quorate check-history: %s: %s\n", path.c_str(), recorded.error().text.c_str());
+    std::fprintf(stderr, "quorate sim check-history: %s: %s\n", path.c_str(), recorded.error().text.c_str());
     return 2;
   }
   const sim::History& history = recorded->history;
@@ -46,17 +46,12 @@ int check_history_file(const std::string& path) {
 
 }  // namespace
 
-int check_history_command(std::span<const std::string> args) {
-  std::string path;
-  CLI::App app(
-      "check a recorded client history for consistency violations; see docs/internals/formats/history.md for the "
-      "format",
-      "quorate check-history");
-  app.add_option("FILE", path, "the recorded history")->required();
-  if (const std::optional<int> ended = parse_command_line(app, args)) {
-    return *ended;
-  }
-  return check_history_file(path);
+CommandAction add_check_history_command(CLI::App& parent) {
+  CLI::App& verb =
+      *parent.add_subcommand("check-history", "check a recorded client history for consistency violations");
+  const CLI::Option* file =
+      verb.add_option("FILE", "in the format of docs/internals/formats/history.md")->type_name("FILE")->required();
+  return [file] { return check_history_file(file->as<std::string>()); };
 }
 
 }  // namespace quorate

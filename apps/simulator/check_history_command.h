@@ -1,12 +1,11 @@
 #pragma once
-// `quorate check-history FILE`: runs the simulator's checkers on a client history recorded from real processes.
+// `quorate sim check-history FILE`: runs the simulator's checkers on a client history recorded from real processes.
 
-#include <span>
-#include <string>
+#include "server/command_line/command_line.h"
 
 namespace quorate {
 
-/// Exit codes: 0 no violation, 1 a violation was found, 2 the file is unreadable or incomplete.
-int check_history_command(std::span<const std::string> args);
+/// Adds the verb. Exit codes: 0 no violation, 1 a violation was found, 2 the file is unreadable or incomplete.
+[[nodiscard]] CommandAction add_check_history_command(CLI::App& parent);
 
 }  // namespace quorate

@@ -135,38 +135,40 @@ std::optional<explore::Bounds> chosen_bounds(const Choices& choices, const conse
   return bounds;
 }
 
-}  // namespace
-
-int explore_command(std::span<const std::string> arguments) {
-  Choices choices;
-  CLI::App app("model-check every schedule of a small cluster, using the real consensus code", "quorate explore");
-  add_options(app, choices);
-  if (const std::optional<int> ended = parse_command_line(app, arguments)) {
-    return *ended;
-  }
+int explore_choices(const Choices& choices) {
   const consensus::Protocol* protocol = protocols::find(choices.protocol);
   if (protocol == nullptr) {
-    std::fprintf(stderr, "quorate explore: %s: unknown protocol; available protocols: %s\n", choices.protocol.c_str(),
-                 protocols::names().c_str());
+    std::fprintf(stderr, "quorate sim explore: %s: unknown protocol; available protocols: %s\n",
+                 choices.protocol.c_str(), protocols::names().c_str());
     return 2;
   }
   std::string name;
   std::optional<explore::Bounds> bounds = chosen_bounds(choices, *protocol, name);
   if (!bounds) {
-    std::fprintf(stderr, "quorate explore: --bounds=%s: unknown; choose %s\n", choices.bounds.c_str(),
+    std::fprintf(stderr, "quorate sim explore: --bounds=%s: unknown; choose %s\n", choices.bounds.c_str(),
                  explore::names_of_bounds(protocol->keeps_log()).c_str());
     return 2;
   }
   if (choices.crashing > bounds->nodes) {
-    std::fprintf(stderr, "quorate explore: --crashing %zu: these bounds have %zu nodes\n", choices.crashing,
+    std::fprintf(stderr, "quorate sim explore: --crashing %zu: these bounds have %zu nodes\n", choices.crashing,
                  bounds->nodes);
     return 2;
   }
   if (const Status activated = activate_injected_bug(choices.injected_bug); !activated) {
-    std::fprintf(stderr, "quorate explore: %s\n", activated.error().text.c_str());
+    std::fprintf(stderr, "quorate sim explore: %s\n", activated.error().text.c_str());
     return 2;
   }
   return run(*protocol, std::move(*bounds), name, choices.cpu_limit);
+}
+
+}  // namespace
+
+CommandAction add_explore_command(CLI::App& parent) {
+  const auto choices = std::make_shared<Choices>();
+  add_options(
+      *parent.add_subcommand("explore", "model-check every schedule of a small cluster, using the real consensus code"),
+      *choices);
+  return [choices] { return explore_choices(*choices); };
 }
 
 }  // namespace quorate

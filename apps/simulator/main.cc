@@ -1,27 +1,13 @@
-// The entry point of quorate-sim, which implements `quorate sim`, `quorate explore` and `quorate check-history`.
+// The entry point of quorate-sim. It takes the same arguments as `quorate`, but has only the command `sim`.
 
-#include <cstdio>
-#include <span>
-#include <string>
-#include <vector>
-
-#include "check_history_command.h"
-#include "explore_command.h"
+#include "server/command_line/old_spellings.h"
+#include "server/command_line/output.h"
 #include "sim_command.h"
 
 int main(int argc, char** argv) {
-  const std::vector<std::string> args(argv + 1, argv + argc);
-  const std::string command = args.empty() ? "" : args.front();
-  const std::span<const std::string> rest = std::span(args).subspan(args.empty() ? 0 : 1);
-  if (command == "sim") {
-    return quorate::sim_command(rest);
+  const std::vector<std::string> args = quorate::in_current_spelling({argv + 1, argv + argc});
+  if (args.empty() || args.front() != "sim") {
+    return quorate::print_error("quorate-sim", "this program is started by `quorate sim`", 2);
   }
-  if (command == "explore") {
-    return quorate::explore_command(rest);
-  }
-  if (command == "check-history") {
-    return quorate::check_history_command(rest);
-  }
-  std::fputs("quorate-sim: started by `quorate sim`, `quorate explore` and `quorate check-history`\n", stderr);
-  return 2;
+  return quorate::sim_command(std::span(args).subspan(1));
 }

@@ -1,5 +1,5 @@
 #pragma once
-// Returns the steps of a playground run as JSON, for `quorate sim --serve` and for the WebAssembly build. Each request
+// Returns the steps of a playground run as JSON, for `quorate sim serve` and for the WebAssembly build. Each request
 // carries a link (play_link.h) that describes the whole run, so no request depends on an earlier one.
 
 #include <deque>

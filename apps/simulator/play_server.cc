@@ -42,7 +42,7 @@ rpc::HttpResponse refusal(int status, std::string text) { return {.status = stat
 rpc::HttpResponse PlayServer::make_response(const rpc::HttpRequest& request) {
   const std::string host = posix::host_of(request.header("host"));
   if (host != "localhost" && host != host_ && !is_ip_address(host)) {
-    return refusal(403, "The playground is served only for localhost, IP addresses and the host of --serve.");
+    return refusal(403, "The playground is served only for localhost, IP addresses and the host of --listen.");
   }
   if (request.method != "GET") {
     rpc::HttpResponse refused = refusal(405, "Only GET is served.");
@@ -86,7 +86,7 @@ int serve_play_ui(const std::string& address) {
   server::ClientListener clients({}, no_grpc, handler, **loop, **loop, kMaxConnections, nullptr);
   posix::TcpTransport transport(**loop);
   if (const Status listening = transport.listen(address, clients); !listening) {
-    return print_error("quorate sim", "--serve " + address + ": " + listening.error().text);
+    return print_error("quorate sim", "--listen " + address + ": " + listening.error().text);
   }
   const std::string bound_address = address.substr(0, address.rfind(':') + 1) + std::to_string(transport.last_port());
   print_line("Lessons and playground: http://" + bound_address + "/ (press Ctrl-C to stop)");

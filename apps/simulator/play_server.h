@@ -1,10 +1,10 @@
 #pragma once
-// `quorate sim --serve`: serves the lessons, the playground and their runs. The files are embedded
+// `quorate sim serve`: serves the lessons, the playground and their runs. The files are embedded
 // (apps/simulator/page).
 //
 // Each response depends only on the URL of its request. Requests are restricted:
 //   1. Only GET is accepted, and a response is limited in simulation steps and in size.
-//   2. The Host header must be an IP address, localhost or the host of --serve. This prevents DNS rebinding.
+//   2. The Host header must be an IP address, localhost or the host of --listen. This prevents DNS rebinding.
 //   3. Other sites cannot request runs. The playground itself runs no inline code and calls no other host.
 
 #include <memory>

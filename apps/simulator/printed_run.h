@@ -1,5 +1,5 @@
 #pragma once
-// Prints one simulator run for `quorate sim --seed N`. With `--scenario`, also prints every event. No I/O.
+// Prints one simulator run for `quorate sim run --seed N`. With `--trace`, also prints every event. No I/O.
 
 #include <optional>
 #include <string_view>

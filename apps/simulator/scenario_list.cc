@@ -46,7 +46,7 @@ int play_scenarios(std::string_view name_or_id, std::string_view protocol) {
   }
   std::erase_if(found, [](const auto& scenario) { return find_simulated(scenario.folder) == nullptr; });
   if (found.empty()) {
-    std::fprintf(stderr, "quorate sim: --scenario %.*s: no such scenario; see `quorate sim --list`\n",
+    std::fprintf(stderr, "quorate sim play: %.*s: no such scenario; see `quorate sim list`\n",
                  static_cast<int>(name_or_id.size()), name_or_id.data());
     return 2;
   }

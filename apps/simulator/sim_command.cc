@@ -8,6 +8,8 @@
 #include <vector>
 
 #include "base/assert.h"
+#include "check_history_command.h"
+#include "explore_command.h"
 #include "injected_bug.h"
 #include "library/sim/search.h"
 #include "play_server.h"
@@ -84,7 +86,7 @@ int search(const SimOptions& options) {
     const sim::RunResult result = sim::run(settings);
     search.add(result);
     if (!result.violation.empty()) {
-      std::printf("VIOLATION %s\nafter %llu runs and %.1f s of CPU; repeat with: %s --scenario\n",
+      std::printf("VIOLATION %s\nafter %llu runs and %.1f s of CPU; repeat with: %s --trace\n",
                   result.violation.c_str(), static_cast<unsigned long long>(i + 1), cpu_seconds() - cpu_began,
                   repeat_command(settings, options).c_str());
       if (options.shrink_cpu_seconds > 0) {
@@ -116,33 +118,44 @@ int search(const SimOptions& options) {
   return missing.empty() ? 0 : 1;
 }
 
+int run_sim_verb(std::string_view verb, SimOptions& options) {
+  if (const Status valid = complete_sim_options(verb, options); !valid) {
+    return print_error("quorate sim", valid.error().text, 2);
+  }
+  if (verb == "list") {
+    return list_scenarios(options.protocol);
+  }
+  if (const Status activated = activate_injected_bug(options.injected_bug); !activated) {
+    return print_error("quorate sim", activated.error().text, 2);
+  }
+  if (verb == "serve") {
+    return serve_play_ui(with_loopback_host(options.listen));
+  }
+  if (verb == "play") {
+    return play_scenarios(options.scenario, options.protocol);
+  }
+  if (verb == "shrink") {
+    return shrink_and_print(settings_of(options.seed, options.overrides), options) ? 1 : 0;
+  }
+  g_under_way.options = options;
+  set_assert_hook(&print_how_to_repeat);
+  return options.runs == 0 ? repeat_one(options) : search(options);
+}
+
 }  // namespace
 
 int sim_command(std::span<const std::string> arguments) {
-  int exit_code = 0;
-  const std::optional<SimOptions> options = parse_sim_options(arguments, exit_code);
-  if (!options) {
-    return exit_code;
+  SimOptions options;
+  CLI::App app("run the deterministic simulator; each run is fully determined by its seed", "quorate sim");
+  app.require_subcommand(1);
+  add_sim_verbs(app, options);
+  const CommandAction check_model = add_explore_command(app);
+  const CommandAction check_history = add_check_history_command(app);
+  if (const std::optional<int> ended = parse_command_line(app, arguments)) {
+    return *ended;
   }
-  if (options->list) {
-    return list_scenarios(options->protocol);
-  }
-  if (const Status activated = activate_injected_bug(options->injected_bug); !activated) {
-    std::fprintf(stderr, "quorate sim: %s\n", activated.error().text.c_str());
-    return 2;
-  }
-  if (!options->serve.empty()) {
-    return serve_play_ui(options->serve);
-  }
-  if (!options->scenario.empty()) {
-    return play_scenarios(options->scenario, options->protocol);
-  }
-  if (options->shrinks) {
-    return shrink_and_print(settings_of(options->seed, options->overrides), *options) ? 1 : 0;
-  }
-  g_under_way.options = *options;
-  set_assert_hook(&print_how_to_repeat);
-  return options->runs == 0 ? repeat_one(*options) : search(*options);
+  const std::string& verb = app.get_subcommands().front()->get_name();
+  return verb == "explore" ? check_model() : verb == "check-history" ? check_history() : run_sim_verb(verb, options);
 }
 
 }  // namespace quorate

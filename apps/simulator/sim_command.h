@@ -1,5 +1,5 @@
 #pragma once
-// `quorate sim`: searches for violations with the simulator, or repeats one run.
+// `quorate sim`: the simulator, its scenarios and lessons, the model checker and the history checker.
 
 #include <span>
 #include <string>

@@ -1,7 +1,6 @@
 #include "sim_options.h"
 
 #include <algorithm>
-#include <cstdio>
 #include <cstdlib>
 #include <type_traits>
 #include <utility>
@@ -20,8 +19,6 @@ namespace {
 
 using std::chrono::milliseconds;
 
-constexpr std::string_view kDefaultUiAddress = "127.0.0.1:7007";
-
 /// A run of the library derives its settings from the seed itself.
 sim::RunResult run_library(const sim::RunSettings& settings) {
   return library::simulated::run_builtin_state_machine(
@@ -29,16 +26,10 @@ sim::RunResult run_library(const sim::RunSettings& settings) {
       settings.scenario == nullptr ? nullptr : settings.scenario->print);
 }
 
-void add_options(CLI::App& app, SimOptions& options) {
+void add_run_flags(CLI::App& app, SimOptions& options) {
   app.add_option("--seed", options.seed, "seed for the run, or the first seed of a search")
       ->capture_default_str()
       ->check(whole_number());
-  app.add_option("--runs", options.runs, "run this many consecutive seeds and print a summary")
-      ->check(CLI::Range(1, 1'000'000'000));
-  app.add_option("--cpu-seconds", options.cpu_seconds, "stop the search after this many CPU seconds (exit code 3)")
-      ->check(above_zero());
-  add_consensus_flag(app, options.protocol, "consensus protocol")
-      ->type_name(join(simulated_protocols(), "|", &consensus::Protocol::name));
   app.add_option("--service", options.overrides.service,
                  "services to simulate on the same nodes; join any of the first four with commas. `both` is etcd and "
                  "zookeeper with the server list of a zoo.cfg, `follow` is a standby of a model of etcd, "
@@ -47,18 +38,6 @@ void add_options(CLI::App& app, SimOptions& options) {
       ->capture_default_str()
       ->type_name("etcd|zookeeper|ranges|transactions|all|both|helm|follow|library")
       ->transform([](const std::string& name) { return name == "znode" ? "zookeeper" : name; });
-  app.add_option("--inject-bug", options.injected_bug, "activate an injected bug (only in the `injected-bugs` build)")
-      ->envname("QUORATE_INJECTED_BUG");
-  app.add_flag("--list", options.list, "list the named scenarios");
-  app.add_option("--scenario", options.scenario,
-                 "play the scenario with this name or ID from --list; without a name, print the run's events")
-      ->expected(0, 1)
-      ->type_name("[NAME]");
-  app.add_option("--serve", options.serve, "serve the lessons and the playground, which run protocols step by step")
-      ->expected(0, 1)
-      ->default_str(std::string(kDefaultUiAddress))
-      ->type_name("[[HOST:]PORT]");
-  app.add_flag("--shrink", options.shrinks, "find and print the smallest run that fails in the same way as this seed");
   app.add_option("--shrink-cpu-seconds", options.shrink_cpu_seconds,
                  "CPU seconds to spend shrinking a failing run; 0 disables shrinking")
       ->capture_default_str();
@@ -84,7 +63,7 @@ void add_options(CLI::App& app, SimOptions& options) {
 }
 
 /// Returns an error message, or an empty string if the options are valid.
-std::string validate_options(const SimOptions& options) {
+std::string validate_options(const SimOptions& options, bool shrinks) {
   const RunOverrides& overrides = options.overrides;
   if (!options.protocol.empty() && find_simulated(options.protocol) == nullptr) {
     return "--consensus " + options.protocol +
@@ -105,10 +84,10 @@ std::string validate_options(const SimOptions& options) {
       (overrides.nodes || (!options.protocol.empty() && options.protocol != protocols::default_protocol().name()))) {
     return "--service " + service + " supports only the default protocol, and not --nodes";
   }
-  if (service == "library" && (options.shrinks || !overrides.faults.empty() || overrides.nodes ||
+  if (service == "library" && (shrinks || !overrides.faults.empty() || overrides.nodes ||
                                (!options.protocol.empty() && protocols::find(options.protocol) == nullptr))) {
-    return "--service library supports only the server's protocols, and not --shrink, --faults or --nodes; use "
-           "--scenario to print a run";
+    return "--service library supports only the server's protocols, and not shrinking, --faults or --nodes; use "
+           "--trace to print a run";
   }
   if (overrides.nodes && (*overrides.nodes < 3 || *overrides.nodes > 9)) {
     return "--nodes " + std::to_string(*overrides.nodes) + ": must be 3 to 9";
@@ -136,29 +115,44 @@ std::string validate_options(const SimOptions& options) {
 
 }  // namespace
 
-std::optional<SimOptions> parse_sim_options(std::span<const std::string> arguments, int& exit_code) {
-  SimOptions options;
-  CLI::App app("run the deterministic simulator; each run is fully determined by its seed", "quorate sim");
-  add_options(app, options);
-  if (const std::optional<int> ended = parse_command_line(app, arguments)) {
-    exit_code = *ended;
-    return std::nullopt;
+void add_sim_verbs(CLI::App& app, SimOptions& options) {
+  CLI::App* serve =
+      app.add_subcommand("serve", "serve the lessons and the playground, which run protocols step by step");
+  CLI::App* list = app.add_subcommand("list", "list the named scenarios");
+  CLI::App* play = app.add_subcommand("play", "play a named scenario, and print its events");
+  CLI::App* run = app.add_subcommand("run", "simulate a cluster under random faults, and check for violations");
+  CLI::App* shrink = app.add_subcommand("shrink", "find the smallest run that fails in the same way as a seed");
+  serve->add_option("--listen", options.listen, "address to listen on; port 0 selects a free port")
+      ->type_name("[HOST:]PORT")
+      ->capture_default_str();
+  play->add_option("SCENARIO", options.scenario, "name or ID, as shown by `quorate sim list`")->required();
+  add_run_flags(*run, options);
+  add_run_flags(*shrink, options);
+  run->add_option("--runs", options.runs, "search this many consecutive seeds, and print a summary")
+      ->check(CLI::Range(1, 1'000'000'000));
+  run->add_option("--cpu-seconds", options.cpu_seconds, "stop the search after this many CPU seconds (exit code 3)")
+      ->check(above_zero());
+  run->add_flag("--trace", options.is_verbose, "print the events of a single run");
+  for (CLI::App* verb : {list, play, run, shrink}) {
+    add_consensus_flag(*verb, options.protocol, "consensus protocol")
+        ->type_name(join(simulated_protocols(), "|", &consensus::Protocol::name));
   }
-  options.is_verbose = app.count("--scenario") > 0;
-  if (app.count("--serve") > 0 && options.serve.empty()) {
-    options.serve = kDefaultUiAddress;
+  for (CLI::App* verb : {serve, play, run, shrink}) {
+    verb->add_option("--inject-bug", options.injected_bug,
+                     "activate an injected bug (only in the `injected-bugs` build)")
+        ->envname("QUORATE_INJECTED_BUG");
   }
-  options.serve = with_loopback_host(options.serve);
-  if (const std::string problem = validate_options(options); !problem.empty()) {
-    std::fprintf(stderr, "quorate sim: %s\n", problem.c_str());
-    exit_code = 2;
-    return std::nullopt;
+}
+
+Status complete_sim_options(std::string_view verb, SimOptions& options) {
+  if (const std::string problem = validate_options(options, verb == "shrink"); !problem.empty()) {
+    return fail(ErrorCode::invalid, problem);
   }
   if (!options.protocol.empty()) {
     options.overrides.protocol = find_simulated(options.protocol);
   }
   options.shrink_cpu_seconds = options.overrides.service == "library" ? 0 : options.shrink_cpu_seconds;
-  return options;
+  return {};
 }
 
 sim::RunSettings settings_of(std::uint64_t seed, const RunOverrides& overrides) {
@@ -195,7 +189,7 @@ sim::RunSettings settings_of(std::uint64_t seed, const RunOverrides& overrides) 
 std::string repeat_command(const sim::RunSettings& settings, const SimOptions& options) {
   const RunOverrides& given = options.overrides;
   const sim::RunSettings whole = settings_of(settings.seed, {.protocol = given.protocol, .service = given.service});
-  std::string command = "quorate sim --seed " + std::to_string(settings.seed);
+  std::string command = "quorate sim run --seed " + std::to_string(settings.seed);
   command +=
       given.protocol == &protocols::default_protocol() ? "" : " --consensus " + std::string(given.protocol->name());
   command += given.service == "etcd" ? "" : " --service " + given.service;

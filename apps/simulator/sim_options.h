@@ -3,11 +3,11 @@
 
 #include <cstdint>
 #include <optional>
-#include <span>
 #include <string>
 #include <vector>
 
 #include "consensus/protocols/protocols.h"
+#include "server/command_line/command_line.h"
 #include "testing/runs/run.h"
 
 namespace quorate {
@@ -32,19 +32,20 @@ struct SimOptions {
   double cpu_seconds = 0;
   std::string injected_bug;
   std::string protocol;  ///< empty: not given
-  bool list = false;
   bool is_verbose = false;
   std::string scenario;
-  std::string serve;  ///< "host:port" of the playground; empty: not given
-  bool shrinks = false;
+  std::string listen = "127.0.0.1:7007";  ///< the address of the playground
   double shrink_cpu_seconds = 20;
   RunOverrides overrides;
 };
 
-/// Returns nullopt if the process must exit with `exit_code`. Any error has already been printed.
-[[nodiscard]] std::optional<SimOptions> parse_sim_options(std::span<const std::string> arguments, int& exit_code);
+/// Adds the verbs serve, list, play, run and shrink.
+void add_sim_verbs(CLI::App& app, SimOptions& options);
 
-/// The settings for `seed`. The faults in `overrides` must have been validated by parse_sim_options().
+/// Validates the parsed flags, and sets the fields that follow from them.
+[[nodiscard]] Status complete_sim_options(std::string_view verb, SimOptions& options);
+
+/// The settings for `seed`. The faults in `overrides` must have been validated by complete_sim_options().
 [[nodiscard]] sim::RunSettings settings_of(std::uint64_t seed, const RunOverrides& overrides);
 
 /// The command that repeats the run exactly. `options` name its service and its injected bug.

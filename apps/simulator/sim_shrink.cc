@@ -33,7 +33,7 @@ void print_end(const sim::RunSettings& settings, const std::string& command) {
       });
   const IsolatedResult result = run_isolated(settings, kRunCpuSeconds, &scenario);
   if (total > lines.size()) {
-    std::printf("(%llu earlier lines: %s --scenario)\n", count(total - lines.size()), command.c_str());
+    std::printf("(%llu earlier lines: %s --trace)\n", count(total - lines.size()), command.c_str());
   }
   for (const std::string& line : lines) {
     print_line(line);

@@ -1,5 +1,5 @@
 #pragma once
-// The values of `quorate sim --service`, and the runs that they describe. No I/O.
+// The values of `quorate sim run --service`, and the runs that they describe. No I/O.
 
 #include <cstdint>
 #include <string>

@@ -58,9 +58,9 @@ std::optional<std::string> timeline_of_run(std::string_view run) {
   posix_spawn_file_actions_t actions{};
   ::posix_spawn_file_actions_init(&actions);
   ::posix_spawn_file_actions_adddup2(&actions, writing.get(), STDOUT_FILENO);
-  std::array<std::string, 7> args = {
-      executable_path(),           "sim",       "--consensus", std::string(named->protocol->name()), "--seed",
-      std::to_string(named->seed), "--scenario"};
+  std::array<std::string, 8> args = {
+      executable_path(),           "sim",    "run", "--consensus", std::string(named->protocol->name()), "--seed",
+      std::to_string(named->seed), "--trace"};
   std::array<char*, args.size() + 1> arguments{};
   std::ranges::transform(args, arguments.begin(), [](std::string& word) { return word.data(); });
   pid_t child = 0;

@@ -1,5 +1,5 @@
 #pragma once
-// Returns the output of `quorate sim --seed N --scenario`, for the playground.
+// Returns the output of `quorate sim run --seed N --trace`, for the playground.
 //
 // The simulator runs in a child process, because a failed assertion must not abort the playground server. The caller
 // blocks, usually for less than a second.

@@ -19,7 +19,7 @@ x-member: &member
     - --metrics=extensive
   healthcheck:
     # Passes once this member has caught up with a leader. `quorate status` would fail on all members if one is down.
-    test: [CMD, quorate, range, nodes]
+    test: [CMD, quorate, range, list-nodes]
     interval: 5s
     timeout: 10s
     start_period: 1m

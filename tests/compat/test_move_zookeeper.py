@@ -58,7 +58,7 @@ class Writer:
 
 
 def take_over(servers, code=0):
-    done = subprocess.run([BINARY, "import", "zookeeper", "--take-over", f"--from={servers}"], capture_output=True, text=True,
+    done = subprocess.run([BINARY, "migrate", "zookeeper", "cutover", f"--from={servers}"], capture_output=True, text=True,
                           timeout=100)
     assert done.returncode == code, done.stdout + done.stderr
     return done.stdout + done.stderr
@@ -109,7 +109,7 @@ def test_an_ensemble_is_taken_over_under_load(tmp_path, capsys):
                 node.log_path.parent.mkdir(exist_ok=True)
                 with open(tmp_path / f"{node.name}.import", "wb") as log:
                     members.append(subprocess.Popen(
-                        [BINARY, "import", "zookeeper", f"--from={servers}", f"--relay=127.0.0.1:{port}", f"--name={node.name}",
+                        [BINARY, "migrate", "zookeeper", "start", f"--from={servers}", f"--relay=127.0.0.1:{port}", f"--name={node.name}",
                          f"--data-dir={node.data_dir}", f"--initial-cluster={cluster.initial_cluster()}",
                          f"--initial-cluster-token={cluster.token}", *tree.protocol], stdout=log, stderr=log))
             for node in cluster.nodes:

@@ -18,9 +18,13 @@ FIXED_TIMEOUT = "--election-timeout=1000"  # without it the time-out adapts
 SLOW_DISK_SECONDS = 180  # a wait that outlasts the warning about a slow disk, which one slow sync raises for a minute
 
 
-def protocols():
+def protocols(binary=BINARY, flags=()):
     """The consensus protocols that the binary's clusters can run; the first is the default."""
-    return subprocess.run([BINARY, "protocols"], check=True, capture_output=True, text=True).stdout.split()
+    listed = subprocess.run([binary, "protocol", "list", *flags], capture_output=True, text=True)
+    if listed.returncode == 2:  # 0.4, in a test of an upgrade
+        listed = subprocess.run([binary, "protocols", *flags], capture_output=True, text=True)
+    listed.check_returncode()
+    return listed.stdout.split()
 
 
 def consensus():

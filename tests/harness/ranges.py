@@ -133,8 +133,8 @@ class RangeCluster(Cluster):
         return wait_for(lambda: self.ask("list"), 60, "the list of ranges")
 
     def shares(self):
-        """`quorate range nodes`, by name."""
-        return {node["name"]: node for node in wait_for(lambda: self.ask("nodes"), 60, "the list of nodes")}
+        """`quorate range list-nodes`, by name."""
+        return {node["name"]: node for node in wait_for(lambda: self.ask("list-nodes"), 60, "the list of nodes")}
 
     def split_at(self, keys, seconds=300, key_space=None):
         """`keys` are bytes. Nodes with both key spaces need `key_space`."""

@@ -1,4 +1,4 @@
-"""Records what clients of a test requested and saw, for `quorate check-history` (docs/internals/formats/history.md)."""
+"""Records what clients of a test requested and saw, for `quorate sim check-history` (docs/internals/formats/history.md)."""
 
 import collections
 import dataclasses
@@ -124,7 +124,7 @@ class Recording:
 
 def check(path, binary):
     """The first violation that the simulator's checkers find, or an empty text."""
-    result = subprocess.run([binary, "check-history", path], capture_output=True, text=True)
+    result = subprocess.run([binary, "sim", "check-history", path], capture_output=True, text=True)
     if result.returncode == 0:
         return ""
     return (result.stdout + result.stderr).strip() or f"check-history ended with {result.returncode}"

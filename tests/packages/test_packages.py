@@ -109,7 +109,7 @@ def test_tarball_has_the_library_for_kerberos(standalone):
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="chroot needs root")
 def test_tarball_has_the_simulator(standalone):
-    command = ["chroot", standalone, "/bin/quorate", "sim", "--seed", "3"]
+    command = ["chroot", standalone, "/bin/quorate", "sim", "run", "--seed", "3"]
     assert "clean: no rule was broken" in subprocess.run(command, capture_output=True, text=True, timeout=60).stdout
 
 

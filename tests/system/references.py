@@ -38,11 +38,16 @@ def table(titles, rows):
     return "\n".join("| " + " | ".join(row) + " |" for row in [titles, ["---"] * len(titles), *cells])
 
 
+def subcommands_in(text):
+    """The names that a help text lists, in all of its groups of commands."""
+    return re.findall(r"^  ([a-z-]+) ", "".join(re.findall(r"^Commands.*:\n((?: .*\n)*)", text, re.M)), re.M)
+
+
 def helps_of(command):
     """The command with its help, and then each of its subcommands."""
     text = output_of(*command, "--help")
     yield command, text
-    for name in re.findall(r"^  ([a-z-]+) ", text.partition("\nCommands:\n")[2].partition("\n\n")[0], re.M):
+    for name in subcommands_in(text):
         yield from helps_of([*command, name])
 
 

@@ -162,7 +162,7 @@ def run(cluster, seconds):
         link.ask(9, text("/"), "")
         znodes -= {name.decode() for name in link.ask(8, text("/modest") + b"\0", "n")[3][0]}
         assert not keys and not znodes, f"lost or expired at {node.name}: keys {keys}, znodes {znodes}"
-    compare = [BINARY, "replicas", "compare", f"--endpoints={cluster.endpoints}"]
+    compare = [BINARY, "replica", "compare", f"--endpoints={cluster.endpoints}"]
     wait_for(lambda: subprocess.run(compare).returncode == 0, 120, "equal replicas")
     print("no member has exited, and nothing was lost or has expired")
 

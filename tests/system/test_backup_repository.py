@@ -91,7 +91,7 @@ def test_all_services_come_back_on_any_members_and_protocol(tmp_path, repository
             txn.put(b"large", b"written again")
             with tree.client() as client:
                 assert client.get("/app")[0] == b"tree"
-            wait_for(lambda: subprocess.run([BINARY, "replicas", "compare", f"--endpoints={new.endpoints}"]).returncode == 0, 60, "equal replicas")
+            wait_for(lambda: subprocess.run([BINARY, "replica", "compare", f"--endpoints={new.endpoints}"]).returncode == 0, 60, "equal replicas")
 
 
 def test_any_moment_is_restored_from_an_encrypted_bucket(tmp_path):

@@ -325,7 +325,7 @@ end at=3 lease-ttl=2
 def test_a_recorded_history_is_judged(tmp_path, wrong, by, code, words):
     path = tmp_path / "history"
     path.write_text(RIGHT_HISTORY.replace(wrong, by) if wrong else RIGHT_HISTORY)
-    result = subprocess.run([BINARY, "check-history", path], capture_output=True, text=True)
+    result = subprocess.run([BINARY, "sim", "check-history", path], capture_output=True, text=True)
     assert result.returncode == code, result
     assert words in result.stdout + result.stderr
-    assert subprocess.run([BINARY, "check-history", tmp_path / "absent"], capture_output=True).returncode == 2
+    assert subprocess.run([BINARY, "sim", "check-history", tmp_path / "absent"], capture_output=True).returncode == 2

@@ -18,7 +18,7 @@ RAW_RANGE_TABLE = (850_000).to_bytes(8, "big")
 
 
 def compare(cluster, *flags):
-    return quorate("replicas", "compare", f"--endpoints={cluster.endpoints}", *flags)
+    return quorate("replica", "compare", f"--endpoints={cluster.endpoints}", *flags)
 
 
 def wait_until_equal(cluster, *flags):

@@ -468,7 +468,7 @@ def test_the_replicas_of_each_range_are_spread_over_the_hosts(directory):
     assert dev(directory, "up", "--nodes", "4").returncode == 0
     subprocess.run([BINARY, "range", "split", "--count=8", "--key-space=raw", f"--endpoints={status(directory)['n1'][2]}"], check=True)
     hosts = {"n1": "h1", "n2": "h2", "n3": "h3", "n4": "h1"}
-    wait_for(lambda: {node["name"]: node["host"] for node in ask("nodes")} == hosts, 60, "the labels")
+    wait_for(lambda: {node["name"]: node["host"] for node in ask("list-nodes")} == hosts, 60, "the labels")
     wait_for(is_spread, 60, "n4 takes replicas only from n1")
     assert status(directory)["n4"][1] == "learner"
     assert dev(directory, "stop", "n3").returncode == 0
@@ -483,10 +483,10 @@ def test_a_larger_cluster_serves_ranges_and_grows(directory):
     result = dev(directory, "up", "--nodes", "4")
     assert sorted(rows(result.stdout)) == ["n1", "n2", "n3", "n4"], result.stderr
     ranges("split", "--count", "10", "--key-space", "raw")
-    assert re.search(r"RawClient.connect\(\['(\S+)'\]\)", result.stdout)[1] in ranges("nodes")
+    assert re.search(r"RawClient.connect\(\['(\S+)'\]\)", result.stdout)[1] in ranges("list-nodes")
     result = dev(directory, "up", "--nodes", "5")
     assert result.returncode == 0, result.stderr
-    wait_for(lambda: re.search(r"^n5 +up +- +- +[1-9]", ranges("nodes"), re.M), 60, "the new node gets replicas")
+    wait_for(lambda: re.search(r"^n5 +up +- +- +[1-9]", ranges("list-nodes"), re.M), 60, "the new node gets replicas")
     assert "cannot shrink" in dev(directory, "up", "--nodes", "3").stderr
     assert dev(directory, "reset", "--yes").returncode == 0
     assert not directory.exists()

@@ -75,7 +75,7 @@ def test_votes_and_replicas_go_to_nodes_that_join(tmp_path):
     with RangeCluster(tmp_path, 3, ["--range-dead-after=2s"], is_strict=True) as cluster:
         cluster.start()
         cluster.node("n3").kill()
-        wait_for(lambda: (cluster.ask("nodes") or []) and cluster.shares()["n3"]["state"] == "dead", 30, "n3 is dead")
+        wait_for(lambda: (cluster.ask("list-nodes") or []) and cluster.shares()["n3"]["state"] == "dead", 30, "n3 is dead")
         fourth = cluster.add_node().start()
         wait_for(lambda: voters(cluster) == {"n1", "n2", "n4"}, 30, "n4 votes in place of n3")
         wait_for(lambda: sorted(cluster.ranges()[0]["voters"]) == ["n1", "n2", "n4"], 30, "the range is repaired")

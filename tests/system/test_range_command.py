@@ -70,7 +70,7 @@ def test_ranges_are_split_moved_and_merged_and_a_node_is_drained(tmp_path):
         assert cluster.shares()[leaves]["replicas"] == 0
         assert findings(cluster)["node_draining"]["headline"] == f"node {leaves} is drained"
         assert "cannot be moved" in refusal(cluster, "drain", free)
-        cluster.range("drain", leaves, "--undo")
+        cluster.range("undrain", leaves)
         assert "has been removed from the cluster" in cluster.range("drain", free, "--remove", at=[cluster.node(free)])
         wait_for(lambda: not cluster.node(free).alive, 60, "the removed node ends")
         wait_for(lambda: [one["replicas"] for one in cluster.shares().values()] == [6, 6, 6], 60, "three nodes have all replicas")
@@ -252,7 +252,7 @@ def test_with_authentication_only_root_changes_ranges_and_reads_their_keys(tmp_p
         assert "log in with --user" in refusal(cluster, "list")
         for guest in (["--user", f"guest:{PASSWORD}"], certificate("guest")):
             cluster.range(*guest, "list")
-            for words in (["split", "a"], ["backup", tmp_path / "stolen"], ["restore", tmp_path / "backup"], ["drain", "n1", "--undo"]):
+            for words in (["split", "a"], ["backup", tmp_path / "stolen"], ["restore", tmp_path / "backup"], ["undrain", "n1"]):
                 assert "needs the root role" in refusal(cluster, *guest, *words)
         assert not list(tmp_path.glob("stolen*"))
         cluster.range("--user", f"root:{PASSWORD}", "split", "a")
@@ -284,7 +284,7 @@ def test_client_urls_open_no_keys_that_need_a_certificate(tmp_path, authority_na
 
     with subprocess.Popen([BINARY, "serve", *flags], stderr=subprocess.DEVNULL) as server:
         try:
-            wait_for(lambda: run("nodes").returncode == 0, 60, "the node answers")
+            wait_for(lambda: run("list-nodes").returncode == 0, 60, "the node answers")
             for space in ("raw", "txn"):
                 for words in (["backup", tmp_path / space], ["split", "m"], ["list"]):
                     ended = run(*words, "--key-space", space)

@@ -20,7 +20,7 @@ LONG_TTL_MS = 3_600_000
 
 
 def state_of(cluster):
-    return json.loads(cluster.range("transactions", "-w", "json"))
+    return json.loads(cluster.range("show-transactions", "-w", "json"))
 
 
 @contextlib.contextmanager
@@ -54,7 +54,7 @@ def test_the_commands_know_both_key_spaces_and_a_node_leaves_both(tmp_path):
         assert r"[m\x00, the end)" in cluster.range("merge", last["id"])
         leaves = min(set(cluster.ranges()[0]["voters"]) & set(last["voters"]))
         cluster.range("drain", leaves)
-        assert [one["replicas"] for one in cluster.ask("nodes") if one["name"] == leaves] == [0, 0]
+        assert [one["replicas"] for one in cluster.ask("list-nodes") if one["name"] == leaves] == [0, 0]
         cluster.range("drain", leaves, "--remove")
         wait_for(lambda: not cluster.node(leaves).alive, 60, "the removed node ends")
         assert (raw.everything(), txn.everything()) == ({b"key": b"raw"}, {b"key": b"txn"})
@@ -108,7 +108,7 @@ def test_a_backup_is_one_moment_and_is_restored_into_another_cluster(tmp_path):
         assert [one["start"] for one in other.ask("list", *TXN)] == ["", "key05", "l"]
 
         add_user(enable(other), "guest", "guests")
-        other.range("transactions", "--user", f"guest:{PASSWORD}")
+        other.range("show-transactions", "--user", f"guest:{PASSWORD}")
         for words in (["backup", tmp_path / "stolen", *TXN], ["restore", file], ["restore", file, "--overwrite"]):
             assert "needs the root role" in refusal(other, *words, "--user", f"guest:{PASSWORD}")
 
@@ -147,7 +147,7 @@ def test_holds_and_old_locks_are_reported_and_a_backup_leaves_no_hold(tmp_path):
             backup.send_signal(signal.SIGSTOP)
             client.commit(b"key", start, at)
             client.put(b"key", b"newer than the backup")
-            cluster.range("transactions", "--release", r"slow\x20reader")
+            cluster.range("release-safe-point", r"slow\x20reader")
             client.raise_safe_point(now := client.timestamp())
             wait_for(lambda: state_of(cluster)["safe_point"] == at, 60, "the safe point stops at the backup")
             backup.send_signal(signal.SIGCONT)

@@ -15,7 +15,7 @@ def test_ranges_shrink_and_merge_and_a_dead_clients_commit_survives(tmp_path):
         client = TxnClient(cluster.start())
         while True:  # the fence may pass a timestamp before its hold is there
             client.hold(b"test", held := client.timestamp(), ttl_s=3600)
-            if cluster.ask("transactions")["holds"]:
+            if cluster.ask("show-transactions")["holds"]:
                 break
 
         client.prewrite(b"a", b"first", start := client.timestamp())
@@ -26,13 +26,13 @@ def test_ranges_shrink_and_merge_and_a_dead_clients_commit_survives(tmp_path):
             newest[key] = os.urandom(5000)
             client.put(key, newest[key])
         wait_for(lambda: len(cluster.ranges()) > 1, 60, "old versions make the range split")
-        assert cluster.ask("transactions")["safe_point"] <= held
+        assert cluster.ask("show-transactions")["safe_point"] <= held
 
         before = client.timestamp()
         client.hold(b"test", 0, ttl_s=0)
         cluster.kill_all()
         cluster.start()
         assert (last := client.timestamp()) > before
-        wait_for(lambda: (cluster.ask("transactions") or {}).get("safe_point", 0) > last, 60, "the safe point")
+        wait_for(lambda: (cluster.ask("show-transactions") or {}).get("safe_point", 0) > last, 60, "the safe point")
         wait_for(lambda: len(ranges := cluster.ranges()) == 1 and ranges[0]["size_bytes"] < 30_000, 90, "one small range")
         assert client.everything() == newest

@@ -31,7 +31,7 @@ def test_help_has_no_types_of_the_parser_and_no_old_words(helps):
 
 
 def test_each_command_has_a_manual_page_with_its_flags(helps, tmp_path):
-    output_of("manual", tmp_path)
+    output_of("man", "generate", tmp_path)
     assert {path.stem for path in tmp_path.iterdir()} == {name.replace(" ", "-") for name in helps}
     for name, text in helps.items():
         page = subprocess.run(["groff", "-man", "-ww", "-Tascii", "-P-cbu", tmp_path / f"{name.replace(' ', '-')}.1"],
@@ -49,7 +49,7 @@ COMPLETIONS = {
     "status --endpoints=a:1 -w j": "status --endpoints=a:1 -w json",
     "serve --consensus=mu": "serve --consensus=multipaxos",
     "serve --log-level wa": "serve --log-level warn",
-    "sim --service zo": "sim --service zookeeper",
+    "sim run --service zo": "sim run --service zookeeper",
     "bench ": "bench put",
     "snapshot status some.": "snapshot status some.db",
     "status --cacert=some.": "status --cacert=some.db",
@@ -101,7 +101,7 @@ def run(command, folder):
     return subprocess.run([BINARY, *command.split()], capture_output=True, text=True, cwd=folder, timeout=60)
 
 
-@pytest.mark.parametrize("command", ["serve", "dev up", "sim", "explore", "bench put", "snapshot restore x"])
+@pytest.mark.parametrize("command", ["serve", "dev up", "sim run", "sim explore", "bench put", "snapshot restore x"])
 def test_consensus_is_also_called_protocol(command, tmp_path):
     new, old = (run(f"{command} {flag} pigeons", tmp_path).stderr for flag in ("--consensus", "--protocol"))
     assert new == old and "unknown protocol" in new
@@ -114,10 +114,10 @@ def test_both_words_for_json(command, tmp_path):
 
 
 def test_the_simulator_still_knows_the_service_znode(tmp_path):
-    assert "--service zookeeper needs a protocol with a log" in run("sim --service znode --consensus paxos", tmp_path).stderr
+    assert "--service zookeeper needs a protocol with a log" in run("sim run --service znode --consensus paxos", tmp_path).stderr
 
 
-@pytest.mark.parametrize("command", ["sim --serve", "ui --listen"])
+@pytest.mark.parametrize("command", ["sim serve --listen", "ui serve --listen"])
 def test_a_port_alone_is_on_loopback(command):
     with subprocess.Popen([BINARY, *command.split(), "0"], stdout=subprocess.PIPE, text=True) as server:
         try:

@@ -32,14 +32,14 @@ for (const protocol of chosen.length ? chosen : JSON.parse(simulator.ask("scenar
   const began = cpuSeconds();
   let different = 0;
   for (let seed = 1; seed <= seeds; ++seed) {
-    const { stdout, stderr, signal } = run("sim", "--protocol", protocol, "--seed", seed);
+    const { stdout, stderr, signal } = run("sim", "run", "--protocol", protocol, "--seed", seed);
     if (!signal && stdout === simulator.ask(`run/${protocol}/${seed}`)) continue;
     ++different;
     if (signal) {
       console.log(`CRASHED: ${protocol}, seed ${seed}, natively: ${signal}, ${stderr.trim()}`); // WebAssembly might never end
       continue;
     }
-    const whole = run("sim", "--protocol", protocol, "--seed", seed, "--scenario").stdout;
+    const whole = run("sim", "run", "--protocol", protocol, "--seed", seed, "--trace").stdout;
     console.log(`DIFFERENT: ${protocol}, seed ${seed}, ${difference(whole, simulator.ask(`told/${protocol}/${seed}`))}`);
   }
   const now = cpuSeconds();

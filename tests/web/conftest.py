@@ -10,8 +10,8 @@ from processes import BINARY, wait_for
 
 @pytest.fixture(scope="session")
 def play():
-    """The URL of a running `quorate sim --serve`."""
-    server = subprocess.Popen([BINARY, "sim", "--serve", "127.0.0.1:0"], stdout=subprocess.PIPE, text=True)
+    """The URL of a running `quorate sim serve`."""
+    server = subprocess.Popen([BINARY, "sim", "serve", "--listen", "127.0.0.1:0"], stdout=subprocess.PIPE, text=True)
     try:
         yield re.search(r"http://\S+/", server.stdout.readline()).group(0)
     finally:

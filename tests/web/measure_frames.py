@@ -67,7 +67,7 @@ def main():
     options = parser.parse_args()
     every = range(250, 20_000, 1000 // options.writes) if options.writes else ()
     writes = ",".join(f"{step}:write.n2.{step}" for step in every)
-    server = subprocess.Popen([BINARY, "sim", "--serve", "127.0.0.1:0"], stdout=subprocess.PIPE, text=True)
+    server = subprocess.Popen([BINARY, "sim", "serve", "--listen", "127.0.0.1:0"], stdout=subprocess.PIPE, text=True)
     try:
         url = re.search(r"http://\S+/", server.stdout.readline())[0]
         with start_chromium() as chromium, open_tab(chromium, url) as tab:

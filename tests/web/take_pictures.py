@@ -22,7 +22,7 @@ PICTURES = {
 
 
 def main():
-    server = subprocess.Popen([BINARY, "sim", "--serve", "127.0.0.1:0"], stdout=subprocess.PIPE, text=True)
+    server = subprocess.Popen([BINARY, "sim", "serve", "--listen", "127.0.0.1:0"], stdout=subprocess.PIPE, text=True)
     url = re.search(r"http://\S+/", server.stdout.readline()).group(0)
     with start_chromium() as chromium:
         for name, (link, *screen) in PICTURES.items():

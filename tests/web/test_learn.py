@@ -1,4 +1,4 @@
-"""The lessons of `quorate sim --serve`, each solved as a person does it, in a window of 1280x720."""
+"""The lessons of `quorate sim serve`, each solved as a person does it, in a window of 1280x720."""
 
 import collections
 import re

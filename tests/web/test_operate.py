@@ -270,7 +270,7 @@ def test_everybody_can_use_it(running, page, width, scheme):
     page.tab.locator("#key-list a").nth(1).press("Enter")
     page.waits_for("key-history", "hello")
     page.tab.get_by_role("link", name="Simulator").click()
-    assert "quorate sim --serve" in page.tab.locator(":target").inner_text()
+    assert "quorate sim serve" in page.tab.locator(":target").inner_text()
     assert page.tab.evaluate("document.documentElement.scrollWidth") <= width
     assert findings_of_axe(page.tab) == []
 
@@ -421,7 +421,7 @@ def test_a_flag_turns_it_off(tmp_path):
 
 
 def test_each_user_sees_and_changes_what_he_may(tmp_path, page):
-    """The node's own certificate names root. It gives the page no rights; that of the operator does, with `quorate ui`."""
+    """The node's own certificate names root. It gives the page no rights; that of the operator does, with `quorate ui serve`."""
     authority = Authority(tmp_path / "certificates")
     for name in ("server", "operator"):
         authority.issue(name, "root")
@@ -460,7 +460,7 @@ def test_each_user_sees_and_changes_what_he_may(tmp_path, page):
         page.waits_for("login", "Log in")
 
         command = subprocess.Popen(
-            [BINARY, "ui", "--endpoints", f"https://{node.endpoint}", "--cacert", authority.path("ca"), "--cert",
+            [BINARY, "ui", "serve", "--endpoints", f"https://{node.endpoint}", "--cacert", authority.path("ca"), "--cert",
              authority.path("operator"), "--key", authority.path("operator-key")], stdout=subprocess.PIPE, text=True)
         try:
             url = re.search(r"http://\S+", command.stdout.readline())[0]

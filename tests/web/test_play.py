@@ -1,4 +1,4 @@
-"""The page of `quorate sim --serve` in a real browser, as a person uses it."""
+"""The page of `quorate sim serve` in a real browser, as a person uses it."""
 
 import gzip
 import http.client
@@ -93,7 +93,7 @@ def test_a_run_of_the_simulator_is_stepped_and_told_as_text(page):
     page.open("raft/simulator-7@300")
     assert page.step() == 300
     assert "clean: no rule was broken" in page.text("verdict")
-    printed = subprocess.run([BINARY, "sim", "--seed", "7", "--protocol", "raft", "--scenario"], check=True,
+    printed = subprocess.run([BINARY, "sim", "run", "--seed", "7", "--protocol", "raft", "--trace"], check=True,
                              capture_output=True, text=True).stdout
     assert page.tab.locator("#transcript-lines").text_content() == printed.strip()
     page.tab.locator("#transcript-text summary").click()

@@ -1,7 +1,6 @@
 #include "backup/command.h"
 
 #include <csignal>
-#include <filesystem>
 #include <map>
 
 #include <google/protobuf/util/time_util.h>
@@ -15,7 +14,6 @@
 #include "range/client.h"
 #include "server/command_line/command_line.h"
 #include "server/command_line/output.h"
-#include "server/command_line/usage.h"
 #include "server/config/flag_values.h"
 #include "zookeeper/tree/path.h"
 
@@ -84,17 +82,12 @@ void add_timeline(CLI::App& command, Options& options) {
 }
 
 void add_cluster(CLI::App& command, Options& options) {
-  command
-      .add_option("--endpoints", options.endpoints,
-                  "comma-separated client endpoints; other members are discovered automatically")
-      ->envname("ETCDCTL_ENDPOINTS")
-      ->capture_default_str();
+  add_cluster_flags(command, options.endpoints, options.security);
   command
       .add_option("--zookeeper-login", options.zookeeper_login,
                   "the digest user for the tree; backups try --user otherwise")
       ->type_name("NAME:PASSWORD")
       ->envname("QUORATE_ZOOKEEPER_LOGIN");
-  add_security_flags(command, options.security);
 }
 
 void add_retention(CLI::App& command, Options& options) {
@@ -112,9 +105,7 @@ void add_writers(CLI::App& app, Options& options) {
     add_duration(*command, "--max-age", options.max_age,
                  "the cluster warns when its last restorable point is older (default for run: 5m)");
     command->add_flag("--full", options.is_full, "store all transactional keys, not only the changed ones");
-    command->add_option("--wait", options.wait_s, "give up after this many seconds without progress")
-        ->capture_default_str()
-        ->check(CLI::Range(1, 86'400));
+    add_seconds_flag(*command, "--wait", options.wait_s, "give up after this many seconds without progress");
     add_cluster(*command, options);
   }
   create.add_flag("--without-quorum", options.lacks_quorum,
@@ -209,18 +200,7 @@ int backup_main(std::span<const std::string> arguments) {
       "S3 needs `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. `AWS_REGION`, `AWS_ENDPOINT_URL`, `AWS_SESSION_TOKEN` "
       "and `AWS_CA_BUNDLE` are optional.\n"
       "To create a cluster from a backup, use `quorate restore`.");
-  std::vector<std::string> words(arguments.begin(), arguments.end());
-  const auto is_command = [&commands](const std::string& word) { return commands.contains(word); };
-  const auto is_folder = [](const std::string& word) {
-    std::error_code error;
-    return word.contains('/') || std::filesystem::is_directory(word, error);
-  };
-  if (!is_usage_query(words) && std::ranges::none_of(words, is_command) && std::ranges::any_of(words, is_folder) &&
-      (is_folder(words[0]) || words[0].starts_with('-'))) {
-    words.insert(words.begin(), "create");  // `quorate backup DIR` of 0.4
-    options.keep = 7;
-  }
-  if (const std::optional<int> ended = parse_command_line(app, words)) {
+  if (const std::optional<int> ended = parse_command_line(app, arguments)) {
     return *ended;
   }
   const CLI::App& command = *app.get_subcommands().front();

@@ -66,7 +66,7 @@ class Verifier {
         if (past.replay.state_hash() != other.hash) {
           static_cast<void>(archive::record_verdict(store_, *other.part, false));
           return fail(ErrorCode::corrupt, "it differs from backup " + other.part->backup + " at log index " +
-                                              std::to_string(index.value()) + "; run `quorate replicas compare`");
+                                              std::to_string(index.value()) + "; run `quorate replica compare`");
         }
         equals = "; agrees with backup " + other.part->backup;
       }

@@ -361,10 +361,7 @@ int member_command(std::span<const std::string> arguments) {
   MembersFileCommands file_commands;
   CLI::App app("list and manage cluster members", "quorate member");
   app.require_subcommand(1);
-  add_security_flags(app, options.security);
-  app.add_option("--endpoints", options.endpoints, "comma-separated client endpoints")
-      ->envname("ETCDCTL_ENDPOINTS")
-      ->capture_default_str();
+  add_cluster_flags(app, options.endpoints, options.security);
   add_format_flag(app, options.format);
   app.fallthrough();
   const auto take_member = [&options](CLI::App* command) {
@@ -382,17 +379,14 @@ int member_command(std::span<const std::string> arguments) {
   update_app->add_option("PEER-URL", options.peer_urls, "comma-separated peer URLs")->required();
   CLI::App* can_stop_app = take_member(
       app.add_subcommand("can-stop", "exit 0 if the member can be stopped without any service losing quorum or data"));
-  can_stop_app->add_option("--wait", options.stop_wait, "seconds to wait for the member to become safe to stop")
-      ->capture_default_str()
-      ->check(CLI::Range(0, 86'400));
+  add_seconds_flag(*can_stop_app, "--wait", options.stop_wait, "seconds to wait for the member to become safe to stop",
+                   0);
   CLI::App* set_app = app.add_subcommand("set", "replace the set of voters, using joint consensus");
   set_app->add_option("VOTERS", options.voters, "comma-separated names or IDs; all other voters are removed")
       ->required();
   set_app->add_flag("--dry-run", options.dry_run,
                     "print the current, joint and final quorums without changing anything");
-  set_app->add_option("--wait", options.timeout, "seconds to wait for lagging members to catch up")
-      ->capture_default_str()
-      ->check(CLI::Range(1, 86'400));
+  add_seconds_flag(*set_app, "--wait", options.timeout, "seconds to wait for lagging members to catch up");
   std::string data_dir;
   CLI::App* rejoin_app =
       app.add_subcommand("rejoin", "move a quarantined member's data aside, so that it gets the majority's");

@@ -97,9 +97,7 @@ void MembersFileCommands::add_to(CLI::App& member) {
     command->add_option("--peer-cert-file", tls.cert_file, "a member's certificate, for https peer URLs");
     command->add_option("--peer-key-file", tls.key_file, "private key for --peer-cert-file");
     command->add_option("--peer-trusted-ca-file", tls.trusted_ca_file, "CA bundle for verifying the servers");
-    command->add_option("--wait", wait_seconds_, "give up after this many seconds")
-        ->capture_default_str()
-        ->check(CLI::Range(1, 86'400));
+    add_seconds_flag(*command, "--wait", wait_seconds_, "give up after this many seconds");
   }
   wait_removed_
       ->add_option("--surplus", surplus_urls_,

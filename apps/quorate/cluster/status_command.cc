@@ -24,15 +24,9 @@ int status_command(std::span<const std::string> arguments) {
       "show the health of all members and services, including leaders, alarms and disk space; exits with 0 if the "
       "cluster is healthy and 1 otherwise",
       "quorate status");
-  app.add_option("--endpoints", endpoints,
-                 "comma-separated client endpoints; other members are discovered automatically")
-      ->envname("ETCDCTL_ENDPOINTS")
-      ->capture_default_str();
-  add_security_flags(app, security);
+  add_cluster_flags(app, endpoints, security);
   add_format_flag(app, format);
-  app.add_option("--timeout", timeout, "timeout per node, in seconds")
-      ->capture_default_str()
-      ->check(CLI::Range(1, 3600));
+  add_seconds_flag(app, "--timeout", timeout, "timeout per node, in seconds");
   if (const std::optional<int> ended = parse_command_line(app, arguments)) {
     return *ended;
   }

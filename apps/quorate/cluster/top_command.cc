@@ -147,11 +147,7 @@ int top_command(std::span<const std::string> arguments) {
   std::size_t max_rows = kDefaultTopRows;
   client::Security security;
   CLI::App app("show the clients, users and key prefixes that cause the most load", "quorate top");
-  app.add_option("--endpoints", endpoints,
-                 "comma-separated client endpoints; other members are discovered automatically")
-      ->envname("ETCDCTL_ENDPOINTS")
-      ->capture_default_str();
-  add_security_flags(app, security);
+  add_cluster_flags(app, endpoints, security);
   add_format_flag(app, format);
   app.add_option("--sort", sort, "the column to sort by: work, requests, bytes or watches")
       ->capture_default_str()

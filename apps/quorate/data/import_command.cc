@@ -8,7 +8,6 @@
 #include <CLI/CLI.hpp>
 
 #include "base/text.h"
-#include "data/live_migration.h"
 #include "data/member_flags.h"
 #include "etcd/files/etcd_data_directory.h"
 #include "etcd/files/restore.h"
@@ -27,7 +26,6 @@ struct ImportOptions {
   std::vector<std::string> directories;
   std::string etcd_wal_dir;       ///< etcd's WAL; --wal-dir names the WAL of the new member
   std::string zookeeper_log_dir;  ///< dataLogDir
-  LiveMigration live;
   std::string accepted;
   server::ServerOptions server;  ///< parsed from zoo.cfg; only its member options are used
   zookeeper::ZookeeperSettings zookeeper;
@@ -122,16 +120,6 @@ int import_zookeeper(ImportOptions& options) {
   if (const auto protocol = zookeeper::choose_zookeeper_protocol(target.consensus, {}); !protocol) {
     return refuse_import(protocol.error(), 2);
   }
-  if (options.live.takes_over) {
-    return take_over_ensemble(options.live);
-  }
-  if (!options.live.servers.empty()) {
-    if (const Status completed = complete_member(member); !completed) {
-      return refuse_import(completed.error(), 2);
-    }
-    const Status made = zookeeper::make_zookeeper_directories(options.zookeeper);
-    return made ? follow_ensemble(options.live, target) : refuse_import(made.error(), 1);
-  }
   if (options.directories.empty() && !options.zookeeper.data_dir.empty()) {
     options.directories = {options.zookeeper.data_dir};
     options.zookeeper_log_dir =
@@ -189,18 +177,6 @@ void add_zookeeper(CLI::App& app, ImportOptions& options) {
                        "one is guaranteed to contain every acknowledged write");
   zookeeper.add_option("--zookeeper-log-dir", options.zookeeper_log_dir, "ZooKeeper's dataLogDir, if it was set");
   add_zookeeper_flags(zookeeper, options.server, options.zookeeper);
-  zookeeper
-      .add_option("--from", options.live.servers,
-                  "client addresses of a running ensemble: replicate from it until --take-over, then create the data "
-                  "directory")
-      ->type_name("HOST:PORT,...")
-      ->delimiter(',');
-  zookeeper
-      .add_option("--relay", options.live.listen,
-                  "with --from: accept client connections on this address and forward their requests to the ensemble")
-      ->type_name("HOST:PORT");
-  zookeeper.add_flag("--take-over", options.live.takes_over,
-                     "with --from: tell all replicating members to cut over now");
   add_member_flags(zookeeper, options.server.member);
 }
 
@@ -208,7 +184,7 @@ void add_zookeeper(CLI::App& app, ImportOptions& options) {
 
 int import_command(std::span<const std::string> args) {
   ImportOptions options;
-  CLI::App app("import data from another system", "quorate import");
+  CLI::App app("import the data of a stopped system; for a running one, see `quorate migrate`", "quorate import");
   app.require_subcommand(1);
   CLI::App& etcd = *app.add_subcommand("etcd",
                                        "create a member's data directory from a stopped etcd or from a seed, importing "

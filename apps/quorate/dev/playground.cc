@@ -17,7 +17,7 @@ namespace {
 constexpr std::uint16_t kUsualPort = 7007;
 constexpr std::uint16_t kPortsToTry = 100;
 constexpr int kFirstUnusedPort = 5;  // offset from --port of the first port that node n1 does not use
-constexpr const char* kFlag = "--serve=127.0.0.1:";
+constexpr const char* kFlag = "--listen=127.0.0.1:";
 constexpr auto kTimeout = std::chrono::seconds(10);
 
 /// The URL that the playground server printed at startup, or empty.
@@ -33,12 +33,12 @@ std::string address_in(const std::string& log_file) {
   return {};
 }
 
-/// Returns the --serve argument of the playground server that writes `log_file`. The argument contains the port, so it
-/// tells that server's process apart from other playground servers.
+/// Returns the end of the --listen argument of the playground server that writes `log_file`. The argument contains the
+/// port, so it tells that server's process apart from other playground servers.
 std::string mark_in(const std::string& log_file) {
   const std::string address = address_in(log_file);
   constexpr std::string_view kScheme = "http://";
-  return address.empty() ? kFlag : "--serve=" + address.substr(kScheme.size(), address.size() - kScheme.size() - 1);
+  return address.empty() ? kFlag : "=" + address.substr(kScheme.size(), address.size() - kScheme.size() - 1);
 }
 
 /// Picks a free port for the playground server. If the cluster was created with --port, picks a spare port from the
@@ -59,14 +59,14 @@ int free_port(const ClusterDirectory& folder) {
 Result<std::string> start_play(const ClusterDirectory& folder, bool dies_with_parent) {
   const std::string program = simulator_program();
   if (program.empty()) {
-    return fail(ErrorCode::not_found, "not built; run `./dev sim --serve` to build and serve them");
+    return fail(ErrorCode::not_found, "not built; run `./dev sim serve` to build and serve them");
   }
   const std::string log = folder.play_file(".log");
   const std::string pid_file = folder.play_file(".pid");
   if (process_of(pid_file, mark_in(log)) == 0) {
     std::remove(log.c_str());
     const Result<pid_t> pid = start_process({"the playground",
-                                             {program, "sim", kFlag + std::to_string(free_port(folder))},
+                                             {program, "sim", "serve", kFlag + std::to_string(free_port(folder))},
                                              log,
                                              pid_file,
                                              dies_with_parent});

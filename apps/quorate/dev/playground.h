@@ -1,5 +1,5 @@
 #pragma once
-// Runs `quorate sim --serve`, which serves the lessons and the playground, alongside a local cluster. It is a separate
+// Runs `quorate sim serve`, which serves the lessons and the playground, alongside a local cluster. It is a separate
 // process, because a node that serves clients never runs the simulator.
 
 #include <string>

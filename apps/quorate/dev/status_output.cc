@@ -121,7 +121,7 @@ void print_what_next(const Cluster& cluster, const std::string& program) {
           "t.put(b'a', b'1'); t.put(b'z', b'2'); t.commit(); print('committed')\"\n",
           first.txn_address().c_str());
     }
-    std::printf("  %s range split --key-space raw --count 100 && sleep 2 && %s range nodes\n", quorate.c_str(),
+    std::printf("  %s range split --key-space raw --count 100 && sleep 2 && %s range list-nodes\n", quorate.c_str(),
                 quorate.c_str());
   }
   std::printf("  %s break leader    # or link, or disk\n", program.c_str());

@@ -109,18 +109,12 @@ int doctor_command(std::span<const std::string> arguments) {
       "diagnose problems and suggest fixes, most urgent first; exits with 0 if there are no problems, 1 if there are, "
       "and 2 if the check could not be run",
       std::string(kDoctor));
-  app.add_option("--endpoints", options.endpoints,
-                 "comma-separated client endpoints; other members are discovered automatically")
-      ->envname("ETCDCTL_ENDPOINTS")
-      ->capture_default_str();
-  add_security_flags(app, options.security);
+  add_cluster_flags(app, options.endpoints, options.security);
   app.add_option("--data-dir", options.directories,
                  "check the data directories of stopped members instead, or the cluster in a `quorate dev` directory; "
                  "read-only");
   add_format_flag(app, options.format);
-  app.add_option("--timeout", options.timeout, "timeout per node, in seconds")
-      ->capture_default_str()
-      ->check(CLI::Range(1, 3600));
+  add_seconds_flag(app, "--timeout", options.timeout, "timeout per node, in seconds");
   if (const std::optional<int> ended = parse_command_line(app, arguments)) {
     return *ended;
   }

@@ -9,6 +9,7 @@
 
 #include "base/text.h"
 #include "codec/field_list.h"
+#include "data/live_migration.h"
 #include "etcd/follow/membership.h"
 #include "etcd/follow/readiness.h"
 #include "etcd/follow/take_over.h"
@@ -297,8 +298,12 @@ int migrate_command(std::span<const std::string> args) {
   CLI::App& etcd = *app.add_subcommand("etcd", "keep a standby of a running etcd, and switch the clients over to it");
   add_common_flags(etcd, flags);
   add_verbs(etcd, flags.cutover);
+  const CommandAction migrate_zookeeper = add_zookeeper_migration(app);
   if (const std::optional<int> ended = parse_command_line(app, args)) {
     return *ended;
+  }
+  if (!etcd.parsed()) {
+    return migrate_zookeeper();
   }
   const Status done = run_verb(etcd.get_subcommands().front()->get_name(), flags);
   if (!done) {

@@ -6,7 +6,7 @@
 
 namespace quorate::follow {
 
-/// Returns the process's exit code.
+/// Runs `quorate migrate`, and returns its exit code. The part for ZooKeeper is in data/live_migration.h.
 [[nodiscard]] int migrate_command(std::span<const std::string> args);
 
 }  // namespace quorate::follow

@@ -32,11 +32,8 @@ void add_views(CLI::App& app, Options& options) {
   show->add_option("--at", options.key, "select the range that contains this key instead of specifying an ID")
       ->type_name("KEY")
       ->excludes(id);
-  app.add_subcommand("nodes", "list nodes with their state, labels, replicas, leaders, size and load");
-  app.add_subcommand("transactions", "show the current timestamp, the GC safe point, its blockers and old locks")
-      ->add_option("--release", options.released_service_id,
-                   "release the named service safe point first; this may cause its owner's reads to fail")
-      ->type_name("NAME");
+  app.add_subcommand("list-nodes", "list nodes with their state, labels, replicas, leaders, size and load");
+  app.add_subcommand("show-transactions", "show the current timestamp, the GC safe point, its blockers and old locks");
 }
 
 void add_changes(CLI::App& app, Options& options) {
@@ -69,11 +66,12 @@ void add_changes(CLI::App& app, Options& options) {
 
 void add_repairs(CLI::App& app, Options& options) {
   CLI::App* drain = app.add_subcommand("drain", "move all replicas off a node, across all key spaces");
-  drain->add_option("NODE", options.node, "node name or ID, as shown by `quorate range nodes`")->required();
+  for (CLI::App* verb : {drain, app.add_subcommand("undrain", "allow replicas to be placed on a node again")}) {
+    verb->add_option("NODE", options.node, "node name or ID, as shown by `quorate range list-nodes`")->required();
+  }
   CLI::Option* remove =
       drain->add_flag("--remove", options.removes, "permanently remove the node from the cluster after draining it");
   drain->add_flag("--no-wait", options.returns_at_once, "start draining and return immediately")->excludes(remove);
-  drain->add_flag("--undo", options.undoes, "allow replicas to be placed on the node again")->excludes(remove);
   CLI::App* recover =
       app.add_subcommand("recover", "recover ranges that have permanently lost quorum; writes may be lost");
   recover->add_option("ID", options.ranges, "ranges to recover (default: all that have lost quorum)")
@@ -84,6 +82,9 @@ void add_repairs(CLI::App& app, Options& options) {
   app.add_subcommand("gc", "advance the GC safe point now, and wait until the old versions are removed")
       ->add_option("--keep", options.keep_s, "seconds of history to keep; transactions that are older fail")
       ->check(whole_number())
+      ->required();
+  app.add_subcommand("release-safe-point", "release a service safe point; this may cause its owner's reads to fail")
+      ->add_option("NAME", options.released_service_id, "as shown by `quorate range show-transactions`")
       ->required();
   // Hidden: these two write and read the files of 0.4.
   app.add_subcommand("backup", "back up all keys to a file (txn: at a single timestamp; raw: one range at a time)")
@@ -120,10 +121,10 @@ Status choose_key_space(const std::string& command, const std::string& flag, Opt
       options.key_space = kind;
     }
   }
-  if (command == "drain" && options.key_space) {
+  if ((command == "drain" || command == "undrain") && options.key_space) {
     return fail(ErrorCode::invalid, "a node is drained in all key spaces; omit --key-space");
   }
-  if (command == "transactions" || command == "gc") {
+  if (command == "show-transactions" || command == "release-safe-point" || command == "gc") {
     if (options.key_space == ranges::KeySpaceKind::raw) {
       return fail(ErrorCode::invalid, "the raw key space has no transactions; omit --key-space");
     }
@@ -149,12 +150,19 @@ Status run_command(const std::string& name, RangeClient& client, const Options& 
     return fail(ErrorCode::invalid, "the cluster has two key spaces: add --key-space raw or --key-space txn");
   }
   const std::map<std::string, Status (*)(RangeClient&, const Options&)> commands = {
-      {"list", list_ranges},  {"show", show_range},
-      {"nodes", list_nodes},  {"split", split_ranges},
-      {"merge", merge_range}, {"move", move_range},
-      {"drain", drain_node},  {"recover", recover_ranges},
-      {"backup", back_up},    {"transactions", show_transactions},
-      {"gc", collect_garbage}};
+      {"list", list_ranges},
+      {"show", show_range},
+      {"list-nodes", list_nodes},
+      {"split", split_ranges},
+      {"merge", merge_range},
+      {"move", move_range},
+      {"drain", drain_node},
+      {"undrain", undrain_node},
+      {"recover", recover_ranges},
+      {"backup", back_up},
+      {"show-transactions", show_transactions},
+      {"gc", collect_garbage},
+      {"release-safe-point", release_safe_point}};
   return commands.at(name)(client, options);
 }
 
@@ -168,17 +176,12 @@ int range_main(std::span<const std::string> arguments) {
   int wait_s = 60;
   CLI::App app("inspect and manage the ranges that serve TiKV clients", std::string(kRangeCommand));
   app.require_subcommand(1);
-  add_security_flags(app, security);
-  app.add_option("--endpoints", endpoints, "comma-separated client endpoints")
-      ->envname("ETCDCTL_ENDPOINTS")
-      ->capture_default_str();
+  add_cluster_flags(app, endpoints, security);
   add_format_flag(app, options.format);
   app.add_option("--key-space", key_space, "key space to use; required for split and show --at if the cluster has both")
       ->check(CLI::IsMember({"raw", "txn"}));
   app.add_flag("--hex", options.is_hex, "treat keys as hexadecimal instead of text with \\xNN escapes");
-  app.add_option("--wait", wait_s, "give up after this many seconds without progress")
-      ->capture_default_str()
-      ->check(CLI::Range(1, 86'400));
+  add_seconds_flag(app, "--wait", wait_s, "give up after this many seconds without progress");
   app.fallthrough();
   add_views(app, options);
   add_changes(app, options);

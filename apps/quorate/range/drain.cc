@@ -1,4 +1,4 @@
-// `quorate range drain`: empties a node, and removes it from the cluster.
+// `quorate range drain`: empties a node, and removes it from the cluster. `undrain` cancels a drain.
 
 #include <algorithm>
 #include <chrono>
@@ -122,25 +122,32 @@ Status try_to_remove(RangeClient& client, NodeId node, const std::string& name) 
   return removed ? Status() : fail(ErrorCode::busy, name + " is empty, but not removed yet: " + removed.error().text);
 }
 
+Status print_drain_state(const ranges::NodeView& node, const Options& options, std::string_view state,
+                         const std::string& text) {
+  print_line(options.is_json()
+                 ? json::Object().text("id", hex(node.id.value())).text("name", node.name).text("state", state).done()
+                 : node.name + text);
+  return {};
+}
+
 }  // namespace
+
+Status undrain_node(RangeClient& client, const Options& options) {
+  const Result<std::vector<Share>> shares = find_shares(client, options.node);
+  QUORATE_TRY(shares);
+  QUORATE_TRY(set_draining(client, *shares, false));
+  return print_drain_state(shares->front().totals.node, options, "serving", " can host replicas again");
+}
 
 Status drain_node(RangeClient& client, const Options& options) {
   const Result<std::vector<Share>> shares = find_shares(client, options.node);
   QUORATE_TRY(shares);
   const ranges::NodeView& node = shares->front().totals.node;
-  const std::string& name = node.name;
   const std::string id = hex(node.id.value());
-  const auto finish = [&](std::string_view state, const std::string& text) {
-    print_line(options.is_json() ? json::Object().text("id", id).text("name", name).text("state", state).done()
-                                 : name + text);
-    return Status();
-  };
-  QUORATE_TRY(set_draining(client, *shares, !options.undoes));
-  if (options.undoes) {
-    return finish("serving", " can host replicas again");
-  }
+  QUORATE_TRY(set_draining(client, *shares, true));
   if (options.returns_at_once) {
-    return finish("draining", " is being drained; `quorate range nodes` shows the progress");
+    return print_drain_state(node, options, "draining",
+                             " is being drained; `quorate range list-nodes` shows the progress");
   }
   for (const Share& share : *shares) {
     client.use(share.kind);
@@ -148,17 +155,19 @@ Status drain_node(RangeClient& client, const Options& options) {
     const Status empty = wait_until_empty(client, id, std::max<std::uint64_t>(share.totals.replicas, 1));
     if (!empty) {
       return fail(empty.error().code,
-                  empty.error().text + ". The drain continues: repeat this command, or cancel it with --undo");
+                  empty.error().text + ". The drain continues: repeat this command, or cancel it with `undrain`");
     }
   }
   if (!options.removes) {
-    return finish("drained",
-                  " has no replicas and will not receive any. Repeat this command with --remove to remove it from the "
-                  "cluster, or with --undo to use it again");
+    return print_drain_state(
+        node, options, "drained",
+        " has no replicas and will not receive any. Repeat this command with --remove to remove it from the "
+        "cluster, or run `undrain` to use it again");
   }
-  QUORATE_TRY(client.repeat([&] { return try_to_remove(client, node.id, name); }));
-  return finish("removed",
-                " has been removed from the cluster and will stop automatically. Its data directory can be deleted");
+  QUORATE_TRY(client.repeat([&] { return try_to_remove(client, node.id, node.name); }));
+  return print_drain_state(
+      node, options, "removed",
+      " has been removed from the cluster and will stop automatically. Its data directory can be deleted");
 }
 
 }  // namespace quorate::range_cli

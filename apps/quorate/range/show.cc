@@ -1,4 +1,4 @@
-// `quorate range list`, `show` and `nodes`.
+// `quorate range list`, `show` and `list-nodes`.
 
 #include <algorithm>
 #include <cstdio>

@@ -25,14 +25,13 @@ struct Options {
   std::string from;
   std::string to;
   std::string leader;
-  std::string node;  ///< this field, `removes`, `undoes` and `returns_at_once` are options of `drain`
+  std::string node;  ///< this field, `removes` and `returns_at_once` are options of `drain`
   bool removes = false;
-  bool undoes = false;
   bool returns_at_once = false;
   std::vector<std::uint64_t> ranges;  ///< `ranges`, `lost` and `accepts_loss` are for the `recover` command
   std::string lost;
   bool accepts_loss = false;
-  std::string released_service_id;  ///< the value of `transactions --release`
+  std::string released_service_id;  ///< the NAME of `release-safe-point`
   std::uint32_t keep_s = 0;         ///< the value of `gc --keep`
   bool overwrites = false;          ///< set by `restore --overwrite`
   bool is_dry_run = false;          ///< for `restore`
@@ -57,12 +56,14 @@ struct Options {
 /// Splits at all keys of `all`, in batches. The keys must be sorted.
 [[nodiscard]] Status split_at(RangeClient& client, const ranges::SplitCommand& all);
 
-// These two commands act on each key space in `client.key_spaces()`.
+// These commands act on each key space in `client.key_spaces()`.
 [[nodiscard]] Status drain_node(RangeClient& client, const Options& options);
+[[nodiscard]] Status undrain_node(RangeClient& client, const Options& options);
 [[nodiscard]] Status recover_ranges(RangeClient& client, const Options& options);
 
 // transactions.cc
 [[nodiscard]] Status show_transactions(RangeClient& client, const Options& options);
+[[nodiscard]] Status release_safe_point(RangeClient& client, const Options& options);
 [[nodiscard]] Status collect_garbage(RangeClient& client, const Options& options);
 /// Formats a timestamp as its number and its time in UTC.
 [[nodiscard]] std::string timestamp_text(ranges::mvcc::Timestamp ts);

@@ -1,5 +1,5 @@
-// `quorate range transactions`: the cluster's time, the safe point and its blockers, and old locks.
-// `quorate range gc` advances the safe point.
+// `quorate range show-transactions`: the cluster's time, the safe point and its blockers, and old locks.
+// `quorate range gc` advances the safe point, and `release-safe-point` removes a blocker.
 //
 // Only a range's leader knows its old locks, so the command queries every member.
 
@@ -54,20 +54,6 @@ Result<ClusterReport> collect_reports(RangeClient& client) {
   }
   std::ranges::sort(all.old_locks, {}, [](const ranges::OldLock& old) { return old.lock.start_ts; });
   return cluster;
-}
-
-Status release_service_safe_point(RangeClient& client, const std::string& text) {
-  const Result<ClusterReport> cluster = collect_reports(client);
-  QUORATE_TRY(cluster);
-  const std::string name = ranges::parse_key_text(text).value_or(text);
-  if (std::ranges::count(cluster->all.service_safe_points, name, &ranges::ServiceSafePoint::name) == 0) {
-    return fail(ErrorCode::not_found,
-                "there is no service safe point `" + text + "`; run `quorate range transactions` to list them");
-  }
-  return client.repeat([&]() -> Status {
-    QUORATE_TRY(set_service_safe_point(client, {.name = name}));
-    return {};
-  });
 }
 
 std::uint64_t time_left_ms(const TransactionsReport& report, const ranges::ServiceSafePoint& service_safe_point) {
@@ -150,14 +136,28 @@ std::string timestamp_text(ranges::mvcc::Timestamp ts) {
 }
 
 Status show_transactions(RangeClient& client, const Options& options) {
-  QUORATE_TRY(options.released_service_id.empty() ? Status()
-                                                  : release_service_safe_point(client, options.released_service_id));
   const Result<ClusterReport> cluster = collect_reports(client);
   QUORATE_TRY(cluster);
   const std::string text = options.is_json() ? report_json(client, *cluster) + "\n"
                                              : summary_text(client, *cluster) + old_locks_text(cluster->all);
   std::fputs(text.c_str(), stdout);
   return {};
+}
+
+Status release_safe_point(RangeClient& client, const Options& options) {
+  const std::string& text = options.released_service_id;
+  const Result<ClusterReport> cluster = collect_reports(client);
+  QUORATE_TRY(cluster);
+  const std::string name = ranges::parse_key_text(text).value_or(text);
+  if (std::ranges::count(cluster->all.service_safe_points, name, &ranges::ServiceSafePoint::name) == 0) {
+    return fail(ErrorCode::not_found,
+                "there is no service safe point `" + text + "`; run `quorate range show-transactions` to list them");
+  }
+  const Status released = client.repeat([&]() -> Status {
+    QUORATE_TRY(set_service_safe_point(client, {.name = name}));
+    return {};
+  });
+  return released ? show_transactions(client, options) : released;
 }
 
 Status collect_garbage(RangeClient& client, const Options& options) {

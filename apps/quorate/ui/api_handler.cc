@@ -134,7 +134,7 @@ client::Security ApiHandler::security_for(const ui::ApiRequest& api_request) con
   return security;
 }
 
-/// Reports the features that `quorate ui` may offer. Only a member's built-in web UI can read znodes.
+/// Reports the features that `quorate ui serve` may offer. Only a member's built-in web UI can read znodes.
 ui::ApiResponse ApiHandler::describe_features() const {
   const ui::ApiResponse member =
       query_member_api(first_endpoint(), source_.security, kQueryTimeoutMs, {.name = "page"});

@@ -86,16 +86,15 @@ int ui_command(std::span<const std::string> arguments) {
   std::string address = "127.0.0.1:0";
   client::Security security;
   bool may_write = false;
-  CLI::App app("serve the web UI locally, using your client certificate or user credentials", std::string(kUi));
-  app.add_option("--endpoints", endpoints,
-                 "comma-separated client endpoints; other members are discovered automatically")
-      ->envname("ETCDCTL_ENDPOINTS")
-      ->capture_default_str();
-  app.add_option("--listen", address, "loopback address to listen on; port 0 selects a free port")
+  CLI::App app("use the web UI of a secured cluster", std::string(kUi));
+  app.require_subcommand(1);
+  CLI::App& verb =
+      *app.add_subcommand("serve", "serve the web UI locally, using your client certificate or user credentials");
+  add_cluster_flags(verb, endpoints, security);
+  verb.add_option("--listen", address, "loopback address to listen on; port 0 selects a free port")
       ->type_name("[HOST:]PORT")
       ->capture_default_str();
-  app.add_flag("--ui-write", may_write, "allow editing keys and transferring leadership, subject to your permissions");
-  add_security_flags(app, security);
+  verb.add_flag("--ui-write", may_write, "allow editing keys and transferring leadership, subject to your permissions");
   if (const std::optional<int> ended = parse_command_line(app, arguments)) {
     return *ended;
   }

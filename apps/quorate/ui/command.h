@@ -1,6 +1,6 @@
 #pragma once
-// `quorate ui` serves the web UI on loopback, with the credentials of the operator who runs it. `quorate serve` also
-// serves the web UI, but gives it no credentials.
+// `quorate ui serve` serves the web UI on loopback, with the credentials of the operator who runs it. `quorate serve`
+// also serves the web UI, but gives it no credentials.
 
 #include <memory>
 #include <span>

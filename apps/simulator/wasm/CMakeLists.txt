@@ -1,4 +1,4 @@
-# simulator.wasm, for the wasm-check preset: handles the requests of `quorate sim --serve` without a server.
+# simulator.wasm, for the wasm-check preset: handles the requests of `quorate sim serve` without a server.
 set(answers play_link.cc play_api.cc printed_run.cc simulated_protocols.cc simulated_services.cc step_writer.cc)
 list(TRANSFORM answers PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/../)
 add_executable(simulator simulator.cc ${answers})

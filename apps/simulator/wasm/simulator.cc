@@ -1,5 +1,5 @@
-// The simulator as a WebAssembly module; simulator.mjs calls it. It handles the same requests as `quorate sim --serve`.
-// In addition, "run/PROTOCOL/SEED" returns the output of `quorate sim --consensus PROTOCOL --seed SEED`.
+// The simulator as a WebAssembly module; simulator.mjs calls it. It handles the same requests as `quorate sim serve`.
+// In addition, "run/PROTOCOL/SEED" returns the output of `quorate sim run --consensus PROTOCOL --seed SEED`.
 //
 // The caller writes a request to the buffer that question_place() returns, and calls respond(). If that returns true,
 // the response is the response_size() bytes at response_begin(). It stays valid until the next request.

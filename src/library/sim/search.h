@@ -1,5 +1,5 @@
 #pragma once
-// Runs that test the library itself, with correct built-in state machines: `quorate sim --service library`.
+// Runs that test the library itself, with correct built-in state machines: `quorate sim run --service library`.
 
 #include <cstdint>
 #include <functional>

@@ -401,7 +401,8 @@ TEST(Simulate, TheLibraryPassesAndTheHardCasesHappen) {
   for (std::uint64_t seed = 1; seed <= kRuns; ++seed) {
     const char* const protocol = seed % 3 == 0 ? "raft" : seed % 3 == 1 ? "zab" : "multipaxos";
     const sim::RunResult result = library::simulated::run_builtin_state_machine(seed, protocol, {});
-    ASSERT_EQ(result.violation, "") << "quorate sim --service library --protocol " << protocol << " --seed " << seed;
+    ASSERT_EQ(result.violation, "") << "quorate sim run --service library --protocol " << protocol << " --seed "
+                                    << seed;
     for (const auto& [name, count] : result.trace_points) {
       counts[name] += count;
     }

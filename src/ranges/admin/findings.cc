@@ -92,7 +92,7 @@ void diagnose_layout(const RangeStatistics& statistics, const PlacementOptions& 
          .impact = "the failure of that zone or host may make these keys unavailable",
          .advice =
              "no action is needed while their number decreases. Otherwise start the nodes that are down, and check the "
-             "labels: `quorate range nodes`",
+             "labels: `quorate range list-nodes`",
          .resolved_message = "the replicas of all ranges are isolated again"});
   }
   if (!statistics.too_large.empty()) {
@@ -129,7 +129,7 @@ void diagnose_node(const NodeTotals& totals, bool has_room, std::vector<Finding>
          .advice = totals.node.is_unlisted
                        ? "keep it running; it is not in the members file, and is removed automatically"
                        : (is_stuck ? "add a node with `quorate serve --join`" : "finish with " + remove) +
-                             ", or use it again: `quorate range drain " + name + " --undo`",
+                             ", or use it again: `quorate range undrain " + name + "`",
          .resolved_message = "node " + name + " is no longer being drained"});
   }
 }
@@ -138,13 +138,12 @@ std::string advice_for(GcBlocker gc_blocker) {
   switch (gc_blocker) {
     case GcBlocker::service_safe_point:
       return "let the backup or client that owns the service safe point finish, or stop it. If it is gone: `quorate "
-             "range "
-             "transactions --release NAME`";
+             "range release-safe-point NAME`";
     case GcBlocker::range:
-      return "`quorate range list --key-space txn` shows which ranges are unhealthy, and `quorate range transactions` "
-             "the old locks";
+      return "`quorate range list --key-space txn` shows which ranges are unhealthy, and `quorate range "
+             "show-transactions` the old locks";
     default:
-      return "check the client that sets it; `quorate range transactions` shows its age. If there is no such "
+      return "check the client that sets it; `quorate range show-transactions` shows its age. If there is no such "
              "client any more, give all members a --tikv-txn-retention above 0";
   }
 }
@@ -201,7 +200,7 @@ std::vector<Finding> diagnose_transactions(const TransactionsReport& report) {
                      age_text(report.age_ms_of(oldest.lock.start_ts)) + " old",
          .impact = "if its transaction is still running, others wait for these keys. If its client is dead, the "
                    "next reader or the safe point removes the lock",
-         .advice = "`quorate range transactions` shows the keys; stop the client if it is hung",
+         .advice = "`quorate range show-transactions` shows the keys; stop the client if it is hung",
          .resolved_message = "no old lock is left in the ranges that this member leads"});
   }
   return findings;

@@ -37,7 +37,7 @@ struct PageQuery {
   mvcc::Timestamp at = 0;
 };
 
-/// One node's view of the transactions. Metrics, findings and `quorate range transactions` share it.
+/// One node's view of the transactions. Metrics, findings and `quorate range show-transactions` share it.
 struct TransactionsReport {
   NodeId node{};
   mvcc::Timestamp now = 0;  ///< the estimated cluster time; the fields up to `reason` mirror SafePointStatus

@@ -17,7 +17,7 @@ TEST_P(CellRuns, AreCleanAndTheSameAgain) {
   SearchStats search;
   for (std::uint64_t seed = 1; seed <= 100; ++seed) {
     const RunResult result = run(draw_settings(seed, GetParam()->cores, {register_product()}));
-    EXPECT_EQ(result.violation, "") << "quorate sim --protocol " << GetParam()->name() << " --seed " << seed;
+    EXPECT_EQ(result.violation, "") << "quorate sim run --protocol " << GetParam()->name() << " --seed " << seed;
     search.add(result);
   }
   EXPECT_TRUE(search.coverage_gaps(500, false).empty()) << search.coverage_gaps(500, false).front();

@@ -124,7 +124,8 @@ std::shared_ptr<client::Login> make_login(const std::string& user, const std::st
     return nullptr;
   }
   if (!password.empty()) {
-    // A Kubernetes Secret often ends with a newline. `quorate users` also takes only the first line as the password.
+    // A Kubernetes Secret often ends with a newline. `quorate user apply` also takes only the first line as the
+    // password.
     return std::make_shared<client::Login>(user, password.substr(0, password.find('\n')));
   }
   const std::size_t colon = user.find(':');
@@ -272,6 +273,22 @@ void add_security_flags(CLI::App& command, client::Security& security) {
       ->envname("ETCDCTL_PASSWORD");
   command.option_defaults()->group("Options");
   command.final_callback([user, password, &security] { security.login = make_login(*user, *password); });
+}
+
+void add_endpoints_flag(CLI::App& command, std::string& endpoints) {
+  command.add_option("--endpoints", endpoints, "client endpoints of one or more members")
+      ->envname("ETCDCTL_ENDPOINTS")
+      ->capture_default_str();
+}
+
+void add_cluster_flags(CLI::App& command, std::string& endpoints, client::Security& security) {
+  add_endpoints_flag(command, endpoints);
+  add_security_flags(command, security);
+}
+
+void add_seconds_flag(CLI::App& command, const std::string& name, int& seconds, const std::string& description,
+                      int min) {
+  command.add_option(name, seconds, description)->capture_default_str()->check(CLI::Range(min, 86'400));
 }
 
 std::string nearest_name(std::string_view word, const std::vector<std::string>& names) {

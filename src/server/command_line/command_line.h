@@ -1,6 +1,7 @@
 #pragma once
 // Parses the command line in the same way for all commands.
 
+#include <functional>
 #include <optional>
 #include <span>
 #include <string>
@@ -15,6 +16,9 @@ namespace quorate {
 
 /// Flags in this group are omitted from the help of subcommands.
 inline constexpr const char* kFlagsWithoutCommand = "Flags without a command";
+
+/// Runs a subcommand after its flags were parsed, and returns the exit code.
+using CommandAction = std::function<int()>;
 
 /// Parses `args`. Returns nullopt if the command should run, otherwise the exit code: 0 after --help, 2 after a usage
 /// error. A usage error is one line on stderr with the bad argument, the closest valid one, and a pointer to --help.
@@ -38,6 +42,16 @@ CLI::Option* add_consensus_flag(CLI::App& command, std::string& protocol, const 
 
 /// Adds etcdctl's TLS and authentication flags and their ETCDCTL_* variables. Sets the command's final callback.
 void add_security_flags(CLI::App& command, client::Security& security);
+
+/// Adds --endpoints and its variable. The default is the current value of `endpoints`.
+void add_endpoints_flag(CLI::App& command, std::string& endpoints);
+
+/// Adds --endpoints and the security flags.
+void add_cluster_flags(CLI::App& command, std::string& endpoints, client::Security& security);
+
+/// Adds a flag for `min` seconds up to one day. The default is the current value of `seconds`.
+void add_seconds_flag(CLI::App& command, const std::string& name, int& seconds, const std::string& description,
+                      int min = 1);
 
 /// The name that `word` is probably a typo of, or empty if none is close.
 [[nodiscard]] std::string nearest_name(std::string_view word, const std::vector<std::string>& names);

@@ -48,7 +48,7 @@ std::vector<Usage::Section> Usage::sections() const {
     (found == all.end() ? all.emplace_back(Section{title}) : *found).rows.push_back(std::move(row));
   };
   for (const Usage& command : commands) {
-    add("Commands", {command.last_word(), command.summary});
+    add(command.group, {command.last_word(), command.summary});
   }
   for (const Parameter& argument : arguments) {
     add("Arguments", {argument.name, argument.text()});
@@ -95,7 +95,7 @@ int handle_usage_request(const Usage& usage, std::span<const std::string> args) 
     return 0;
   }
   const Status written = write_manual_pages(usage, args[1]);
-  return written ? 0 : print_error("quorate manual", written.error().text);
+  return written ? 0 : print_error("quorate man generate", written.error().text);
 }
 
 }  // namespace quorate

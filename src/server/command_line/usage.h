@@ -51,6 +51,7 @@ struct Usage {
   std::vector<Parameter> flags{};
   std::vector<Usage> commands{};
   bool needs_command = false;
+  std::string group = "Commands";  ///< the section of the parent's help that lists this command
 
   /// The last word of `name`: "add" for "quorate member add".
   [[nodiscard]] std::string last_word() const { return name.substr(name.rfind(' ') + 1); }

@@ -1,5 +1,5 @@
 #pragma once
-// The operator calls behind `quorate replicas compare`. Format: docs/internals/formats/operator_calls.md.
+// The operator calls behind `quorate replica compare`. Format: docs/internals/formats/operator_calls.md.
 //
 // Only root starts a comparison. Its reports are read with the secret ticket that root has chosen, because a member
 // that was found to differ can no longer check that a caller is root.

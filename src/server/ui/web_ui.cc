@@ -82,7 +82,7 @@ std::string_view WebUi::refuse_data(const rpc::HttpRequest& request) const {
   if (shown.empty() || (!site.empty() && site != "same-origin" && site != "none")) {
     return "Only this node's web UI may call this API.";
   }
-  return config_.key.empty() || shown == config_.key ? "" : "Open the URL printed by `quorate ui`.";
+  return config_.key.empty() || shown == config_.key ? "" : "Open the URL printed by `quorate ui serve`.";
 }
 
 void WebUi::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResponder> responder) {

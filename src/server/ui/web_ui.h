@@ -9,7 +9,7 @@
 //   3. Without TLS, the Host header must be an IP address, localhost or a name in WebUiConfig, to prevent DNS
 //      rebinding. With TLS, the browser has verified the name against the certificate.
 //   4. The loop never blocks: requests run on worker threads (api_dispatcher.h).
-// Owned by a hosted service or by `quorate ui`; runs on the loop. Outlives its connections.
+// Owned by a hosted service or by `quorate ui serve`; runs on the loop. Outlives its connections.
 
 #include <functional>
 #include <memory>

@@ -2,7 +2,7 @@
 // Bounds on what may happen in the explored histories. Every schedule within the bounds is tried.
 //
 // Messages have no limit: a message may arrive at any later moment, any number of times, or never. So losses,
-// duplicates and every order are included. `quorate explore --bounds NAME` selects one of the named bounds.
+// duplicates and every order are included. `quorate sim explore --bounds NAME` selects one of the named bounds.
 
 #include <cstddef>
 #include <cstdint>

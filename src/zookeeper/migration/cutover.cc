@@ -115,7 +115,7 @@ Result<std::string> take_over(std::vector<std::string> servers) {
   QUORATE_TRY(members);
   if (members->empty()) {
     return fail(ErrorCode::not_found,
-                "no member follows this ensemble: start `quorate import zookeeper --from` on each "
+                "no member follows this ensemble: run `quorate migrate zookeeper start` on each "
                 "of them first");
   }
   Cutover cutover(*link, servers);

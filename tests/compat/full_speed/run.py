@@ -118,7 +118,7 @@ def main():
     parser = argparse.ArgumentParser(prog="./dev check full-speed", description=__doc__.splitlines()[0])
     parser.add_argument("--minutes", type=float, default=1, help="how long the clients run (1)")
     parser.add_argument("--clients", default=",".join(CLIENTS), help="only these, separated by commas: " + ", ".join(CLIENTS))
-    parser.add_argument("--consensus", help="the protocol of the cluster, of those of `quorate protocols`")
+    parser.add_argument("--consensus", help="the protocol of the cluster, of those of `quorate protocol list`")
     options = parser.parse_args()
     choose_consensus(options.consensus)
     names = options.clients.split(",")

@@ -43,7 +43,7 @@ def parse(arguments):
     parser.add_argument("--restores", type=int, default=50, help="points to restore from a continuous backup; 0: no backup (50)")
     parser.add_argument("--keep", action="store_true", help="logs and history stay, also of a clean run")
     parser.add_argument("--binary", type=pathlib.Path, default=BINARY)
-    parser.add_argument("--consensus", help="the protocol of the cluster, of those of `quorate protocols`")
+    parser.add_argument("--consensus", help="the protocol of the cluster, of those of `quorate protocol list`")
     options = parser.parse_args(arguments)
     try:
         choose_consensus(options.consensus)

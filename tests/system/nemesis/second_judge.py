@@ -1,4 +1,4 @@
-"""Porcupine judges a history too, and must agree with `quorate check-history`: on the real one, and on falsified copies."""
+"""Porcupine judges a history too, and must agree with `quorate sim check-history`: on the real one, and on falsified copies."""
 
 import dataclasses
 import subprocess

@@ -22,7 +22,7 @@ import grpc  # noqa: E402
 
 from etcd_client import Client  # noqa: E402
 from loads import KvLoad, RegisterLoad  # noqa: E402
-from processes import FREQUENT_COMPARISONS, Cluster, wait_for  # noqa: E402
+from processes import FREQUENT_COMPARISONS, Cluster, protocols, wait_for  # noqa: E402
 from saved_index import check_saved_index  # noqa: E402
 from tree_load import TreeLoad  # noqa: E402
 
@@ -67,10 +67,7 @@ class Program:
 
     def protocols(self):
         """The protocols that a cluster can run, with that of the register."""
-        def listed(*flags):
-            return subprocess.run([self.binary, "protocols", *flags], check=True, capture_output=True, text=True).stdout.split()
-
-        return [*listed(), *([REGISTER] if REGISTER in listed("--all") else [])]
+        return [*protocols(self.binary), *([REGISTER] if REGISTER in protocols(self.binary, ["--all"]) else [])]
 
 
 class Upgrade:

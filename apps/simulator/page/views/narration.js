@@ -35,7 +35,7 @@ export function drawWords({ run, step, beside, besideStep, isAtEnd }, beginning)
 export function drawFailure(error) {
   const isSilent = error instanceof TypeError && /fetch|load/i.test(error.message);
   $("play").textContent = "Run";
-  $("why").textContent = isSilent ? "The server is not responding. Is `quorate sim --serve` still running?" : error.message;
+  $("why").textContent = isSilent ? "The server is not responding. Is `quorate sim serve` still running?" : error.message;
   $("why").classList.add("broken");
 }
 

@@ -28,7 +28,7 @@ export async function loadTranscript(protocol, seed) {
     show();
     return { text: answer.ok ? text : "", isBroken: Boolean(violation) };
   } catch {
-    $("verdict").textContent = "The server is not responding. Is `quorate sim --serve` still running?";
+    $("verdict").textContent = "The server is not responding. Is `quorate sim serve` still running?";
     return { text: "", isBroken: false };
   }
 }

@@ -4,7 +4,7 @@ const TOKEN = "quorate-token";
 const KEY = "quorate-key";
 
 const fromAddress = location.hash.match(/^#key=(\w+)$/);
-if (fromAddress) {  // set by `quorate ui`; remove it from the URL
+if (fromAddress) {  // set by `quorate ui serve`; remove it from the URL
   sessionStorage.setItem(KEY, fromAddress[1]);
   history.replaceState(null, "", location.pathname);
 }

@@ -1,5 +1,5 @@
 // Judges a recorded history of etcd's API (docs/internals/formats/history.md) with Porcupine. It shares no code with
-// `quorate check-history`. Usage: etcdhistory FILE. Exit code 0: linearizable; 1: not; 2: no verdict.
+// `quorate sim check-history`. Usage: etcdhistory FILE. Exit code 0: linearizable; 1: not; 2: no verdict.
 package main
 
 import (

@@ -1,4 +1,4 @@
-#include "cluster/replicas_command.h"
+#include "cluster/replica_command.h"
 
 #include <algorithm>
 #include <map>
@@ -20,7 +20,7 @@
 namespace quorate {
 namespace {
 
-constexpr std::string_view kCompareCommand = "quorate replicas compare";
+constexpr std::string_view kCompareCommand = "quorate replica compare";
 
 class ReplicaComparer {
  public:
@@ -142,18 +142,13 @@ class ReplicaComparer {
 
 }  // namespace
 
-int replicas_command(std::span<const std::string> arguments) {
+int replica_command(std::span<const std::string> arguments) {
   std::string endpoints = dev::default_endpoints();
   client::Security security;
-  CLI::App app("check that the members have the same data", "quorate replicas");
+  CLI::App app("check that the members have the same data", "quorate replica");
   app.require_subcommand(1);
   CLI::App& compare = *app.add_subcommand("compare", "compare the replicas of all services now");
-  compare
-      .add_option("--endpoints", endpoints,
-                  "comma-separated client endpoints; other members are discovered automatically")
-      ->envname("ETCDCTL_ENDPOINTS")
-      ->capture_default_str();
-  add_security_flags(compare, security);
+  add_cluster_flags(compare, endpoints, security);
   compare.footer(
       "Each member reads all of its data. A member that differs from a majority stops serving. Exits with 0 if all "
       "replicas were compared and are equal, and 1 otherwise.");

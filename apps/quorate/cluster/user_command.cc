@@ -1,4 +1,4 @@
-#include "cluster/users_command.h"
+#include "cluster/user_command.h"
 
 #include <algorithm>
 #include <chrono>
@@ -18,7 +18,7 @@
 namespace quorate {
 namespace {
 
-constexpr std::string_view kUsersCommand = "quorate users";
+constexpr std::string_view kUsersCommand = "quorate user apply";
 
 struct ListedUser {
   std::string password;
@@ -137,26 +137,23 @@ Status apply_users(ClusterClient& cluster, const ListedUsers& users) {
 
 }  // namespace
 
-int users_command(std::span<const std::string> arguments) {
+int user_command(std::span<const std::string> arguments) {
   std::string path;
   std::string passwords;
   std::string endpoints = "127.0.0.1:2379";
   int wait_seconds = 0;
   client::Security security;
-  CLI::App app("create the etcd users that a file lists, and enable authentication", std::string(kUsersCommand));
-  app.add_option("FILE", path, "lines of the form NAME read|write|readwrite [PREFIX]; without a prefix, all keys")
+  CLI::App app("manage etcd users from a file", "quorate user");
+  app.require_subcommand(1);
+  CLI::App& apply = *app.add_subcommand("apply", "create the etcd users that a file lists, and enable authentication");
+  apply.add_option("FILE", path, "lines of the form NAME read|write|readwrite [PREFIX]; without a prefix, all keys")
       ->required();
-  app.add_option("--passwords", passwords, "directory with each user's password in a file of that name, and root's")
+  apply.add_option("--passwords", passwords, "directory with each user's password in a file of that name, and root's")
       ->type_name("DIR")
       ->required();
-  app.add_option("--endpoints", endpoints, "comma-separated client endpoints")
-      ->envname("ETCDCTL_ENDPOINTS")
-      ->capture_default_str();
-  app.add_option("--wait", wait_seconds, "seconds to retry after an error")
-      ->capture_default_str()
-      ->check(CLI::Range(0, 86'400));
-  add_security_flags(app, security);
-  app.footer(
+  add_cluster_flags(apply, endpoints, security);
+  add_seconds_flag(apply, "--wait", wait_seconds, "seconds to retry after an error", 0);
+  apply.footer(
       "Each user gets a role of the same name, with exactly the listed permissions. Other users and roles are not "
       "changed. The command logs in as root, unless --user is given.");
   if (const std::optional<int> ended = parse_command_line(app, arguments)) {
