@@ -85,6 +85,12 @@ const MembershipView* best_view(const std::vector<NodeResponse>& responses) {
   return best;
 }
 
+const Error* find_refusal(const std::vector<NodeResponse>& responses) {
+  const auto found = std::ranges::find_if(
+      responses, [](const NodeResponse& one) { return !one.view && one.view.error().is_refusal(); });
+  return found == responses.end() ? nullptr : &found->view.error();
+}
+
 ClusterClient::ClusterClient(std::string_view endpoints, client::Security security, int timeout_ms)
     : security_(std::move(security)), timeout_ms_(timeout_ms) {
   for (const std::string_view endpoint : split_items(endpoints)) {

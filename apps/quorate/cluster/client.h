@@ -45,6 +45,8 @@ class ClusterClient {
 /// Returns the leader's view or, if the leader did not respond, the view of the most up-to-date node. Returns null if
 /// no node responded.
 [[nodiscard]] const MembershipView* best_view(const std::vector<NodeResponse>& responses);
+/// The error of the first node that is up, but has refused the request. Null if there is none.
+[[nodiscard]] const Error* find_refusal(const std::vector<NodeResponse>& responses);
 
 /// Converts a client URL to an endpoint: "host:port" or "unix:PATH".
 [[nodiscard]] std::string endpoint_of_url(const std::string& url);

@@ -7,6 +7,7 @@
 #include "base/name_list.h"
 #include "etcd/hosting/health_findings.h"
 #include "node/health/evaluation.h"
+#include "node/health/link_refusals.h"
 
 namespace quorate {
 namespace {
@@ -90,11 +91,7 @@ void check_silent_member(const v1::MemberDescription& member, const std::vector<
   const auto failed = std::ranges::find_if(responses, [&member](const NodeResponse& response) {
     return !response.view && is_endpoint_of(member, response.endpoint);
   });
-  std::string reason;
-  if (failed != responses.end()) {
-    const std::string& text = failed->view.error().text;
-    reason = ": " + text.substr(0, text.find(';'));  // strips the advice about --endpoints from the error text
-  }
+  const std::string reason = failed == responses.end() ? "" : ": " + failed->view.error().without_advice();
   const std::string silent = health::unreachable_headline(member.name());
   if (health.summary.is_up(NodeId(member.id()))) {
     health.findings.push_back({.kind = "client_url_unreachable",
@@ -103,11 +100,9 @@ void check_silent_member(const v1::MemberDescription& member, const std::vector<
                                .advice = "check --advertise-client-urls of " + member.name() +
                                          ", and the network path from here to that address"});
   }
-  const std::string prefix = health::unreachable_headline(health.summary.name_of(NodeId(member.id())));
+  const std::string link = health::cause_of(health.summary.peer_of(NodeId(member.id())));
   for (Finding& finding : health.findings) {
-    if (finding.kind == "member_silent" && finding.member == NodeId(member.id()) && failed != responses.end() &&
-        finding.headline.starts_with(prefix)) {
-      const std::string link = finding.headline.substr(prefix.size());
+    if (finding.kind == "member_silent" && finding.member == NodeId(member.id()) && failed != responses.end()) {
       finding.headline = silent + reason + (link.empty() ? "" : " (its peer URL" + link + ")");
     }
   }

@@ -60,8 +60,7 @@ std::string state_of(const MembershipView& view, const v1::MemberDescription& me
 
 /// Scripts compare the JSON value, so it keeps the wording of version 0.2.
 static std::string json_state_of(const MembershipView& view, const v1::MemberDescription& member) {
-  const std::string state = state_of(view, member);
-  return state == "unreachable" ? "does not answer" : state;
+  return member.unreachable() && !member.name().empty() ? "does not answer" : state_of(view, member);
 }
 
 Result<const v1::MemberDescription*> MembershipView::find(std::string_view name) const {

@@ -51,8 +51,8 @@ std::string describe_services(const health::ClusterSummary& summary) {
 }
 
 std::string log_of(const MembershipView& view, const MemberStatus& status) {
-  const std::string state = state_of(view, *status.member);
-  return state == "unreachable" || state == "never started" ? "-" : state;
+  const v1::MemberDescription& member = *status.member;
+  return member.unreachable() || member.name().empty() ? "-" : state_of(view, member);
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "base/text.h"
 #include "cluster/client.h"
 #include "cluster/status.h"
 #include "dev/status_output.h"
@@ -35,12 +36,9 @@ int status_command(std::span<const std::string> arguments) {
   if (format == "json") {
     std::puts(status_as_json(status).c_str());
   } else if (status.view == nullptr) {
-    std::string reason;
-    for (const std::string& problem : status.problems) {
-      reason += (reason.empty() ? "" : "; ") + problem;
-    }
+    const bool is_unreachable = !responses.empty() && find_refusal(responses) == nullptr;
     return print_error("quorate status",
-                       (responses.empty() || reason.contains(" refused: ") ? "" : "no node is reachable: ") + reason);
+                       (is_unreachable ? "no node is reachable: " : "") + join(status.problems, "; "));
   } else {
     std::fputs(describe_status(status).c_str(), stdout);
   }

@@ -70,11 +70,11 @@ Result<ListedUsers> read_users(const std::string& path, const std::string& passw
   return users;
 }
 
-/// Makes a call of etcd's Auth service. An error that contains `harmless` counts as success, with an empty response.
+/// Makes a call of etcd's Auth service. Adding a user or role that exists succeeds, with an empty response.
 Result<std::string> call_auth(ClusterClient& cluster, const std::string& method,
-                              const google::protobuf::Message& request, std::string_view harmless = {}) {
+                              const google::protobuf::Message& request) {
   Result<std::string> response = cluster.change("/etcdserverpb.Auth/" + method, request);
-  return !response && !harmless.empty() && response.error().text.contains(harmless) ? "" : response;
+  return !response && response.error().code == ErrorCode::name_taken ? "" : response;
 }
 
 /// Gives the role `name` exactly the permissions of `user`.
@@ -85,7 +85,7 @@ Status apply_role(ClusterClient& cluster, const std::string& name, const ListedU
   }
   etcdserverpb::AuthRoleAddRequest role;
   role.set_name(name);
-  QUORATE_TRY(call_auth(cluster, "RoleAdd", role, "already exists"));
+  QUORATE_TRY(call_auth(cluster, "RoleAdd", role));
   for (const authpb::Permission& permission : permissions) {
     etcdserverpb::AuthRoleGrantPermissionRequest grant;
     grant.set_name(name);
@@ -121,7 +121,7 @@ Status apply_users(ClusterClient& cluster, const ListedUsers& users) {
     etcdserverpb::AuthUserAddRequest user;  // also encodes the requests to log in and to change the password
     user.set_name(name);
     user.set_password(listed.password);
-    QUORATE_TRY(call_auth(cluster, "UserAdd", user, "already exists"));
+    QUORATE_TRY(call_auth(cluster, "UserAdd", user));
     if (!call_auth(cluster, "Authenticate", user)) {  // a change of the password would end the user's logins
       QUORATE_TRY(call_auth(cluster, "UserChangePassword", user));
     }

@@ -59,16 +59,20 @@ Error explain_wrong_port(const std::string& endpoint, const client::Security& se
   if (!target) {
     return error;
   }
-  const std::string advice = "; --endpoints needs the client URL of a member, by default on port 2379";
-  const bool closes_plaintext = target->security == nullptr && error.text.contains("closed the connection");
-  if (error.text.contains("unknown service") && is_tikv_port(*target)) {
-    error.text = endpoint + " is a port for TiKV clients" + advice;
+  const auto wrong_port = [&endpoint](const char* kind) {
+    return Error{ErrorCode::io, endpoint + " is " + kind}.with_advice(
+        "--endpoints needs the client URL of a member, by default on port 2379");
+  };
+  const bool closes_plaintext = target->security == nullptr && error.code == ErrorCode::no_response;
+  if (error.code == ErrorCode::unknown_service && is_tikv_port(*target)) {
+    error = wrong_port("a port for TiKV clients");
   } else if (closes_plaintext && is_tls_port(*target)) {
-    error.text = endpoint + " requires TLS: give --cacert, and --cert and --key if it requires a client certificate";
+    error = {ErrorCode::io,
+             endpoint + " requires TLS: give --cacert, and --cert and --key if it requires a client certificate"};
   } else if (closes_plaintext && is_peer_port(*target)) {
-    error.text = endpoint + " is a peer port" + advice;
+    error = wrong_port("a peer port");
   } else if (closes_plaintext && is_zookeeper_port(*target)) {
-    error.text = endpoint + " is a port for ZooKeeper clients" + advice;
+    error = wrong_port("a port for ZooKeeper clients");
   }
   return error;
 }

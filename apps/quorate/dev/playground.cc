@@ -22,12 +22,10 @@ constexpr auto kTimeout = std::chrono::seconds(10);
 
 /// The URL that the playground server printed at startup, or empty.
 std::string address_in(const std::string& log_file) {
-  constexpr std::string_view kBegins = "Lessons and playground: ";
   std::ifstream file(log_file);
-  std::string line;
-  while (std::getline(file, line)) {
-    if (line.starts_with(kBegins) && !file.eof()) {
-      return line.substr(kBegins.size(), line.find(' ', kBegins.size()) - kBegins.size());
+  for (std::string word; file >> word;) {
+    if (word.starts_with("http://") && !file.eof()) {
+      return word;
     }
   }
   return {};

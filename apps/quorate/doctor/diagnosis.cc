@@ -39,7 +39,7 @@ MemberProbe probe_member(const std::string& endpoint, const v1::MemberDescriptio
     }
     peers->security = nullptr;  // the probe only checks that a process listens
     if (const Result<client::Socket> socket = client::connect_to(*peers, kPeerTimeoutMs); !socket) {
-      probe.peer_url_error = socket.error().text.substr(0, socket.error().text.find(';'));
+      probe.peer_url_error = socket.error().without_advice();
     }
   }
   return probe;
@@ -90,15 +90,12 @@ Diagnosis examine_running(ClusterClient& cluster, std::chrono::seconds link_time
   if (best_view(responses) != nullptr) {
     return examine_responses(cluster, std::move(responses));
   }
-  for (const NodeResponse& response : responses) {
-    if (const std::string& text = response.view.error().text; text.contains(" refused: ")) {
-      return {.failed_requests = {text}};  // the node is up but rejected the request; its error says why
-    }
+  if (const Error* refusal = find_refusal(responses)) {
+    return {.failed_requests = {refusal->text}};
   }
   std::string reason = "no member is reachable";
   for (const NodeResponse& response : responses) {
-    const std::string& text = response.view.error().text;
-    reason += (&response == responses.data() ? ": " : "; ") + text.substr(0, text.find(';'));
+    reason += (&response == responses.data() ? ": " : "; ") + response.view.error().without_advice();
   }
   return {.failed_requests = {reason + ". --endpoints needs a member's client URL, not its peer port or ZooKeeper "
                                        "port. If all members are stopped, check their data: --data-dir DIRECTORY"}};

@@ -117,14 +117,17 @@ Result<client::Socket> connect_without_tls(client::Endpoint endpoint) {
   return client::connect_to(endpoint, kConnectTimeoutMs);
 }
 
-bool is_refused(const Error& error) { return error.text.contains("connection refused"); }
+/// The follower retries every failed call (is_temporary()), even one with a malformed response.
+std::unexpected<Error> as_temporary(const Error& error) {
+  return error.is_io() ? std::unexpected(error) : fail(ErrorCode::io, error.text);
+}
 
 }  // namespace
 
 Status ClusterConnection::connect() {
   Result<client::Socket> socket = client::connect_to(endpoint(), kConnectTimeoutMs);
   if (!socket) {  // without its advice, which names the flag of other commands
-    return fail(ErrorCode::io, socket.error().text.substr(0, socket.error().text.find(';')));
+    return fail(ErrorCode::io, socket.error().without_advice());
   }
   client::Endpoint target = endpoint();
   target.login = skips_login_ ? nullptr : target.login;
@@ -150,7 +153,7 @@ Result<std::string> ClusterConnection::call(std::string_view path, std::string_v
       use_next_endpoint();
       if (tried == endpoints_.size()) {
         skips_login_ = false;
-        return fail(ErrorCode::io, connected.error().text);
+        return as_temporary(connected.error());
       }
     }
   }
@@ -163,7 +166,7 @@ Result<std::string> ClusterConnection::call(std::string_view path, std::string_v
   if (!done) {
     use_next_endpoint();
     skips_login_ = false;
-    return fail(ErrorCode::io, done.error().text);
+    return as_temporary(done.error());
   }
   return response;
 }
@@ -224,7 +227,7 @@ Result<EtcdSetup> EtcdClient::setup() {
   }
   // etcd 3.4 has no AuthStatus.
   const auto login = call<pb::AuthenticateResponse>(connection_, "Auth/Authenticate", pb::AuthenticateRequest());
-  setup.has_auth = login || !login.error().text.contains("authentication is not enabled");
+  setup.has_auth = login || login.error().code != ErrorCode::auth_disabled;
   if (!setup.has_auth) {
     connection_.skip_login();
   }
@@ -270,7 +273,7 @@ Status EtcdClient::add_member(const std::string& peer_url, bool is_learner) {
   request.add_peerurls(peer_url);
   request.set_islearner(is_learner);
   const auto added = call<pb::MemberAddResponse>(connection_, "Cluster/MemberAdd", request);
-  if (!added && added.error().text.contains("too many learner")) {
+  if (!added && added.error().code == ErrorCode::too_many_learners) {
     return fail(ErrorCode::invalid, "etcd has no place for another learner: remove the other, or raise --max-learners");
   }
   QUORATE_TRY(added);
@@ -313,7 +316,9 @@ Etcd::Process EtcdClient::probe(const std::string& peer_url) {
   }
   const Result<client::Socket> socket = connect_without_tls(*endpoint);
   // A member that accepts connections but does not respond may be paused.
-  return socket ? Process::silent : is_refused(socket.error()) ? Process::stopped : Process::unknown;
+  return socket                                                 ? Process::silent
+         : socket.error().code == ErrorCode::connection_refused ? Process::stopped
+                                                                : Process::unknown;
 }
 
 // ---- the standby
@@ -379,7 +384,7 @@ StandbyCluster::ClientUrl StandbyClient::probe(const std::string& url, const cli
     return found;
   }
   if (const Result<client::Socket> socket = connect_without_tls(*endpoint); !socket) {
-    found.server = is_refused(socket.error()) ? none : unreachable;
+    found.server = socket.error().code == ErrorCode::connection_refused ? none : unreachable;
   } else {
     endpoint->login = etcd_->endpoint().login;
     ClusterConnection connection({*endpoint});

@@ -117,7 +117,7 @@ class Follower {
         reminder.say("waiting for the standby, with etcd's log up to entry " +
                      std::to_string(port_.status().last_index) + " in the spool: " + has_written.error().text);
         // Each failed login costs the standby a bcrypt hash.
-        std::this_thread::sleep_for(has_written.error().text.contains("authentication failed") ? 5000ms : 100ms);
+        std::this_thread::sleep_for(has_written.error().code == ErrorCode::wrong_password ? 5000ms : 100ms);
         continue;
       }
       const etcd::StandbyStatus& status = *applier.standby_status();

@@ -25,12 +25,6 @@ void note_interruption(int signal) {
   std::signal(signal, SIG_DFL);
 }
 
-/// Detects authentication and permission errors by their text, because RpcClient exposes no status code.
-bool is_permission_error(const Error& error) {
-  return error.text.contains("permission denied") || error.text.contains("user name is empty") ||
-         error.text.contains("authentication failed");
-}
-
 template <class Response>
 Status take_response(std::optional<Response> decoded, Response& response) {
   if (!decoded) {
@@ -123,7 +117,7 @@ Result<std::string> RangeClient::call_this_member(Access access, std::string_vie
                                         service::encode_operator_request(ranges::call_name(kind_, name), request));
   if (!sent) {
     choose_next_endpoint();
-    return fail(is_permission_error(sent.error()) ? ErrorCode::invalid : ErrorCode::busy, sent.error().text);
+    return fail(sent.error().lacks_rights() ? ErrorCode::invalid : ErrorCode::busy, sent.error().text);
   }
   return service::decode_operator_response(*sent);
 }

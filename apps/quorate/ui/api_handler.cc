@@ -28,23 +28,16 @@ constexpr int kOnceTimeoutMs = 10'000;  // timeout for logins and key requests, 
 
 const ui::ApiResponse kNotFound{.status = 404, .json = R"({"error":"unknown API request"})"};
 
-/// The node's error message, without the address and without command-line advice.
-std::string reason_of(const Error& error) {
-  constexpr std::string_view kRefused = " refused: ";
-  const std::size_t at = error.text.find(kRefused);
-  const std::string text = at == std::string::npos ? error.text : error.text.substr(at + kRefused.size());
-  return text.substr(0, text.find(';'));
-}
+/// The error without command-line advice. A node's refusal also lacks the node's address.
+std::string reason_of(const Error& error) { return error.is_refusal() ? error.cause() : error.without_advice(); }
 
 std::int64_t number_in(const ui::ApiRequest& api_request, std::string_view name) {
   return parse_number<std::int64_t>(api_request.parameter(name)).value_or(0);
 }
 
 ui::ApiResponse failure(const Error& error) {
-  const std::string reason = reason_of(error);
-  const bool needs_login = reason == "etcdserver: user name is empty" || reason == "etcdserver: invalid auth token" ||
-                           reason == "etcdserver: revision of auth store is old";
-  return {.status = needs_login ? 401 : 503, .json = json::Object().text("error", reason).done()};
+  const bool needs_login = error.code == ErrorCode::login_required || error.code == ErrorCode::login_expired;
+  return {.status = needs_login ? 401 : 503, .json = json::Object().text("error", reason_of(error)).done()};
 }
 
 /// Formats the members' responses with `as_json`. If every query failed, returns the first error, such as "permission
@@ -118,7 +111,7 @@ ui::ApiResponse map_ranges(const std::string& endpoint, const client::Security& 
   const Result<std::string> sent =
       client::call_node(endpoint, service::kInspectMethod, request, kOnceTimeoutMs, security);
   const Result<std::string> map = sent ? service::decode_operator_response(*sent) : sent;
-  if (!map && (map.error().code == ErrorCode::foreign || map.error().text.contains("unknown service"))) {
+  if (!map && (map.error().code == ErrorCode::foreign || map.error().code == ErrorCode::unknown_service)) {
     return {.json = "null"};
   }
   return map ? ui::ApiResponse{.json = *map} : failure(map.error());

@@ -208,9 +208,8 @@ void OtlpTraces::on_sent(std::uint64_t count, const Status& result) {
   is_sending_ = false;
   (result ? sent_ : dropped_) += count;
   if (!result) {
-    const std::string& text = result.error().text;
     log_.warn("cannot export traces to the collector; they are dropped",
-              {{"collector", options_.address}, {"error", text.substr(0, text.find(';'))}});
+              {{"collector", options_.address}, {"error", result.error().without_advice()}});
   }
   if (waiting_ > 0 && !timer_.is_armed()) {
     timer_.arm(loop_.now() + kBatchInterval);

@@ -12,9 +12,23 @@ constexpr std::size_t kPrefixBytes = 5;  // a gRPC message begins with a compres
 constexpr std::uint32_t kStreamWindowBytes = 1U << 20;
 constexpr std::int32_t kConnectionWindowBytes = 4 << 20;
 
-constexpr std::string_view kNotEnabled = "etcdserver: authentication is not enabled";
-constexpr std::string_view kInvalidToken = "etcdserver: invalid auth token";
-constexpr std::string_view kOldRevision = "etcdserver: revision of auth store is old";
+constexpr std::string_view kStatusOk = "0";
+constexpr std::string_view kStatusPermissionDenied = "7";
+constexpr std::string_view kStatusUnauthenticated = "16";
+
+/// etcd and gRPC use one status for many errors, so their texts are part of their interface.
+constexpr std::pair<std::string_view, ErrorCode> kEtcdRefusals[] = {
+    {"unknown service ", ErrorCode::unknown_service},
+    {"user name is empty", ErrorCode::login_required},
+    {"invalid auth token", ErrorCode::login_expired},
+    {"revision of auth store is old", ErrorCode::login_expired},
+    {"authentication failed", ErrorCode::wrong_password},
+    {"permission denied", ErrorCode::permission_denied},
+    {"authentication is not enabled", ErrorCode::auth_disabled},
+    {"user name already exists", ErrorCode::name_taken},
+    {"role name already exists", ErrorCode::name_taken},
+    {"too many learner", ErrorCode::too_many_learners},
+};
 
 /// Returns the message preceded by gRPC's five-byte prefix.
 std::string framed(std::string_view message) {
@@ -34,6 +48,20 @@ nghttp2_nv field(std::string_view name, std::string_view value) {
 }
 
 }  // namespace
+
+ErrorCode code_of_refusal(std::string_view status, std::string_view message) {
+  for (const std::string_view package : {"etcdserver: ", "auth: ", "membership: "}) {
+    message.remove_prefix(message.starts_with(package) ? package.size() : 0);
+  }
+  for (const auto& [begins, code] : kEtcdRefusals) {
+    if (message.starts_with(begins)) {
+      return code;
+    }
+  }
+  return status == kStatusPermissionDenied  ? ErrorCode::permission_denied
+         : status == kStatusUnauthenticated ? ErrorCode::login_expired
+                                            : ErrorCode::refused;
+}
 
 RpcClient::RpcClient(Socket socket, const Endpoint& endpoint)
     : socket_(std::move(socket)),
@@ -67,7 +95,7 @@ Status RpcClient::call(std::string_view path, std::string_view message, const On
   }
   Status done = call_with(login_->token(), path, message, on_message);
   // A token becomes invalid when it was not used for some minutes, or when users have changed.
-  if (!done && !known.empty() && (text_ == kInvalidToken || text_ == kOldRevision)) {
+  if (!done && !known.empty() && done.error().code == ErrorCode::login_expired) {
     QUORATE_TRY(log_in());
     done = call_with(login_->token(), path, message, on_message);
   }
@@ -80,7 +108,7 @@ Status RpcClient::log_in() {
         login_->handle_response(response);
         return Status();
       });
-  if (done || text_ != kNotEnabled) {
+  if (done || done.error().code != ErrorCode::auth_disabled) {
     return done;
   }
   login_->handle_response({});  // etcd 3.4 refuses an old token even while authentication is disabled
@@ -118,27 +146,28 @@ Status RpcClient::call_with(std::string_view token, std::string_view path, std::
   }
   while (!has_response_ && taken_) {
     if (!send_pending() || !receive_some()) {
-      return taken_ ? fail(ErrorCode::io, authority_ + " closed the connection or did not respond") : taken_;
+      return taken_ ? fail(ErrorCode::no_response, authority_ + " closed the connection or did not respond") : taken_;
     }
   }
-  if (taken_ && status_ != "0") {
-    return fail(ErrorCode::io, authority_ + " refused: " + explain_refusal(path));
+  if (taken_ && status_ != kStatusOk) {
+    const Error refusal{code_of_refusal(status_, text_), status_.empty() ? "no status" : text_};
+    return std::unexpected(refusal.with_context(authority_ + " refused").with_advice(advice_for(refusal.code, path)));
   }
   return taken_;
 }
 
-std::string RpcClient::explain_refusal(std::string_view path) const {
-  if (text_.starts_with("unknown service ")) {
-    return text_ + "; its cluster uses a different --consensus, or it is not Quorate";
+std::string RpcClient::advice_for(ErrorCode code, std::string_view path) const {
+  if (code == ErrorCode::unknown_service) {
+    return "its cluster uses a different --consensus, or it is not Quorate";
   }
-  if (text_ == "etcdserver: user name is empty") {
-    return text_ + "; authentication is enabled: log in with --user NAME:PASSWORD, or set ETCDCTL_USER";
+  if (code == ErrorCode::login_required) {
+    return "authentication is enabled: log in with --user NAME:PASSWORD, or set ETCDCTL_USER";
   }
-  if (text_ == "etcdserver: permission denied" && !path.starts_with("/etcdserverpb.KV/")) {
-    return text_ + "; " + (login_ == nullptr ? "the certificate's user" : "user " + login_->user()) +
+  if (code == ErrorCode::permission_denied && !path.starts_with("/etcdserverpb.KV/")) {
+    return (login_ == nullptr ? "the certificate's user" : "user " + login_->user()) +
            " needs the root role for this operation";
   }
-  return status_.empty() ? "no status" : text_;
+  return "";
 }
 
 bool RpcClient::send_pending() {

@@ -39,7 +39,7 @@ class RpcClient {
   [[nodiscard]] Status log_in();
   [[nodiscard]] Status call_with(std::string_view token, std::string_view path, std::string_view message,
                                  const OnMessage& on_message);
-  [[nodiscard]] std::string explain_refusal(std::string_view path) const;
+  [[nodiscard]] std::string advice_for(ErrorCode code, std::string_view path) const;
   [[nodiscard]] bool send_pending();
   [[nodiscard]] bool receive_some();
   [[nodiscard]] Status deliver_messages();
@@ -65,6 +65,9 @@ class RpcClient {
   std::string text_;                       ///< grpc-message of the response
   bool has_response_ = false;              ///< the stream has ended
 };
+
+/// The code for a response with this grpc-status and grpc-message. Error::is_refusal() is true for it.
+[[nodiscard]] ErrorCode code_of_refusal(std::string_view status, std::string_view message);
 
 /// Makes one call to a node, over a new connection. Returns the last message of the response. `endpoint` is host:port.
 [[nodiscard]] Result<std::string> call_node(const std::string& endpoint, std::string_view path,

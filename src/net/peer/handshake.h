@@ -73,6 +73,7 @@ struct Hello {
 };
 
 enum class RefusalCode : std::uint8_t {
+  none = 0,           ///< never sent
   version = 1,        ///< no version that both sides understand
   wrong_cluster = 2,  ///< the peer belongs to another cluster
   wrong_node = 3,     ///< the hello is for a different node that used to have this node's address
@@ -96,10 +97,19 @@ enum class RefusalCode : std::uint8_t {
 
 struct Refusal {
   RefusalCode code = RefusalCode::version;
-  std::string text;         ///< text for the refused side's log
+  std::string text;         ///< for logs. Version 0.4 parses it, so its wording must not change
   Divergence divergence{};  ///< only for `forked` and `quarantined`
 
   [[nodiscard]] bool has_divergence() const { return code == RefusalCode::forked || code == RefusalCode::quarantined; }
+};
+
+/// Why a link last failed.
+struct LinkError {
+  std::string text{};  ///< "timed out", "wrong cluster: ..."; empty if nothing has failed
+  RefusalCode refusal = RefusalCode::none;
+  NodeId refused{};  ///< the end of the link that was refused
+
+  friend bool operator==(const LinkError&, const LinkError&) = default;
 };
 
 [[nodiscard]] std::string encode_hello(const Hello& hello);

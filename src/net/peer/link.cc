@@ -67,7 +67,6 @@ Link::Link(MeshContext& context, Peer peer)
       peer_(std::move(peer)),
       timeout_(context.config.heartbeat_interval, context.config.silence_limit, context.wrong_suspicions) {
   status_.node = peer_.node;
-  status_.last_error = "not connected yet";
   back_off_ = min_back_off();
   down_since_ = context_.clock.now();
 }
@@ -106,7 +105,7 @@ Duration Link::min_back_off() const {
 }
 
 void Link::close() {
-  go_down("no longer a member", true);
+  go_down({"no longer a member"}, true);
   connect_timer_.cancel();
   state_ = State::closed;
 }
@@ -115,7 +114,7 @@ void Link::exclude(const Refusal& refusal) {
   exclusion_ = refusal;
   if (state_ == State::recording || state_ == State::accepted || is_up()) {
     connection_->send(FrameType::refusal, context_.config.instance.incarnation, encode_refusal(refusal));
-    go_down(refusal.text, false);
+    go_down({refusal.text, refusal.code, peer_.node}, false);
   }
 }
 
@@ -173,7 +172,7 @@ void Link::note_unreachable() {
 void Link::switch_to_direct(std::uint64_t /*token*/) {
   std::unique_ptr<Connection> direct = probe_.take_connection();
   trace("peer.detour_ended");
-  go_down("the direct connection works again", false);
+  go_down({"the direct connection works again"}, false);
   ++attempt_;
   accepted_ = false;
   relay_ = NodeId();
@@ -210,8 +209,9 @@ void Link::handle_handshake(const Frame& frame) {
   if (refusal) {
     trace(trace_name(refusal->code), static_cast<std::uint64_t>(refusal->code));
     connection_->send(FrameType::refusal, context_.config.instance.incarnation, encode_refusal(*refusal));
-    report_rejection(refusal->text);
-    go_down(refusal->text, true);
+    const LinkError error{refusal->text, refusal->code, peer_.node};
+    report_rejection(error);
+    go_down(error, true);
     context_.events.on_refusal(peer_.node, *refusal, true);
     return;
   }
@@ -227,13 +227,13 @@ void Link::handle_refusal(const Frame& frame) {
   trace("peer.refused_by", static_cast<std::uint64_t>(refusal->code));
   const bool is_wrong_side = refusal->code == RefusalCode::wrong_side;
   const bool repairable = refusal->code != RefusalCode::older_attempt && !is_wrong_side;
+  const LinkError error{refusal->text, refusal->code, context_.config.self};
   if (repairable) {
-    report_rejection(refusal->text);
+    report_rejection(error);
   }
-  const std::string waits = reported_rejection_.empty() ? "has not connected yet" : reported_rejection_;
   const ProcessInstance* known = context_.known_incarnations.find(peer_.node);
   const bool is_known_process = is_wrong_side && known != nullptr && known->incarnation == frame.sender;
-  go_down(is_wrong_side ? waits : refusal->text, repairable);
+  go_down(is_wrong_side ? reported_rejection_ : error, repairable);
   has_tried_address_ = !is_known_process;  // if the peer's known process refused, it is alive and will connect to us
   context_.events.on_refusal(peer_.node, *refusal, false);
   if (refusal->code == RefusalCode::wrong_cluster) {
@@ -329,7 +329,7 @@ void Link::end_challenge() {
 
 void Link::adopt(std::unique_ptr<Connection> connection, const Hello& hello) {
   if (state_ != State::waiting) {
-    go_down(hello.instance == peer_instance_ ? "connected again" : "restarted", false);
+    go_down({hello.instance == peer_instance_ ? "connected again" : "restarted"}, false);
   }
   connection_ = std::move(connection);
   connection_->set_owner(*this);
@@ -382,12 +382,11 @@ void Link::handle_accepted(Frame& frame) {
   }
 }
 
-void Link::report_rejection(std::string_view text) {
+void Link::report_rejection(const LinkError& error) {
   context_.events.on_peer_tried(peer_.node);
-  status_.last_error = text;
-  if (reported_rejection_ != text) {
-    reported_rejection_ = text;
-    context_.events.on_peer_rejected(peer_.node, text);
+  status_.last_error = error;
+  if (std::exchange(reported_rejection_, error).text != error.text) {
+    context_.events.on_peer_rejected(peer_.node, error.text);
   }
 }
 
@@ -397,8 +396,7 @@ void Link::come_up() {
   status_.up = true;
   status_.instance = peer_instance_;
   status_.version = peer_version_;
-  status_.last_error.clear();
-  reported_rejection_.clear();
+  status_.last_error = reported_rejection_ = {};
   status_.unreachable += now - down_since_;
   up_since_ = last_heard_ = now;
   is_suspected_ = is_busy_ = false;
@@ -443,7 +441,7 @@ void Link::start_keepalive() {
                               .limit = kSilenceLimitsOfABusyLoop * config.silence_limit});
 }
 
-void Link::go_down(std::string reason, bool backs_off) {
+void Link::go_down(const LinkError& error, bool backs_off) {
   const bool was_up = state_ == State::up;
   context_.destroy_later(std::move(connection_));
   batch_.clear();
@@ -453,7 +451,7 @@ void Link::go_down(std::string reason, bool backs_off) {
   status_.relay = NodeId();
   gossip_.reset();
   probe_.stop();
-  status_.last_error = reason;
+  status_.last_error = error;
   timer_.cancel();
   if (was_up && context_.clock.now() - up_since_ >= context_.config.reconnect_max) {
     back_off_ = min_back_off();  // the link was stable for a while, so reset the backoff
@@ -465,7 +463,7 @@ void Link::go_down(std::string reason, bool backs_off) {
     ++status_.losses;
     down_since_ = context_.clock.now();
     trace("peer.link_down", peer_instance_.incarnation.value());
-    context_.events.on_peer_down(peer_.node, reported_incarnation_, reason);
+    context_.events.on_peer_down(peer_.node, reported_incarnation_, error.text);
   }
 }
 
@@ -485,8 +483,8 @@ void Link::on_lost(Connection& /*connection*/, const Loss& loss) {
     return;
   }
   if (loss.is_foreign) {
-    report_rejection(loss.detail);
-    go_down(std::string(loss.detail), true);
+    report_rejection({std::string(loss.detail)});
+    go_down({std::string(loss.detail)}, true);
     return;
   }
   if (loss.reason == env::CloseReason::refused) {
@@ -497,13 +495,13 @@ void Link::on_lost(Connection& /*connection*/, const Loss& loss) {
   if (!is_up()) {
     note_unreachable();
   }
-  go_down(words(loss), false);
+  go_down({words(loss)}, false);
 }
 
 void Link::damaged(std::string_view what) {
   ++status_.damaged_frames;
   trace("peer.damaged_frame");
-  go_down("damaged: " + std::string(what), false);
+  go_down({"damaged: " + std::string(what)}, false);
 }
 
 // Established link.
@@ -561,7 +559,7 @@ void Link::handle_established(Frame& frame) {
       if (decode_refusal(frame.body.view()).value_or(Refusal()).has_divergence()) {
         handle_refusal(frame);
       } else {
-        go_down("closed by the other side", false);  // the peer has accepted a newer connection
+        go_down({"closed by the other side"}, false);  // the peer has accepted a newer connection
       }
       return;
     case FrameType::members_request:
@@ -732,7 +730,7 @@ void Link::on_timer(std::uint64_t /*token*/) {
   }
   if (state_ != State::up) {
     note_unreachable();
-    go_down(state_ == State::connecting ? "timed out" : "connected, but does not respond", false);
+    go_down({state_ == State::connecting ? "timed out" : "connected, but does not respond"}, false);
     return;
   }
   const Instant now = context_.clock.now();
@@ -740,7 +738,7 @@ void Link::on_timer(std::uint64_t /*token*/) {
   // read, but later ones may still be waiting in the socket if the loop was busy.
   if (timer_.deadline() - last_heard_ >= context_.config.silence_limit) {
     note_unreachable();
-    go_down("silent for " + milliseconds_text(now - last_heard_), false);
+    go_down({"silent for " + milliseconds_text(now - last_heard_)}, false);
     return;
   }
   timeout_.on_delay(now, now - timer_.deadline());

@@ -121,7 +121,7 @@ class Link final : public ConnectionOwner {
   void on_incarnation_recorded();
   /// Reports that this node and the peer are incompatible. Repeats the report only if the text changes or the link was
   /// up in between.
-  void report_rejection(std::string_view text);
+  void report_rejection(const LinkError& error);
 
   [[nodiscard]] const Peer& peer() const { return peer_; }
   [[nodiscard]] bool is_up() const { return state_ == State::up; }
@@ -170,7 +170,7 @@ class Link final : public ConnectionOwner {
   void start_keepalive();
   void end_challenge();
   /// Closes the connection. `backs_off`: use the maximum backoff, because an early retry cannot succeed.
-  void go_down(std::string reason, bool backs_off);
+  void go_down(const LinkError& error, bool backs_off);
   void damaged(std::string_view what);
   void schedule_connect(bool backs_off);
   void arm(Instant deadline);
@@ -199,7 +199,7 @@ class Link final : public ConnectionOwner {
   Incarnation reported_incarnation_;  ///< see MeshEvents::on_peer_up()
   std::optional<DiskProgress> peer_disk_;  ///< from the peer's hello; set if both nodes check their history
   std::optional<Refusal> exclusion_;       ///< applies to `peer_instance_`
-  std::string reported_rejection_;
+  LinkError reported_rejection_;
   std::optional<Instant> challenged_at_;
   Instant last_acknowledged_ = Instant::min();  ///< send time of the latest heartbeat that the peer has acknowledged
 

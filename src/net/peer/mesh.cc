@@ -376,7 +376,7 @@ void NodeMesh::refuse(Arrival& arrival, const Hello& hello, const Refusal& refus
     link = nullptr;  // the sender only shares this member's id, so do not report the refusal on the working link
   }
   if (link != nullptr) {
-    link->report_rejection(refusal.text);
+    link->report_rejection({refusal.text, refusal.code, hello.from});
   } else {
     report_rejection(hello.from, refusal.text);
   }

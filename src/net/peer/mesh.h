@@ -109,8 +109,8 @@ struct LinkStatus {
   NodeId relay{};            ///< the member through which the link runs; none if it is direct or down
   ProcessInstance instance;  ///< the peer's last accepted instance
   Version version = 0;       ///< the version that the peer announced in its handshake
-  std::string last_error;    ///< why the link last failed: "refused", "timed out", "wrong cluster ..."
-  Duration round_trip{};     ///< the round-trip time of the last heartbeat
+  LinkError last_error;
+  Duration round_trip{};  ///< the round-trip time of the last heartbeat
   Histogram round_trips{kRoundTripBounds};
   /// The peer's wall clock minus ours, with an error of up to half a round trip; none: not known.
   std::optional<Duration> clock_offset;

@@ -123,7 +123,8 @@ TEST_F(MeshTest, AnotherClusterIsRefusedOnBothSidesOnce) {
   const std::string text = "wrong cluster: node 1 belongs to cluster abc, node 2 to cluster def";
   EXPECT_EQ(one->log, std::vector<std::string>{"rejected 2: " + text});
   EXPECT_EQ(two->log, std::vector<std::string>{"rejected 1: " + text});
-  EXPECT_EQ(one->link(NodeId(2)).last_error, text);
+  EXPECT_EQ(one->link(NodeId(2)).last_error.text, text);
+  EXPECT_EQ(one->link(NodeId(2)).last_error.refusal, RefusalCode::wrong_cluster);
   EXPECT_LE(network.connects[address_of(NodeId(2))], 21);  // it waits half a second to a second between attempts
 }
 
@@ -520,7 +521,7 @@ TEST_F(MeshTest, AConnectionThatHangsIsATimeOut) {
   network.black_hole = true;
   one = start(config(NodeId(1), 11, {NodeId(2)}));
   network.run(milliseconds(1100));
-  EXPECT_EQ(one->link(NodeId(2)).last_error, "timed out");
+  EXPECT_EQ(one->link(NodeId(2)).last_error.text, "timed out");
 }
 
 TEST_F(MeshTest, ListensOnAllItsAddresses) {
@@ -557,7 +558,7 @@ TEST_F(MeshTest, AResetIsPeerDownAtOnceAndTheNextConnectionFollowsSoon) {
 TEST_F(MeshTest, BackOffGrowsWithJitterAndIsShortWhileTheHostResponds) {
   one = start(config(NodeId(1), 11, {NodeId(2)}));
   network.run(seconds(10));
-  EXPECT_EQ(one->link(NodeId(2)).last_error, "refused");
+  EXPECT_EQ(one->link(NodeId(2)).last_error.text, "refused");
   const int refused = network.connects[address_of(NodeId(2))];
   EXPECT_GE(refused, 60);   // at most 125 ms apart
   EXPECT_LE(refused, 170);  // at least 62 ms, after the first few

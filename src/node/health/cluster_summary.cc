@@ -21,7 +21,7 @@ auto knowledge(const NodeReport& node, const ServiceReport& service) {
 }
 
 const RefusalCause* refusal_on(const PeerReport& peer) {
-  return peer.is_linked ? nullptr : find_refusal_cause(peer.link_error);
+  return peer.is_linked ? nullptr : find_refusal_cause(peer.link_error.refusal);
 }
 
 /// True if `node` has no data and a majority refuses its links. A refused node that has data is not blamed, because it
@@ -81,7 +81,7 @@ ClusterSummary::ClusterSummary(std::vector<NodeReport> reports) : reports_(std::
 }
 
 /// Finds the members whose links are refused, and why. Both ends of a refused link report the same error. If that error
-/// does not name the node at fault, the end with the less up-to-date view of the cluster is blamed.
+/// does not tell which node is at fault, the end with the less up-to-date view of the cluster is blamed.
 void ClusterSummary::find_refusals() {
   for (const NodeReport& node : reports_) {
     if (refusals_.contains(node.self)) {
@@ -90,8 +90,8 @@ void ClusterSummary::find_refusals() {
     const bool is_outsider = is_new_and_refused_by_majority(node);
     for (const PeerReport& peer : node.peers) {
       const RefusalCause* cause = refusal_on(peer);
-      if (cause != nullptr && cause->names_member) {
-        refusals_.emplace(first_node_in(peer.link_error), cause);
+      if (cause != nullptr && cause->blames_refused) {
+        refusals_.emplace(peer.link_error.refused, cause);
       } else if (cause != nullptr && (is_outsider || peer.node != reports_.front().self)) {
         refusals_.emplace(is_outsider ? node.self : peer.node, cause);
       }

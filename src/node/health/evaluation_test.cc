@@ -16,12 +16,12 @@ class RulesTest : public ::testing::Test {
   NodeReport& node(std::uint64_t id) { return *std::ranges::find(reports_, NodeId(id), &NodeReport::self); }
   ServiceReport& tree(std::uint64_t id) { return node(id).services[1]; }
   /// Ends the link as `from` sees it.
-  void unlink(std::uint64_t from, std::uint64_t to, const std::string& reason) {
+  void unlink(std::uint64_t from, std::uint64_t to, const peer::LinkError& reason) {
     PeerReport& peer = *std::ranges::find(node(from).peers, NodeId(to), &PeerReport::node);
     peer.is_linked = false;
     peer.link_error = reason;
   }
-  void cut_off_third(const std::string& reason) {
+  void cut_off_third(const peer::LinkError& reason) {
     for (const std::uint64_t other : {1U, 2U}) {
       unlink(other, 3, reason);
       unlink(3, other, reason);
@@ -29,7 +29,7 @@ class RulesTest : public ::testing::Test {
     node(3).services[0].leader = tree(3).leader = NodeId();
   }
   void lose_third() {
-    cut_off_third("refused");
+    cut_off_third({"refused"});
     reports_.pop_back();
   }
   void stop_tree(std::uint64_t id) {
@@ -144,7 +144,7 @@ TEST_F(RulesTest, a_reached_limit_names_who_hits_it_and_leaves_the_node_ready) {
 TEST_F(RulesTest, a_wiped_member_is_one_finding_whoever_reports) {
   peer::ProcessInstance known = hello_of(3, 1).instance;
   known.data_dir_id = 2;
-  cut_off_third(peer::validate_incarnation(hello_of(3, 1), known, NodeId(1))->text);
+  cut_off_third({"any text", peer::validate_incarnation(hello_of(3, 1), known, NodeId(1))->code, NodeId(3)});
   node(3).not_ready = "it waits";
   ASSERT_EQ(kinds(), "member_lost_data");
   EXPECT_TRUE(first().headline.starts_with("member n3 has lost its data"));
@@ -157,7 +157,7 @@ TEST_F(RulesTest, a_wiped_member_is_one_finding_whoever_reports) {
 TEST_F(RulesTest, a_leader_that_two_wiped_members_have_elected_does_not_count) {
   node(1).services[0].leader = tree(1).leader = NodeId();
   for (const std::uint64_t id : {2U, 3U}) {
-    const std::string reason = "lost data: node " + std::to_string(id) + " was here before";
+    const peer::LinkError reason{"any text", peer::RefusalCode::other_data_dir, NodeId(id)};
     unlink(1, id, reason);
     unlink(id, 1, reason);
     node(id).services[0].leader = tree(id).leader = NodeId(2);
@@ -167,7 +167,7 @@ TEST_F(RulesTest, a_leader_that_two_wiped_members_have_elected_does_not_count) {
 }
 
 TEST_F(RulesTest, a_new_member_that_all_others_refuse_blames_itself) {
-  cut_off_third("wrong cluster: node 1 belongs to cluster 7, node 3 to cluster 8");
+  cut_off_third({"any text", peer::RefusalCode::wrong_cluster, NodeId(3)});
   reports_.erase(reports_.begin(), reports_.begin() + 2);
   EXPECT_EQ(kinds(), "no_majority, no_majority, member_of_other_cluster, member_of_other_cluster") << "it has data";
   node(3).services[0].commit = LogIndex();
@@ -177,8 +177,9 @@ TEST_F(RulesTest, a_new_member_that_all_others_refuse_blames_itself) {
 
 TEST_F(RulesTest, each_refusal_of_a_link_has_its_own_finding) {
   const auto kinds_after = [this](const std::optional<peer::Refusal>& refusal) {
-    cut_off_third(refusal.value().text);
+    cut_off_third({"any text", refusal.value().code, NodeId(3)});
     EXPECT_EQ(first().member, NodeId(3)) << refusal->text;
+    EXPECT_EQ(parse_old_link_error(refusal->text).refusal, refusal->code) << "version 0.4 reads the text";
     return kinds();
   };
   const auto with = [](auto change) {
@@ -198,7 +199,7 @@ TEST_F(RulesTest, each_refusal_of_a_link_has_its_own_finding) {
 }
 
 TEST_F(RulesTest, a_member_without_links_is_named_with_the_reason_and_not_its_peers) {
-  cut_off_third("certificate has expired");
+  cut_off_third({"certificate has expired"});
   node(3).not_ready = "it waits";
   ASSERT_EQ(kinds(), "link_missing");
   EXPECT_EQ(first().headline, "member n3 has no connection to n1 and n2: certificate has expired");
@@ -236,7 +237,7 @@ TEST_F(RulesTest, a_service_without_leaders_needs_only_a_majority) {
   }
   EXPECT_EQ(kinds(), "member_silent");
   reports_.pop_back();
-  unlink(1, 2, "refused");
+  unlink(1, 2, {"refused"});
   EXPECT_EQ(first().headline, "keys has no majority: 1 of 3 members reachable, 2 needed");
 }
 
@@ -256,7 +257,7 @@ TEST_F(RulesTest, a_log_in_repair_is_one_finding) {
 
 TEST_F(RulesTest, a_report_is_decoded_as_it_was_encoded_also_with_later_fields) {
   node(1).peers[0].clock_offset = -std::chrono::seconds(2);
-  unlink(1, 3, "refused");
+  unlink(1, 3, {"refused"});
   tree(1).limits = {{"what", 1, "who", "setting"}};
   tree(1).alarms = {{Urgency::later, "kind", "headline", "means", "advice", "over"}};
   tree(1).progress = {{NodeId(2), LogIndex(3), true}};

@@ -7,25 +7,31 @@
 namespace quorate::health {
 namespace {
 
+using peer::RefusalCode;
+
 constexpr RefusalCause kRefusalCauses[] = {
-    {"lost data", true, "member_lost_data", "has lost its data, so the other members reject it",
+    {RefusalCode::other_data_dir, "lost data", true, "member_lost_data",
+     "has lost its data, so the other members reject it",
      "restore its data directory (is its disk mounted?). If the data is lost, remove the member and add a new one: "
      "`quorate member remove`, `quorate member add`; see docs/operating/membership.md#lost-disk"},
-    {"same node id twice, or", true, "member_old_copy",
+    {RefusalCode::older_incarnation, "same node id twice, or", true, "member_old_copy",
      "is running twice or has a stale data directory, so the other members reject it",
      "stop the process with the older data. If only the old copy is left, remove the member and add a new one: "
      "docs/operating/membership.md#lost-disk"},
-    {"old program", true, "member_old_program", "runs an older version than the cluster allows",
-     "restart it with the newer binary: docs/operating/upgrades.md"},
-    {"wrong cluster", false, "member_of_other_cluster",
+    {RefusalCode::old_program, "old program", true, "member_old_program",
+     "runs an older version than the cluster allows", "restart it with the newer binary: docs/operating/upgrades.md"},
+    {RefusalCode::wrong_cluster, "wrong cluster", false, "member_of_other_cluster",
      "belongs to another cluster: it has a different --initial-cluster-token, --initial-cluster or backup",
      "compare these on all members, and find out which have the right data. Stop the others, move their data "
      "directories away, and start them with the right values"},
-    {"wrong consensus protocol", false, "member_other_protocol", "has a different --consensus or binary",
+    {RefusalCode::wrong_consensus, "wrong consensus protocol", false, "member_other_protocol",
+     "has a different --consensus or binary",
      "stop the member that differs, move its data directory away, and start it with the same value as the others"},
-    {"wrong quorum sizes", false, "member_other_quorums", "has a different --phase-1-quorum or --phase-2-quorum",
+    {RefusalCode::wrong_quorums, "wrong quorum sizes", false, "member_other_quorums",
+     "has a different --phase-1-quorum or --phase-2-quorum",
      "stop the member that differs, move its data directory away, and start it with the same values as the others"},
-    {"wrong node", false, "member_wrong_address", "is not at its peer URL: another member listens there",
+    {RefusalCode::wrong_node, "wrong node", false, "member_wrong_address",
+     "is not at its peer URL: another member listens there",
      "check --listen-peer-urls and the names of both machines, or correct the URL: `quorate member update`"},
 };
 
@@ -46,19 +52,28 @@ constexpr std::pair<std::string_view, std::string_view> kDisplayPhrases[] = {
 
 }  // namespace
 
-const RefusalCause* find_refusal_cause(std::string_view link_error) {
-  const auto found = std::ranges::find_if(
-      kRefusalCauses, [link_error](const RefusalCause& cause) { return link_error.starts_with(cause.begins); });
+const RefusalCause* find_refusal_cause(RefusalCode code) {
+  code = code == RefusalCode::duplicate ? RefusalCode::older_incarnation : code;  // they share a finding
+  const auto found = std::ranges::find(kRefusalCauses, code, &RefusalCause::code);
   return found == std::end(kRefusalCauses) ? nullptr : found;
 }
 
-NodeId first_node_in(std::string_view link_error) {
-  constexpr std::string_view kBefore = ": node ";
-  std::uint64_t id = 0;
-  if (const std::size_t at = link_error.find(kBefore); at != std::string_view::npos) {
-    std::from_chars(link_error.data() + at + kBefore.size(), link_error.data() + link_error.size(), id, 16);
+peer::LinkError parse_old_link_error(const std::string& text) {
+  const auto found = std::ranges::find_if(
+      kRefusalCauses, [&text](const RefusalCause& cause) { return text.starts_with(cause.begins); });
+  if (found == std::end(kRefusalCauses)) {
+    return {text.ends_with("not connected yet") ? "" : text};
   }
-  return NodeId(id);
+  constexpr std::string_view kBefore = ": node ";
+  std::uint64_t refused = 0;
+  if (const std::size_t at = text.find(kBefore); at != std::string::npos && found->blames_refused) {
+    std::from_chars(text.data() + at + kBefore.size(), text.data() + text.size(), refused, 16);
+  }
+  return {text, found->code, NodeId(refused)};
+}
+
+std::string cause_of(const PeerReport* peer) {
+  return peer == nullptr || peer->link_error.text.empty() ? "" : ": " + display_text_of(peer->link_error.text);
 }
 
 std::string display_text_of(std::string_view link_error) {

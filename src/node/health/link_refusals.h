@@ -1,28 +1,30 @@
 #pragma once
-// Explains why members refuse each other's links. The error texts come from net/peer/handshake.cc, possibly of another
-// version. Pure functions.
+// Explains why members refuse each other's links. Pure functions.
 
 #include <string>
 #include <string_view>
 
-#include "base/ids.h"
+#include "node/health/report.h"
 
 namespace quorate::health {
 
 struct RefusalCause {
-  std::string_view begins;  ///< the prefix of the link's error
-  /// True if the first node that the error names is at fault. If false, the error only says that the two sides differ.
-  bool names_member;
+  peer::RefusalCode code;
+  std::string_view begins;  ///< the prefix of its text in version 0.4
+  /// True if the refused node is at fault. If false, the error only says that the two sides differ.
+  bool blames_refused;
   std::string_view kind;
   std::string_view headline;  ///< the text that follows the member's name in the finding's headline
   std::string_view advice;
 };
 
-/// Looks up the cause of a refusal by its error text. Null if the link failed for another reason.
-[[nodiscard]] const RefusalCause* find_refusal_cause(std::string_view link_error);
-/// The id of the first node that `link_error` names; none if it names no node.
-[[nodiscard]] NodeId first_node_in(std::string_view link_error);
-/// `link_error` as it is shown to users. Nodes of other versions parse the texts on the wire, so those never change.
+/// Null if there is no finding for this refusal.
+[[nodiscard]] const RefusalCause* find_refusal_cause(peer::RefusalCode code);
+/// Translates a link's error from a report of version 0.4, which has only the text.
+[[nodiscard]] peer::LinkError parse_old_link_error(const std::string& text);
+/// The link's error as a suffix, such as ": refused". Empty if there is none, or if `peer` is null.
+[[nodiscard]] std::string cause_of(const PeerReport* peer);
+/// `link_error` as it is shown to users. Version 0.4 parses the texts on the wire, so those cannot change.
 [[nodiscard]] std::string display_text_of(std::string_view link_error);
 
 }  // namespace quorate::health

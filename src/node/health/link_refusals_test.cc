@@ -5,15 +5,31 @@
 namespace quorate::health {
 namespace {
 
-TEST(LinkRefusals, TheTextOnTheWireIsParsedAndRewordedForDisplay) {
+TEST(LinkRefusals, TheTextOnTheWireIsRewordedForDisplay) {
   constexpr std::string_view on_wire =
       "same node id twice, or a copy of its data: node a runs in another process, which still answers node b";
-  ASSERT_NE(find_refusal_cause(on_wire), nullptr);
-  EXPECT_EQ(first_node_in(on_wire), NodeId(0xa));
   EXPECT_EQ(display_text_of(on_wire),
             "duplicate member ID or cloned data directory: node a is already running in another process, which is "
             "connected to node b");
   EXPECT_EQ(display_text_of("timed out"), "timed out");
+}
+
+TEST(LinkRefusals, OnlyAnErrorWithoutACodeIsParsed) {
+  using peer::LinkError;
+  using peer::RefusalCode;
+  const auto received = [](const LinkError& sent) {
+    NodeReport report{.self = NodeId(1), .peers = {{.link_error = sent}}};
+    report.services.emplace_back();
+    return decode_report(encode_report(report)).value().peers.at(0).link_error;
+  };
+  const std::string lost = "lost data: node a was here before with another data directory";
+  EXPECT_EQ(received({lost}), (LinkError{lost, RefusalCode::other_data_dir, NodeId(0xa)}));
+  EXPECT_EQ(received({"wrong cluster: node 1 belongs to cluster 7"}).refusal, RefusalCode::wrong_cluster);
+  EXPECT_EQ(received({"has not connected yet"}), LinkError());
+  EXPECT_EQ(received({"timed out"}), LinkError{"timed out"});
+  const LinkError with_code{lost, RefusalCode::duplicate, NodeId(2)};
+  EXPECT_EQ(received(with_code), with_code);
+  EXPECT_EQ(find_refusal_cause(with_code.refusal)->kind, "member_old_copy");
 }
 
 }  // namespace

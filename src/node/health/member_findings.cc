@@ -32,13 +32,6 @@ std::string time_text(Duration span) {
                              : std::to_string(minutes / (24 * 60)) + " days";
 }
 
-/// The link's error as a suffix, such as ": refused". Empty if the error adds no information.
-std::string cause_of(const PeerReport* peer) {
-  return peer == nullptr || peer->link_error.empty() || peer->link_error.ends_with("connected yet")
-             ? ""
-             : ": " + display_text_of(peer->link_error);
-}
-
 /// The service that is most affected by the loss of the member. Null if the member is a voter in no service.
 const ServiceSummary* weakest_service(const ClusterSummary& summary, NodeId member) {
   const auto strength = [](const ServiceSummary& service) {

@@ -4,6 +4,7 @@
 
 #include "codec/field_writer.h"
 #include "codec/proto_fields.h"
+#include "node/health/link_refusals.h"
 
 namespace quorate::health {
 namespace {
@@ -20,12 +21,14 @@ void each_field(PeerReport& peer, const auto& visit) {
   visit(3, peer.urls);
   visit(4, peer.has_started);
   visit(5, peer.is_linked);
-  visit(6, peer.link_error);
+  visit(6, peer.link_error.text);
   visit(7, peer.clock_offset);
   visit(8, peer.timeout);
   visit(9, peer.restarts);
   visit(10, peer.incarnation);
   visit(11, peer.relay);
+  visit(12, peer.link_error.refusal);
+  visit(13, peer.link_error.refused);
 }
 
 void each_field(Progress& progress, const auto& visit) {
@@ -209,6 +212,11 @@ std::optional<NodeReport> decode_report(ByteView message) {
   NodeReport report;
   if (!decode_message(message, report) || report.self.is_none() || report.services.empty()) {
     return std::nullopt;
+  }
+  for (PeerReport& peer : report.peers) {
+    if (peer.link_error.refused.is_none()) {
+      peer.link_error = parse_old_link_error(peer.link_error.text);
+    }
   }
   return report;
 }

@@ -14,6 +14,7 @@
 #include "base/time.h"
 #include "consensus/contract/entry.h"
 #include "consensus/quorum/phase_sizes.h"
+#include "net/peer/handshake.h"
 #include "node/health/finding.h"
 
 namespace quorate::health {
@@ -25,7 +26,7 @@ struct PeerReport {
   std::string urls{};  ///< peer URLs, separated by commas
   bool has_started = true;
   bool is_linked = true;
-  std::string link_error{};  ///< why the peer is not connected: "refused", "wrong cluster: ..."
+  peer::LinkError link_error{};  ///< why the peer is not connected
   /// The peer's wall clock minus ours. Trends::complete() unsets it unless it is large and persistent.
   std::optional<Duration> clock_offset{};
   /// The peer is suspected after being silent for this long. Older versions do not report it.

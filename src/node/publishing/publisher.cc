@@ -87,9 +87,9 @@ std::string Publisher::missing_majority() const {
     if (counts(link.node) && link.up) {
       ++reachable;
     } else if (counts(link.node)) {
-      const bool has_reason = !link.last_error.empty() && !link.last_error.ends_with("not connected yet");
+      const std::string reason = health::display_text_of(link.last_error.text);
       absent.push_back(node_.name_of(link.node) + " " +
-                       (has_reason ? health::display_text_of(link.last_error) : std::string(probes_.found(link.node))));
+                       (reason.empty() ? std::string(probes_.found(link.node)) : reason));
     }
   }
   std::ranges::sort(absent);

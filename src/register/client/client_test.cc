@@ -16,7 +16,7 @@ TEST(RegisterClientTest, ReportsWhyThereIsNoResponse) {
   EXPECT_NE(nowhere.error().text.find("`nowhere`: must be host:port"), std::string::npos) << nowhere.error().text;
   const Result<Decision> nobody = RegisterClient({"127.0.0.1:1"}, std::chrono::seconds(1)).propose("k", "v");
   ASSERT_FALSE(nobody);
-  EXPECT_EQ(nobody.error().code, ErrorCode::io);
+  EXPECT_EQ(nobody.error().code, ErrorCode::connection_refused);
   EXPECT_NE(nobody.error().text.find("127.0.0.1:1"), std::string::npos) << nobody.error().text;
 }
 

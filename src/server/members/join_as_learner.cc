@@ -1,7 +1,6 @@
 #include "server/members/join_as_learner.h"
 
 #include <algorithm>
-#include <array>
 #include <chrono>
 #include <cstdlib>
 #include <memory>
@@ -79,13 +78,6 @@ client::Security security_to_join(const ServerOptions& server) {
   return security;
 }
 
-/// True for authentication and permission errors, which a retry cannot fix.
-bool lacks_rights(const Error& error) {
-  constexpr std::array kRefusals{"etcdserver: user name is empty", "etcdserver: permission denied",
-                                 "etcdserver: authentication failed"};
-  return std::ranges::any_of(kRefusals, [&error](const char* text) { return error.text.contains(text); });
-}
-
 class SelfJoin {
  public:
   SelfJoin(const ServerOptions& server, NodeId earlier)
@@ -131,9 +123,9 @@ class SelfJoin {
         std::rotate(endpoints_.begin(), endpoint, endpoint + 1);
         return {};
       }
-      if (!response && lacks_rights(response.error())) {
+      if (!response && response.error().lacks_rights()) {
         return fail(ErrorCode::invalid, "--join requires the root role, as in ETCDCTL_USER=root:PASSWORD; " +
-                                            response.error().text.substr(0, response.error().text.find(';')));
+                                            response.error().without_advice());
       }
       failures += (failures.empty() ? "" : "; ") + (response ? *endpoint + " is not ready" : response.error().text);
     }

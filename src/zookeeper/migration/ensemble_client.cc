@@ -195,7 +195,7 @@ Status EnsembleClient::replace(std::string_view path, std::string_view before, s
 
 Result<std::size_t> connections_of(const std::string& server) {
   const Result<client::Socket> socket = connect(server);
-  if (!socket && !socket.error().text.contains("connection refused")) {
+  if (!socket && socket.error().code != ErrorCode::connection_refused) {
     return fail(ErrorCode::io, socket.error().text + ": if it is permanently down, remove it from --from");
   }
   if (!socket) {

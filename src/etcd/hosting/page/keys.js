@@ -122,8 +122,9 @@ function editor(key, version) {
   // A textarea would normalize line endings.
   const isWhole = version.value.length === 2 * version.bytes && toHex(text) === version.value && !text.includes("\r");
   const value = make("textarea", { rows: "3", "aria-label": "New value", spellcheck: "false" }, text);
+  let clicks = 0;
   const remove = make("button", { type: "button", onclick: () => {
-    if (remove.textContent === "Delete") remove.textContent = "Confirm delete";
+    if (++clicks === 1) remove.textContent = "Confirm delete";
     else apply(refusal, "delete", { key, revision: version.revision });
   } }, "Delete");
   return make("div", { class: "editor" },
