@@ -54,7 +54,8 @@ void report_loss(GroupId group, const consensus::CoreStatus& status, const Notif
            {"do", status.leader.is_none()
                       ? "start the other members: a majority (or --phase-1-quorum) of undamaged members repairs this "
                         "one automatically; if fewer are undamaged, copy all data directories and restore a backup"
-                      : "no action is needed: the leader is sending the missing entries"}}});
+                      : "no action is needed: the leader is sending the missing entries"}},
+          /*is_server_advice=*/status.leader.is_none()});
 }
 
 }  // namespace quorate::node

@@ -31,10 +31,10 @@ std::string GroupObserver::names_of(const std::vector<NodeId>& members) const {
   return text.empty() ? "none" : text;
 }
 
-void GroupObserver::emit_notice(std::string_view message,
-                                std::vector<std::pair<std::string_view, std::string>> fields) const {
+void GroupObserver::emit_notice(std::string_view message, std::vector<std::pair<std::string_view, std::string>> fields,
+                                Notice::Topic topic) const {
   fields.emplace(fields.begin(), "group", std::to_string(subject_.group.value()));
-  node_.context().notify({.message = message, .fields = std::move(fields)});
+  node_.context().notify({.message = message, .fields = std::move(fields), .topic = topic});
 }
 
 void GroupObserver::on_role_changed(const consensus::RoleChanged& change) {
@@ -43,11 +43,13 @@ void GroupObserver::on_role_changed(const consensus::RoleChanged& change) {
     subject_.history->on_role_changed(change, change.leader.is_none() ? "" : node_.name_of(change.leader));
   }
   if (!subject_.is_quiet) {
-    emit_notice("role changed", {{"from", std::string(name_of(change.from))},
-                                 {"to", std::string(name_of(change.to))},
-                                 {"term", std::to_string(change.term.value())},
-                                 {"leader", change.leader.is_none() ? "none" : node_.name_of(change.leader)},
-                                 {"why", std::string(change.reason)}});
+    emit_notice("role changed",
+                {{"from", std::string(name_of(change.from))},
+                 {"to", std::string(name_of(change.to))},
+                 {"term", std::to_string(change.term.value())},
+                 {"leader", change.leader.is_none() ? "none" : node_.name_of(change.leader)},
+                 {"why", std::string(change.reason)}},
+                Notice::Topic::leadership);
   }
   service_.on_role_changed(change);
 }
@@ -93,12 +95,14 @@ void GroupObserver::on_snapshot_event(const group::SnapshotEvent& event) {
                           std::string(words_of(event.what)) + ", peer " + peer +
                               (event.reason.empty() ? "" : ": " + std::string(event.reason)));
   }
-  emit_notice(words_of(event.what), {{"peer", peer},
-                                     {"index", std::to_string(event.index.value())},
-                                     {"records", std::to_string(event.records)},
-                                     {"bytes", std::to_string(event.bytes)},
-                                     {"ms", std::to_string(event.took / std::chrono::milliseconds(1))},
-                                     {"why", std::string(event.reason)}});
+  emit_notice(words_of(event.what),
+              {{"peer", peer},
+               {"index", std::to_string(event.index.value())},
+               {"records", std::to_string(event.records)},
+               {"bytes", std::to_string(event.bytes)},
+               {"ms", std::to_string(event.took / std::chrono::milliseconds(1))},
+               {"why", std::string(event.reason)}},
+              Notice::Topic::snapshot);
   service_.on_snapshot_event(event);
 }
 

@@ -54,7 +54,8 @@ class GroupObserver final : public group::GroupEvents {
 
  private:
   [[nodiscard]] std::string names_of(const std::vector<NodeId>& members) const;
-  void emit_notice(std::string_view message, std::vector<std::pair<std::string_view, std::string>> fields) const;
+  void emit_notice(std::string_view message, std::vector<std::pair<std::string_view, std::string>> fields,
+                   Notice::Topic topic = Notice::Topic::other) const;
 
   const Node& node_;
   const Subject subject_;

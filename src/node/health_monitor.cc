@@ -65,8 +65,10 @@ void HealthMonitor::announce(const health::ConditionEvent& event) {
     return;
   }
   const std::string since = utc_text(context_.clock.wall().unix_ms - lasted / std::chrono::milliseconds(1));
-  context_.notify(
-      {Severity::warning, finding.headline, {{"since", since}, {"means", finding.impact}, {"do", finding.advice}}});
+  context_.notify({Severity::warning,
+                   finding.headline,
+                   {{"since", since}, {"means", finding.impact}, {"do", finding.advice}},
+                   finding.is_server_advice});
   node_.history().add(history::EventKind::condition, finding.headline);
 }
 
@@ -146,7 +148,8 @@ void HealthMonitor::add_backup(health::ServiceReport& report) const {
          .headline = "the last restorable point of " + report.name + " is " + span_text(*report.backup_age) + " old",
          .impact = "later writes are in no backup",
          .advice = "check that `quorate backup` runs, and read its output; see docs/operating/backups.md#monitoring",
-         .resolved_message = "the backup of " + report.name + " is up to date again"});
+         .resolved_message = "the backup of " + report.name + " is up to date again",
+         .is_server_advice = true});
   }
 }
 

@@ -19,9 +19,13 @@ enum class Severity : std::uint8_t { info, warning, error };
 
 /// A log message for the operator.
 struct Notice {
+  enum class Topic : std::uint8_t { other, leadership, snapshot };
+
   Severity severity = Severity::info;
   std::string_view message;
   std::vector<std::pair<std::string_view, std::string>> fields{};  ///< "next" says what the operator should do
+  bool is_server_advice = false;                                   ///< applies to the field "do"; see health::Finding
+  Topic topic = Topic::other;
   std::source_location where = std::source_location::current();
 };
 

@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "consensus/contract/leader_suspected.h"
-
 namespace quorate::service {
 
 void LeaderTracker::on_status(const consensus::CoreStatus& status, Instant now) {
@@ -17,7 +15,7 @@ void LeaderTracker::on_role_changed(const consensus::RoleChanged& change, Instan
   role_ = change.to;
   term_ = change.term;
   set_leader(change.leader, now);
-  if (change.reason == consensus::kLeaderSuspected) {
+  if (change.is_suspicion) {
     // The leader is suspected after as little as a quarter of the election timeout. Postpone the recorded time of the
     // loss by the other three quarters, so that early suspicion does not make requests fail sooner.
     lost_ = now + 3 * election_timeout_ / 4;

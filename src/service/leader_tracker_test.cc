@@ -2,8 +2,6 @@
 
 #include <gtest/gtest.h>
 
-#include "consensus/contract/leader_suspected.h"
-
 namespace quorate::service {
 namespace {
 
@@ -12,8 +10,8 @@ TEST(LeaderTracker, ASuspicionDoesNotHastenTheErrorsOfClients) {
   const Instant heard{100s};
   LeaderTracker leadership(NodeId(1), 1s);
   leadership.on_role_changed({.term = Term(1), .leader = NodeId(2)}, heard);
-  leadership.on_role_changed(
-      {.to = consensus::Role::pre_candidate, .term = Term(1), .reason = consensus::kLeaderSuspected}, heard + 250ms);
+  leadership.on_role_changed({.to = consensus::Role::pre_candidate, .term = Term(1), .is_suspicion = true},
+                             heard + 250ms);
   EXPECT_EQ(leadership.time_without_leader(heard + 2s), 1s);
 }
 

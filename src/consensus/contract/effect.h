@@ -157,6 +157,7 @@ struct RoleChanged {
   Term term;
   NodeId leader;  ///< none if unknown
   std::string_view reason;
+  bool is_suspicion = false;  ///< the follower gave up on its leader because of PeerSuspected, before the timeout
 };
 
 struct Trace {

@@ -28,7 +28,12 @@ void MultiPaxosCore::change_role(Role role, NodeId leader, RoleCause cause) {
   }
   if (from != role || is_new_leader) {
     drop_reads();
-    emit(RoleChanged{.from = from, .to = role, .term = state_.promised, .leader = leader, .reason = describe(cause)});
+    emit(RoleChanged{.from = from,
+                     .to = role,
+                     .term = state_.promised,
+                     .leader = leader,
+                     .reason = describe(cause),
+                     .is_suspicion = cause == RoleCause::suspicion});
   }
   if (role != Role::leader) {
     leader_state_.reset();

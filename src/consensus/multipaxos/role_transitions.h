@@ -4,8 +4,6 @@
 #include <cstdint>
 #include <string_view>
 
-#include "consensus/contract/leader_suspected.h"
-
 namespace quorate::multipaxos {
 
 enum class RoleCause : std::uint8_t {
@@ -26,7 +24,7 @@ enum class RoleCause : std::uint8_t {
 [[nodiscard]] constexpr std::string_view describe(RoleCause cause) {
   switch (cause) {
     case RoleCause::silence: return "no heartbeat from a leader";
-    case RoleCause::suspicion: return consensus::kLeaderSuspected;
+    case RoleCause::suspicion: return "the leader was silent for longer than usual";
     case RoleCause::would_be_elected: return "enough acceptors would promise";
     case RoleCause::would_not_be_elected: return "the others would not promise";
     case RoleCause::transferred_leadership: return "the leader transferred leadership";

@@ -21,7 +21,12 @@ void ReplicatedLogCore<Types>::change_role(Role role, NodeId leader, RoleCause c
   }
   if (from != role || is_new_leader) {
     drop_reads();
-    emit(RoleChanged{.from = from, .to = role, .term = hard_.term, .leader = leader, .reason = describe(cause)});
+    emit(RoleChanged{.from = from,
+                     .to = role,
+                     .term = hard_.term,
+                     .leader = leader,
+                     .reason = describe(cause),
+                     .is_suspicion = cause == RoleCause::suspicion});
   }
   if (role != Role::leader) {
     leader_state_.reset();

@@ -14,7 +14,6 @@
 #include <string_view>
 
 #include "consensus/contract/effect.h"
-#include "consensus/contract/leader_suspected.h"
 
 namespace quorate::consensus {
 
@@ -40,7 +39,7 @@ enum class RoleCause : std::uint8_t {
 [[nodiscard]] constexpr std::string_view describe(RoleCause cause) {
   switch (cause) {
     case RoleCause::silence: return "no heartbeat from a leader";
-    case RoleCause::suspicion: return kLeaderSuspected;
+    case RoleCause::suspicion: return "the leader was silent for longer than usual";
     case RoleCause::would_be_elected: return "a majority would vote for it";
     case RoleCause::would_not_be_elected: return "the others would not vote for it";
     case RoleCause::transferred_leadership: return "the leader transferred leadership";

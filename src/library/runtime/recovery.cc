@@ -40,7 +40,7 @@ class RecoveryOwner final : public MemberOwner, public TraceSink, private Worker
  private:
   [[nodiscard]] Workers& workers_of(v1::GroupNumber /*group*/) override { return *this; }
   void post(Worker /*worker*/, Job job) override { jobs_.push_back(std::move(job)); }
-  void on_log(v1::Severity severity, std::string line) override {
+  void on_log(v1::Severity severity, std::string line, node::Notice::Topic /*topic*/) override {
     if (options_.on_log) {
       std::ignore = call_state_machine("on_log", [&] { options_.on_log(severity, line); });
     }

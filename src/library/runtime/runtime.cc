@@ -91,7 +91,7 @@ Runtime::Runtime(v1::Options options, std::unique_ptr<posix::EventLoop> loop)
       saving_pool_(make_file_pool("quorate-saving", options_)),
       transfer_pool_(make_file_pool("quorate-chunks", options_)) {
   posix::close_descriptors_in_children();
-  rules_->report = [this](std::string text) { on_log(v1::Severity::error, std::move(text)); };
+  rules_->report = [this](std::string text) { on_log(v1::Severity::error, std::move(text), {}); };
 }
 
 Runtime::~Runtime() { stop_and_join(); }
@@ -236,7 +236,7 @@ void Runtime::end_threads_and_components() {
 
 v1::Result<node::ClusterIdentity> Runtime::find_identity() {
   Result<std::unique_ptr<PeerTransport>> peer_transport = PeerTransport::make(
-      options_, *loop_, [this](std::string line) { on_log(v1::Severity::warning, std::move(line)); });
+      options_, *loop_, [this](std::string line) { on_log(v1::Severity::warning, std::move(line), {}); });
   Result<std::optional<node::ClusterIdentity>> stored = stored_identity(options_);
   if (!peer_transport || !stored) {
     return public_error(peer_transport ? stored.error() : peer_transport.error());
@@ -283,7 +283,7 @@ Runtime::GroupWorkers& Runtime::workers_of(v1::GroupNumber group) {
   return components_->workers.try_emplace(group, *this).first->second;
 }
 
-void Runtime::on_log(v1::Severity severity, std::string line) {
+void Runtime::on_log(v1::Severity severity, std::string line, node::Notice::Topic /*topic*/) {
   if (options_.on_log && waiting_lines_ < kMaxWaitingLines) {
     ++waiting_lines_;
     events_->add([this, severity, line = std::move(line)] {

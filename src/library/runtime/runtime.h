@@ -104,7 +104,7 @@ class Runtime : private MemberOwner, private TraceSink {
   [[nodiscard]] v1::Result<node::ClusterIdentity> find_identity();
   [[nodiscard]] Status start_member(node::ClusterIdentity identity);
   [[nodiscard]] GroupWorkers& workers_of(v1::GroupNumber group) override;
-  void on_log(v1::Severity severity, std::string line) override;
+  void on_log(v1::Severity severity, std::string line, node::Notice::Topic topic) override;
   void on_leader(v1::GroupNumber group, std::string leader) override;
   [[nodiscard]] bool frees_space(v1::GroupNumber group, std::string_view command);
   void on_ended() override { has_ended_ = true; }

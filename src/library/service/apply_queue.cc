@@ -91,7 +91,8 @@ void ApplyQueue::on_loaded(std::uint64_t size_bytes) {
   }
 }
 
-void ApplyQueue::on_state_machine_stopped(const v1::Error& reason, Generation damaged) {
+void ApplyQueue::on_state_machine_stopped(const v1::Error& reason, ErrorCode cause, Generation damaged) {
+  status_.stop_cause = cause;
   const Manifest manifest{.index = manifest_.index, .is_on_disk = manifest_.is_on_disk, .is_damaged = true};
   if (damaged != generation_ || files_.is_cancelled() || !write_manifest(records_, {group_, generation_}, manifest)) {
     stop(reason);
@@ -203,6 +204,7 @@ std::optional<LogIndex> ApplyQueue::replay_log(group::LogReader& log) {
 
 void ApplyQueue::on_slice_ended(std::uint64_t, Status read) {
   is_replaying_slice_ = false;
+  status_.stop_cause = read ? status_.stop_cause : read.error().code;
   read ? on_changed_() : stop({v1::ErrorCode::io, read.error().text});
 }
 

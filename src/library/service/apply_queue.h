@@ -97,7 +97,7 @@ class ApplyQueue final : public group::FileStateMachine, private RunnerEvents, p
   // RunnerEvents
   void on_loaded(std::uint64_t size_bytes) override;
   void on_state_durable(std::shared_ptr<const SavedState> state) override;
-  void on_state_machine_stopped(const v1::Error& reason, Generation damaged) override;
+  void on_state_machine_stopped(const v1::Error& reason, ErrorCode cause, Generation damaged) override;
 
   // StateSource
   [[nodiscard]] SavedState last_saved() const override;

@@ -20,6 +20,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/result.h"
 #include "env/entropy.h"
 #include "env/files.h"
 #include "library/service/group_config.h"
@@ -44,11 +45,12 @@ struct GroupEnvironment {
 };
 
 struct StateMachineStatus {
-  bool is_open = false;                ///< open_state_machine() has succeeded
-  std::uint64_t applied = 0;           ///< the v1::Step::index of the last applied command
-  std::uint32_t version = 1;           ///< the state machine version in effect (v1::Step::version)
-  std::optional<v1::Error> stopped{};  ///< why the state machine has stopped
-  std::uint64_t saves = 0;             ///< state machine saves (commits, if on disk) since the node started
+  bool is_open = false;                  ///< open_state_machine() has succeeded
+  std::uint64_t applied = 0;             ///< the v1::Step::index of the last applied command
+  std::uint32_t version = 1;             ///< the state machine version in effect (v1::Step::version)
+  std::optional<v1::Error> stopped{};    ///< why the state machine has stopped
+  ErrorCode stop_cause = ErrorCode::io;  ///< more precise than the public code in `stopped`
+  std::uint64_t saves = 0;               ///< state machine saves (commits, if on disk) since the node started
   /// The size of the last saved state. It excludes the files of an on-disk state machine.
   std::uint64_t saved_bytes = 0;
   std::uint32_t pending_loads = 0;  ///< received snapshots that the state machine has yet to load

@@ -265,16 +265,14 @@ void Member::on_notice(const node::Notice& notice) {
     const std::string shown = group == 0                     ? value
                               : GroupId(group) > group_of(0) ? std::to_string(number_of(GroupId(group)))
                                                              : "members";
-    const bool is_for_servers = (name == "do" || name == "next") &&
-                                (value.contains("quorate ") || value.contains("--") || value.contains("docs/"));
-    if (!shown.empty() && !is_for_servers) {
+    if (!shown.empty() && !(name == "do" && notice.is_server_advice)) {
       line.append(" ").append(name).append("=").append(shown.contains(' ') ? '"' + shown + '"' : shown);
     }
   }
   owner_.on_log(notice.severity == node::Severity::info      ? v1::Severity::info
                 : notice.severity == node::Severity::warning ? v1::Severity::warning
                                                              : v1::Severity::error,
-                std::move(line));
+                std::move(line), notice.topic);
 }
 
 /// Stops the member if a refusal shows that it has lost its data directory. Otherwise members with new directories
@@ -296,7 +294,8 @@ void Member::on_refusal(peer::RefusalCode code, bool is_ours) {
 
 void Member::on_leader(v1::GroupNumber group, NodeId leader) {
   on_notice({.message = leader.is_none() ? "no leader is known" : "new leader",
-             .fields = {{"group", std::to_string(group_of(group).value())}, {"leader", name_of(leader)}}});
+             .fields = {{"group", std::to_string(group_of(group).value())}, {"leader", name_of(leader)}},
+             .topic = node::Notice::Topic::leadership});
   owner_.on_leader(group, name_of(leader));
 }
 
@@ -310,6 +309,7 @@ void Member::close() {
 }
 
 void Member::on_failed(const Error& reason) {
+  failure_ = stopped_ ? failure_ : reason.code;
   on_notice({node::Severity::error, "this node is stopping", {{"why", reason.text}}});
   begin_graceful_stop(reason.text, Duration());
 }

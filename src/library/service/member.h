@@ -35,7 +35,7 @@ class MemberOwner {
   virtual ~MemberOwner() = default;
   /// Returns the workers of `group`: the same object on every call, which must outlive the member.
   [[nodiscard]] virtual Workers& workers_of(v1::GroupNumber group) = 0;
-  virtual void on_log(v1::Severity severity, std::string line) = 0;
+  virtual void on_log(v1::Severity severity, std::string line, node::Notice::Topic topic) = 0;
   virtual void on_leader(v1::GroupNumber /*group*/, std::string /*leader*/) {}
   /// Called once, when the member has shut down. Its code is still running, so destroy it only after this returns.
   virtual void on_ended() = 0;
@@ -71,6 +71,8 @@ class Member final : private node::NodeEvents {
   [[nodiscard]] const node::Node& node() const { return node_; }
   /// True if MemberConfig::is_recovery was set, and the member is now the only one, durably.
   [[nodiscard]] bool has_recovered() const { return has_recovered_; }
+  /// Set if the member has stopped because of an error, and not because it was closed or removed.
+  [[nodiscard]] std::optional<ErrorCode> failure() const { return failure_; }
 
  private:
   // node::NodeEvents
@@ -101,6 +103,7 @@ class Member final : private node::NodeEvents {
   MemberGroups* groups_ = nullptr;  ///< owned by the node
   MemberChanges changes_;
   std::optional<v1::Error> stopped_;
+  std::optional<ErrorCode> failure_;
   Instant end_by_;
   env::Timer timer_{node_.context().loop, Callback<>::to<&Member::end_when_idle>(this)};
   env::Timer address_timer_{node_.context().loop, Callback<>::to<&Member::announce_address>(this)};

@@ -488,7 +488,9 @@ consensus::CoreStatus MemberGroups::core_status(v1::GroupNumber number) const {
 }
 
 health::ServiceReport MemberGroups::health() const {
-  return {.start_hint = "the library", .recovery_advice = "create a new cluster from backups, with Node::restore"};
+  return {.start_hint = "the library",
+          .recovery_advice = "create a new cluster from backups, with Node::restore",
+          .is_server_advice = false};
 }
 
 }  // namespace quorate::library

@@ -25,7 +25,7 @@ namespace quorate::library {
 struct MemberProcess final : fakes::TestProcess, MemberOwner, Workers {
   using TestProcess::TestProcess;
   Workers& workers_of(v1::GroupNumber) override { return *this; }
-  void on_log(v1::Severity, std::string) override {}
+  void on_log(v1::Severity, std::string, node::Notice::Topic) override {}
   void on_leader(v1::GroupNumber, std::string) override { ++leader_changes; }
   void on_ended() override { ADD_FAILURE() << member->status().stopped->text; }
   void post(Worker worker, Job job) override { workers[worker].push_back(std::move(job)); }

@@ -165,8 +165,9 @@ void StateMachineRunner::stop(const Error& reason, Generation damaged) {
   if (!damaged.is_none()) {
     error.text += "; open the node again, and it gets the state from its log or from the other members";
   }
-  workers_.post(Worker::loop,
-                [this, error = std::move(error), damaged] { events_.on_state_machine_stopped(error, damaged); });
+  workers_.post(Worker::loop, [this, error = std::move(error), cause = reason.code, damaged] {
+    events_.on_state_machine_stopped(error, cause, damaged);
+  });
 }
 
 }  // namespace quorate::library

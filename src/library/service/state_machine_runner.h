@@ -33,7 +33,7 @@ class RunnerEvents {
   /// the log's replay.
   virtual void on_state_durable(std::shared_ptr<const SavedState> state) = 0;
   /// Called when the state machine has stopped. `damaged` is the generation whose files are damaged, or none.
-  virtual void on_state_machine_stopped(const v1::Error& reason, Generation damaged) = 0;
+  virtual void on_state_machine_stopped(const v1::Error& reason, ErrorCode cause, Generation damaged) = 0;
 };
 
 class StateMachineRunner {

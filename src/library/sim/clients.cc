@@ -65,7 +65,6 @@ bool Clients::end_call(std::uint64_t number, const v1::Error* error) {
                        (error == nullptr ? "done" : text_of(*error)));
   }
   has_last_call_succeeded_ = error == nullptr;
-  has_last_call_lacked_space_ = error != nullptr && error->text.contains("are full");
   ++(error == nullptr ? cluster_.result().acknowledged : cluster_.result().unknown);
   if (error != nullptr) {
     cluster_.trace({name_of(error->code)});

@@ -43,8 +43,6 @@ class Clients {
   /// Describes a call that has no result yet.
   [[nodiscard]] std::string open_call() const;
   [[nodiscard]] bool has_last_call_succeeded() const { return has_last_call_succeeded_; }
-  /// True if the last call failed because the disks are full.
-  [[nodiscard]] bool has_last_call_lacked_space() const { return has_last_call_lacked_space_; }
   [[nodiscard]] const std::optional<Backup>& last_backup() const { return last_backup_; }
 
  private:
@@ -101,7 +99,6 @@ class Clients {
   std::map<std::uint64_t, Session> sessions_;  ///< keyed by the order in which they were opened
   std::uint64_t seen_ = 0;                     ///< the highest command ordinal that any client has observed
   std::optional<Backup> last_backup_;
-  bool has_last_call_lacked_space_ = false;
   bool has_last_call_succeeded_ = false;
 };
 

@@ -236,12 +236,19 @@ class ClusterRun {
       return sim::AccessResult::failed;
     }
     limit_ = cluster_.now() + kTimeToRecover * timeout();
+    const std::uint64_t refused_before = writes_refused_for_space();
     access == sim::Access::read ? clients().read(server, true) : clients().submit_new(server);
     await_results();
-    if (clients().has_last_call_lacked_space()) {
+    if (!clients().has_last_call_succeeded() && writes_refused_for_space() > refused_before) {
       return access == sim::Access::erase ? sim::AccessResult::not_promised : sim::AccessResult::no_space;
     }
     return clients().has_last_call_succeeded() ? sim::AccessResult::served : sim::AccessResult::failed;
+  }
+
+  [[nodiscard]] std::uint64_t writes_refused_for_space() {
+    const auto& counts = cluster_.result().trace_points;
+    const auto found = counts.find("group.write_refused_for_space");
+    return found == counts.end() ? 0 : found->second;
   }
 
   [[nodiscard]] bool serves(Server& server) {

@@ -77,6 +77,8 @@ void Server::restore(const v1::Path& backup) {
 Status Server::open() {
   workers_.begin(process());
   running_kind_ = kind;
+  thrown_in_.clear();
+  disk_errors_at_start_ = disk().counters.errors;
   if (known_identity_) {
     return start_member();
   }
@@ -149,9 +151,10 @@ void Server::stall(Duration time) { workers_.stalled_until = cluster_.now() + ti
 
 void Server::open_group(v1::GroupNumber group) {
   cluster_.log_event(name() + " opens group " + std::to_string(group));
-  const auto throws = [this] {
+  const auto throws = [this, group] {
     const bool does = supervisor_.plan().has_exceptions && supervisor_.has_faults() && random_.chance(1, 500);
     if (does) {
+      thrown_in_.insert(group);
       trace({"sim.exception"});
     }
     return does;
@@ -189,11 +192,11 @@ void Server::run_job(Worker worker, Job job) {
   }
 }
 
-void Server::on_log(v1::Severity severity, std::string line) {
-  if (severity != v1::Severity::info || !line.contains("leader")) {
+void Server::on_log(v1::Severity /*severity*/, std::string line, node::Notice::Topic topic) {
+  if (topic != node::Notice::Topic::leadership) {
     cluster_.log_event(name() + " says: " + line);
   }
-  if (line.contains("snapshot")) {
+  if (topic == node::Notice::Topic::snapshot) {
     cluster_.on_critical_step(*this);
   }
 }
@@ -203,15 +206,27 @@ void Server::on_ended() {
   cluster_.log_event(name() + " has ended");
 }
 
-std::optional<std::string> Server::stop_reason() const {
-  if (member_ == nullptr) {
+std::optional<Server::Stop> Server::stop_reason() const {
+  if (member_ == nullptr || is_closed_ || member_->has_recovered()) {
     return std::nullopt;
   }
-  std::optional<v1::Error> reason = member_->status().stopped;
-  for (const auto& [group, order] : opened_) {
-    reason = reason ? reason : member_->groups().state_machine_status(group).stopped;
+  const auto cause_of = [this](ErrorCode code) {
+    const bool is_of_disk = (code == ErrorCode::io || code == ErrorCode::no_space) &&
+                            directory_->disk->counters.errors > disk_errors_at_start_;
+    return is_of_disk                   ? Stop::Cause::injected_fault
+           : code == ErrorCode::corrupt ? Stop::Cause::damage
+                                        : Stop::Cause::unexplained;
+  };
+  if (const std::optional<v1::Error> stopped = member_->status().stopped) {
+    return Stop{member_->failure() ? cause_of(*member_->failure()) : Stop::Cause::removal, stopped->text};
   }
-  return !reason || is_closed_ || member_->has_recovered() ? std::nullopt : std::optional(reason->text);
+  for (const auto& [group, order] : opened_) {
+    if (const StateMachineStatus status = member_->groups().state_machine_status(group); status.stopped) {
+      return Stop{thrown_in_.contains(group) ? Stop::Cause::injected_fault : cause_of(status.stop_cause),
+                  status.stopped->text};
+    }
+  }
+  return std::nullopt;
 }
 
 // ---- end ------------------------------------------------------------------------------------------------

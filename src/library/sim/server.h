@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -55,8 +56,14 @@ class Server final : public sim::Server, private MemberOwner {
   void open_groups(std::uint64_t = 0);
   /// For `time` from now, the state machines are busy, as in a slow load(), and a new process opens no group.
   void stall(Duration time);
+
+  struct Stop {
+    enum class Cause : std::uint8_t { unexplained, removal, injected_fault, damage };
+    Cause cause = Cause::unexplained;
+    std::string text;
+  };
   /// Why the process or one of its groups has stopped, unless it was closed.
-  [[nodiscard]] std::optional<std::string> stop_reason() const;
+  [[nodiscard]] std::optional<Stop> stop_reason() const;
 
   std::size_t kind = 0;  ///< index of the state machine class that this server uses at its next start
   v1::Member address;    ///< where the server listens
@@ -84,7 +91,7 @@ class Server final : public sim::Server, private MemberOwner {
 
   // MemberOwner
   [[nodiscard]] Workers& workers_of(v1::GroupNumber /*group*/) override { return workers_; }
-  void on_log(v1::Severity severity, std::string line) override;
+  void on_log(v1::Severity severity, std::string line, node::Notice::Topic topic) override;
   [[nodiscard]] Status change_cluster(ClusterId cluster) override {
     known_identity_->cluster = cluster;
     return {};
@@ -105,6 +112,8 @@ class Server final : public sim::Server, private MemberOwner {
   std::optional<sim::NodeEnv> restore_env_;
   SimulatedWorkers workers_;
   Ports ports_{*this};
+  std::set<v1::GroupNumber> thrown_in_;  ///< the groups in which this process had a simulated exception
+  std::uint64_t disk_errors_at_start_ = 0;
   std::unique_ptr<Joiner> joiner_;
   std::unique_ptr<RecordFile> records_;
   std::unique_ptr<Member> member_;

@@ -87,23 +87,25 @@ void Supervisor::take_down(Server& server, bool loses_power) {
 void Supervisor::on_tick(std::uint64_t) {
   cluster_.schedule(cluster_.election_timeout() / 4, Callback<>::to<&Supervisor::on_tick>(this));
   for (Server* server : cluster_.servers<Server>(&Server::member)) {
-    if (const std::optional<std::string> reason = server->stop_reason(); reason && random_.chance(1, 3)) {
-      handle_stop(*server, *reason);
+    if (server->stop_reason() && random_.chance(1, 3)) {
+      handle_stop(*server);
     } else if (server->has_group() && !cluster_.is_paused(*server)) {
       server->open_groups();
     }
   }
 }
 
-void Supervisor::handle_stop(Server& server, const std::string& reason) {
-  const bool is_damaged = reason.contains("is damaged") && plan_.kind == Plan::Kind::damaged_disks;
-  if (reason.contains("was removed")) {
+void Supervisor::handle_stop(Server& server) {
+  using Cause = Server::Stop::Cause;
+  const auto [cause, reason] = *server.stop_reason();
+  const bool is_damaged = cause == Cause::damage && plan_.kind == Plan::Kind::damaged_disks;
+  if (cause == Cause::removal) {
     cluster_.on_removed(server);
-  } else if (reason.contains("simulated") || is_damaged) {  // errors from injected faults contain "simulated"
+  } else if (cause == Cause::injected_fault || is_damaged) {
     cluster_.trace({is_damaged ? "sim.damaged_state" : "sim.stopped_by_fault"});
     take_down(server, false);
   } else {
-    cluster_.fail("a node that stops itself: " + server.name() + ": " + reason);
+    cluster_.fail_always("a node that stops itself: " + server.name() + ": " + reason);
   }
 }
 
@@ -125,7 +127,7 @@ std::string Supervisor::describe(const sim::Server& member) const {
   const auto& server = static_cast<const Server&>(member);
   return !server.has_group() ? ""
                              : "; applied " + std::to_string(server.member()->status_of(kGroup).applied) + " " +
-                                   server.stop_reason().value_or("");
+                                   server.stop_reason().value_or(Server::Stop()).text;
 }
 
 }  // namespace quorate::library::simulated

@@ -54,7 +54,7 @@ class Supervisor final : private sim::ClusterObserver {
   [[nodiscard]] bool has_spare_replicas() const override;
   [[nodiscard]] std::string describe(const sim::Server& member) const override;
   void on_tick(std::uint64_t);
-  void handle_stop(Server& server, const std::string& reason);
+  void handle_stop(Server& server);
 
   const Plan& plan_;
   std::deque<StateMachineChecker>& checkers_;  ///< one for each group

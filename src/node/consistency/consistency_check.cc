@@ -155,7 +155,8 @@ std::map<GroupId, health::Finding> ConsistencyCheck::findings() const {
                          .advice =
                              "the members' logs name the first difference; follow "
                              "docs/operating/failures.md#data-inconsistency",
-                         .resolved_message = "the replicas of " + node_.name_of(group) + " no longer differ"};
+                         .resolved_message = "the replicas of " + node_.name_of(group) + " no longer differ",
+                         .is_server_advice = true};
     }
   }
   return findings;

@@ -37,7 +37,8 @@ health::Finding fork_finding(const Node& node, NodeId peer, const peer::Divergen
           .advice =
               "start all members. Those outside the majority then stop serving and keep their data: "
               "docs/operating/one-history.md",
-          .member = peer};
+          .member = peer,
+          .is_server_advice = true};
 }
 
 health::Finding rollback_finding(const Node& node, NodeId witness) {

@@ -28,6 +28,8 @@ struct Finding {
   std::string resolved_message{};
   std::string service{};  ///< empty: it concerns no single service
   NodeId member{};        ///< none: it concerns no single member
+  /// The advice names the server's flags, commands or documents, so the library does not log it. It is not encoded.
+  bool is_server_advice = false;
 
   friend bool operator==(const Finding&, const Finding&) = default;
 };

@@ -60,7 +60,8 @@ Finding explain_absence(const ClusterSummary& summary, NodeId member) {
                       "start it, or restore its network connectivity; if its disk is lost, replace it: "
                       "docs/operating/membership.md#lost-disk",
                   .resolved_message = "member " + name + " is reachable again",
-                  .member = member};
+                  .member = member,
+                  .is_server_advice = true};
   if (const RefusalCause* cause = summary.refusal_of(member)) {
     finding.kind = cause->kind;
     finding.headline = "member " + name + " " + std::string(cause->headline);
@@ -249,7 +250,8 @@ void evaluate_node(const ClusterSummary& summary, const NodeReport& node, std::v
          .advice = "delete and compact data, or raise the container's limit or --memory-limit-bytes. Writes resume by "
                    "themselves",
          .resolved_message = member + ": keys and znodes fit into the memory limit again",
-         .member = node.self});
+         .member = node.self,
+         .is_server_advice = true});
   }
   if (node.disk.is_nearly_full) {
     findings.push_back(full_disk_finding(member, node.disk));

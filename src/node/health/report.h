@@ -70,6 +70,7 @@ struct ServiceReport {
   std::uint64_t revision = 0;     ///< the revision of the service's data on this node; 0: the service has no revisions
   /// Advice for a permanently lost majority. The word ENDPOINT stands for the survivor with the newest data.
   std::string recovery_advice = "see docs/operating/disaster-recovery.md#quorum-loss";
+  bool is_server_advice = true;  ///< applies to `recovery_advice`; see Finding
   std::string
       not_ready{};  ///< why this node fails the service's check in /readyz, even with a leader; empty: it passes
 

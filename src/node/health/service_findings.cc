@@ -66,6 +66,7 @@ Finding explain_lost_majority(const ClusterSummary& summary, const ServiceSummar
     finding.advice += (finding.advice.empty() ? "" : "; ") + step;
   }
   finding.advice += ". Only if they are permanently lost: " + report.recovery_advice;
+  finding.is_server_advice = report.is_server_advice;
   constexpr std::string_view kPlace = "ENDPOINT";
   if (const std::size_t at = finding.advice.find(kPlace); at != std::string::npos && !endpoint.empty()) {
     finding.advice.replace(at, kPlace.size(), endpoint);
@@ -85,7 +86,8 @@ Finding explain_missing_leader(const ClusterSummary& summary, const ServiceSumma
       .impact = "its clients cannot write or make linearizable reads",
       .advice = "no action is needed if an election has just begun. Otherwise check the logs of the other members: " +
                 (may_be_idle ? "were they started with " + report.start_hint + "? Run `quorate doctor` to check"
-                             : "can they reach each other, and do their disks work?")};
+                             : "can they reach each other, and do their disks work?"),
+      .is_server_advice = may_be_idle};
 }
 
 /// Returns the finding for a service that none of the queried members runs, although they have its data.
@@ -262,7 +264,8 @@ Finding explain_outage(const ClusterSummary& summary, const ServiceSummary& serv
     finding = {.kind = "no_leader",
                .headline = report.name + " has no leader here: this member has not been added to it yet",
                .impact = "this member does not serve its clients",
-               .advice = "no action is needed if it has just joined; otherwise check all members: `quorate doctor`"};
+               .advice = "no action is needed if it has just joined; otherwise check all members: `quorate doctor`",
+               .is_server_advice = true};
   } else {
     finding = service.has_quorum ? explain_missing_leader(summary, service) : explain_lost_majority(summary, service);
   }

@@ -105,14 +105,14 @@ Status Cluster::try_to_start(Server& server) {
   } else if (server.is_leaving && started.error().code == ErrorCode::foreign) {
     server.is_gone = true;
   } else {
-    fail("a node that does not start: " + server.name() + ": " + started.error().text);
+    fail_always("a node that does not start: " + server.name() + ": " + started.error().text);
   }
   return {};
 }
 
 void Cluster::start(Server& server) {
   if (const Status started = try_to_start(server); !started) {
-    fail("a node that does not start: " + server.name() + ": " + started.error().text);
+    fail_always("a node that does not start: " + server.name() + ": " + started.error().text);
   }
 }
 
@@ -147,7 +147,7 @@ void Cluster::lose(Server& server) {
 void Cluster::on_stopped(Server& server, const Error& reason) {
   log_event(server.name() + " stops itself: " + reason.text);
   if (!is_expected_stop(server, reason)) {
-    fail("a node that stops itself: " + server.name() + ": " + reason.text);
+    fail_always("a node that stops itself: " + server.name() + ": " + reason.text);
   }
 }
 
@@ -277,9 +277,13 @@ void Cluster::log_detail(const std::string& what) const {
 }
 
 void Cluster::fail(const std::string& violation) {
-  const bool counts = !have_checks_ended_ || violation.starts_with("I-24") || violation.starts_with("a node") ||
-                      events_at_once_ > kMaxEventsAtOnce;
-  if (!has_failed() && counts) {
+  if (!have_checks_ended_ || events_at_once_ > kMaxEventsAtOnce) {
+    fail_always(violation);
+  }
+}
+
+void Cluster::fail_always(const std::string& violation) {
+  if (!has_failed()) {
     log_event("VIOLATION " + violation.substr(0, violation.find('\n')));
     result_.checker = violation.substr(0, violation.find(':'));
     result_.violation = violation;
@@ -295,8 +299,8 @@ void Cluster::check(const std::string& violation) {
 void Cluster::trace(const TraceEvent& event) {
   ++result_.trace_points[event.name];
   if (!have_checks_ended_ && (event.name == "group.fork_found" || event.name == "group.quarantined")) {
-    fail("I-24: the replicas of group " + std::to_string(event.a) + " differ at index " + std::to_string(event.b) +
-         ", and no disk was rolled back");
+    fail_always("I-24: the replicas of group " + std::to_string(event.a) + " differ at index " +
+                std::to_string(event.b) + ", and no disk was rolled back");
   }
   for (ClusterObserver* observer : observers) {
     observer->on_trace(event);

@@ -71,7 +71,7 @@ class Cluster final : public TraceSink {
   /// From now on, checks the invariants of all consensus cores at every step.
   CoreChecks& check_cores();
   /// Ends the checks of the cores and the products, which assume that disks forget nothing. From now on `successor`
-  /// observes the cores, and only I-24 and nodes that fail are violations.
+  /// observes the cores, and only fail_always() records violations.
   void end_checks(CoreObserver* successor);
   /// Destroys all servers. Call it before destroying anything that their processes refer to.
   void remove_servers() { servers_.clear(); }
@@ -169,6 +169,8 @@ class Cluster final : public TraceSink {
   void log_detail(const std::string& what) const;
   /// Records a violation. The text before its first colon names the checker.
   void fail(const std::string& violation);
+  /// Like fail(), but also after end_checks(): for I-24, and for nodes that fail.
+  void fail_always(const std::string& violation);
   /// Like fail(), but does nothing if `violation` is empty.
   void check(const std::string& violation);
   [[nodiscard]] bool has_failed() const { return !result_.violation.empty(); }

@@ -180,8 +180,8 @@ void CoreChecks::poll(std::uint64_t) {
 void CoreChecks::check_impostors() {
   for (const Server* impostor : cluster_.servers(&Server::has_impostor)) {
     for (const Server* member : cluster_.servers([&](const Server& one) { return one.is_linked_to(*impostor); })) {
-      cluster_.fail("I-24: " + member->name() + " accepts an impostor of " + impostor->name() +
-                    ", which has lost the data of that node");
+      cluster_.fail_always("I-24: " + member->name() + " accepts an impostor of " + impostor->name() +
+                           ", which has lost the data of that node");
     }
   }
 }

@@ -164,8 +164,8 @@ void Server::on_removed(std::string_view /*reason*/) {
 void Server::trace(const TraceEvent& event) {
   cluster_.trace(event);
   if (event.name == std::string_view(node::kReplicasDifferTrace)) {
-    cluster_.fail("I-24: the consistency check of " + name() + " found different states in group " +
-                  std::to_string(event.a) + " at log index " + std::to_string(event.b));
+    cluster_.fail_always("I-24: the consistency check of " + name() + " found different states in group " +
+                         std::to_string(event.a) + " at log index " + std::to_string(event.b));
   }
   if (cluster_.is_verbose()) {
     cluster_.log_detail(name() + " trace " + std::string(event.name) + " " + std::to_string(event.a) + " " +

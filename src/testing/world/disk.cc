@@ -42,6 +42,7 @@ class DiskFile : public env::File {
   Status write(std::uint64_t offset, ByteView bytes) override {
     QUORATE_TRY(disk_.allow_change());
     if (disk_.used_bytes() + bytes.size() > disk_.behaviour.capacity_bytes) {
+      ++disk_.counters.errors;
       return fail(ErrorCode::no_space, "no space left on the simulated disk");
     }
     disk_.put(*content_, offset, bytes);
@@ -175,10 +176,12 @@ void Disk::complete(std::uint64_t number) {
     case Pending::Kind::write:
       if (behaviour.fail_writes_per_million > 0 && random_.chance(behaviour.fail_writes_per_million, 1'000'000)) {
         fail_write(*pending.file);
+        ++counters.errors;
         pending.done(fail(ErrorCode::io, "simulated EIO"));
         return;
       }
       if (used_bytes() > behaviour.capacity_bytes) {
+        ++counters.errors;
         pending.done(fail(ErrorCode::no_space, "no space left on the simulated disk"));
         return;
       }
@@ -195,6 +198,7 @@ void Disk::complete(std::uint64_t number) {
     }
     case Pending::Kind::prepare: {
       if (used_bytes() + pending.size > behaviour.capacity_bytes) {
+        ++counters.errors;
         pending.done(fail(ErrorCode::no_space, "no space left on the simulated disk"));
         return;
       }

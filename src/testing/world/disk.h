@@ -32,6 +32,7 @@ struct DiskCounters {
   std::uint64_t sectors_kept = 0;  ///< unsynced sectors that power losses kept
   std::uint64_t torn_writes = 0;   ///< writes of which some sectors were kept and some lost
   std::uint64_t names_lost = 0;
+  std::uint64_t errors = 0;  ///< calls that failed with EIO or for lack of space
 };
 
 /// Faults of the disk. The fault injector changes them during a run.

@@ -22,7 +22,7 @@ bool wait_until_linked(Cluster& cluster) {
 
 void check_originals(Cluster& cluster) {
   if (!wait_until_linked(cluster)) {
-    cluster.fail("I-24: a copy of a disk has expelled a member" + cluster.describe());
+    cluster.fail_always("I-24: a copy of a disk has expelled a member" + cluster.describe());
   }
 }
 
@@ -37,9 +37,9 @@ void start_clone(Cluster& cluster, Server& original, Server& clone) {
   clone.copy_disk_of(original);
   cluster.start(clone);
   if (!cluster.run_until(5 * cluster.election_timeout(), [&] { return !clone.last_error.empty(); })) {
-    cluster.fail(is_accepted_by_an_original(cluster, clone)
-                     ? "I-24: a copy of a disk has expelled the running " + original.name()
-                     : "I-24: a refused copy of " + original.name() + " does not stop");
+    cluster.fail_always(is_accepted_by_an_original(cluster, clone)
+                            ? "I-24: a copy of a disk has expelled the running " + original.name()
+                            : "I-24: a refused copy of " + original.name() + " does not stop");
     return;
   }
   cluster.end(clone, false);

@@ -188,7 +188,7 @@ void ServerListOperator::start_test_system(ListedDaemon& first) {
     cluster_.run_for(cluster_.election_timeout());
     if (std::ranges::any_of(copies,
                             [this](const Server* copy) { return is_accepted_by_an_original(cluster_, *copy); })) {
-      cluster_.fail("I-24: a copy with a file of its own has joined the originals");
+      cluster_.fail_always("I-24: a copy with a file of its own has joined the originals");
     }
   };
   for (Server* copy : copies) {

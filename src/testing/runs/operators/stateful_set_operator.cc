@@ -168,7 +168,7 @@ void StatefulSetOperator::retry(const std::string& what, const std::function<boo
 void StatefulSetOperator::check_clusters() {
   for (const ListedDaemon* pod : pods()) {
     if (pod->is_member() && (!was_requested_ || pod->node().identity().cluster != file.cluster)) {
-      cluster_.fail("I-24: " + pod->name() + " has created a cluster that nobody requested");
+      cluster_.fail_always("I-24: " + pod->name() + " has created a cluster that nobody requested");
     }
   }
 }

@@ -78,8 +78,8 @@ void DiskFaults::on_started(Server& server) {
   };
   if (!disk.was_damaged && !server.may_have_tombstones && server.is_member() &&
       std::ranges::any_of(permanent_groups(server), has_loss)) {
-    cluster_.fail("a node that does not start: " + server.name() +
-                  ": data that was durable is lost, although no fault caused this");
+    cluster_.fail_always("a node that does not start: " + server.name() +
+                         ": data that was durable is lost, although no fault caused this");
   }
 }
 

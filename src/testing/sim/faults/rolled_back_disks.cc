@@ -102,8 +102,8 @@ class CommittedEntries final : public CoreObserver {
     const auto found = committed_[member].find(place);
     if (found != committed_[member].end() &&
         (found->second.term != value.term || found->second.checksum != value.checksum)) {
-      cluster_.fail("I-24: " + who + " committed different entries at " + place.second + " of group " +
-                    std::to_string(place.first.value()) + cluster_.describe());
+      cluster_.fail_always("I-24: " + who + " committed different entries at " + place.second + " of group " +
+                           std::to_string(place.first.value()) + cluster_.describe());
     }
   }
 
@@ -156,7 +156,7 @@ class Rollback final : ClusterObserver {
     check(/*was_witness_reachable=*/witnesses <= Witnesses::restart);
     for (std::size_t left = all_.size(); !cluster_.servers(is_quarantined).empty() && !cluster_.has_failed(); --left) {
       if (left == 0) {
-        cluster_.fail("I-24: a server is quarantined after each rejoin" + cluster_.describe());
+        cluster_.fail_always("I-24: a server is quarantined after each rejoin" + cluster_.describe());
       } else if (may_have_lost_quorum()) {
         break;
       }
@@ -296,7 +296,7 @@ class Rollback final : ClusterObserver {
   /// A witness has seen a start that the copies lack.
   void await_verdicts() {
     if (!cluster_.run_until(kElectionTimeoutsForRepair * timeout(), [this] { return verdicts_ >= copies_.size(); })) {
-      cluster_.fail("I-24: a server does not notice that its disk was rolled back" + cluster_.describe());
+      cluster_.fail_always("I-24: a server does not notice that its disk was rolled back" + cluster_.describe());
     }
   }
 
@@ -322,7 +322,7 @@ class Rollback final : ClusterObserver {
       }
     }
     if (!may_have_lost_quorum()) {
-      cluster_.fail("I-24: " + when + ": " + wrong + cluster_.describe());
+      cluster_.fail_always("I-24: " + when + ": " + wrong + cluster_.describe());
     }
   }
 
@@ -334,7 +334,7 @@ class Rollback final : ClusterObserver {
     for (const Server* one : all_) {
       if (is_quarantined(*one) && was_witness_reachable && (is_voter(*one) || were_stopped_) &&
           !copies_.contains(one->number())) {
-        cluster_.fail("I-24: the witness " + one->name() + " was outvoted" + cluster_.describe());
+        cluster_.fail_always("I-24: the witness " + one->name() + " was outvoted" + cluster_.describe());
       }
       for (const Server* other : all_) {
         if (!is_quarantined(*one) && !is_quarantined(*other)) {
