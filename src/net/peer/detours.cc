@@ -167,13 +167,19 @@ Link* Detours::find_link(NodeId node) const {
   return found == links_.end() ? nullptr : found->get();
 }
 
+EstablishedLink* Detours::find_relaying(NodeId node) const {
+  Link* const link = find_link(node);
+  return link != nullptr && link->established().can_relay() ? &link->established() : nullptr;
+}
+
 std::vector<Detours::Route> Detours::routes_to(NodeId peer, Instant time) const {
   std::vector<std::pair<Duration, Route>> found;
   for (const std::unique_ptr<Link>& link : links_) {
-    const LinkSummary* const onward = link->can_relay() ? link->gossip()->find(peer) : nullptr;
-    if (onward != nullptr && onward->can_relay && link->up_since() <= time &&
-        link->gossip_received_at() - onward->age <= time) {
-      found.push_back({link->round_trip() + onward->round_trip, {link->peer().node, peer, onward->incarnation}});
+    const EstablishedLink& first = link->established();
+    const LinkSummary* const onward = first.can_relay() ? first.gossip()->find(peer) : nullptr;
+    if (onward != nullptr && onward->can_relay && first.up_since() <= time &&
+        first.gossip_received_at() - onward->age <= time) {
+      found.push_back({first.round_trip() + onward->round_trip, {first.peer(), peer, onward->incarnation}});
     }
   }
   std::ranges::sort(found);
@@ -185,9 +191,8 @@ std::vector<Detours::Route> Detours::routes_to(NodeId peer, Instant time) const 
 }
 
 bool Detours::is_up(const Route& route) const {
-  const Link* const first = find_link(route.relay);
-  const LinkSummary* const onward =
-      first != nullptr && first->can_relay() ? first->gossip()->find(route.peer) : nullptr;
+  const EstablishedLink* const first = find_relaying(route.relay);
+  const LinkSummary* const onward = first != nullptr ? first->gossip()->find(route.peer) : nullptr;
   return onward != nullptr && onward->can_relay && onward->incarnation == route.incarnation;
 }
 
@@ -214,12 +219,12 @@ void Detours::send(const Key& key, Packet packet, std::vector<Buffer> parts) {
   header.u64(packet.offset);
   header.u64(packet.received);
   parts.insert(parts.begin(), header.take_buffer());
-  if (Link* const link = find_link(key.route.relay); link != nullptr && link->can_relay()) {
+  if (EstablishedLink* const link = find_relaying(key.route.relay)) {
     link->send_packet(FrameType::relay, key.route.peer, parts);
   }
 }
 
-void Detours::on_frame(const Link& from, const Frame& frame) {
+void Detours::on_frame(const EstablishedLink& from, const Frame& frame) {
   codec::Reader in(frame.body.view());
   const Packet packet{.from = Incarnation(in.u64()),
                       .to = Incarnation(in.u64()),
@@ -228,23 +233,22 @@ void Detours::on_frame(const Link& from, const Frame& frame) {
                       .offset = in.u64(),
                       .received = in.u64()};
   if (!in.ok() || !from.can_relay()) {
-    context_.traces.trace({"peer.packet_dropped", from.peer().node.value()});
+    context_.traces.trace({"peer.packet_dropped", from.peer().value()});
   } else if (frame.type == FrameType::relay) {
     relay(from, frame, packet);
   } else if (packet.to == context_.config.instance.incarnation) {
-    receive({{from.peer().node, NodeId(frame.group.value()), packet.from},
-             (packet.flags & kFromAcceptor) == 0,
-             packet.stream},
-            packet, frame.body.slice(in.offset(), in.remaining()));
+    receive(
+        {{from.peer(), NodeId(frame.group.value()), packet.from}, (packet.flags & kFromAcceptor) == 0, packet.stream},
+        packet, frame.body.slice(in.offset(), in.remaining()));
   }
 }
 
-void Detours::relay(const Link& from, const Frame& frame, const Packet& packet) {
-  Link* const onward = find_link(NodeId(frame.group.value()));
-  const bool is_sent = onward != nullptr && onward != &from && onward->can_relay() && packet.from == frame.sender &&
-                       onward->send_packet(FrameType::relayed, from.peer().node, {&frame.body, 1});
+void Detours::relay(const EstablishedLink& from, const Frame& frame, const Packet& packet) {
+  EstablishedLink* const onward = find_relaying(NodeId(frame.group.value()));
+  const bool is_sent = onward != nullptr && onward != &from && packet.from == frame.sender &&
+                       onward->send_packet(FrameType::relayed, from.peer(), {&frame.body, 1});
   context_.traces.trace(
-      {is_sent ? "peer.packet_relayed" : "peer.packet_dropped", from.peer().node.value(), frame.group.value()});
+      {is_sent ? "peer.packet_relayed" : "peer.packet_dropped", from.peer().value(), frame.group.value()});
 }
 
 void Detours::receive(const Key& key, const Packet& packet, Buffer data) {

@@ -24,6 +24,7 @@
 
 namespace quorate::peer {
 
+class EstablishedLink;
 class Link;
 struct MeshContext;
 
@@ -50,7 +51,7 @@ class Detours {
                                                      env::StreamEvents& events);
 
   /// Handles a frame of type `relay` or `relayed`.
-  void on_frame(const Link& from, const Frame& frame);
+  void on_frame(const EstablishedLink& from, const Frame& frame);
   /// Ends the streams whose route is gone.
   void check_routes();
   /// From now on, no stream sends anything. Call it before the links are destroyed.
@@ -68,8 +69,10 @@ class Detours {
   };
 
   [[nodiscard]] Link* find_link(NodeId node) const;
+  /// The link to `node` if it can be part of a detour, otherwise null.
+  [[nodiscard]] EstablishedLink* find_relaying(NodeId node) const;
   [[nodiscard]] bool is_up(const Route& route) const;
-  void relay(const Link& from, const Frame& frame, const Packet& packet);
+  void relay(const EstablishedLink& from, const Frame& frame, const Packet& packet);
   void receive(const Key& key, const Packet& packet, Buffer data);
   void accept(const Key& key);
   /// `parts` are the packet's data.

@@ -3,21 +3,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/assert.h"
 #include "base/text.h"
-#include "net/peer/heartbeat.h"
 
 namespace quorate::peer {
 namespace {
-
-constexpr std::size_t kSmallMessage = 4096;
-constexpr std::size_t kBulkPart = 4;
-constexpr int kSilenceLimitsOfABusyLoop = 10;
-constexpr std::int64_t kMaxOffsetMs = 1'000'000'000'000;  // 31 years: a larger offset would overflow a Duration
-
-std::string milliseconds_text(Duration span) {
-  return std::to_string(std::chrono::duration_cast<std::chrono::milliseconds>(span).count()) + " ms";
-}
 
 /// The reason why a connection failed or ended, as text for the status.
 std::string words(const Loss& loss) {
@@ -31,62 +20,15 @@ std::string words(const Loss& loss) {
   return std::string(loss.detail);
 }
 
-std::uint64_t stamp(Instant now) { return static_cast<std::uint64_t>(now.time_since_epoch().count()); }
-
 }  // namespace
 
-void MeshContext::destroy_later(std::unique_ptr<Connection> connection) {
-  if (connection != nullptr) {
-    connection->close();
-    if (ended.empty()) {
-      loop.defer(Callback<>::to<&MeshContext::clear_ended>(this));
-    }
-    ended.push_back(std::move(connection));
-  }
-}
-
-void MeshContext::clear_ended(std::uint64_t /*token*/) { clear_in_order(ended); }
-
-std::vector<SeenStart> MeshContext::lost_starts(const Hello& hello) const {
-  if (!config.checks_history || !hello.history || hello.history->data_dir_id != config.instance.data_dir_id) {
-    return {};
-  }
-  std::vector<SeenStart> lost = hello.history->seen;
-  std::erase_if(lost, [this](const SeenStart& seen) { return !known_incarnations.own().ancestry.has_lost(seen); });
-  return lost;
-}
-
-void MeshContext::check_ancestry(const Hello& hello) {
-  for (const SeenStart& seen : lost_starts(hello)) {
-    events.on_rolled_back(hello.from, seen);
-  }
-}
-
-Link::Link(MeshContext& context, Peer peer)
-    : context_(context),
-      peer_(std::move(peer)),
-      timeout_(context.config.heartbeat_interval, context.config.silence_limit, context.wrong_suspicions) {
-  status_.node = peer_.node;
-  back_off_ = min_back_off();
-  down_since_ = context_.clock.now();
-}
+Link::Link(MeshContext& context, Peer peer) : context_(context), peer_(std::move(peer)), back_off_(min_back_off()) {}
 
 LinkStatus Link::status() const {
-  LinkStatus status = status_;
-  status.timeout = context_.config.suspects_early ? timeout_.at(context_.clock.now()) : context_.config.silence_limit;
-  if (!is_up()) {
-    status.unreachable += context_.clock.now() - down_since_;
-  }
+  LinkStatus status = established_.status();
+  status.last_error = last_error_;
+  status.damaged_frames = damaged_frames_;
   return status;
-}
-
-bool Link::can_relay() const {
-  return gossip_ && gossip_->uses_detours && context_.config.uses_detours && relay_.is_none();
-}
-
-Duration Link::busy_for() const {
-  const Instant until = last_heard_ + kHeartbeatsPerKeepalive * context_.config.heartbeat_interval;
-  return is_up() && is_busy_ ? std::max(until - context_.clock.now(), Duration()) : Duration();
 }
 
 /// After a restart both nodes connect at once, because this node waits until it has tried all peers.
@@ -138,8 +80,6 @@ Hello Link::own_hello() const {
                .offers_link = !accepted_,
                .history = std::move(history)};
 }
-
-// Connecting and handshake.
 
 /// Takes only a detour that was already up when the direct connection failed. A newer one means that the peer has just
 /// started, and a direct connection will probably work now.
@@ -199,7 +139,7 @@ void Link::handle_handshake(const Frame& frame) {
   }
   const Result<Hello> hello = decode_hello(frame.body.view());
   if (!hello) {
-    damaged(hello.error().text);
+    on_damaged(hello.error().text);
     return;
   }
   std::optional<Refusal> refusal = validate_hello(*hello, own_hello(), true);
@@ -221,7 +161,7 @@ void Link::handle_handshake(const Frame& frame) {
 void Link::handle_refusal(const Frame& frame) {
   const Result<Refusal> refusal = decode_refusal(frame.body.view());
   if (!refusal) {
-    damaged(refusal.error().text);
+    on_damaged(refusal.error().text);
     return;
   }
   trace("peer.refused_by", static_cast<std::uint64_t>(refusal->code));
@@ -317,7 +257,13 @@ void Link::challenge() {
   challenged_at_ = context_.clock.now();
   trace("peer.challenged");
   if (is_up()) {
-    send_heartbeat(FrameType::heartbeat, *challenged_at_);
+    established_.send_heartbeat(FrameType::heartbeat, *challenged_at_);
+  }
+}
+
+void Link::on_acknowledged() {
+  if (challenged_at_ && established_.has_responded_since(*challenged_at_)) {
+    end_challenge();
   }
 }
 
@@ -376,7 +322,9 @@ void Link::handle_accepted(Frame& frame) {
     handle_refusal(frame);
   } else if (frame.type != FrameType::hello && frame.sender == peer_instance_.incarnation) {
     come_up();
-    handle_established(frame);
+    if (is_up()) {  // an event handler may have excluded the peer
+      established_.on_frame(frame);
+    }
   } else {
     trace("peer.early_frame");
   }
@@ -384,84 +332,52 @@ void Link::handle_accepted(Frame& frame) {
 
 void Link::report_rejection(const LinkError& error) {
   context_.events.on_peer_tried(peer_.node);
-  status_.last_error = error;
+  last_error_ = error;
   if (std::exchange(reported_rejection_, error).text != error.text) {
     context_.events.on_peer_rejected(peer_.node, error.text);
   }
 }
 
 void Link::come_up() {
-  const Instant now = context_.clock.now();
   state_ = State::up;
-  status_.up = true;
-  status_.instance = peer_instance_;
-  status_.version = peer_version_;
-  status_.last_error = reported_rejection_ = {};
-  status_.unreachable += now - down_since_;
-  up_since_ = last_heard_ = now;
-  is_suspected_ = is_busy_ = false;
-  timeout_.on_link_up(now);
-  status_.relay = relay_;
+  timer_.cancel();
+  last_error_ = reported_rejection_ = {};
   direct_failed_at_.reset();
   failed_detours_ = 0;
-  round_trips_ = heartbeat_delays_ = {};
-  if (relay_.is_none()) {
-    start_keepalive();
-  } else {
+  refused_crossing_ = false;
+  if (!relay_.is_none()) {
     trace("peer.detour_up", relay_.value());
     probe_.start();
   }
-  next_gossip_ = now;
-  context_.gossip_changed();
-  echo_ = 0;
-  last_acknowledged_ = Instant::min();
-  refused_crossing_ = false;
-  if (!accepted_) {
-    send_heartbeat(FrameType::heartbeat, now);
-    next_heartbeat_ = now + context_.config.heartbeat_interval;
-  } else {
-    next_heartbeat_ = Instant::max();
-  }
-  arm(std::min(next_heartbeat_, check_silence(now)));
+  established_.start(*connection_, {.instance = peer_instance_,
+                                    .version = peer_version_,
+                                    .relay = relay_,
+                                    .checks_history = peer_disk_.has_value(),
+                                    .sends_heartbeats = !accepted_});
   trace("peer.link_up", peer_instance_.incarnation.value());
   context_.events.on_link_event(peer_.node, LinkEvent::established);
   context_.events.on_peer_up(peer_.node, reported_incarnation_);
   context_.events.on_peer_tried(peer_.node);
 }
 
-/// Sets the frame that another thread sends while this node's loop is blocked. The frame is a heartbeat, so that the
-/// peer responds to it. Otherwise the peer would appear to have been silent when the loop resumes.
-void Link::start_keepalive() {
-  const MeshConfig& config = context_.config;
-  const Buffer body = encode_heartbeat({.is_keepalive = true});
-  FrameBatch batch;
-  batch.add(Frame{.type = FrameType::heartbeat, .sender = config.instance.incarnation}, {&body, 1});
-  connection_->set_keepalive({.frame = Buffer::copy_of(batch.chunks().front().view()),
-                              .interval = config.heartbeat_interval / 2,
-                              .limit = kSilenceLimitsOfABusyLoop * config.silence_limit});
-}
-
 void Link::go_down(const LinkError& error, bool backs_off) {
   const bool was_up = state_ == State::up;
   context_.destroy_later(std::move(connection_));
-  batch_.clear();
+  if (was_up) {
+    established_.stop();
+  }
   state_ = State::waiting;
   has_tried_address_ = true;
-  status_.up = false;
-  status_.relay = NodeId();
-  gossip_.reset();
   probe_.stop();
-  status_.last_error = error;
+  last_error_ = error;
   timer_.cancel();
-  if (was_up && context_.clock.now() - up_since_ >= context_.config.reconnect_max) {
+  if (was_up && context_.clock.now() - established_.up_since() >= context_.config.reconnect_max) {
     back_off_ = min_back_off();  // the link was stable for a while, so reset the backoff
   }
   schedule_connect(backs_off);
   end_challenge();
   if (was_up) {
     context_.gossip_changed();
-    ++status_.losses;
-    down_since_ = context_.clock.now();
     trace("peer.link_down", peer_instance_.incarnation.value());
     context_.events.on_peer_down(peer_.node, reported_incarnation_, error.text);
   }
@@ -479,7 +395,7 @@ void Link::schedule_connect(bool backs_off) {
 
 void Link::on_lost(Connection& /*connection*/, const Loss& loss) {
   if (loss.by_damage) {
-    damaged(loss.detail);
+    on_damaged(loss.detail);
     return;
   }
   if (loss.is_foreign) {
@@ -498,35 +414,28 @@ void Link::on_lost(Connection& /*connection*/, const Loss& loss) {
   go_down({words(loss)}, false);
 }
 
-void Link::damaged(std::string_view what) {
-  ++status_.damaged_frames;
+void Link::on_damaged(std::string_view what) {
+  ++damaged_frames_;
   trace("peer.damaged_frame");
   go_down({"damaged: " + std::string(what)}, false);
 }
 
-// Established link.
+void Link::on_silent(Duration silence) {
+  note_unreachable();
+  go_down({"silent for " + std::to_string(silence / std::chrono::milliseconds(1)) + " ms"}, false);
+}
 
-void Link::on_bytes_received(Connection& /*connection*/, std::size_t bytes) {
-  status_.received_bytes += bytes;
-  if (state_ != State::up) {
-    return;
-  }
-  const Instant now = context_.clock.now();
-  const Duration silence = now - std::exchange(last_heard_, now);
-  context_.last_heard = now;
-  if (silence > context_.config.heartbeat_interval) {
-    timeout_.on_delay(now, silence - context_.config.heartbeat_interval);
-  }
-  if (std::exchange(is_suspected_, false)) {
-    ++status_.wrong_suspicions;
-    trace("peer.suspicion_wrong");
-    timeout_.on_wrong_suspicion(now, silence);
+void Link::on_late_refusal(const Frame& frame) {
+  if (decode_refusal(frame.body.view()).value_or(Refusal()).has_divergence()) {
+    handle_refusal(frame);
+  } else {
+    go_down({"closed by the other side"}, false);  // the peer has accepted a newer connection
   }
 }
 
 void Link::on_frame(Connection& /*connection*/, Frame& frame) {
   switch (state_) {
-    case State::up: handle_established(frame); return;
+    case State::up: established_.on_frame(frame); return;
     case State::accepted: handle_accepted(frame); return;
     // While the peer's instance is being recorded, all frames are ignored. That includes a refusal, because the peer
     // closes the connection after it anyway.
@@ -535,187 +444,6 @@ void Link::on_frame(Connection& /*connection*/, Frame& frame) {
     case State::connecting:
     case State::handshaking:
     case State::closed: handle_handshake(frame); return;
-  }
-}
-
-void Link::handle_established(Frame& frame) {
-  if (frame.sender != peer_instance_.incarnation) {
-    ++status_.stale_frames;  // sent by an earlier instance of the peer, or by one that did no handshake
-    trace("peer.stale_frame", frame.sender.value());
-    return;
-  }
-  is_busy_ = false;
-  switch (frame.type) {
-    case FrameType::message: deliver(frame); return;
-    case FrameType::heartbeat:
-    case FrameType::heartbeat_response: handle_heartbeat(frame); return;
-    case FrameType::relay:
-    case FrameType::relayed: context_.detours->on_frame(*this, frame); return;
-    case FrameType::probe: return;  // a late echo
-    case FrameType::hello:          // a duplicate
-      trace("peer.repeated_hello");
-      return;
-    case FrameType::refusal:
-      if (decode_refusal(frame.body.view()).value_or(Refusal()).has_divergence()) {
-        handle_refusal(frame);
-      } else {
-        go_down({"closed by the other side"}, false);  // the peer has accepted a newer connection
-      }
-      return;
-    case FrameType::members_request:
-    case FrameType::members: damaged("a members request or response on an established link"); return;
-  }
-}
-
-void Link::deliver(Frame& frame) {
-  if (frame.channel < static_cast<std::uint8_t>(Channel::consensus) ||
-      frame.channel > static_cast<std::uint8_t>(Channel::repairing)) {
-    damaged("a message for unknown channel " + std::to_string(frame.channel));
-    return;
-  }
-  context_.events.on_message(peer_.node, static_cast<Channel>(frame.channel), frame.group, std::move(frame.body));
-}
-
-void Link::handle_heartbeat(const Frame& frame) {
-  const Instant now = context_.clock.now();
-  const std::optional<Heartbeat> heartbeat = decode_heartbeat(frame.body.view());
-  if (!heartbeat) {
-    damaged("a heartbeat that is too short");
-    return;
-  }
-  is_busy_ = heartbeat->is_keepalive;
-  Duration max_delay = context_.config.silence_limit;
-  if (heartbeat->disk && peer_disk_) {
-    context_.known_incarnations.note_progress(peer_.node, *heartbeat->disk);
-  }
-  const std::uint64_t elapsed = stamp(now) - heartbeat->echo;
-  if (heartbeat->echo != 0 && heartbeat->echo <= stamp(now) && heartbeat->held <= elapsed) {
-    last_acknowledged_ = std::max(last_acknowledged_, now - Duration(static_cast<Duration::rep>(elapsed)));
-    if (challenged_at_ && has_responded_since(*challenged_at_)) {
-      end_challenge();
-    }
-    max_delay = status_.round_trip = Duration(static_cast<Duration::rep>(elapsed - heartbeat->held));
-    status_.round_trips.add(status_.round_trip);
-    round_trips_.add(status_.round_trip);
-    timeout_.on_delay(now, status_.round_trip);
-    if (heartbeat->wall_ms) {
-      const auto ahead =
-          static_cast<std::int64_t>(*heartbeat->wall_ms - static_cast<std::uint64_t>(context_.clock.wall().unix_ms));
-      status_.clock_offset =
-          std::chrono::milliseconds(std::clamp(ahead, -kMaxOffsetMs, kMaxOffsetMs)) + status_.round_trip / 2;
-    }
-  }
-  if (heartbeat->wall_ms && !heartbeat->is_keepalive) {
-    status_.clock = ClockReading{{static_cast<std::int64_t>(*heartbeat->wall_ms)}, now, max_delay};
-  }
-  echo_ = heartbeat->sent_at;
-  echo_since_ = now;
-  // A peer that sends heartbeats and reads nothing must not make the queue grow without limit.
-  const bool is_full = batch_.bytes() + connection_->unsent_bytes() > context_.config.max_queue_bytes;
-  if (frame.type == FrameType::heartbeat && !is_full) {
-    send_heartbeat(FrameType::heartbeat_response, now);
-  }
-  if (!heartbeat->gossip.empty() && context_.config.gossips) {
-    handle_gossip(heartbeat->gossip, heartbeat->sent_at);
-  }
-}
-
-void Link::handle_gossip(ByteView bytes, std::uint64_t sent_at) {
-  std::optional<Gossip> gossip = decode_gossip(bytes);
-  if (!gossip || (gossip_ && sent_at < gossip_sent_at_)) {
-    return;
-  }
-  if (!gossip_) {
-    context_.gossip_changed();  // can_relay() may have become true
-  }
-  gossip_ = std::move(gossip);
-  gossip_sent_at_ = sent_at;
-  gossip_received_at_ = context_.clock.now();
-  context_.events.on_gossip(peer_.node);
-  context_.detours->check_routes();  // last, because it may end this link too
-}
-
-void Link::send_gossip() {
-  if (is_up() && has_room(Channel::service, kSmallMessage)) {
-    next_gossip_ = context_.clock.now();
-    send_heartbeat(FrameType::heartbeat, next_gossip_);
-  }
-}
-
-/// Sends a heartbeat or a response to one. `sent_at` uses this node's monotonic clock; the peer only echoes the value.
-void Link::send_heartbeat(FrameType type, Instant now) {
-  std::string gossip;
-  if (context_.config.gossips && now >= next_gossip_) {
-    gossip = encode_gossip(context_.mesh->own_gossip());
-    next_gossip_ = now + context_.gossip_slowdown * context_.config.silence_limit;
-  }
-  const DiskProgress disk = context_.known_incarnations.own().ancestry.progress();
-  const Buffer part = encode_heartbeat({.sent_at = stamp(now),
-                                        .echo = echo_,
-                                        .held = echo_ == 0 ? 0 : stamp(now) - stamp(echo_since_),
-                                        .wall_ms = static_cast<std::uint64_t>(context_.clock.wall().unix_ms),
-                                        .gossip = gossip,
-                                        .disk = peer_disk_ ? std::optional(disk) : std::nullopt});
-  batch_.add(Frame{.type = type, .sender = context_.config.instance.incarnation}, {&part, 1});
-  request_flush();
-}
-
-/// True if the message fits into the send queue, which all groups share. Entries and snapshots can be resent, so they
-/// may use only part of it. The rest is reserved for heartbeats and forwarded requests, which must not be dropped.
-bool Link::has_room(Channel channel, std::size_t bytes) const {
-  const std::size_t limit = context_.config.max_queue_bytes;
-  const std::size_t queued = batch_.bytes() + connection_->unsent_bytes();
-  if (channel != Channel::service && bytes > kSmallMessage && queued > 0 &&
-      queued + bytes + kFrameHeaderBytes > limit / kBulkPart) {
-    return false;
-  }
-  return queued + bytes + kFrameHeaderBytes <= limit;
-}
-
-bool Link::send(Channel channel, GroupId group, std::span<const Buffer> parts) {
-  std::size_t bytes = 0;
-  for (const Buffer& part : parts) {
-    bytes += part.size();
-  }
-  if (!is_up() || bytes > context_.config.max_frame_bytes || !has_room(channel, bytes)) {
-    ++status_.dropped_frames;
-    trace(is_up() ? "peer.queue_full" : "peer.sent_while_down", bytes);
-    return false;
-  }
-  batch_.add(Frame{.type = FrameType::message,
-                   .channel = static_cast<std::uint8_t>(channel),
-                   .group = group,
-                   .sender = context_.config.instance.incarnation},
-             parts);
-  request_flush();
-  return true;
-}
-
-/// The packets of other members may use only half of the queue.
-bool Link::send_packet(FrameType type, NodeId node, std::span<const Buffer> parts) {
-  const std::size_t limit = context_.config.max_queue_bytes / (type == FrameType::relayed ? 2 : 1);
-  if (!is_up() || batch_.bytes() + connection_->unsent_bytes() > limit) {
-    ++status_.dropped_frames;
-    return false;
-  }
-  batch_.add(Frame{.type = type, .group = GroupId(node.value()), .sender = context_.config.instance.incarnation},
-             parts);
-  request_flush();
-  return true;
-}
-
-void Link::request_flush() {
-  if (!flush_requested_) {
-    flush_requested_ = true;
-    context_.loop.defer(Callback<>::to<&Link::flush>(this));
-  }
-}
-
-void Link::flush(std::uint64_t /*token*/) {
-  flush_requested_ = false;
-  if (is_up()) {
-    status_.sent_bytes += batch_.bytes();
-    connection_->send(batch_);
   }
 }
 
@@ -728,49 +456,8 @@ void Link::on_timer(std::uint64_t /*token*/) {
   if (state_ == State::connecting && connection_->is_opening_within_limits()) {
     return;
   }
-  if (state_ != State::up) {
-    note_unreachable();
-    go_down({state_ == State::connecting ? "timed out" : "connected, but does not respond"}, false);
-    return;
-  }
-  const Instant now = context_.clock.now();
-  // Measure the silence up to the timer's deadline, not up to `now`. All frames that arrived by the deadline have been
-  // read, but later ones may still be waiting in the socket if the loop was busy.
-  if (timer_.deadline() - last_heard_ >= context_.config.silence_limit) {
-    note_unreachable();
-    go_down({"silent for " + milliseconds_text(now - last_heard_)}, false);
-    return;
-  }
-  timeout_.on_delay(now, now - timer_.deadline());
-  if (now >= next_heartbeat_) {
-    status_.late_heartbeats += now - next_heartbeat_ > context_.config.heartbeat_interval ? 1 : 0;
-    heartbeat_delays_.add(now - next_heartbeat_);
-    send_heartbeat(FrameType::heartbeat, now);
-    next_heartbeat_ = now + context_.config.heartbeat_interval;
-  }
-  arm(std::min(next_heartbeat_, check_silence(now)));
-}
-
-/// There are two cases in which a silent peer is not suspected:
-/// - This node was itself paused. It notices that, because its timer should fire every heartbeat interval, and it
-///   extends the timeout by more than the length of the pause.
-/// - This node hears from no other peer either. It is probably partitioned itself, and could not be elected anyway.
-Instant Link::check_silence(Instant now) {
-  const MeshConfig& config = context_.config;
-  const Instant down_at = last_heard_ + config.silence_limit;
-  if (!config.suspects_early) {
-    return down_at;
-  }
-  const Instant next_check = std::min(down_at, now + config.heartbeat_interval);
-  if (const Instant suspect_at = last_heard_ + timeout_.at(now); now < suspect_at) {
-    return std::min(next_check, suspect_at);
-  }
-  const bool hears_others = context_.last_heard - last_heard_ > 5 * config.heartbeat_interval / 4;
-  if (hears_others && !std::exchange(is_suspected_, true)) {
-    trace("peer.suspected");
-    context_.events.on_peer_suspected(peer_.node);
-  }
-  return next_check;
+  note_unreachable();
+  go_down({state_ == State::connecting ? "timed out" : "connected, but does not respond"}, false);
 }
 
 void Link::trace(std::string_view name, std::uint64_t b) const {

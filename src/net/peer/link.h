@@ -1,5 +1,6 @@
 #pragma once
-// The link to one peer: connects or waits for a connection, does the handshake, carries messages, and detects silence.
+// The link to one peer: connects or waits for a connection, and does the handshake. It then lends the connection to
+// its EstablishedLink, which carries the messages.
 //
 //           connect              opened, hello               their hello             their instance is recorded
 //  waiting ---------> connecting -------------> handshaking -------------> recording --------------------------> up
@@ -13,73 +14,28 @@
 // After a direct connection has failed, the next attempt takes a detour if there is one. The states are the same.
 //
 // Invariants:
-// 1. Messages are delivered only while the link is up, and only from the instance that did the handshake.
-// 2. At most max_queue_bytes wait to be sent.
-// 3. on_peer_up and on_peer_down alternate.
-// 4. Another process of the peer can take over the link only after the current process's connection has ended.
+// 1. The EstablishedLink runs exactly while the state is `up`.
+// 2. on_peer_up and on_peer_down alternate.
+// 3. Another process of the peer can take over the link only after the current process's connection has ended.
 // Owned by the mesh, on the loop.
 
 #include <cstdint>
 #include <memory>
 #include <optional>
-#include <span>
 #include <string>
-#include <vector>
 
 #include "env/timer.h"
-#include "net/peer/adaptive_timeout.h"
 #include "net/peer/connection.h"
 #include "net/peer/detours.h"
 #include "net/peer/direct_probe.h"
+#include "net/peer/established_link.h"
 #include "net/peer/frame.h"
 #include "net/peer/handshake.h"
 #include "net/peer/mesh.h"
-#include "net/peer/recent_median.h"
 
 namespace quorate::peer {
 
-/// Destroys the elements from first to last. The order of vector::clear() differs between standard libraries. Peers see
-/// connections close in that order, so it would make a simulator run depend on the library.
-template <class Element>
-void clear_in_order(std::vector<std::unique_ptr<Element>>& list) {
-  for (std::unique_ptr<Element>& element : list) {
-    element.reset();
-  }
-  list.clear();
-}
-
-/// The state and dependencies that all links of a node share.
-struct MeshContext {
-  const MeshConfig config;
-  env::Loop& loop;
-  const env::Clock& clock;
-  env::Entropy& entropy;
-  env::Transport& transport;
-  KnownIncarnations& known_incarnations;
-  MeshEvents& events;
-  TraceSink& traces;
-  std::vector<std::unique_ptr<Connection>> ended;  ///< closed connections, destroyed at the end of the loop iteration
-  Version cluster_version = 0;                     ///< peers with an older running version are refused
-  Instant last_heard{};                            ///< when any link last received bytes
-  RecentMaximum wrong_suspicions{AdaptiveTimeout::kMistakeWindow * config.silence_limit};
-  Callback<> revalidate_held{};  ///< resumes the handshakes that wait for the outcome of a Link::challenge()
-  Callback<> gossip_changed{};   ///< sends this node's gossip to all peers at the end of the loop iteration
-  const Mesh* mesh = nullptr;
-  Detours* detours = nullptr;
-  /// Gossip lists all links, and goes to all peers. A node with many peers therefore sends it less often, so that its
-  /// traffic grows only linearly: its intervals are multiplied by this.
-  Duration::rep gossip_slowdown = 1;
-
-  /// Keeps a closed connection, which may still be running its own callback, until the end of the loop iteration.
-  void destroy_later(std::unique_ptr<Connection> connection);
-  void clear_ended(std::uint64_t token);
-  /// The starts of this disk that the sender has seen, and that this disk has lost.
-  [[nodiscard]] std::vector<SeenStart> lost_starts(const Hello& hello) const;
-  /// Compares the starts that the sender has seen with this disk's ancestry, and reports a rollback.
-  void check_ancestry(const Hello& hello);
-};
-
-class Link final : public ConnectionOwner {
+class Link final : public ConnectionOwner, private EstablishedLinkOwner {
  public:
   Link(MeshContext& context, Peer peer);
 
@@ -90,11 +46,6 @@ class Link final : public ConnectionOwner {
   void close();
   /// See Mesh::exclude().
   void exclude(const Refusal& refusal);
-  bool send(Channel channel, GroupId group, std::span<const Buffer> parts);
-
-  /// Sends a packet of a detour in a frame of type `relay` or `relayed`. `node` is its target or its origin.
-  bool send_packet(FrameType type, NodeId node, std::span<const Buffer> parts);
-  void send_gossip();
 
   /// The hello that this node sends to the peer.
   [[nodiscard]] Hello own_hello() const;
@@ -113,8 +64,6 @@ class Link final : public ConnectionOwner {
   /// Sends a heartbeat to check that the connected process is still alive. MeshContext::revalidate_held is called when
   /// the process responds or its connection ends.
   void challenge();
-  /// True if the connected process has responded to a heartbeat that was sent at `time` or later.
-  [[nodiscard]] bool has_responded_since(Instant time) const { return is_up() && last_acknowledged_ >= time; }
   /// Takes over an accepted connection whose hello was accepted.
   void adopt(std::unique_ptr<Connection> connection, const Hello& hello);
   /// Continues the handshake once this node has durably recorded the peer's incarnation (known_incarnations.h).
@@ -125,29 +74,24 @@ class Link final : public ConnectionOwner {
 
   [[nodiscard]] const Peer& peer() const { return peer_; }
   [[nodiscard]] bool is_up() const { return state_ == State::up; }
-  [[nodiscard]] bool checks_history() const { return is_up() && peer_disk_.has_value(); }
-  [[nodiscard]] Instant up_since() const { return up_since_; }
   [[nodiscard]] Incarnation incarnation() const { return peer_instance_.incarnation; }
-  /// See LinkSummary::round_trip.
-  [[nodiscard]] Duration round_trip() const { return round_trips_.get() + heartbeat_delays_.get(); }
-  /// See LinkSummary::can_relay. It implies that gossip() is not null.
-  [[nodiscard]] bool can_relay() const;
-  /// See Mesh::gossip_of().
-  [[nodiscard]] const Gossip* gossip() const { return gossip_ ? &*gossip_ : nullptr; }
-  [[nodiscard]] Instant gossip_received_at() const { return gossip_received_at_; }
-  /// See Mesh::busy_for().
-  [[nodiscard]] Duration busy_for() const;
+  [[nodiscard]] EstablishedLink& established() { return established_; }
   [[nodiscard]] LinkStatus status() const;
 
  private:
   enum class State : std::uint8_t { waiting, connecting, handshaking, recording, accepted, up, closed };
 
   void on_connected(Connection& connection) override;
-  void on_bytes_received(Connection& connection, std::size_t bytes) override;
+  void on_bytes_received(Connection& /*connection*/, std::size_t bytes) override {
+    established_.on_bytes_received(bytes);
+  }
   void on_frame(Connection& connection, Frame& frame) override;
   void on_lost(Connection& connection, const Loss& loss) override;
+  void on_acknowledged() override;
+  void on_silent(Duration silence) override;
+  void on_damaged(std::string_view what) override;
+  void on_late_refusal(const Frame& frame) override;
 
-  [[nodiscard]] bool has_room(Channel channel, std::size_t bytes) const;
   [[nodiscard]] bool connects_first() const { return context_.config.self < peer_.node; }
   [[nodiscard]] Duration min_back_off() const;
   void connect(std::uint64_t token);
@@ -161,33 +105,22 @@ class Link final : public ConnectionOwner {
   void handle_accepted(Frame& frame);
   /// Writes the peer's ProcessInstance to disk. The handshake continues only when that write is durable.
   void record_instance(const Hello& hello);
-  void handle_established(Frame& frame);
-  void deliver(Frame& frame);
-  void handle_heartbeat(const Frame& frame);
-  void handle_gossip(ByteView bytes, std::uint64_t sent_at);
-  void send_heartbeat(FrameType type, Instant now);
   void come_up();
-  void start_keepalive();
   void end_challenge();
   /// Closes the connection. `backs_off`: use the maximum backoff, because an early retry cannot succeed.
   void go_down(const LinkError& error, bool backs_off);
-  void damaged(std::string_view what);
   void schedule_connect(bool backs_off);
   void arm(Instant deadline);
   void on_timer(std::uint64_t token);
-  /// Suspects the peer if it has been silent for too long. Returns the time of the next check.
-  [[nodiscard]] Instant check_silence(Instant now);
-  void request_flush();
-  void flush(std::uint64_t token);
   void trace(std::string_view name, std::uint64_t b = 0) const;
 
   MeshContext& context_;
   Peer peer_;
-  LinkStatus status_;
   State state_ = State::waiting;
   std::unique_ptr<Connection> connection_;
-  FrameBatch batch_;  ///< the frames of this loop iteration
-  bool flush_requested_ = false;
+  EstablishedLink established_{context_, peer_.node, *this};
+  LinkError last_error_;
+  std::uint64_t damaged_frames_ = 0;
 
   ProcessInstance peer_instance_;     ///< the newest instance of the peer that did a handshake
   Version peer_version_ = 0;          ///< the version that the peer's process runs as
@@ -201,30 +134,12 @@ class Link final : public ConnectionOwner {
   std::optional<Refusal> exclusion_;       ///< applies to `peer_instance_`
   LinkError reported_rejection_;
   std::optional<Instant> challenged_at_;
-  Instant last_acknowledged_ = Instant::min();  ///< send time of the latest heartbeat that the peer has acknowledged
 
-  /// `connect_timer_` is armed only while the link is waiting, and `timer_` only while it has a connection.
+  /// `connect_timer_` is armed only while the link is waiting, and `timer_` only until its connection is up.
   env::Timer connect_timer_{context_.loop, Callback<>::to<&Link::connect>(this)};
   env::Timer timer_{context_.loop, Callback<>::to<&Link::on_timer>(this)};
-  AdaptiveTimeout timeout_;
   bool has_tried_address_ = false;
-  bool is_suspected_ = false;
-  bool is_busy_ = false;  ///< the peer's last frame was a keepalive
   Duration back_off_{};
-  Instant up_since_;
-  Instant down_since_;
-  Instant last_heard_;
-  Instant next_heartbeat_;
-  std::uint64_t echo_ = 0;  ///< the peer's timestamp, to echo in the next heartbeat; 0: none
-  Instant echo_since_;      ///< when that timestamp arrived
-  RecentMedian round_trips_;
-  /// How late this node sends its heartbeats. If it is starved of CPU, the round trips alone do not show that.
-  RecentMedian heartbeat_delays_;
-
-  std::optional<Gossip> gossip_;      ///< the peer's; set only while the link is up
-  std::uint64_t gossip_sent_at_ = 0;  ///< on the peer's clock
-  Instant gossip_received_at_;
-  Instant next_gossip_;
 
   NodeId relay_;                             ///< of the current connection; none if that is direct
   std::optional<Instant> direct_failed_at_;  ///< set if the next attempt may take a detour

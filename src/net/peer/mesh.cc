@@ -83,8 +83,8 @@ class NodeMesh final : public Mesh, private env::AcceptEvents, private Connectio
     }
   }
   [[nodiscard]] bool checks_history_with(NodeId node) const override {
-    const Link* link = find(node);
-    return link != nullptr && link->checks_history();
+    Link* link = find(node);
+    return link != nullptr && link->established().checks_history();
   }
   void set_cluster_version(Version version) override { context_.cluster_version = version; }
   void on_incarnation_recorded(NodeId node) override {
@@ -94,22 +94,23 @@ class NodeMesh final : public Mesh, private env::AcceptEvents, private Connectio
   }
   bool send(NodeId to, Channel channel, GroupId group, std::span<const Buffer> parts) override {
     Link* link = find(to);
-    return link != nullptr && link->send(channel, group, parts);
+    return link != nullptr && link->established().send(channel, group, parts);
   }
   [[nodiscard]] bool is_up(NodeId node) const override {
     const Link* link = find(node);
     return link != nullptr && link->is_up();
   }
   [[nodiscard]] std::optional<Instant> up_since(NodeId node) const override {
-    const Link* link = find(node);
-    return link != nullptr && link->is_up() ? std::optional(link->up_since()) : std::nullopt;
+    Link* link = find(node);
+    return link != nullptr && link->is_up() ? std::optional(link->established().up_since()) : std::nullopt;
   }
   [[nodiscard]] Duration busy_for(NodeId node) const override {
-    const Link* link = find(node);
-    return link != nullptr ? link->busy_for() : Duration();
+    Link* link = find(node);
+    return link != nullptr ? link->established().busy_for() : Duration();
   }
   [[nodiscard]] bool has_busy_peer() const override {
-    return std::ranges::any_of(links_, [](const std::unique_ptr<Link>& link) { return link->busy_for() > Duration(); });
+    return std::ranges::any_of(
+        links_, [](const std::unique_ptr<Link>& link) { return link->established().busy_for() > Duration(); });
   }
   [[nodiscard]] std::vector<LinkStatus> links() const override {
     std::vector<LinkStatus> result;
@@ -126,8 +127,8 @@ class NodeMesh final : public Mesh, private env::AcceptEvents, private Connectio
   }
   [[nodiscard]] Gossip own_gossip() const override;
   [[nodiscard]] const Gossip* gossip_of(NodeId node) const override {
-    const Link* link = find(node);
-    return link != nullptr ? link->gossip() : nullptr;
+    Link* link = find(node);
+    return link != nullptr ? link->established().gossip() : nullptr;
   }
 
  private:
@@ -261,8 +262,8 @@ Gossip NodeMesh::own_gossip() const {
   Gossip gossip{.uses_detours = context_.config.uses_detours, .condition = condition_};
   for (const std::unique_ptr<Link>& link : links_) {
     if (link->is_up()) {
-      gossip.links.push_back({link->peer().node, link->incarnation(), link->round_trip(),
-                              context_.clock.now() - link->up_since(), link->can_relay()});
+      gossip.links.push_back({link->peer().node, link->incarnation(), link->established().round_trip(),
+                              context_.clock.now() - link->established().up_since(), link->established().can_relay()});
     }
   }
   std::ranges::sort(gossip.links, {}, &LinkSummary::node);
@@ -289,7 +290,7 @@ void NodeMesh::on_gossip_changed(std::uint64_t /*token*/) {
 void NodeMesh::send_gossip(std::uint64_t /*token*/) {
   next_gossip_ = context_.clock.now() + (context_.gossip_slowdown - 1) * context_.config.heartbeat_interval;
   for (const std::unique_ptr<Link>& link : links_) {
-    link->send_gossip();
+    link->established().send_gossip();
   }
 }
 
@@ -299,7 +300,7 @@ void NodeMesh::handle_hello(Arrival& arrival, const Hello& hello) {
   Link* const link = find(hello.from);
   const bool was_held = std::exchange(arrival.held, std::nullopt).has_value();
   if (link != nullptr && hello.cluster == context_.config.cluster && link->is_contested_by(hello)) {
-    if (was_held && link->has_responded_since(arrival.held_since)) {
+    if (was_held && link->established().has_responded_since(arrival.held_since)) {
       refuse(arrival, hello, duplicate_refusal(hello.from, context_.config.self));
       return;
     }
