@@ -77,6 +77,12 @@ class CheckTree(unittest.TestCase):
     def test_accepts_ordinary_text(self):
         self.assertEqual(check_tree.check_text("a.cc", "int home;  // see src/wo" "rk/x.h and /tmp\n"), [])
 
+    def test_rejects_decisions_that_read_messages(self):
+        for line in ['done.error().text.contains("refused")', "error->text.find(';')", 'reason == "removed"', 'line.contains("lost data")']:
+            self.assertIn("reads a message", check_tree.check_text("src/a.cc", line + "\n")[0])
+            self.assertEqual(check_tree.check_text("src/a_test.cc", line + "\n"), [])
+        self.assertEqual(check_tree.check_text("src/a.cc", 'if (url.starts_with("unix:")) print(error.text);\n'), [])
+
     def test_rejects_what_has_no_place(self):
         self.one("// TO" + "DO: later\n", "a.cc:1", "finish it")
         self.one('auto path = "/wo' + 'rk/main";\n', "path of one machine")

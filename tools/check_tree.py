@@ -2,7 +2,7 @@
 """Rules for all files of the tree, whatever their content. Prints one line per violation; exit code 1 if there is any.
 
 No binaries and no large files (except recorded data directories and small pictures), no absolute paths of a machine, no marks of unfinished
-work, no conflict markers. Text ends in one newline and has no trailing blanks.
+work, no conflict markers. Text ends in one newline and has no trailing blanks. No code searches the text of an error.
 """
 
 import pathlib
@@ -18,11 +18,26 @@ RECORDED = re.compile(r"(^|/)(testdata|seeds|recorded)/")  # inputs of tests: an
 UNFINISHED = re.compile(r"\b(TO" r"DO|FIX" r"ME|XX" r"X|HA" r"CK)\b")
 MACHINE_PATH = re.compile(r"(?<![\w.])/(wo" r"rk/|tm" r"p/build|home/\w|root/\w|Users/\w)")
 CONFLICT = re.compile(r"^(<{7}|>{7}) ")
+PROGRAM = re.compile(r"(src|apps|include)/(?!.*_test\.).*\.(cc|h|js)")
+SEARCH = r"""(\.(contains|r?find|starts_with|ends_with|substr|includes|startsWith|endsWith|indexOf|match)\(| [=!]==? ["'])"""
+MESSAGE = r"((error|refusal|reason|stopped|notice)(\(\))?(\.|->)(text|message)|\b(reason|headline)|\.(cause|without_advice|what)\(\)|strerror\(\w+\)\)?)"
+PHRASE = r"""(\.(contains|r?find|starts_with|ends_with)\(| [=!]= )"[^"]*[a-z]:? [a-z]+\b"""
+READS_MESSAGE = re.compile(f"{MESSAGE}{SEARCH}|{PHRASE}")
+# These files read text that is not one of our errors, or that comes without a code.
+READS_OTHER_TEXT = {
+    "src/consensus/multipaxos/describe.cc",  # the notation of scenarios
+    "src/consensus/replicated_log/describe.cc",
+    "src/node/health/link_refusals.cc",  # reports of version 0.4
+    "src/server/command_line/command_line.cc",  # errors of CLI11
+    "src/server/serve.cc",  # looks for a path, in order not to print it twice
+    "src/zookeeper/migration/ensemble_client.cc",  # ZooKeeper's four-letter words
+}
 
 
 def check_text(name, text):
     """The violations of one text file."""
     found = []
+    needs_codes = PROGRAM.fullmatch(name) and name not in READS_OTHER_TEXT
     for number, line in enumerate(text.splitlines(), 1):
         where = f"{name}:{number}"
         if match := UNFINISHED.search(line):
@@ -31,6 +46,8 @@ def check_text(name, text):
             found.append(f"{where}: a path of one machine")
         if CONFLICT.match(line):
             found.append(f"{where}: leftover of a merge")
+        if needs_codes and READS_MESSAGE.search(line):
+            found.append(f"{where}: reads a message; use a code or a field (docs/internals/decisions/error-codes.md)")
         if line != line.rstrip() and not name.endswith(".md"):
             found.append(f"{where}: trailing blanks")
     if text and not text.endswith("\n"):
