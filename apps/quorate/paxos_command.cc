@@ -18,7 +18,7 @@ namespace {
 constexpr std::string_view kRegisterCommand = "quorate paxos";
 
 struct RegisterOptions {
-  std::string endpoints = "127.0.0.1:2379";
+  std::string endpoints = default_endpoint();
   std::string key;
   std::string value;
 };

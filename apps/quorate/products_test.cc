@@ -50,7 +50,7 @@ TEST_F(ProductsTest, FlagsHavePriorityOverZooCfg) {
   EXPECT_EQ(options_.member.data_dir, "/data/quorate");
   EventLog log(LogFormat::json, "fatal", {});
   ASSERT_TRUE(zookeeper_->complete(options_, log));
-  EXPECT_EQ(urls_text(options_.clients.listen_urls), "unix:///data/etcd.sock");
+  EXPECT_EQ(server::urls_text(options_.clients.listen_urls), "unix:///data/etcd.sock");
 }
 
 }  // namespace

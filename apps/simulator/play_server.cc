@@ -4,10 +4,8 @@
 #include <span>
 #include <utility>
 
-#include <arpa/inet.h>
-
 #include "base/embedded_text.h"
-#include "env/posix/address.h"
+#include "env/address.h"
 #include "env/posix/loop.h"
 #include "env/posix/tcp_transport.h"
 #include "server/command_line/output.h"
@@ -30,18 +28,13 @@ constexpr std::string_view kPolicy =
 
 posix::EventLoop* g_loop = nullptr;  // a signal stops this loop
 
-bool is_ip_address(const std::string& host) {
-  unsigned char bytes[16];
-  return ::inet_pton(AF_INET, host.c_str(), bytes) == 1 || ::inet_pton(AF_INET6, host.c_str(), bytes) == 1;
-}
-
 rpc::HttpResponse refusal(int status, std::string text) { return {.status = status, .body = std::move(text) + "\n"}; }
 
 }  // namespace
 
 rpc::HttpResponse PlayServer::make_response(const rpc::HttpRequest& request) {
-  const std::string host = posix::host_of(request.header("host"));
-  if (host != "localhost" && host != host_ && !is_ip_address(host)) {
+  const std::string_view host = env::host_of(request.header("host"));
+  if (host != "localhost" && host != host_ && !env::is_ip(host)) {
     return refusal(403, "The playground is served only for localhost, IP addresses and the host of --listen.");
   }
   if (request.method != "GET") {
@@ -81,15 +74,15 @@ int serve_play_ui(const std::string& address) {
   if (!loop) {
     return print_error("quorate sim", loop.error().text);
   }
-  PlayServer handler(posix::host_of(address));
+  PlayServer handler{std::string(env::host_of(address))};
   server::UnimplementedHandler no_grpc;
   server::ClientListener clients({}, no_grpc, handler, **loop, **loop, kMaxConnections, nullptr);
   posix::TcpTransport transport(**loop);
   if (const Status listening = transport.listen(address, clients); !listening) {
     return print_error("quorate sim", "--listen " + address + ": " + listening.error().text);
   }
-  const std::string bound_address = address.substr(0, address.rfind(':') + 1) + std::to_string(transport.last_port());
-  print_line("Lessons and playground: http://" + bound_address + "/ (press Ctrl-C to stop)");
+  const env::Address bound{std::string(env::host_of(address)), transport.last_port()};
+  print_line("Lessons and playground: http://" + bound.text() + "/ (press Ctrl-C to stop)");
   std::fflush(stdout);
   g_loop = loop->get();
   for (const int signal : {SIGINT, SIGTERM}) {

@@ -34,7 +34,7 @@ struct SimOptions {
   std::string protocol;  ///< empty: not given
   bool is_verbose = false;
   std::string scenario;
-  std::string listen = "127.0.0.1:7007";  ///< the address of the playground
+  std::string listen = with_loopback_host("7007");  ///< the address of the playground
   double shrink_cpu_seconds = 20;
   RunOverrides overrides;
 };

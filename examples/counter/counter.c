@@ -36,7 +36,7 @@ static bool query(const void* state, const char* text, size_t size, quorate_io* 
 
 int main(int count, char** words) {
   const char* name = count > 1 ? words[1] : "";
-  const quorate_member members[] = {{"a", "127.0.0.1:7001"}, {"b", "127.0.0.1:7002"}, {"c", "127.0.0.1:7003"}};
+  const quorate_member members[] = {{"a", "localhost:7001"}, {"b", "localhost:7002"}, {"c", "localhost:7003"}};
   const quorate_options options = {
       .size = sizeof options, .name = name, .directory = name, .members = members, .member_count = 3};
   const quorate_state_machine functions = {.size = sizeof functions,

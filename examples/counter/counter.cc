@@ -9,7 +9,7 @@
 int main(int count, char** words) {
   const std::string name = count > 1 ? words[1] : "";
   const quorate::Options options{
-      name, name, {{"a", "127.0.0.1:7001"}, {"b", "127.0.0.1:7002"}, {"c", "127.0.0.1:7003"}}};
+      name, name, {{"a", "localhost:7001"}, {"b", "localhost:7002"}, {"c", "localhost:7003"}}};
   auto node = quorate::Node::open(options).value();
   auto counter = node.group<Counter>(1).value();
   const auto show = [](const Counter& state) { return std::to_string(state.value); };

@@ -120,7 +120,7 @@ FUNCTIONS = StateMachine(size=ctypes.sizeof(StateMachine), create=Create(guarded
 
 
 def main(name=""):
-    members = (Member * 3)((b"a", b"127.0.0.1:7001"), (b"b", b"127.0.0.1:7002"), (b"c", b"127.0.0.1:7003"))
+    members = (Member * 3)((b"a", b"localhost:7001"), (b"b", b"localhost:7002"), (b"c", b"localhost:7003"))
     options = Options(ctypes.sizeof(Options), name.encode(), name.encode(), members, len(members))
     node, counter = c_void_p(), c_void_p()
     try:

@@ -1,5 +1,6 @@
-// The work queue's program: one member with an HTTP frontend on 127.0.0.1. README.md shows its use.
+// The work queue's program: one member with an HTTP frontend on localhost. README.md shows its use.
 
+#include <cerrno>
 #include <chrono>
 #include <iostream>
 #include <sstream>
@@ -119,7 +120,8 @@ void serve(const quorate::Options& options, int port) {
   http.set_payload_max_length(options.max_command_bytes);
   serve_jobs(http, queue);
   serve_operators(http, node, queue);
-  if (!http.listen("127.0.0.1", port)) throw std::runtime_error("cannot listen on port " + std::to_string(port));
+  if (http.listen("127.0.0.1", port) || (errno == EADDRNOTAVAIL && http.listen("::1", port))) return;
+  throw std::runtime_error("cannot listen on port " + std::to_string(port));
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 #include <iterator>
 #include <map>
 #include <optional>
+#include <regex>
 #include <sstream>
 #include <stdexcept>
 #include <string>
@@ -48,6 +49,7 @@ bool succeeded(Response& response, const quorate::Result<T>& result) {
 struct Endpoint {
   std::string host;
   int port = 0;
+  std::string url;
 };
 
 class Store {
@@ -126,8 +128,7 @@ class Store {
     const std::vector<std::string> reachable = reachable_members();
     const auto host = std::find_first_of(hosts.begin(), hosts.end(), reachable.begin(), reachable.end());
     if (host == hosts.end()) return;
-    const Endpoint& frontend = frontends_.at(*host);
-    response.set_redirect("http://" + frontend.host + ":" + std::to_string(frontend.port) + request.target, 307);
+    response.set_redirect(frontends_.at(*host).url + request.target, 307);
   }
 
   quorate::Node node_;
@@ -162,16 +163,12 @@ int main(int count, char** words) try {
   options.directory = words[1];
   options.on_log = [](quorate::Severity, std::string_view line) { std::cerr << std::string(line) + "\n"; };
   std::map<std::string, Endpoint> frontends;
+  const std::regex member(R"((.+)=(\[(.+)\]|[^:]+):(\d+):(\d+))");  // an IPv6 address is in brackets
   for (int i = 2; i < count; ++i) {
-    std::istringstream word(words[i]);
-    std::string name, host, peer_port;
-    int http_port = 0;
-    std::getline(word, name, '=');
-    std::getline(word, host, ':');
-    std::getline(word, peer_port, ':');
-    if (!(word >> http_port)) throw usage;
-    options.members.push_back({name, host + ":" + peer_port});
-    frontends[name] = {host, http_port};
+    std::cmatch part;
+    if (!std::regex_match(words[i], part, member)) throw usage;
+    options.members.push_back({part[1], part.format("$2:$4")});
+    frontends[part[1]] = {part[3].matched ? part[3] : part[2], std::stoi(part[5]), part.format("http://$2:$5")};
   }
   const Store store(options, frontends);
   serve(store, frontends.at(options.name), options.max_command_bytes);

@@ -3,23 +3,18 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "env/address.h"
 
 namespace quorate::node {
 namespace {
 
-constexpr std::string_view kAfterScheme = "://";
 constexpr std::string_view kBootstrapRequest = "?bootstrap ";
 constexpr std::string_view kRemovalQuery = "?removed ";
 
 /// "host:port" of each URL.
 std::vector<std::string_view> places_in(std::string_view urls) {
-  std::vector<std::string_view> places;
-  while (!urls.empty()) {
-    const std::string_view url = urls.substr(0, urls.find(','));
-    urls.remove_prefix(std::min(urls.size(), url.size() + 1));
-    const std::size_t scheme = url.find(kAfterScheme);
-    places.push_back(scheme == std::string_view::npos ? url : url.substr(scheme + kAfterScheme.size()));
-  }
+  std::vector<std::string_view> places = split(urls, ',');
+  std::ranges::transform(places, places.begin(), env::without_scheme);
   return places;
 }
 
@@ -37,10 +32,10 @@ bool has_common_url(std::string_view one, std::string_view other) {
 
 bool is_wildcard(std::string_view urls) {
   const std::vector<std::string_view> places = places_in(urls);
-  return !places.empty() && (places.front().starts_with("0.0.0.0:") || places.front().starts_with("[::]:"));
+  return !places.empty() && env::is_wildcard(env::host_of(places.front()));
 }
 
-bool is_name(std::string_view question) { return !question.contains(kAfterScheme); }
+bool is_name(std::string_view question) { return !question.contains("://"); }
 
 const ListedServer* find_by_name(const ServerList& servers, std::string_view name) {
   const auto found = std::ranges::find(servers, name, &ListedServer::name);

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "env/posix/address.h"
+
 namespace quorate::server {
 namespace {
 
@@ -23,7 +25,7 @@ WebUiContext make_web_ui_context(const ClientOptions& options, posix::EventLoop&
                                  MemberView member) {
   Url own = own_url(options);
   if (own.is_wildcard()) {
-    own.host = "127.0.0.1";
+    own.host = posix::loopback(own.port).host;
   }
   const tls::Settings& tls = options.tls.settings;
   WebUiContext ui_context{.loop = loop, .endpoint = own.address(), .next = next, .member = std::move(member)};

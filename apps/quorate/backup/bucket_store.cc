@@ -125,7 +125,7 @@ Result<StorePointer> open_bucket(std::string_view bucket_and_prefix) {
       .headers = {"Content-Type: application/octet-stream"},
       .timeout_ms = kBucketTimeoutMs,
       .max_response_bytes = kMaxObjectBytes,
-      .tls = {.ca_file = variable_or("AWS_CA_BUNDLE")},
+      .ca_file = variable_or("AWS_CA_BUNDLE"),
       .aws_scope = region + ":s3",
       .aws_credentials = key_id + ":" + secret};
   if (const std::string token = variable_or("AWS_SESSION_TOKEN"); !token.empty()) {

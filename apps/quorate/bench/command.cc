@@ -88,7 +88,7 @@ class OwnCluster {
   [[nodiscard]] std::vector<client::Endpoint> endpoints() const {
     std::vector<client::Endpoint> all;
     for (const dev::NodePlan& node : cluster_->nodes()) {
-      all.push_back({"127.0.0.1", node.client_port});
+      all.push_back(node.endpoint());
     }
     return all;
   }

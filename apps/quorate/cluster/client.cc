@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "cluster/wrong_port.h"
+#include "env/address.h"
 #include "net/client/rpc_client.h"
 #include "service/operator_call.h"
 
@@ -63,11 +64,8 @@ std::vector<std::string> remaining_endpoints(const std::vector<NodeResponse>& re
 }  // namespace
 
 std::string endpoint_of_url(const std::string& url) {
-  const std::size_t scheme = url.find("://");
-  if (scheme == std::string::npos) {
-    return url;
-  }
-  return (url.starts_with("unix") ? url.substr(0, scheme + 1) : "") + url.substr(scheme + 3);
+  const std::string scheme(env::scheme_of(url));
+  return (scheme.starts_with("unix") ? scheme + ":" : "") + std::string(env::without_scheme(url));
 }
 
 const MembershipView* best_view(const std::vector<NodeResponse>& responses) {

@@ -1,102 +1,175 @@
 #include "cluster/http_client.h"
 
 #include <array>
+#include <chrono>
 #include <memory>
 #include <utility>
 
 #include <curl/curl.h>
 
+#include "base/assert.h"
+
 namespace quorate {
-namespace {
 
-struct HttpDownload {
+/// libcurl's handle, and everything that it points to during a call.
+struct HttpClient::Transfer {
+  HttpCall call;
   std::string body;
-  std::size_t max_bytes = 0;
+  bool has_connected = false;
+  std::array<char, CURL_ERROR_SIZE> reason{};
+  std::unique_ptr<curl_slist, decltype(&curl_slist_free_all)> headers{nullptr, curl_slist_free_all};
+  std::unique_ptr<CURL, decltype(&curl_easy_cleanup)> curl{curl_easy_init(), curl_easy_cleanup};
 
-  static std::size_t append(char* bytes, std::size_t, std::size_t count, void* self) {
-    auto& download = *static_cast<HttpDownload*>(self);
-    return download.body.append(bytes, count).size() > download.max_bytes ? 0 : count;
+  bool set(CURLoption option, auto value) { return curl_easy_setopt(curl.get(), option, value) == CURLE_OK; }
+  void set_text(CURLoption option, const std::string& text) { set(option, text.empty() ? nullptr : text.c_str()); }
+  void prepare(const HttpCall& next);
+  void prepare_for_member(const client::Endpoint& member);
+  void trust_only(const std::string& ca_file) {
+    set_text(CURLOPT_CAINFO, ca_file);
+    set_text(CURLOPT_CAPATH, "");
+  }
+  [[nodiscard]] int status() const {
+    long code = 0;
+    curl_easy_getinfo(curl.get(), CURLINFO_RESPONSE_CODE, &code);
+    return static_cast<int>(code);
+  }
+
+  static CURLcode on_tls(CURL*, void* context, void* self) {
+    const client::Endpoint& member = *static_cast<Transfer*>(self)->call.member;
+    return client::configure_tls(*static_cast<SSL_CTX*>(context), *member.security, member.host)
+               ? CURLE_OK
+               : CURLE_SSL_CERTPROBLEM;
+  }
+  static int on_connected(void* self, char*, char*, int, int) {
+    static_cast<Transfer*>(self)->has_connected = true;
+    return CURL_PREREQFUNC_OK;
+  }
+  static std::size_t on_bytes(char* bytes, std::size_t, std::size_t count, void* self) {
+    auto& transfer = *static_cast<Transfer*>(self);
+    return transfer.body.append(bytes, count).size() > transfer.call.max_response_bytes ? 0 : count;
   }
 };
 
-void configure_curl(CURL* curl, const HttpCall& call) {
-  const auto text = [curl](CURLoption option, const std::string& value) {
-    if (!value.empty()) {
-      curl_easy_setopt(curl, option, value.c_str());
-    }
-  };
-  const auto number = [curl](CURLoption option, long value) { curl_easy_setopt(curl, option, value); };
-  text(CURLOPT_URL, call.url);
-  text(CURLOPT_PROTOCOLS_STR, "http,https");
-  text(CURLOPT_CUSTOMREQUEST, call.method);
-  text(CURLOPT_UNIX_SOCKET_PATH, call.socket_path);
-  text(CURLOPT_NOPROXY, call.is_probe ? "*" : "");
-  text(CURLOPT_AWS_SIGV4, call.aws_scope.empty() ? "" : "aws:amz:" + call.aws_scope);
-  text(CURLOPT_USERPWD, call.aws_credentials);
-  text(CURLOPT_CAINFO, call.tls.ca_file);
-  text(CURLOPT_SSLCERT, call.tls.cert_file);
-  text(CURLOPT_SSLKEY, call.tls.key_file);
-  if (!call.tls.ca_file.empty()) {
-    curl_easy_setopt(curl, CURLOPT_CAPATH, nullptr);  // trust only that file
+void HttpClient::Transfer::prepare(const HttpCall& next) {
+  curl_easy_reset(curl.get());
+  call = next;
+  body.clear();
+  has_connected = false;
+  headers.reset(curl_slist_append(nullptr, "User-Agent: quorate"));
+  for (const std::string& line : call.headers) {
+    curl_slist_append(headers.get(), line.c_str());
   }
-  number(CURLOPT_SSL_VERIFYPEER, call.tls.skip_verify ? 0 : 1);
-  number(CURLOPT_SSL_VERIFYHOST, call.tls.skip_verify ? 0 : 2);
-  number(CURLOPT_HTTP_VERSION, CURL_HTTP_VERSION_1_1);
-  number(CURLOPT_PATH_AS_IS, 1);
-  number(CURLOPT_NOSIGNAL, 1);
-  number(CURLOPT_FORBID_REUSE, call.is_probe ? 1 : 0);
-  number(call.is_probe ? CURLOPT_TIMEOUT_MS : CURLOPT_CONNECTTIMEOUT_MS, call.timeout_ms);
-  number(CURLOPT_LOW_SPEED_LIMIT, 1);
-  number(CURLOPT_LOW_SPEED_TIME, call.timeout_ms / 1000 + 1);
+  set_text(CURLOPT_CUSTOMREQUEST, call.method);
+  set_text(CURLOPT_AWS_SIGV4, call.aws_scope.empty() ? "" : "aws:amz:" + call.aws_scope);
+  set_text(CURLOPT_USERPWD, call.aws_credentials);
+  set(CURLOPT_PROTOCOLS_STR, "http,https");
+  set(CURLOPT_HTTP_VERSION, long{CURL_HTTP_VERSION_1_1});
+  set(CURLOPT_HTTPHEADER, headers.get());
+  set(CURLOPT_PATH_AS_IS, 1L);
+  set(CURLOPT_NOSIGNAL, 1L);
+  set(CURLOPT_ERRORBUFFER, reason.data());
+  set(CURLOPT_PREREQFUNCTION, &on_connected);
+  set(CURLOPT_PREREQDATA, this);
+  set(CURLOPT_WRITEFUNCTION, &on_bytes);
+  set(CURLOPT_WRITEDATA, this);
+  set(CURLOPT_CONNECTTIMEOUT_MS, long{call.timeout_ms});
   if (call.body) {
-    number(CURLOPT_POSTFIELDSIZE, static_cast<long>(call.body->size()));
-    curl_easy_setopt(curl, CURLOPT_POSTFIELDS, call.body->empty() ? "" : call.body->data());
+    set(CURLOPT_POSTFIELDSIZE, static_cast<long>(call.body->size()));
+    set(CURLOPT_POSTFIELDS, call.body->empty() ? "" : call.body->data());
+  }
+  if (call.member) {
+    prepare_for_member(*call.member);
+    return;
+  }
+  set_text(CURLOPT_URL, call.url);
+  set(CURLOPT_LOW_SPEED_LIMIT, 1L);
+  set(CURLOPT_LOW_SPEED_TIME, call.timeout_ms / 1000 + 1L);
+  if (!call.ca_file.empty()) {
+    trust_only(call.ca_file);
   }
 }
 
-}  // namespace
+void HttpClient::Transfer::prepare_for_member(const client::Endpoint& member) {
+  set_text(CURLOPT_URL, (member.security ? "https://" : "http://") + member.authority() + call.url);
+  set_text(CURLOPT_UNIX_SOCKET_PATH, member.socket_path);
+  set(CURLOPT_NOPROXY, "*");
+  set(CURLOPT_TIMEOUT_MS, long{call.timeout_ms});
+  // Members move, and their certificates are rotated.
+  for (const CURLoption cache : {CURLOPT_DNS_CACHE_TIMEOUT, CURLOPT_CA_CACHE_TIMEOUT, CURLOPT_SSL_SESSIONID_CACHE}) {
+    set(cache, 0L);
+  }
+  if (member.security) {
+    trust_only(member.security->ca_file);
+    set(CURLOPT_SSL_VERIFYPEER, member.security->skip_verify ? 0L : 1L);
+    if (set(CURLOPT_SSL_CTX_FUNCTION, &on_tls) && set(CURLOPT_SSL_CTX_DATA, this)) {
+      set(CURLOPT_SSL_VERIFYHOST, 0L);  // configure_tls() checks the host
+    }
+  }
+}
 
-Result<HttpResult> http_call(const HttpCall& call) {
+HttpClient::HttpClient() {
   static const CURLcode kInitialized = curl_global_init(CURL_GLOBAL_DEFAULT);
-  thread_local const std::unique_ptr<CURL, decltype(&curl_easy_cleanup)> handle(curl_easy_init(), curl_easy_cleanup);
-  CURL* const curl = handle.get();
-  if (kInitialized != CURLE_OK || curl == nullptr) {
-    return fail(ErrorCode::io, "libcurl cannot be initialized");
-  }
-  curl_slist* headers = curl_slist_append(nullptr, "User-Agent: quorate");
-  for (const std::string& header : call.headers) {
-    headers = curl_slist_append(headers, header.c_str());
-  }
-  HttpDownload download{.max_bytes = call.max_response_bytes};
-  std::array<char, CURL_ERROR_SIZE> reason{};
-  configure_curl(curl, call);
-  curl_easy_setopt(curl, CURLOPT_HTTPHEADER, headers);
-  curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, &HttpDownload::append);
-  curl_easy_setopt(curl, CURLOPT_WRITEDATA, &download);
-  curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, reason.data());
-  const CURLcode code = curl_easy_perform(curl);
-  long status = 0;
-  curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &status);
-  curl_easy_reset(curl);
-  curl_slist_free_all(headers);
+  transfer_ = std::make_unique<Transfer>();
+  QUORATE_ASSERT(kInitialized == CURLE_OK && transfer_->curl != nullptr, "libcurl is initialized");
+}
+
+HttpClient::~HttpClient() = default;
+
+Result<HttpResult> HttpClient::send(const HttpCall& call) {
+  transfer_->prepare(call);
+  const CURLcode code = curl_easy_perform(transfer_->curl.get());
   if (code == CURLE_WRITE_ERROR) {
     return fail(ErrorCode::corrupt, "the response has more than " + std::to_string(call.max_response_bytes) + " bytes");
   }
   if (code != CURLE_OK) {
-    return fail(ErrorCode::io, reason.front() != 0 ? reason.data() : curl_easy_strerror(code));
+    return fail(ErrorCode::io, transfer_->reason.front() != 0 ? transfer_->reason.data() : curl_easy_strerror(code));
   }
-  return HttpResult{static_cast<int>(status), std::move(download.body)};
+  return HttpResult{transfer_->status(), std::move(transfer_->body)};
+}
+
+void HttpClient::stream(const HttpCall& call, const std::function<bool(std::string&)>& consume) {
+  using Clock = std::chrono::steady_clock;
+  constexpr std::size_t kMaxBatchBytes = 4U << 20;
+  constexpr int kPollMs = 250;
+  transfer_->prepare(call);
+  transfer_->set(CURLOPT_TIMEOUT_MS, 0L);
+  std::string& bytes = transfer_->body;
+  CURLM* const multi = curl_multi_init();
+  int running = curl_multi_add_handle(multi, transfer_->curl.get()) == CURLM_OK ? 1 : 0;
+  for (auto heard = Clock::now(); running != 0 && Clock::now() - heard < std::chrono::milliseconds(call.timeout_ms);) {
+    curl_multi_poll(multi, nullptr, 0, kPollMs, nullptr);
+    const std::size_t unused = bytes.size();
+    for (bool has_more = true; has_more && bytes.size() - unused < kMaxBatchBytes;) {
+      const std::size_t before = bytes.size();
+      has_more = curl_multi_perform(multi, &running) == CURLM_OK && bytes.size() > before;
+    }
+    if (bytes.size() > unused) {
+      if (transfer_->status() != 200 || !consume(bytes)) {
+        break;
+      }
+      heard = Clock::now();
+    }
+  }
+  curl_multi_remove_handle(multi, transfer_->curl.get());
+  curl_multi_cleanup(multi);
+}
+
+bool HttpClient::has_connected() const { return transfer_->has_connected; }
+
+std::string HttpClient::header(const char* name) const {
+  curl_header* found = nullptr;
+  return curl_easy_header(transfer_->curl.get(), name, 0, CURLH_HEADER, -1, &found) == CURLHE_OK ? found->value : "";
+}
+
+Result<HttpResult> http_call(const HttpCall& call) {
+  thread_local HttpClient http;
+  return http.send(call);
 }
 
 std::optional<HttpResult> http_get(const client::Endpoint& endpoint, const std::string& path, int timeout_ms,
                                    std::vector<std::string> headers) {
   Result<HttpResult> result =
-      http_call({.url = (endpoint.security ? "https://" : "http://") + endpoint.authority() + path,
-                 .headers = std::move(headers),
-                 .timeout_ms = timeout_ms,
-                 .tls = endpoint.security ? *endpoint.security : client::Security(),
-                 .socket_path = endpoint.socket_path,
-                 .is_probe = true});
+      HttpClient().send({.url = path, .headers = std::move(headers), .timeout_ms = timeout_ms, .member = endpoint});
   return result ? std::optional(std::move(*result)) : std::nullopt;
 }
 

@@ -17,6 +17,7 @@
 #include "cluster/members_file_commands.h"
 #include "cluster/membership_view.h"
 #include "codec/json.h"
+#include "env/address.h"
 #include "etcd/rpc.pb.h"
 #include "server/command_line/command_line.h"
 #include "server/command_line/output.h"
@@ -39,7 +40,7 @@ constexpr const char* kUpdate = "/etcdserverpb.Cluster/MemberUpdate";
 constexpr const char* kPromote = "/etcdserverpb.Cluster/MemberPromote";
 
 struct MemberOptions {
-  std::string endpoints = "127.0.0.1:2379";
+  std::string endpoints = default_endpoint();
   client::Security security;
   std::string format = "simple";
   std::string member;  ///< name, id or peer URL
@@ -403,8 +404,8 @@ int member_command(std::span<const std::string> arguments) {
   }
   options.peer_urls = join(split_items(options.peer_urls), ",");
   for (const std::string_view url : split_items(options.peer_urls)) {
-    if (const Result<server::Url> parsed = server::parse_url("peer-urls", url); !parsed) {
-      print_error(kMemberCommand, "PEER-URL " + parsed.error().text.substr(std::string_view("--peer-urls=").size()));
+    if (const Result<env::Url> parsed = env::Url::parse(url); !parsed) {
+      print_error(kMemberCommand, "PEER-URL " + std::string(url) + ": " + parsed.error().text);
       return 2;
     }
   }

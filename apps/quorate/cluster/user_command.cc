@@ -140,7 +140,7 @@ Status apply_users(ClusterClient& cluster, const ListedUsers& users) {
 int user_command(std::span<const std::string> arguments) {
   std::string path;
   std::string passwords;
-  std::string endpoints = "127.0.0.1:2379";
+  std::string endpoints = default_endpoint();
   int wait_seconds = 0;
   client::Security security;
   CLI::App app("manage etcd users from a file", "quorate user");

@@ -23,7 +23,7 @@ namespace {
 
 struct SnapshotOptions {
   std::string file;
-  std::vector<std::string> endpoints = {"127.0.0.1:2379"};
+  std::vector<std::string> endpoints = {default_endpoint()};
   client::Security security;
   std::string format = "simple";
   bool skip_hash_check = false;

@@ -6,13 +6,10 @@
 #include <fstream>
 #include <string_view>
 
-#include <arpa/inet.h>
-#include <netinet/in.h>
-#include <sys/socket.h>
-
 #include "base/text.h"
 #include "cluster/http_client.h"
 #include "dev/process.h"
+#include "env/posix/address.h"
 #include "env/posix/data_directory.h"
 #include "env/posix/port_owner.h"
 #include "server/command_line/executable_path.h"
@@ -25,35 +22,14 @@ constexpr int kZookeeperPort = 2181;  // this and the next two are the first nod
 constexpr int kTikvPort = 20'160;
 constexpr int kTxnPort = 21'160;
 
-posix::SocketAddress loopback(std::uint16_t port) {
-  posix::SocketAddress address;
-  auto& inet = *static_cast<sockaddr_in*>(static_cast<void*>(&address.storage));
-  inet.sin_family = AF_INET;
-  inet.sin_port = htons(port);
-  inet.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  address.size = sizeof(inet);
-  return address;
-}
-
-}  // namespace
-
-bool port_is_free(std::uint16_t port) {
-  const posix::Descriptor socket(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
-  const int reuse = 1;
-  ::setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &reuse, sizeof(reuse));
-  const posix::SocketAddress address = loopback(port);
-  return socket.is_open() && ::bind(socket.get(), address.get(), address.size) == 0;
-}
-
-namespace {
-
 /// Fails if one of the node's ports is in use. Call this before starting the node; otherwise another process on that
 /// port could be mistaken for it.
 Status check_ports(const NodePlan& node, bool is_new_cluster) {
   for (const std::uint16_t port :
        {node.client_port, node.peer_port, node.zookeeper_port, node.tikv_port, node.txn_port}) {
     if (port != 0 && !port_is_free(port)) {
-      const std::string owner = posix::owner_of_port(loopback(port));
+      const auto found = posix::look_up(posix::loopback(port), posix::Lookup::numeric_only);
+      const std::string owner = found ? posix::owner_of_port(found->front()) : "";
       return fail(ErrorCode::busy, "cannot start " + node.name + ": its port " + std::to_string(port) +
                                        " is in use by " + (owner.empty() ? "another program" : owner) +
                                        ". Stop that process, or " +
@@ -159,8 +135,7 @@ std::string members_argument(const Cluster& cluster, const NodePlan& node) {
   std::vector<std::string> members;
   for (const NodePlan& member : cluster.nodes()) {
     if (!member.joins) {
-      members.push_back(node.joins ? "127.0.0.1:" + std::to_string(member.client_port)
-                                   : member.name + "=" + member.peer_url());
+      members.push_back(node.joins ? member.endpoint().text() : member.name + "=" + member.peer_url());
     }
   }
   return (node.joins ? "--join=" : "--initial-cluster=") + join(members, ",");
@@ -201,6 +176,8 @@ std::vector<std::string> serve_arguments(const Cluster& cluster, const NodePlan&
 }
 
 }  // namespace
+
+bool port_is_free(std::uint16_t port) { return posix::bind_error_of(posix::loopback(port)) == 0; }
 
 int chosen_port_of(const std::vector<NodePlan>& nodes) {
   return nodes[1].client_port == nodes[0].client_port + kPortsOfNode ? nodes[0].client_port : 0;
@@ -307,15 +284,15 @@ NodeState Cluster::state(const NodePlan& node) const {
   if (state.pid == 0) {
     return state;
   }
-  const auto metrics = http_get({"127.0.0.1", node.client_port}, "/metrics", kHttpTimeoutMs);
+  const auto metrics = http_get(node.endpoint(), "/metrics", kHttpTimeoutMs);
   state.is_reachable = metrics.has_value();
   if (!state.is_reachable) {
-    state.listens = client::connect_to({"127.0.0.1", node.client_port}, kHttpTimeoutMs).has_value();
+    state.listens = client::connect_to(node.endpoint(), kHttpTimeoutMs).has_value();
     return state;
   }
   state.is_leader = metrics->body.contains("\netcd_server_is_leader 1");
   state.is_learner = metrics->body.contains("\netcd_server_is_learner 1");
-  const auto health = http_get({"127.0.0.1", node.client_port}, "/health", kHttpTimeoutMs);
+  const auto health = http_get(node.endpoint(), "/health", kHttpTimeoutMs);
   state.ready = health && health->status == 200;
   return state;
 }
@@ -325,11 +302,11 @@ server::DevFaults Cluster::faults(const NodePlan& node) const {
 }
 
 bool Cluster::is_reachable(const NodePlan& node) const {
-  return http_get({"127.0.0.1", node.client_port}, "/metrics", kHttpTimeoutMs).has_value();
+  return http_get(node.endpoint(), "/metrics", kHttpTimeoutMs).has_value();
 }
 
 bool Cluster::is_ready(const NodePlan& node, int timeout_ms) const {
-  const auto checks = http_get({"127.0.0.1", node.client_port}, "/readyz?exclude=non_learner", timeout_ms);
+  const auto checks = http_get(node.endpoint(), "/readyz?exclude=non_learner", timeout_ms);
   return checks && checks->status == 200;
 }
 

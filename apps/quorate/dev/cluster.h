@@ -83,7 +83,7 @@ class Cluster {
   std::size_t old_size_ = 0;
 };
 
-/// True if a server could listen on this port of 127.0.0.1.
+/// True if a server could listen on this port of the loopback address.
 [[nodiscard]] bool port_is_free(std::uint16_t port);
 
 /// The default of --data-dir.

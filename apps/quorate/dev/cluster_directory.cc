@@ -14,6 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "env/posix/address.h"
 #include "env/posix/system_error.h"
 
 namespace quorate::dev {
@@ -184,11 +185,12 @@ std::string absolute_path(const std::string& path) {
   return (whole.has_filename() ? whole : whole.parent_path()).string();  // strips a trailing slash
 }
 
-std::string NodePlan::client_url() const { return "http://127.0.0.1:" + std::to_string(client_port); }
-std::string NodePlan::zookeeper_address() const { return "127.0.0.1:" + std::to_string(zookeeper_port); }
-std::string NodePlan::tikv_address() const { return "127.0.0.1:" + std::to_string(tikv_port); }
-std::string NodePlan::txn_address() const { return "127.0.0.1:" + std::to_string(txn_port); }
-std::string NodePlan::peer_url() const { return "http://127.0.0.1:" + std::to_string(peer_port); }
+client::Endpoint NodePlan::endpoint() const { return {posix::loopback(client_port).host, client_port}; }
+std::string NodePlan::client_url() const { return "http://" + posix::loopback(client_port).text(); }
+std::string NodePlan::zookeeper_address() const { return posix::loopback(zookeeper_port).text(); }
+std::string NodePlan::tikv_address() const { return posix::loopback(tikv_port).text(); }
+std::string NodePlan::txn_address() const { return posix::loopback(txn_port).text(); }
+std::string NodePlan::peer_url() const { return "http://" + posix::loopback(peer_port).text(); }
 
 std::optional<ClusterDirectory> ClusterDirectory::find(const std::string& path) {
   ClusterDirectory folder(absolute_path(path));

@@ -24,6 +24,7 @@
 
 #include "base/result.h"
 #include "env/posix/files.h"
+#include "net/client/tcp_connect.h"
 
 namespace quorate::dev {
 
@@ -37,6 +38,7 @@ struct NodePlan {
   bool joins = false;                ///< the node was added to an existing cluster
   std::uint16_t host = 0;            ///< the node's --range-host is "h1" for 1; 0: it has none
 
+  [[nodiscard]] client::Endpoint endpoint() const;
   [[nodiscard]] std::string client_url() const;
   [[nodiscard]] std::string peer_url() const;
   [[nodiscard]] std::string zookeeper_address() const;

@@ -135,9 +135,7 @@ void print_what_to_watch(const Cluster& cluster, const std::string& fault, const
   const NodePlan& other = healthy.empty() ? broken : healthy.front();
   const bool has_log = keeps_log(cluster);
   // Override ETCDCTL_ENDPOINTS, because etcdctl rejects --endpoints while that variable is set.
-  const auto at = [](const NodePlan& node) {
-    return "ETCDCTL_ENDPOINTS=127.0.0.1:" + std::to_string(node.client_port) + " ";
-  };
+  const auto at = [](const NodePlan& node) { return "ETCDCTL_ENDPOINTS=" + node.endpoint().text() + " "; };
   const std::string write = has_log ? "etcdctl put greeting again" : quorate + " paxos propose key$RANDOM red";
   print_line("\nWhat to expect:");
   if (!has_linked_majority(cluster)) {

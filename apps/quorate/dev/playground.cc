@@ -9,6 +9,7 @@
 
 #include "dev/cluster.h"
 #include "dev/process.h"
+#include "env/posix/address.h"
 #include "simulator_program.h"
 
 namespace quorate::dev {
@@ -17,7 +18,7 @@ namespace {
 constexpr std::uint16_t kUsualPort = 7007;
 constexpr std::uint16_t kPortsToTry = 100;
 constexpr int kFirstUnusedPort = 5;  // offset from --port of the first port that node n1 does not use
-constexpr const char* kFlag = "--listen=127.0.0.1:";
+constexpr const char* kFlag = "--listen=";
 constexpr auto kTimeout = std::chrono::seconds(10);
 
 /// The URL that the playground server printed at startup, or empty.
@@ -34,19 +35,18 @@ std::string address_in(const std::string& log_file) {
 /// Returns the end of the --listen argument of the playground server that writes `log_file`. The argument contains the
 /// port, so it tells that server's process apart from other playground servers.
 std::string mark_in(const std::string& log_file) {
-  const std::string address = address_in(log_file);
-  constexpr std::string_view kScheme = "http://";
-  return address.empty() ? kFlag : "=" + address.substr(kScheme.size(), address.size() - kScheme.size() - 1);
+  const Result<env::Url> url = env::Url::parse(address_in(log_file));
+  return url ? "=" + url->address() : kFlag;
 }
 
 /// Picks a free port for the playground server. If the cluster was created with --port, picks a spare port from the
 /// first node's port range.
-int free_port(const ClusterDirectory& folder) {
+std::uint16_t free_port(const ClusterDirectory& folder) {
   const int chosen = chosen_port_of(folder.nodes());
   const int end = chosen == 0 ? kUsualPort + kPortsToTry : chosen + kPortsOfNode;
   for (int port = chosen == 0 ? kUsualPort : chosen + kFirstUnusedPort; port < end; ++port) {
     if (port_is_free(static_cast<std::uint16_t>(port))) {
-      return port;
+      return static_cast<std::uint16_t>(port);
     }
   }
   return 0;  // the kernel chooses a free port
@@ -63,11 +63,12 @@ Result<std::string> start_play(const ClusterDirectory& folder, bool dies_with_pa
   const std::string pid_file = folder.play_file(".pid");
   if (process_of(pid_file, mark_in(log)) == 0) {
     std::remove(log.c_str());
-    const Result<pid_t> pid = start_process({"the playground",
-                                             {program, "sim", "serve", kFlag + std::to_string(free_port(folder))},
-                                             log,
-                                             pid_file,
-                                             dies_with_parent});
+    const Result<pid_t> pid =
+        start_process({"the playground",
+                       {program, "sim", "serve", kFlag + posix::loopback(free_port(folder)).text()},
+                       log,
+                       pid_file,
+                       dies_with_parent});
     QUORATE_TRY(pid);
   }
   const auto deadline = std::chrono::steady_clock::now() + kTimeout;

@@ -8,12 +8,13 @@
 #include "consensus/protocols/protocols.h"
 #include "dev/process.h"
 #include "env/posix/data_directory.h"
+#include "server/command_line/command_line.h"
 #include "server/command_line/executable_path.h"
 
 namespace quorate::dev {
 namespace {
 
-std::string endpoint_of(const NodePlan& node) { return "127.0.0.1:" + std::to_string(node.client_port); }
+std::string endpoint_of(const NodePlan& node) { return node.endpoint().text(); }
 
 void print_exports(const std::string& endpoints) { std::printf("export ETCDCTL_ENDPOINTS=%s\n", endpoints.c_str()); }
 
@@ -164,7 +165,7 @@ bool print_environment(const Cluster& cluster) {
 }
 
 std::string default_endpoints() {
-  const std::string usual = "127.0.0.1:2379";
+  const std::string usual = default_endpoint();
   const std::optional<ClusterDirectory> folder = ClusterDirectory::find(absolute_path(std::string(kDefaultDirectory)));
   std::string endpoints = usual;
   if (folder && !folder->nodes().empty() && endpoint_of(folder->nodes().front()) == usual) {

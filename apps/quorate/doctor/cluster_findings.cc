@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "cluster/health_evaluation.h"
 #include "cluster/metrics_text.h"
+#include "env/address.h"
 #include "net/client/tcp_connect.h"
 #include "server/command_line/output.h"
 
@@ -30,13 +31,6 @@ std::string number_text(double value) {
 }
 
 std::string milliseconds_text(double seconds) { return number_text(seconds * 1000) + " ms"; }
-
-std::string host_of(const std::string& url) {
-  const Result<client::Endpoint> endpoint = client::Endpoint::parse(url);
-  return endpoint ? endpoint->host : "";
-}
-
-bool is_own_host(const std::string& host) { return host == "localhost" || host == "[::1]" || host.starts_with("127."); }
 
 /// Collects the findings about one cluster.
 class ClusterChecker {
@@ -117,15 +111,15 @@ void ClusterChecker::check_client_urls() {
   std::set<std::string> schemes;
   for (const v1::MemberDescription& member : view_.members) {
     for (const std::string& url : member.peer_urls()) {
-      hosts.insert(host_of(url));
-      schemes.insert(url.substr(0, url.find(':')));
+      hosts.emplace(env::host_of(env::without_scheme(url)));
+      schemes.emplace(env::scheme_of(url));
     }
   }
   for (const v1::MemberDescription& member : view_.members) {
     for (const std::string& url : member.client_urls()) {
       // Skip Unix sockets, which are local by design.
-      const std::string host = url.starts_with("unix") ? "" : host_of(url);
-      if (host == "0.0.0.0" || host == "[::]" || (is_own_host(host) && hosts.size() > 1)) {
+      const Result<env::Url> parsed = env::Url::parse(url);
+      if (parsed && !parsed->is_unix() && (parsed->is_wildcard() || (parsed->is_loopback() && hosts.size() > 1))) {
         findings_.push_back(
             {.urgency = Urgency::later,
              .kind = "client_url_local",

@@ -251,7 +251,7 @@ Result<Etcd::LocalStatus> EtcdClient::local_status() {
 
 Status EtcdClient::send(const Member& to, const RaftMessage& message) {
   const std::string urls = quorate::join(to.peer_urls, ",");
-  const std::string headers = peer_headers(connection_.cluster(), message.from, version_);
+  const std::vector<std::string> headers = peer_headers(connection_.cluster(), message.from, version_);
   return Poster(peer_security_).post(urls, headers, encode_raft_message(message))
              ? Status()
              : fail(ErrorCode::io, urls + " does not accept the follower's messages");
@@ -395,7 +395,7 @@ StandbyCluster::ClientUrl StandbyClient::probe(const std::string& url, const cli
     const Result<client::Socket> socket = connect_without_tls(member);
     if (!socket || member.security == nullptr) {
       found.certificate_error = "its certificate can be checked only at an https URL in --listen-standby-urls";
-    } else if (const auto session = client::secure_socket(socket->get(), security_, endpoint->host, "h2"); !session) {
+    } else if (const auto session = client::secure_socket(socket->get(), security_, endpoint->host); !session) {
       found.certificate_error = session.error().text;
     }
   }

@@ -9,8 +9,6 @@
 #include <thread>
 #include <utility>
 
-#include <poll.h>
-
 #include "base/text.h"
 #include "codec/reader.h"
 #include "follow/poster.h"
@@ -59,27 +57,6 @@ class SnapshotDetector final : public rpc::Connection {
   std::unique_ptr<rpc::Connection> inner_;
   std::function<void(ByteView)> on_snapshot_;
 };
-
-/// Waits for bytes, then appends all that have arrived. False if the connection has ended.
-bool receive_batch(const client::Socket& socket, std::string& bytes) {
-  constexpr int kMaxBlocks = 256;
-  std::array<char, 16U << 10> block{};  // a whole TLS record, so that poll() sees everything that is unread
-  pollfd readable{.fd = socket.get(), .events = POLLIN, .revents = 0};
-  for (int blocks = 0; blocks == 0 || (blocks < kMaxBlocks && ::poll(&readable, 1, 0) > 0); ++blocks) {
-    const std::size_t count = socket.receive(block);
-    if (count == 0) {
-      return blocks > 0;
-    }
-    bytes.append(block.data(), count);
-  }
-  return true;
-}
-
-std::string header_in(std::string_view head, const std::string& name) {
-  const std::size_t at = head.find("\r\n" + name + ": ");
-  const std::string_view rest = at == std::string_view::npos ? "" : head.substr(at + name.size() + 4);
-  return std::string(rest.substr(0, rest.find('\r')));
-}
 
 }  // namespace
 
@@ -197,54 +174,54 @@ void PeerPort::read_streams(std::uint64_t member) {
   std::unique_lock lock(mutex_);
   for (; members_.contains(member); lock.lock()) {
     const std::string urls = members_[member].urls;
-    // With HTTP/1.0, the response is not chunked.
-    const std::string request = "GET /raft/stream/message/" + hex(id_) + " HTTP/1.0\r\n" +
-                                peer_headers(cluster_, id_, leader_version_) + "X-Raft-To: " + hex(member) + "\r\n\r\n";
+    HttpCall request{.url = "/raft/stream/message/" + hex(id_),
+                     .headers = peer_headers(cluster_, id_, leader_version_),
+                     .timeout_ms = kStreamTimeoutMs,
+                     .max_response_bytes = 2 * kMaxMessageBytes};
+    request.headers.push_back("X-Raft-To: " + hex(member));
     lock.unlock();
-    if (const Result<client::Socket> socket = connect_to_member(urls, security_); socket && socket->send_all(request)) {
-      socket->set_timeout(kStreamTimeoutMs);
-      read_stream(*socket, member);
+    for (const client::Endpoint& endpoint : peer_endpoints(urls, security_)) {
+      request.member = endpoint;
+      HttpClient http;
+      http.stream(request, [&](std::string& bytes) {
+        const std::string version = http.header("X-Server-Version");
+        return !version.empty() && take_messages(bytes, member, version);
+      });
+      if (http.has_connected()) {
+        break;
+      }
     }
     std::this_thread::sleep_for(std::chrono::milliseconds(100));
   }
   streams_.erase(member);
 }
 
-void PeerPort::read_stream(const client::Socket& socket, std::uint64_t member) {
+/// Passes the complete messages in `bytes` to the learner, and erases them. False if the stream must end.
+bool PeerPort::take_messages(std::string& bytes, std::uint64_t member, const std::string& version) {
   constexpr std::size_t kSizeBytes = 8;  // big-endian, before each message
-  std::string bytes;
-  while (!bytes.contains("\r\n\r\n")) {
-    if (bytes.size() > kMaxMessageBytes || !receive_batch(socket, bytes)) {
-      return;
+  std::unique_lock lock(mutex_);
+  ByteView rest = bytes;
+  while (rest.size() >= kSizeBytes) {
+    const std::uint64_t size = std::byteswap(codec::Reader(rest).u64());
+    if (size > kMaxMessageBytes || !members_.contains(member)) {
+      return false;
     }
-  }
-  const std::string head = bytes.substr(0, bytes.find("\r\n\r\n") + 4);
-  const std::string version = header_in(head, "X-Server-Version");
-  const bool is_accepted = head.starts_with("HTTP/1.0 200") && !version.empty();
-  for (bytes.erase(0, head.size()); is_accepted && receive_batch(socket, bytes);) {
-    std::unique_lock lock(mutex_);
-    ByteView rest = bytes;
-    while (rest.size() >= kSizeBytes) {
-      const std::uint64_t size = std::byteswap(codec::Reader(rest).u64());
-      if (size > kMaxMessageBytes || !members_.contains(member)) {
-        return;
-      }
-      if (rest.size() < kSizeBytes + size) {
-        break;
-      }
-      if (std::optional<RaftMessage> message = decode_raft_message(rest.substr(kSizeBytes, size));
-          message && message->from == member) {
-        leader_version_ = version;
-        has_heard_leader_ = true;
-        learner_->handle(std::move(*message));
-      }
-      rest.remove_prefix(kSizeBytes + size);
+    if (rest.size() < kSizeBytes + size) {
+      break;
     }
-    lock.unlock();
-    bytes.erase(0, bytes.size() - rest.size());
-    flush();
-    std::this_thread::sleep_for(kBatchPause);
+    if (std::optional<RaftMessage> message = decode_raft_message(rest.substr(kSizeBytes, size));
+        message && message->from == member) {
+      leader_version_ = version;
+      has_heard_leader_ = true;
+      learner_->handle(std::move(*message));
+    }
+    rest.remove_prefix(kSizeBytes + size);
   }
+  lock.unlock();
+  bytes.erase(0, bytes.size() - rest.size());
+  flush();
+  std::this_thread::sleep_for(kBatchPause);
+  return true;
 }
 
 void PeerPort::post_responses() {
@@ -254,7 +231,7 @@ void PeerPort::post_responses() {
     const RaftMessage message = std::move(responses_.front());
     responses_.pop_front();
     const std::string urls = members_.contains(message.to) ? members_[message.to].urls : "";
-    const std::string own_headers = peer_headers(cluster_, id_, leader_version_);
+    const std::vector<std::string> own_headers = peer_headers(cluster_, id_, leader_version_);
     lock.unlock();
     poster.post(urls, own_headers, encode_raft_message(message));  // Raft allows it to be lost
   }

@@ -63,7 +63,7 @@ class PeerPort final : public EtcdLog, private rpc::HttpHandler, private env::Ac
   void flush();
   void post_responses();
   void read_streams(std::uint64_t member);
-  void read_stream(const client::Socket& socket, std::uint64_t member);
+  [[nodiscard]] bool take_messages(std::string& bytes, std::uint64_t member, const std::string& version);
 
   posix::EventLoop& loop_;
   const client::Security security_;

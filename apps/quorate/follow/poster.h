@@ -2,31 +2,30 @@
 // Requests to the peer ports of etcd's members. Blocking. Each object is used by one thread.
 
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
-#include "net/client/tcp_connect.h"
+#include "cluster/http_client.h"
 
 namespace quorate::follow {
 
-/// `urls` is a comma-separated list.
-[[nodiscard]] Result<client::Socket> connect_to_member(std::string_view urls, const client::Security& security);
-[[nodiscard]] std::string peer_headers(std::uint64_t cluster, std::uint64_t learner, const std::string& etcd_version);
+/// The valid URLs of a comma-separated list.
+[[nodiscard]] std::vector<client::Endpoint> peer_endpoints(std::string_view urls, const client::Security& security);
+[[nodiscard]] std::vector<std::string> peer_headers(std::uint64_t cluster, std::uint64_t learner,
+                                                    const std::string& etcd_version);
 
-/// Posts Raft messages. It keeps its connection while they are for the same member.
+/// Posts Raft messages. It stays with a member's URL while that works.
 class Poster {
  public:
   explicit Poster(const client::Security& security) : security_(security) {}
-  /// False if the message may not have arrived.
-  bool post(const std::string& urls, const std::string& headers, const std::string& message);
+  /// Posts to the first of `urls` that connects. False if the message may not have arrived.
+  bool post(const std::string& urls, std::vector<std::string> headers, const std::string& message);
 
  private:
-  [[nodiscard]] bool exchange(const std::string& request);
-
   const client::Security& security_;
-  std::string urls_;
-  std::optional<client::Socket> socket_;
+  HttpClient http_;
+  std::string working_endpoint_;
 };
 
 }  // namespace quorate::follow

@@ -170,7 +170,7 @@ Status run_command(const std::string& name, RangeClient& client, const Options& 
 
 int range_main(std::span<const std::string> arguments) {
   Options options;
-  std::string endpoints = "127.0.0.1:2379";
+  std::string endpoints = default_endpoint();
   client::Security security;
   std::string key_space;
   int wait_s = 60;

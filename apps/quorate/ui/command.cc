@@ -67,8 +67,8 @@ int serve_ui(const std::string& endpoints, const client::Security& security, con
   if (const Status listening = transport.listen(address, clients); !listening) {
     return print_error(kUi, "--listen " + address + ": " + listening.error().text);
   }
-  const std::string bound_address = address.substr(0, address.rfind(':') + 1) + std::to_string(transport.last_port());
-  print_line("Web UI, using your credentials: http://" + bound_address + "/ui/#key=" + key + " (press Ctrl-C to stop)");
+  const env::Address bound{std::string(env::host_of(address)), transport.last_port()};
+  print_line("Web UI, using your credentials: http://" + bound.text() + "/ui/#key=" + key + " (press Ctrl-C to stop)");
   std::fflush(stdout);
   g_ui_loop = loop->get();
   for (const int signal : {SIGINT, SIGTERM}) {
@@ -82,8 +82,8 @@ int serve_ui(const std::string& endpoints, const client::Security& security, con
 }  // namespace
 
 int ui_command(std::span<const std::string> arguments) {
-  std::string endpoints = "127.0.0.1:2379";
-  std::string address = "127.0.0.1:0";
+  std::string endpoints = default_endpoint();
+  std::string address = posix::loopback(0).text();
   client::Security security;
   bool may_write = false;
   CLI::App app("use the web UI of a secured cluster", std::string(kUi));
@@ -99,8 +99,7 @@ int ui_command(std::span<const std::string> arguments) {
     return *ended;
   }
   address = with_loopback_host(address);
-  const std::string host = posix::host_of(address);
-  if (host != "localhost" && host != "::1" && !host.starts_with("127.")) {
+  if (!env::is_loopback(env::host_of(address))) {
     return print_error(
         kUi,
         "--listen " + address +

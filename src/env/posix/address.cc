@@ -1,18 +1,16 @@
 #include "env/posix/address.h"
 
+#include <algorithm>
+#include <cerrno>
 #include <cstring>
 
 #include <arpa/inet.h>
 #include <netdb.h>
 
-#include "base/text.h"
+#include "env/posix/descriptor.h"
 
 namespace quorate::posix {
 namespace {
-
-std::unexpected<Error> bad_address(std::string_view address, std::string_view reason) {
-  return fail(ErrorCode::invalid, "'" + std::string(address) + "' is not host:port: " + std::string(reason));
-}
 
 const sockaddr_in& as_v4(const SocketAddress& address) {
   return *static_cast<const sockaddr_in*>(static_cast<const void*>(&address.storage));
@@ -21,30 +19,12 @@ const sockaddr_in6& as_v6(const SocketAddress& address) {
   return *static_cast<const sockaddr_in6*>(static_cast<const void*>(&address.storage));
 }
 
+bool has_only_ipv6_loopback() {
+  static const bool kResult = bind_error_of({"127.0.0.1", 0}) == EADDRNOTAVAIL && bind_error_of({"::1", 0}) == 0;
+  return kResult;
+}
+
 }  // namespace
-
-Result<HostPort> parse_host_port(std::string_view address) {
-  const std::size_t colon = address.rfind(':');
-  if (colon == std::string_view::npos) {
-    return bad_address(address, "the port is missing");
-  }
-  std::string_view host = address.substr(0, colon);
-  if (host.starts_with('[') && host.ends_with(']')) {
-    host = host.substr(1, host.size() - 2);
-  } else if (host.find(':') != std::string_view::npos) {
-    return bad_address(address, "write an IPv6 address in brackets");
-  }
-  const std::optional<std::uint16_t> port = parse_number<std::uint16_t>(address.substr(colon + 1));
-  if (!port) {
-    return bad_address(address, "the port is a number from 0 to 65535");
-  }
-  return HostPort{std::string(host), *port};
-}
-
-std::string host_of(std::string_view address) {
-  return std::string(address.starts_with('[') ? address.substr(1, address.find(']') - 1)
-                                              : address.substr(0, address.rfind(':')));
-}
 
 std::uint16_t SocketAddress::port() const {
   if (family() == AF_UNIX) {
@@ -69,13 +49,16 @@ std::string SocketAddress::text() const {
     const void* const bytes =
         is_mapped ? static_cast<const void*>(&as_v6(*this).sin6_addr.s6_addr[kPrefix]) : &as_v4(*this).sin_addr;
     ::inet_ntop(AF_INET, bytes, host, sizeof host);
-    return std::string(host) + ":" + std::to_string(port());
+  } else {
+    ::inet_ntop(AF_INET6, &as_v6(*this).sin6_addr, host, sizeof host);
   }
-  ::inet_ntop(AF_INET6, &as_v6(*this).sin6_addr, host, sizeof host);
-  return "[" + std::string(host) + "]:" + std::to_string(port());
+  return env::Address{host, port()}.text();
 }
 
-Result<std::vector<SocketAddress>> look_up(const HostPort& to, Lookup how) {
+Result<std::vector<SocketAddress>> look_up(const env::Address& to, Lookup how) {
+  if (to.host == "localhost" && has_only_ipv6_loopback()) {
+    return look_up(loopback(to.port), how);  // /etc/hosts often has only 127.0.0.1 for it
+  }
   addrinfo hints{};
   hints.ai_family = AF_UNSPEC;
   hints.ai_socktype = SOCK_STREAM;
@@ -93,20 +76,39 @@ Result<std::vector<SocketAddress>> look_up(const HostPort& to, Lookup how) {
     return fail(ErrorCode::not_found, "'" + to.host + "' does not resolve (" + ::gai_strerror(failure) + ")");
   }
   std::vector<SocketAddress> addresses;
-  for (const int family : {AF_INET, AF_INET6}) {
-    for (const addrinfo* one = found; one != nullptr; one = one->ai_next) {
-      if (one->ai_family == family && one->ai_addrlen <= sizeof(sockaddr_storage)) {
-        SocketAddress& address = addresses.emplace_back();
-        std::memcpy(&address.storage, one->ai_addr, one->ai_addrlen);
-        address.size = one->ai_addrlen;
-      }
+  for (const addrinfo* one = found; one != nullptr; one = one->ai_next) {
+    if (one->ai_family == AF_INET || one->ai_family == AF_INET6) {
+      SocketAddress& address = addresses.emplace_back();
+      std::memcpy(&address.storage, one->ai_addr, one->ai_addrlen);
+      address.size = one->ai_addrlen;
     }
   }
   ::freeaddrinfo(found);
   if (addresses.empty()) {
     return fail(ErrorCode::not_found, "'" + to.host + "' has no IPv4 or IPv6 address");
   }
+  if (how != Lookup::system_order) {
+    std::ranges::stable_partition(addresses, [](const SocketAddress& one) { return one.family() == AF_INET; });
+  }
   return addresses;
 }
+
+int bind_error_of(const env::Address& address) {
+  int error = EADDRNOTAVAIL;
+  for (const SocketAddress& one : look_up(address, Lookup::full).value_or(std::vector<SocketAddress>())) {
+    // With SO_REUSEADDR and without listen(), the socket does not keep a server that is starting from binding.
+    const Descriptor socket(::socket(one.family(), SOCK_STREAM | SOCK_CLOEXEC, 0));
+    const int on = 1;
+    ::setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+    const int result = ::bind(socket.get(), one.get(), one.size) == 0 ? 0 : errno;
+    if (result == EADDRINUSE) {
+      return result;
+    }
+    error = error == 0 ? 0 : result;  // one usable address of a name is enough
+  }
+  return error;
+}
+
+env::Address loopback(std::uint16_t port) { return {has_only_ipv6_loopback() ? "::1" : "127.0.0.1", port}; }
 
 }  // namespace quorate::posix

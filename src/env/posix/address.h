@@ -1,31 +1,19 @@
 #pragma once
-// Parses "host:port", and converts to and from the system's socket addresses.
+// Resolves addresses to the system's socket addresses.
 //
-// Hosts are names, IPv4 or bracketed IPv6 addresses; an empty host means every address of this machine.
 // Value types, usable on any thread.
 
 #include <cstdint>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include <netinet/in.h>
 #include <sys/socket.h>
 
 #include "base/result.h"
+#include "env/address.h"
 
 namespace quorate::posix {
-
-struct HostPort {
-  std::string host;  ///< without brackets
-  std::uint16_t port = 0;
-};
-
-/// Parses "host:port". The error message names the address and says why it is invalid.
-[[nodiscard]] Result<HostPort> parse_host_port(std::string_view address);
-
-/// Returns the host of "host:port" or "host", without brackets. Does not validate its input.
-[[nodiscard]] std::string host_of(std::string_view address);
 
 /// An IPv4 or IPv6 address with its port, or any client of a unix socket.
 struct SocketAddress {
@@ -44,10 +32,17 @@ struct SocketAddress {
 enum class Lookup : std::uint8_t {
   numeric_only,  ///< no DNS query
   full,          ///< may block for seconds: do not use on the loop
+  system_order,  ///< like `full`, but in the order that the system prefers (RFC 6724)
 };
 
 /// Returns at least one address of `to`, IPv4 first. Fails with ErrorCode::not_found if the name has no address, or if
 /// `how` is numeric_only and the host is a name. The error text names the host and the reason.
-[[nodiscard]] Result<std::vector<SocketAddress>> look_up(const HostPort& to, Lookup how);
+[[nodiscard]] Result<std::vector<SocketAddress>> look_up(const env::Address& to, Lookup how);
+
+/// Returns the errno that listening at `address` would give, or 0. May block, to resolve a name.
+[[nodiscard]] int bind_error_of(const env::Address& address);
+
+/// The port on 127.0.0.1, or on ::1 if this machine has only that. Then look_up() also resolves localhost to ::1.
+[[nodiscard]] env::Address loopback(std::uint16_t port);
 
 }  // namespace quorate::posix

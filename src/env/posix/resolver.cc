@@ -45,13 +45,13 @@ Resolver::~Resolver() {
   shared_->queue.clear();
 }
 
-std::vector<SocketAddress> Resolver::last_result(const HostPort& host) const {
+std::vector<SocketAddress> Resolver::last_result(const env::Address& host) const {
   const std::lock_guard lock(shared_->mutex);
   const auto name = shared_->names.find({host.host, host.port});
   return name == shared_->names.end() ? std::vector<SocketAddress>() : name->second.last_result;
 }
 
-void Resolver::look_up(HostPort host, LookupCallback callback) {
+void Resolver::look_up(env::Address host, LookupCallback callback) {
   const std::lock_guard lock(shared_->mutex);
   const Shared::Key key(std::move(host.host), host.port);
   auto& names = shared_->names;

@@ -31,9 +31,9 @@ class Resolver {
   Resolver& operator=(const Resolver&) = delete;
 
   /// Calls `callback` on the loop in a later iteration, unless the loop has ended.
-  void look_up(HostPort host, LookupCallback callback);
+  void look_up(env::Address host, LookupCallback callback);
   /// The result of the last finished lookup; empty if there was none, or if it failed.
-  [[nodiscard]] std::vector<SocketAddress> last_result(const HostPort& host) const;
+  [[nodiscard]] std::vector<SocketAddress> last_result(const env::Address& host) const;
 
  private:
   struct Shared;

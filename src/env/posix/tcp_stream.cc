@@ -112,7 +112,8 @@ void TcpStream::on_limit(std::uint64_t /*token*/) {
     detail_ = "timed out";
     try_next_address();
   } else if (addresses_.empty()) {
-    give_up(env::CloseReason::unreachable, "'" + host_of(name_) + "' does not resolve (lookup timed out)");
+    give_up(env::CloseReason::unreachable,
+            "'" + std::string(env::host_of(name_)) + "' does not resolve (lookup timed out)");
   } else {
     on_resolved(std::exchange(addresses_, {}));
   }

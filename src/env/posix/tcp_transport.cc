@@ -169,9 +169,9 @@ TcpTransport::~TcpTransport() = default;
 
 std::unique_ptr<env::Stream> TcpTransport::connect(std::string_view address, env::StreamEvents& events) {
   auto stream = std::make_unique<TcpStream>(loop_, blocks_, events, std::string(address), connect_limit_);
-  const Result<HostPort> host = parse_host_port(address);
+  const Result<env::Address> host = env::Address::parse(address);
   if (!host) {
-    stream->give_up(env::CloseReason::unreachable, host.error().text);
+    stream->give_up(env::CloseReason::unreachable, std::string(address) + ": " + host.error().text);
     return stream;
   }
   if (Result<std::vector<SocketAddress>> numeric = look_up(*host, Lookup::numeric_only)) {
@@ -193,17 +193,19 @@ Status TcpTransport::listen(std::string_view address, env::AcceptEvents& events)
     Result<Descriptor> socket = listen_on_unix_socket(path);
     return socket ? accept_from(std::move(*socket), std::move(path), events) : std::unexpected(socket.error());
   }
-  const Result<HostPort> host = parse_host_port(address);
-  if (!host) {
-    return fail(host.error().code, "cannot listen: " + host.error().text);
-  }
-  const Result<std::vector<SocketAddress>> found = look_up(*host, Lookup::full);
+  const Result<env::Address> host = env::Address::parse(address);
+  const Result<std::vector<SocketAddress>> found = host ? look_up(*host, Lookup::full) : std::unexpected(host.error());
   if (!found) {
     return fail(found.error().code, "cannot listen on " + std::string(address) + ": " + found.error().text);
   }
-  Descriptor descriptor = open_listener_for(found->front());
+  auto chosen = found->begin();
+  Descriptor descriptor = open_listener_for(*chosen);
+  // A name may have an IPv4 address although this machine has only its IPv6 address.
+  while (!descriptor.is_open() && errno == EADDRNOTAVAIL && chosen + 1 != found->end()) {
+    descriptor = open_listener_for(*++chosen);
+  }
   if (!descriptor.is_open()) {
-    return std::unexpected<Error>(listen_error(address, found->front(), errno));
+    return std::unexpected<Error>(listen_error(address, *chosen, errno));
   }
   SocketAddress bound;
   bound.size = sizeof bound.storage;

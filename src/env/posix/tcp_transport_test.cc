@@ -119,7 +119,7 @@ TEST_F(TcpTransportTest, AReaderThatStopsHoldsBytesBackUntilItReads) {
   // A plain socket that reads only when the test says so.
   const std::string address = listen();
   const int raw = ::socket(AF_INET, SOCK_STREAM, 0);
-  const SocketAddress to = look_up(*parse_host_port(address), Lookup::numeric_only)->front();
+  const SocketAddress to = look_up(*env::Address::parse(address), Lookup::numeric_only)->front();
   ASSERT_EQ(::connect(raw, to.get(), to.size), 0);
   ASSERT_TRUE(run_until([&] { return !acceptor.ends.empty(); }));
   End& server = acceptor.ends.back();
@@ -279,7 +279,7 @@ TEST_F(TcpTransportTest, APausedStreamReadsNothingUntilItMayAgain) {
 TEST_F(TcpTransportTest, AResponseReachesAClientThatHasClosedItsHalf) {
   const std::string address = listen();
   const int raw = ::socket(AF_INET, SOCK_STREAM, 0);
-  const SocketAddress to = look_up(*parse_host_port(address), Lookup::numeric_only)->front();
+  const SocketAddress to = look_up(*env::Address::parse(address), Lookup::numeric_only)->front();
   ASSERT_EQ(::connect(raw, to.get(), to.size), 0);
   ASSERT_TRUE(run_until([&] { return !acceptor.ends.empty(); }));
   End& server = acceptor.ends.back();
@@ -315,7 +315,7 @@ TEST_F(TcpTransportTest, WithoutDescriptorsNewConnectionsEndAtOnceAndOldOnesStay
   rlimit tight = before;
   tight.rlim_cur = static_cast<rlim_t>(raw) + 1;
   ::setrlimit(RLIMIT_NOFILE, &tight);
-  const SocketAddress to = look_up(*parse_host_port(address), Lookup::numeric_only)->front();
+  const SocketAddress to = look_up(*env::Address::parse(address), Lookup::numeric_only)->front();
   EXPECT_EQ(::connect(raw, to.get(), to.size), 0);
   bool ended = false;
   for (int i = 0; i < 100 && !ended; ++i) {
@@ -331,13 +331,7 @@ TEST_F(TcpTransportTest, WithoutDescriptorsNewConnectionsEndAtOnceAndOldOnesStay
   ::close(raw);
 }
 
-TEST(AddressTest, ReadsAndRefuses) {
-  EXPECT_EQ(parse_host_port("[::1]:2380")->host, "::1");
-  EXPECT_EQ(parse_host_port(":2379")->host, "");
-  EXPECT_EQ(parse_host_port("n1.example:2379")->port, 2379);
-  for (const char* bad : {"", "host", "host:", "host:x", "host:-1", "host:65536", "::1:2380", "host:1 "}) {
-    EXPECT_FALSE(parse_host_port(bad)) << bad;
-  }
+TEST(SocketAddressTest, FormatsBothFamilies) {
   EXPECT_EQ(look_up({"::1", 7}, Lookup::numeric_only)->front().text(), "[::1]:7");
   EXPECT_EQ(look_up({"10.1.2.3", 7}, Lookup::numeric_only)->front().text(), "10.1.2.3:7");
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "env/address.h"
 #include "etcd/follow/etcd_version.h"
 #include "etcd/follow/quorum_fence.h"
 
@@ -12,17 +13,15 @@ namespace {
 using Findings = std::vector<Readiness::Finding>;
 using UrlServer = StandbyCluster::ClientUrl::Server;
 
-std::string_view port_of(std::string_view url) { return url.substr(url.rfind(':') + 1); }
+std::string_view port_of(std::string_view url) { return env::port_of(env::without_scheme(url)); }
 
 /// False if a listener cannot serve the advertised URL without a proxy. Host names are not resolved.
 bool may_serve(std::string_view listener, std::string_view advertised) {
-  const auto has_address = [](std::string_view url) {
-    return url.find_first_not_of("0123456789.:/", url.find(':')) == std::string_view::npos &&
-           !url.contains("/0.0.0.0:");
-  };
-  return has_address(listener) && has_address(advertised)
-             ? listener == advertised
-             : port_of(listener) == port_of(advertised) && is_https(listener) == is_https(advertised);
+  const std::string_view own = env::host_of(env::without_scheme(listener));
+  const std::string_view other = env::host_of(env::without_scheme(advertised));
+  const auto is_specific = [](std::string_view host) { return env::is_ip(host) && !env::is_wildcard(host); };
+  return port_of(listener) == port_of(advertised) && is_https(listener) == is_https(advertised) &&
+         (!is_specific(own) || !is_specific(other) || env::ip_bytes(own) == env::ip_bytes(other));
 }
 
 void check_etcd(const EtcdSetup& etcd, Findings& findings) {

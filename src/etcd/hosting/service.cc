@@ -116,7 +116,7 @@ Status EtcdService::open() {
                          {{"next", "start it with --listen-standby-urls"}});
     }
     node_.publish_client_urls(
-        url_texts(standby_client_options(context_.clients, options_.standby_urls).advertise_urls));
+        server::url_texts(standby_client_options(context_.clients, options_.standby_urls).advertise_urls));
   }
   if (const AutoCompactionConfig compaction = *options_.auto_compaction(); compaction.is_on()) {
     compaction_ =

@@ -6,11 +6,9 @@
 #include <filesystem>
 #include <utility>
 
-#include <netdb.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
-#include "env/posix/descriptor.h"
+#include "env/posix/address.h"
 #include "net/client/tcp_connect.h"
 
 namespace quorate::etcd {
@@ -33,21 +31,7 @@ int bind_error_of(const server::Url& url) {
     }
     return client::connect_to({.socket_path = url.host}, /*timeout_ms=*/0) ? EADDRINUSE : 0;
   }
-  addrinfo* found = nullptr;
-  if (::getaddrinfo(url.host.c_str(), std::to_string(url.port).c_str(), nullptr, &found) != 0) {
-    return EADDRNOTAVAIL;
-  }
-  int error = EADDRNOTAVAIL;
-  for (const addrinfo* address = found; address != nullptr && error != EADDRINUSE; address = address->ai_next) {
-    // With SO_REUSEADDR and without listen(), the socket does not keep an etcd that is starting from binding.
-    const posix::Descriptor socket(::socket(address->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0));
-    const int on = 1;
-    ::setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-    const int result = ::bind(socket.get(), address->ai_addr, address->ai_addrlen) == 0 ? 0 : errno;
-    error = error != 0 || result == EADDRINUSE ? result : 0;  // one usable address of a name is enough
-  }
-  ::freeaddrinfo(found);
-  return error;
+  return posix::bind_error_of({url.host, url.port});
 }
 
 bool overlaps(const server::Url& one, const server::Url& other) {
@@ -69,7 +53,7 @@ StandbySetup standby_setup_of(const server::ServiceContext& context, const store
                               std::vector<server::Url> standby_urls, std::uint64_t quota_bytes) {
   const server::ClientOptions& clients = context.clients;
   StandbySetup setup{.name = context.member.name,
-                     .advertised_urls = url_texts(clients.advertise_urls),
+                     .advertised_urls = server::url_texts(clients.advertise_urls),
                      .needs_client_certificate = clients.tls.settings.needs_client_certificate(),
                      .data_bytes = store.size_bytes(),
                      .free_bytes = context.node.health().report().disk.free_bytes,
@@ -125,8 +109,8 @@ void DelayedClientPorts::check(std::uint64_t) {
     if (listens) {
       last_error_.clear();
       context_.log.info("the standby has ended; serving clients",
-                        {{"clients", urls_text(context_.clients.listen_urls)}});
-      context_.node.publish_client_urls(url_texts(context_.clients.advertise_urls));
+                        {{"clients", server::urls_text(context_.clients.listen_urls)}});
+      context_.node.publish_client_urls(server::url_texts(context_.clients.advertise_urls));
       return;
     }
     if (std::exchange(last_error_, listens.error().text) != listens.error().text) {

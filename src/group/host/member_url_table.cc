@@ -5,6 +5,7 @@
 #include "codec/reader.h"
 #include "codec/writer.h"
 #include "consensus/contract/membership_codec.h"
+#include "env/address.h"
 #include "env/transport.h"
 
 namespace quorate::group {
@@ -26,8 +27,7 @@ std::vector<consensus::MemberUrls> MemberUrlTable::all() const {
 
 std::string address_of(const consensus::MemberUrls& member) {
   const std::string first = member.urls.substr(0, member.urls.find(','));
-  const std::size_t scheme = first.find("://");
-  const std::string place = scheme == std::string::npos ? first : first.substr(scheme + 3);
+  const std::string place(env::without_scheme(first));
   return first.starts_with("https://") ? std::string(env::kTlsPrefix) + place : place;
 }
 

@@ -11,6 +11,7 @@
 #include "codec/sha256.h"
 #include "consensus/contract/membership_codec.h"
 #include "consensus/protocols/protocols.h"
+#include "env/address.h"
 
 namespace quorate::library {
 namespace {
@@ -30,11 +31,8 @@ bool fits_into_url(std::string_view text) {
 }
 
 Status check_address(const std::string& address, const std::string& field, bool needs_host) {
-  const std::size_t colon = address.rfind(':');
-  const std::string_view host = std::string_view(address).substr(0, colon);
-  const bool has_port = colon != std::string::npos && parse_number<std::uint16_t>(address.substr(colon + 1)) > 0;
-  const bool is_host = host.starts_with('[') ? host.ends_with(']') : host.find_first_of(":/") == std::string::npos;
-  if (!fits_into_url(address) || !has_port || !is_host || (needs_host && host.empty())) {
+  const Result<env::Address> parsed = env::Address::parse(address);
+  if (!fits_into_url(address) || !parsed || parsed->port == 0 || (needs_host && parsed->host.empty())) {
     return wrong_option(field, "'" + address + "'", "host:port, with a port from 1 to 65535, and IPv6 in brackets");
   }
   return {};

@@ -3,10 +3,10 @@
 #include <csignal>
 #include <memory>
 
-#include <arpa/inet.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 
+#include "env/address.h"
 #include "net/tls/certificate_chain.h"
 #include "net/tls/certificate_rules.h"
 
@@ -59,8 +59,7 @@ int verify_server(X509_STORE_CTX* chain, void* host) {
 
 /// Sets the server name indication (SNI), unless `host` is an IP address.
 void announce_host(SSL& ssl, std::string host) {
-  in6_addr address{};
-  if (::inet_pton(AF_INET, host.c_str(), &address) != 1 && ::inet_pton(AF_INET6, host.c_str(), &address) != 1) {
+  if (!env::is_ip(host)) {
     SSL_ctrl(&ssl, SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name, host.data());
   }
 }
@@ -74,28 +73,29 @@ bool Security::applies_to(std::string_view endpoint) const {
   return !ca_file.empty() || !cert_file.empty() || !insecure_transport;
 }
 
-Result<std::shared_ptr<SSL>> secure_socket(int descriptor, const Security& security, const std::string& host,
-                                           std::string_view protocol) {
+Status configure_tls(SSL_CTX& context, const Security& security, const std::string& host) {
+  SSL_CTX_set_min_proto_version(&context, TLS1_2_VERSION);
+  // The verify callback keeps a pointer to `host`. Without renegotiation, it cannot run after the handshake.
+  SSL_CTX_set_options(&context, SSL_OP_NO_RENEGOTIATION);
+  if (!security.skip_verify) {
+    SSL_CTX_set_cert_verify_callback(&context, verify_server, const_cast<std::string*>(&host));
+  }
+  return use_files(context, security);
+}
+
+Result<std::shared_ptr<SSL>> secure_socket(int descriptor, const Security& security, const std::string& host) {
   // OpenSSL writes without MSG_NOSIGNAL, so a write to a closed connection would kill the process.
   if (struct sigaction now{}; ::sigaction(SIGPIPE, nullptr, &now) == 0 && now.sa_handler == SIG_DFL) {
     std::signal(SIGPIPE, SIG_IGN);
   }
   const std::unique_ptr<SSL_CTX, decltype(&SSL_CTX_free)> context(SSL_CTX_new(TLS_client_method()), &SSL_CTX_free);
-  SSL_CTX_set_min_proto_version(context.get(), TLS1_2_VERSION);
-  QUORATE_TRY(use_files(*context, security));
-  // The verify callback keeps a pointer to `host`. Disable renegotiation, so that the callback cannot run after this
-  // function has returned.
-  SSL_CTX_set_options(context.get(), SSL_OP_NO_RENEGOTIATION);
-  if (!security.skip_verify) {
-    SSL_CTX_set_cert_verify_callback(context.get(), verify_server, const_cast<std::string*>(&host));
-  }
+  QUORATE_TRY(configure_tls(*context, security, host));
   std::shared_ptr<SSL> ssl(SSL_new(context.get()), &SSL_free);
   if (!security.skip_verify) {
     announce_host(*ssl, host);
   }
-  const std::string offered = static_cast<char>(protocol.size()) + std::string(protocol);
-  SSL_set_alpn_protos(ssl.get(), reinterpret_cast<const unsigned char*>(offered.data()),
-                      static_cast<unsigned>(offered.size()));
+  constexpr unsigned char kProtocols[] = {2, 'h', '2'};
+  SSL_set_alpn_protos(ssl.get(), kProtocols, sizeof kProtocols);
   SSL_set_fd(ssl.get(), descriptor);
   if (SSL_connect(ssl.get()) != 1) {
     const long verdict = SSL_get_verify_result(ssl.get());

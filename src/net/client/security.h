@@ -9,7 +9,8 @@
 #include "base/result.h"
 #include "net/client/login.h"
 
-using SSL = struct ssl_st;  // OpenSSL's type
+using SSL = struct ssl_st;  // OpenSSL's types
+using SSL_CTX = struct ssl_ctx_st;
 
 namespace quorate::client {
 
@@ -27,9 +28,11 @@ struct Security {
   [[nodiscard]] bool applies_to(std::string_view endpoint) const;
 };
 
-/// Does a TLS handshake on a connected socket. `host`: the host that the node's certificate must be valid for.
-/// `protocol`: "h2" or "http/1.1".
+/// Loads the files into `context`, and makes it verify servers by etcd's rules. Their certificates must be valid for
+/// `host`, which must outlive the handshakes.
+[[nodiscard]] Status configure_tls(SSL_CTX& context, const Security& security, const std::string& host);
+/// Does a TLS handshake for gRPC on a connected socket.
 [[nodiscard]] Result<std::shared_ptr<SSL>> secure_socket(int descriptor, const Security& security,
-                                                         const std::string& host, std::string_view protocol);
+                                                         const std::string& host);
 
 }  // namespace quorate::client

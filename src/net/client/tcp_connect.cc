@@ -1,11 +1,9 @@
 #include "net/client/tcp_connect.h"
 
 #include <cerrno>
-#include <charconv>
 #include <cstring>
 #include <memory>
 
-#include <netdb.h>
 #include <netinet/tcp.h>
 #include <openssl/ssl.h>
 #include <openssl/x509.h>
@@ -14,18 +12,21 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "env/posix/address.h"
+
 namespace quorate::client {
 
 namespace {
 
-Endpoint unix_endpoint(std::string_view text, const Security& security) {
-  const std::string_view scheme = text.substr(0, text.find(':'));
-  std::string_view path = text.substr(scheme.size() + 1);
-  path.remove_prefix(path.starts_with("//") ? 2 : 0);
-  Endpoint endpoint{.host = "localhost", .socket_path = std::string(path)};
-  endpoint.security = scheme == "unixs" ? std::make_shared<Security>(security) : nullptr;
-  endpoint.login = security.login;
-  return endpoint;
+std::unexpected<Error> connect_error(const std::string& target, int failure, int timeout_ms) {
+  const std::string prefix = "cannot connect to " + target + ": ";
+  if (failure == ECONNREFUSED) {
+    return fail(ErrorCode::connection_refused, prefix + "connection refused",
+                "start the node, or specify others with --endpoints");
+  }
+  // After a timeout, connect() reports EINPROGRESS.
+  return fail(ErrorCode::io, prefix + (failure == EINPROGRESS ? "timed out after " + std::to_string(timeout_ms) + " ms"
+                                                              : std::strerror(failure)));
 }
 
 Result<Socket> connect_to_path(const std::string& path) {
@@ -39,20 +40,17 @@ Result<Socket> connect_to_path(const std::string& path) {
   Socket socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
   const auto* const any = static_cast<const sockaddr*>(static_cast<const void*>(&address));
   if (::connect(socket.get(), any, sizeof address) != 0) {
-    return fail(ErrorCode::io,
-                "cannot connect to unix:" + path + ": " +
-                    (errno == ECONNREFUSED ? "connection refused; start the node, or specify others with "
-                                             "--endpoints"
-                                           : std::strerror(errno)));
+    const int failure = errno;
+    return connect_error("unix:" + path, failure, /*timeout_ms=*/0);
   }
   return socket;
 }
 
-Result<Socket> with_tls(Socket socket, const Endpoint& endpoint, std::string_view protocol) {
+Result<Socket> with_tls(Socket socket, const Endpoint& endpoint) {
   if (endpoint.security == nullptr) {
     return socket;
   }
-  Result<std::shared_ptr<SSL>> tls = secure_socket(socket.get(), *endpoint.security, endpoint.host, protocol);
+  Result<std::shared_ptr<SSL>> tls = secure_socket(socket.get(), *endpoint.security, endpoint.host);
   if (!tls) {
     return fail(tls.error().code, "no TLS connection to " + endpoint.text() + ": " + tls.error().text);
   }
@@ -63,34 +61,21 @@ Result<Socket> with_tls(Socket socket, const Endpoint& endpoint, std::string_vie
 }  // namespace
 
 Result<Endpoint> Endpoint::parse(std::string_view text, const Security& security) {
-  if (text.starts_with("unix:") || text.starts_with("unixs:")) {
-    Endpoint endpoint = unix_endpoint(text, security);
-    return endpoint.socket_path.empty()
-               ? fail(ErrorCode::invalid, "endpoint `" + std::string(text) + "`: a unix socket needs a path")
-               : Result<Endpoint>(std::move(endpoint));
+  const Result<env::Url> url = env::Url::parse((env::scheme_of(text).empty() ? "http://" : "") + std::string(text));
+  if (!url || (!url->is_unix() && url->port == 0)) {
+    const std::string rule =
+        !url && text.contains(':') ? url.error().text : "must be host:port, as in 127.0.0.1:2379, or unix:PATH";
+    return fail(ErrorCode::invalid, "endpoint `" + std::string(text) + "`: " + rule);
   }
-  const bool has_scheme = text.starts_with("http://") || text.starts_with("https://");
-  std::string_view rest = has_scheme ? text.substr(text.find("//") + 2) : text;
-  rest = rest.ends_with('/') ? rest.substr(0, rest.size() - 1) : rest;
-  const std::size_t colon = rest.rfind(':');
-  Endpoint endpoint;
-  if (colon != std::string_view::npos && colon > 0 && rest.find('/') == std::string_view::npos) {
-    endpoint.host = rest.substr(0, colon);
-    const char* end = rest.data() + rest.size();
-    const auto [rest_of_number, error] = std::from_chars(rest.data() + colon + 1, end, endpoint.port);
-    if (error == std::errc() && rest_of_number == end && endpoint.port != 0) {
-      if (security.applies_to(text)) {
-        auto own = std::make_shared<Security>(security);
-        own->skip_verify = own->skip_verify || rest == security.own_endpoint;
-        endpoint.security = std::move(own);
-      }
-      endpoint.login = security.login;
-      return endpoint;
-    }
+  Endpoint endpoint =
+      url->is_unix() ? Endpoint{.socket_path = url->host} : Endpoint{.host = url->host, .port = url->port};
+  endpoint.login = security.login;
+  if (url->is_unix() ? url->is_secure() : security.applies_to(text)) {
+    auto own = std::make_shared<Security>(security);
+    own->skip_verify = own->skip_verify || (!url->is_unix() && url->address() == security.own_endpoint);
+    endpoint.security = std::move(own);
   }
-  return fail(ErrorCode::invalid, "endpoint `" + std::string(text) +
-                                      "`: must be host:port, as in 127.0.0.1:2379, or "
-                                      "unix:PATH");
+  return endpoint;
 }
 
 Socket::~Socket() {
@@ -144,41 +129,32 @@ std::size_t Socket::receive(std::span<char> to) const {
   return size > 0 ? static_cast<std::size_t>(size) : 0;
 }
 
-Result<Socket> connect_to(const Endpoint& endpoint, int timeout_ms, std::string_view protocol) {
+Result<Socket> connect_to(const Endpoint& endpoint, int timeout_ms) {
   if (!endpoint.socket_path.empty()) {
     Result<Socket> socket = connect_to_path(endpoint.socket_path);
     if (!socket) {
       return socket;
     }
     socket->set_timeout(timeout_ms);
-    return with_tls(std::move(*socket), endpoint, protocol);
+    return with_tls(std::move(*socket), endpoint);
   }
-  addrinfo wanted{};
-  wanted.ai_family = AF_UNSPEC;
-  wanted.ai_socktype = SOCK_STREAM;
-  addrinfo* found = nullptr;
-  if (const int error = ::getaddrinfo(endpoint.host.c_str(), std::to_string(endpoint.port).c_str(), &wanted, &found);
-      error != 0) {
-    return fail(ErrorCode::io,
-                "cannot connect to " + endpoint.text() + ": the name does not resolve (" + ::gai_strerror(error) + ")");
+  const auto addresses = posix::look_up({endpoint.host, endpoint.port}, posix::Lookup::system_order);
+  if (!addresses) {
+    return fail(ErrorCode::io, "cannot connect to " + endpoint.text() + ": " + addresses.error().text);
   }
-  const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> addresses(found, &::freeaddrinfo);
-  std::string reason = "no address";
+  int failure = ECONNREFUSED;
   // A host name such as localhost may have several addresses, and the server may listen on only one of them.
-  for (const addrinfo* address = found; address != nullptr; address = address->ai_next) {
-    Socket socket(::socket(address->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  for (const posix::SocketAddress& address : *addresses) {
+    Socket socket(::socket(address.family(), SOCK_STREAM | SOCK_CLOEXEC, 0));
     const int on = 1;
     socket.set_timeout(timeout_ms);
     ::setsockopt(socket.get(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
-    if (::connect(socket.get(), address->ai_addr, address->ai_addrlen) == 0) {
-      return with_tls(std::move(socket), endpoint, protocol);
+    if (::connect(socket.get(), address.get(), address.size) == 0) {
+      return with_tls(std::move(socket), endpoint);
     }
-    // After a timeout, connect() reports EINPROGRESS.
-    reason = errno == EINPROGRESS    ? "timed out after " + std::to_string(timeout_ms) + " ms"
-             : errno == ECONNREFUSED ? "connection refused; start the node, or specify others with --endpoints"
-                                     : std::strerror(errno);
+    failure = errno == ECONNREFUSED ? failure : errno;
   }
-  return fail(ErrorCode::io, "cannot connect to " + endpoint.text() + ": " + reason);
+  return connect_error(endpoint.text(), failure, timeout_ms);
 }
 
 }  // namespace quorate::client

@@ -12,12 +12,13 @@
 #include <utility>
 
 #include "base/result.h"
+#include "env/address.h"
 #include "net/client/security.h"
 
 namespace quorate::client {
 
 struct Endpoint {
-  std::string host = "127.0.0.1";  ///< host name or IP address; "localhost" for a unix socket
+  std::string host = "localhost";  ///< host name or IP address; "localhost" for a unix socket
   std::uint16_t port = 0;
   std::string socket_path;                   ///< the path of a unix socket; empty: TCP
   std::shared_ptr<const Security> security;  ///< null: plaintext
@@ -28,7 +29,7 @@ struct Endpoint {
   [[nodiscard]] static Result<Endpoint> parse(std::string_view text, const Security& security = {});
   /// The endpoint as text for messages.
   [[nodiscard]] std::string text() const {
-    return socket_path.empty() ? host + ":" + std::to_string(port) : "unix:" + socket_path;
+    return socket_path.empty() ? env::Address{host, port}.text() : "unix:" + socket_path;
   }
   /// The value for the :authority or Host header.
   [[nodiscard]] std::string authority() const { return socket_path.empty() ? text() : host; }
@@ -62,7 +63,7 @@ class Socket {
   int descriptor_;
 };
 
-/// Connects to `endpoint`. `protocol` is the ALPN protocol to offer with TLS: "h2" for gRPC, or "http/1.1".
-[[nodiscard]] Result<Socket> connect_to(const Endpoint& endpoint, int timeout_ms, std::string_view protocol = "h2");
+/// Connects to `endpoint`. Fails with ErrorCode::connection_refused only if every address of its host has refused.
+[[nodiscard]] Result<Socket> connect_to(const Endpoint& endpoint, int timeout_ms);
 
 }  // namespace quorate::client

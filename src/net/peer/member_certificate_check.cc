@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/text.h"
+#include "env/address.h"
 #include "env/transport.h"
 
 namespace quorate::peer {
@@ -14,10 +15,7 @@ constexpr std::size_t kMaxShownName = 64;
 
 /// The "host:port" of a URL or an address.
 std::string_view without_scheme(std::string_view url) {
-  if (const std::size_t scheme = url.find("://"); scheme != std::string_view::npos) {
-    return url.substr(scheme + 3);
-  }
-  return url.starts_with(env::kTlsPrefix) ? url.substr(env::kTlsPrefix.size()) : url;
+  return url.starts_with(env::kTlsPrefix) ? url.substr(env::kTlsPrefix.size()) : env::without_scheme(url);
 }
 
 /// Returns the "host:port" of each URL in a comma-separated list. Skips "name://NAME" entries, which the library uses

@@ -6,7 +6,6 @@
 #include <filesystem>
 #include <memory>
 
-#include <arpa/inet.h>
 #include <fcntl.h>
 #include <openssl/ec.h>
 #include <openssl/pem.h>
@@ -14,6 +13,8 @@
 #include <openssl/x509v3.h>
 #include <unistd.h>
 
+#include "base/text.h"
+#include "env/address.h"
 #include "env/posix/files.h"
 
 namespace quorate::tls {
@@ -59,14 +60,9 @@ bool add_extension(X509& certificate, X509& issuer, int kind, const std::string&
 }
 
 std::string alternative_names(const std::vector<std::string>& hosts) {
-  std::string text;
-  for (const std::string& host : hosts) {
-    std::array<unsigned char, sizeof(in6_addr)> address{};
-    const bool is_address = ::inet_pton(AF_INET, host.c_str(), address.data()) == 1 ||
-                            ::inet_pton(AF_INET6, host.c_str(), address.data()) == 1;
-    text += (text.empty() ? "" : ",") + std::string(is_address ? "IP:" : "DNS:") + host;
-  }
-  return text;
+  return join(hosts, ",", [](const std::string& host) {
+    return env::is_ip(host) ? "IP:" + host.substr(0, host.find('%')) : "DNS:" + host;  // without an IPv6 zone
+  });
 }
 
 bool add_extensions(X509& certificate, X509& issuer, const CertificateRequest& request) {

@@ -90,7 +90,7 @@ class ShownCertificate final : public env::MemberCertificate {
       : certificate_(certificate), common_name_is_host_(common_name_is_host) {}
 
   [[nodiscard]] bool is_valid_for(std::string_view address) const override {
-    return tls::is_valid_for(certificate_, posix::host_of(address), common_name_is_host_);
+    return tls::is_valid_for(certificate_, std::string(env::host_of(address)), common_name_is_host_);
   }
 
  private:

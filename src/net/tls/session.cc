@@ -5,10 +5,10 @@
 #include <cstring>
 #include <utility>
 
-#include <arpa/inet.h>
 #include <openssl/err.h>
 
 #include "base/assert.h"
+#include "env/address.h"
 #include "net/tls/certificate_chain.h"
 #include "net/tls/certificate_rules.h"
 
@@ -17,12 +17,6 @@ namespace {
 
 constexpr std::size_t kRecordOverhead = 64;  // upper bound for header, nonce, tag and content type
 constexpr std::size_t kMaxInputBytes = 1U << 30;
-
-bool is_address(const std::string& host) {
-  std::array<unsigned char, sizeof(in6_addr)> address{};
-  return ::inet_pton(AF_INET, host.c_str(), address.data()) == 1 ||
-         ::inet_pton(AF_INET6, host.c_str(), address.data()) == 1;
-}
 
 }  // namespace
 
@@ -133,7 +127,7 @@ Session::Session(std::shared_ptr<const LoadedFiles> files, SSL_CTX& context, std
     SSL_set_accept_state(ssl_.get());
   } else {
     SSL_set_connect_state(ssl_.get());
-    if (!is_address(peer_host_)) {
+    if (!env::is_ip(peer_host_)) {
       std::string name = peer_host_;  // a copy, because SSL_ctrl() takes a non-const pointer
       SSL_ctrl(ssl_.get(), SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name, name.data());
     }

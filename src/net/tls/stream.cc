@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "env/posix/address.h"
+#include "env/address.h"
 
 namespace quorate::tls {
 namespace {
@@ -58,7 +58,8 @@ void TlsStream::on_opened() {
 }
 
 void TlsStream::begin_handshake(bool is_server) {
-  handshake_ = std::make_shared<Handshake>(static_cast<HandshakeOwner&>(*this), posix::host_of(remote_), is_server);
+  handshake_ =
+      std::make_shared<Handshake>(static_cast<HandshakeOwner&>(*this), std::string(env::host_of(remote_)), is_server);
 }
 
 void TlsStream::take_step() {

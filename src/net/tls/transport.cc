@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "env/address.h"
 
 namespace quorate::tls {
 namespace {
@@ -45,8 +46,7 @@ class TlsTransport::Listener final : public env::AcceptEvents, public AcceptingO
   void on_failed(TlsStream& stream, std::string_view reason) override {
     const std::unique_ptr<TlsStream> ended = take(stream);
     if (!reason.empty()) {
-      const std::string_view remote = ended->remote();
-      context_.handshakes.reports().rejected(remote.substr(0, remote.rfind(':')), reason);
+      context_.handshakes.reports().rejected(env::host_of(ended->remote()), reason);
     }
   }
 

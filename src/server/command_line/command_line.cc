@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "env/posix/address.h"
 #include "server/command_line/help.h"
 #include "server/command_line/output.h"
 #include "server/config/flag.h"
@@ -242,8 +243,11 @@ CLI::Option* add_consensus_flag(CLI::App& command, std::string& protocol, const 
 }
 
 std::string with_loopback_host(const std::string& address) {
-  return parse_number(address) ? "127.0.0.1:" + address : address;
+  const std::optional<std::uint16_t> port = parse_number<std::uint16_t>(address);
+  return port ? posix::loopback(*port).text() : address;
 }
+
+std::string default_endpoint() { return posix::loopback(2379).text(); }
 
 void add_security_flags(CLI::App& command, client::Security& security) {
   command.option_defaults()->group("Connection flags");

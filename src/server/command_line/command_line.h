@@ -37,7 +37,9 @@ void add_format_flag(CLI::App& command, std::string& format);
 /// Adds the flag --consensus, with the alias --protocol.
 CLI::Option* add_consensus_flag(CLI::App& command, std::string& protocol, const std::string& description);
 
-/// Turns "7000" into "127.0.0.1:7000". Returns any other text unchanged.
+/// The client address of a member on this machine that runs without flags.
+[[nodiscard]] std::string default_endpoint();
+/// Turns "7000" into "127.0.0.1:7000", or "[::1]:7000" without IPv4. Returns any other text unchanged.
 [[nodiscard]] std::string with_loopback_host(const std::string& address);
 
 /// Adds etcdctl's TLS and authentication flags and their ETCDCTL_* variables. Sets the command's final callback.

@@ -37,9 +37,9 @@ Flag::Setter set_cors(std::vector<std::string>& origins) {
     QUORATE_TRY(read_value(flag, value, origins));
     for (std::string& origin : origins) {
       const bool is_http = origin.starts_with("http://");
-      const std::size_t host = origin.find("://") + 3;
-      if (origin != "*" && ((!is_http && !origin.starts_with("https://")) || host == origin.size() ||
-                            origin.find('/', host) != std::string::npos)) {
+      const std::string_view address = env::without_scheme(origin);
+      if (origin != "*" &&
+          ((!is_http && !origin.starts_with("https://")) || address.empty() || address.contains('/'))) {
         return bad_value(flag, value, "must be * or origins such as https://ui.example.com, separated by commas");
       }
       if (const std::string_view port = is_http ? ":80" : ":443"; origin.ends_with(port)) {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/text.h"
+#include "env/address.h"
 #include "net/rpc/http_target.h"
 #include "net/rpc/websocket/websocket.h"
 
@@ -14,18 +15,6 @@ namespace quorate::server {
 namespace {
 
 using Headers = std::vector<std::pair<std::string, std::string>>;
-
-/// The host without its port, as in etcd. An IPv6 address with a port also loses its brackets.
-std::string_view without_port(std::string_view host) {
-  const std::size_t colon = host.rfind(':');
-  if (colon == std::string_view::npos) {
-    return host;
-  }
-  if (host.starts_with('[')) {
-    return host[colon - 1] == ']' ? host.substr(1, colon - 2) : host;
-  }
-  return host.find(':') == colon ? host.substr(0, colon) : host;
-}
 
 bool allows(const std::vector<std::string>& list, std::string_view item) {
   return std::ranges::any_of(list, [item](const std::string& each) { return each == "*" || each == item; });
@@ -35,9 +24,8 @@ bool allows(const std::vector<std::string>& list, std::string_view item) {
 /// send the latter.
 bool is_from_own_origin(const rpc::HttpRequest& request) {
   const std::string_view origin = request.header("origin");
-  const std::size_t scheme_end = origin.find("://");
-  return origin.empty() || (scheme_end != std::string_view::npos &&
-                            equals_ignore_case(origin.substr(scheme_end + 3), request.header("host")));
+  return origin.empty() ||
+         (!env::scheme_of(origin).empty() && equals_ignore_case(env::without_scheme(origin), request.header("host")));
 }
 
 std::string in_quotes(std::string_view text) {
@@ -85,7 +73,7 @@ void BrowserAccess::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::Ht
     return;
   }
   // With TLS, the browser has already verified the host name against the certificate.
-  if (const std::string_view host = without_port(request.header("host"));
+  if (const std::string_view host = env::host_of(request.header("host"));
       !request.is_encrypted && !allows(options_.host_whitelist, host)) {
     refuse_host(host, *responder);
     return;

@@ -4,7 +4,7 @@
 #include <span>
 
 #include "base/embedded_text.h"
-#include "env/posix/address.h"
+#include "env/address.h"
 #include "net/rpc/http_target.h"
 #include "server/ui/api_dispatcher.h"
 #include "server/ui/static_files.h"
@@ -70,9 +70,8 @@ WebUi::WebUi(WebUiConfig config, posix::EventLoop& loop, rpc::HttpHandler& next)
 WebUi::~WebUi() = default;
 
 bool WebUi::is_known_host(const rpc::HttpRequest& request) const {
-  const std::string host = posix::host_of(request.header("host"));
-  const Result<std::vector<posix::SocketAddress>> address = posix::look_up({host, 1}, posix::Lookup::numeric_only);
-  return request.is_encrypted || host == "localhost" || (!host.empty() && address) ||
+  const std::string_view host = env::host_of(request.header("host"));
+  return request.is_encrypted || host == "localhost" || env::is_ip(host) ||
          std::ranges::find(config_.hosts, host) != config_.hosts.end();
 }
 

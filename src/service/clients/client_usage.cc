@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "env/address.h"
+
 namespace quorate::service {
 namespace {
 
@@ -26,7 +28,7 @@ void UsageTables::add(const UsageSource& source, const Usage& usage) {
   const auto& [service, user, connection, key] = source;
   if (user.empty()) {
     add(UsageTable::clients, {service, " ", connection}, usage);
-    add(UsageTable::users, {service, " anonymous@", connection.substr(0, connection.rfind(':'))}, usage);
+    add(UsageTable::users, {service, " anonymous@", env::host_of(connection)}, usage);
   } else {
     add(UsageTable::clients, {service, " ", user, "@", connection}, usage);
     add(UsageTable::users, {service, " ", user}, usage);

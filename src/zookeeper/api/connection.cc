@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "env/address.h"
 #include "zookeeper/api/auth/credentials.h"
 #include "zookeeper/api/four_letter_words.h"
 #include "zookeeper/tree/clickhouse_keeper.h"
@@ -85,8 +86,7 @@ Connection::Connection(FrontEnd& front_end, rpc::Output& output)
     add_identity({.scheme = "x509", .id = std::string(subject)});
   }
   if (!output_.is_encrypted()) {
-    const std::string& address = identities_.front().id;
-    const bool is_local = address.starts_with("127.") || address == "::1";
+    const bool is_local = env::is_loopback(identities_.front().id);
     ++(is_local ? front_end_.traffic_.plain_local_connections : front_end_.traffic_.plain_remote_connections);
   }
   front_end_.connections_.insert(this);

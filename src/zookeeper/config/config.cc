@@ -10,11 +10,10 @@
 #include <sstream>
 #include <utility>
 
-#include <netdb.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
 #include "base/text.h"
+#include "env/posix/address.h"
 #include "env/posix/data_directory.h"
 #include "server/config/flag_values.h"
 #include "zookeeper/config/client_limits.h"
@@ -46,28 +45,10 @@ constexpr Refused kRefused[] = {
 };
 
 /// The peer URL of a standalone server. No other member connects to it.
-server::Url any_local_port() { return server::Url{"http", "127.0.0.1", 0}; }
+server::Url any_local_port() { return server::Url{"http", posix::loopback(0).host, 0}; }
 
 /// False if the host has no address on this machine, or the port is in use.
-bool can_listen_at(const server::Url& url) {
-  addrinfo wanted{};
-  wanted.ai_socktype = SOCK_STREAM;
-  addrinfo* found = nullptr;
-  if (::getaddrinfo(url.host.c_str(), std::to_string(url.port).c_str(), &wanted, &found) != 0) {
-    return false;
-  }
-  bool is_free = false;
-  for (const addrinfo* address = found; address != nullptr && !is_free; address = address->ai_next) {
-    if (const int probe = ::socket(address->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0); probe >= 0) {
-      const int yes = 1;
-      ::setsockopt(probe, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
-      is_free = ::bind(probe, address->ai_addr, address->ai_addrlen) == 0;
-      ::close(probe);
-    }
-  }
-  ::freeaddrinfo(found);
-  return is_free;
-}
+bool can_listen_at(const server::Url& url) { return posix::bind_error_of({url.host, url.port}) == 0; }
 
 /// Applies the settings to the options, one by one.
 class ZookeeperConfig {
@@ -280,7 +261,7 @@ class ZookeeperConfig {
   Status set_client_port() {
     std::uint16_t port = 0;
     QUORATE_TRY(take_number(settings_, "clientPort", port));
-    const std::string host = take(settings_, "clientPortAddress").value_or("0.0.0.0");
+    const std::string host = take_host(settings_, "clientPortAddress");
     if (port != 0 && !options_.zookeeper.listen) {
       options_.zookeeper.listen = server::Url{"http", host, port};
     }
@@ -348,7 +329,7 @@ class ZookeeperConfig {
     take_property(settings_, "admin.serverPort", port, 0, UINT16_MAX);
     bool is_wanted = port != 0;
     take_property(settings_, "admin.enableServer", is_wanted);
-    const std::string host = take(settings_, "admin.serverAddress").value_or("0.0.0.0");
+    const std::string host = take_host(settings_, "admin.serverAddress");
     options_.zookeeper.admin_url = take(settings_, "admin.commandURL").value_or("/commands");
     take_property(settings_, "admin.snapshot.enabled", options_.zookeeper.sends_snapshots);
     if (!is_wanted) {
@@ -369,7 +350,7 @@ class ZookeeperConfig {
     }
     settings_.erase(provider);
     std::uint16_t port = 7000;
-    const std::string host = take(settings_, "metricsProvider.httpHost").value_or("0.0.0.0");
+    const std::string host = take_host(settings_, "metricsProvider.httpHost");
     QUORATE_TRY(take_number(settings_, "metricsProvider.httpPort", port));
     options_.server.clients.metrics_urls = {server::Url{"http", host, port}};
     return {};

@@ -275,6 +275,7 @@ TEST_F(ZookeeperConfigTest, TheAdminServerIsOffByDefault) {
   const Configured options =
       read("clientPort=2181\nadmin.serverPort=81\nadmin.serverAddress=::1\nadmin.commandURL=/a\n");
   EXPECT_EQ(options.zookeeper.admin_listen->address(), "[::1]:81");
+  EXPECT_EQ(read("clientPort=1\nclientPortAddress=[::1]\n").zookeeper.listen->address(), "[::1]:1");
   EXPECT_EQ(options.zookeeper.admin_url, "/a");
   EXPECT_TRUE(options.zookeeper.sends_snapshots);
   EXPECT_FALSE(read("clientPort=2181\nadmin.snapshot.enabled=false\n").zookeeper.sends_snapshots);

@@ -51,7 +51,7 @@ Status take_tls(Properties& settings, const std::string& prefix, tls::Settings& 
 Status set_tls_for_clients(Properties& settings, const ZookeeperOptions& options) {
   std::uint16_t port = 0;
   QUORATE_TRY(take_number(settings, "secureClientPort", port));
-  const std::string host = take(settings, "secureClientPortAddress").value_or("0.0.0.0");
+  const std::string host = take_host(settings, "secureClientPortAddress");
   take_property(settings, "client.portUnification", options.zookeeper.unifies_ports);
   if (port == 0 && !options.zookeeper.unifies_ports) {
     return {};

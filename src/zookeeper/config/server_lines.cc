@@ -18,21 +18,12 @@ std::string_view take_part(std::string_view& text, char separator) {
   return part;
 }
 
-/// Removes "host:" or "[IPv6 address]:" from the start of `text`, and returns the host without brackets.
-std::string_view take_host(std::string_view& text) {
-  if (!text.starts_with('[')) {
-    return take_part(text, ':');
-  }
-  text.remove_prefix(1);
-  const std::string_view host = take_part(text, ']');
-  text.remove_prefix(text.starts_with(':') ? 1 : 0);
-  return host;
-}
-
-std::optional<std::uint16_t> parse_port(std::string_view digits) {
-  std::uint16_t port = 0;
-  const auto [end, error] = std::from_chars(digits.begin(), digits.end(), port);
-  return error == std::errc() && end == digits.end() && port != 0 ? std::optional(port) : std::nullopt;
+/// Parses "host:port" or "port". The port must not be 0.
+std::optional<server::Url> url_at(const char* scheme, std::string_view text) {
+  const std::optional<std::uint16_t> port = parse_number<std::uint16_t>(text);
+  const env::Address address =
+      port ? env::Address{kAnyHost, *port} : env::Address::parse(text).value_or(env::Address());
+  return address.port == 0 ? std::nullopt : std::optional(server::Url{scheme, address.host, address.port});
 }
 
 }  // namespace
@@ -51,29 +42,24 @@ Result<ZookeeperServer> parse_zookeeper_server(std::string_view key, std::string
   std::string_view addresses = take_part(value, ';');
   while (!addresses.empty()) {
     std::string_view address = take_part(addresses, '|');
-    const std::string_view host = take_host(address);
-    const std::optional<std::uint16_t> quorum_port = parse_port(take_part(address, ':'));
-    const std::optional<std::uint16_t> election_port = parse_port(take_part(address, ':'));
+    const std::string_view quorum = env::leading_address(address);
+    address.remove_prefix(std::min(quorum.size() + 1, address.size()));
+    const std::optional<server::Url> peer_url = url_at("http", quorum);
+    server.election_port = parse_number<std::uint16_t>(take_part(address, ':')).value_or(0);
     const bool is_observer = equals_ignore_case(address, "observer");
-    if (host.empty() || !quorum_port || !election_port ||
+    if (!peer_url || peer_url->host.empty() || server.election_port == 0 ||
         (!address.empty() && !is_observer && !equals_ignore_case(address, "participant"))) {
       return malformed();
     }
     server.votes &= !is_observer;
-    server.peer_urls.push_back({"http", std::string(host), *quorum_port});
-    server.election_port = *election_port;
+    server.peer_urls.push_back(*peer_url);
   }
   for (const auto& [scheme, url] : {std::pair("http", &server.clients), std::pair("https", &server.secure_clients)}) {
-    std::string_view clients = take_part(value, ';');
-    if (clients.empty()) {
-      continue;
-    }
-    const std::string_view host = clients.find(':') == std::string_view::npos ? kAnyHost : take_host(clients);
-    const std::optional<std::uint16_t> port = parse_port(clients);
-    if (!port) {
+    const std::string_view clients = take_part(value, ';');
+    *url = url_at(scheme, clients);
+    if (!clients.empty() && !*url) {
       return malformed();
     }
-    *url = server::Url{scheme, std::string(host), *port};
   }
   return server.peer_urls.empty() || !value.empty() ? malformed() : Result<ZookeeperServer>(std::move(server));
 }

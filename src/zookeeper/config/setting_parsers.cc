@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "env/address.h"
 
 namespace quorate::zookeeper {
 
@@ -61,6 +62,10 @@ Status refuse_property(Properties& settings, std::string_view key, std::string_v
   bool is_true = false;
   take_property(settings, key, is_true);
   return is_true ? bad_setting(key, "true", reason) : Status();
+}
+
+std::string take_host(Properties& settings, const std::string& key) {
+  return std::string(env::without_brackets(take(settings, key).value_or("0.0.0.0")));
 }
 
 }  // namespace quorate::zookeeper

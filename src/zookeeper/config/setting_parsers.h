@@ -56,4 +56,7 @@ template <class Number>
   return {};
 }
 
+/// Takes a host to listen on, which defaults to all addresses. As in Java, an IPv6 address may be in brackets.
+[[nodiscard]] std::string take_host(Properties& settings, const std::string& key);
+
 }  // namespace quorate::zookeeper

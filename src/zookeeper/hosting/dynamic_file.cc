@@ -11,6 +11,7 @@
 
 #include <unistd.h>
 
+#include "env/address.h"
 #include "zookeeper/config/java_properties.h"
 #include "zookeeper/config/server_lines.h"
 #include "zookeeper/config/setting_parsers.h"
@@ -49,12 +50,12 @@ std::string with_servers(std::string_view file, const Ensemble& before, const En
   }
   const auto has_line = [&](const EnsembleServer& server) {
     const auto line = lines.find(key_of(server));
-    return line != lines.end() && line->second.starts_with(server.address + ":");
+    return line != lines.end() && env::leading_address(line->second) == server.address;
   };
   const auto has_other_address = [&](const EnsembleServer& server) {
     const auto line = lines.find(key_of(server));
-    return line != lines.end() && !has_line(server) && !line->second.starts_with("0.0.0.0:") &&
-           !line->second.starts_with("[::]:");
+    return line != lines.end() && !has_line(server) &&
+           !env::is_wildcard(env::host_of(env::leading_address(line->second)));
   };
   // Add missing server lines only if the file and /zookeeper/config describe the same ensemble: the tree may have been
   // copied from another ensemble, whose servers must not be written to the file. A single matching line is not enough,
@@ -68,7 +69,7 @@ std::string with_servers(std::string_view file, const Ensemble& before, const En
     if (!lines.contains(key) && !is_same_ensemble && !has_joined) {
       continue;
     }
-    std::string value = server.address + election_address(server).substr(server.address.rfind(':')) +
+    std::string value = server.address + ":" + std::string(env::port_of(election_address(server))) +
                         (server.clients.empty() ? "" : ";" + server.clients);
     if (const auto line = lines.find(key); line != lines.end()) {
       const Result<ZookeeperServer> known = parse_zookeeper_server(key, line->second);

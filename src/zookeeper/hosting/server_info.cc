@@ -8,6 +8,7 @@
 #include <sys/resource.h>
 #include <sys/utsname.h>
 
+#include "env/address.h"
 #include "server/metrics/open_descriptors.h"
 #include "zookeeper/config/server_lines.h"
 #include "zookeeper/service/config_node_format.h"
@@ -161,7 +162,7 @@ AdminInfo ZookeeperServerInfo::admin() const {
       info.own_id = member.node == context_.node.identity().self ? server->id : info.own_id;
     }
     if (member.node == status.leader) {
-      info.leader_ip = address.substr(0, address.rfind(':'));
+      info.leader_ip = env::host_of(address);
       info.leader_id = server == info.servers.end() ? -1 : static_cast<std::int64_t>(server->id);
     }
   }

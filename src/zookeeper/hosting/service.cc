@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/name_list.h"
+#include "env/address.h"
 #include "server/listen/client_listener.h"
 #include "server/listen/client_port.h"
 #include "server/listen/tls_setup.h"
@@ -212,7 +213,7 @@ Status ZookeeperService::listen() {
   config.on_broken_connection = [this, lines = server::LogRateLimiter(1)](const BrokenConnection& broken) mutable {
     BrokenConnections& counted = broken_[broken.reason];
     counted = {.count = counted.count + 1,
-               .last_client = std::string(broken.client.substr(0, broken.client.rfind(':'))),
+               .last_client = std::string(env::host_of(broken.client)),
                .last_bytes = broken.bytes,
                .limit = broken.limit};
     if (const std::optional<std::uint64_t> suppressed = lines.admit(context_.resources.loop->now())) {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "env/address.h"
 #include "zookeeper/tree/acl.h"
 #include "zookeeper/tree/command.h"
 #include "zookeeper/tree/jute.h"
@@ -228,10 +229,8 @@ std::vector<std::string> quorum_addresses(std::string_view config) {
       continue;
     }
     const std::string_view value = line.substr(equals + 1);
-    const std::size_t host_end = value.find(':', value.starts_with('[') ? value.find(']') : 0);
-    const std::size_t port_end = host_end == std::string_view::npos ? host_end : value.find(':', host_end + 1);
-    if (port_end != std::string_view::npos) {
-      addresses.emplace_back(value.substr(0, port_end));
+    if (const std::string_view address = env::leading_address(value); address != value) {
+      addresses.emplace_back(address);
     }
   }
   return addresses;

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "consensus/quorum/weights.h"
+#include "env/address.h"
 #include "zookeeper/tree/jute.h"
 #include "zookeeper/tree/path.h"
 
@@ -20,11 +21,10 @@ constexpr Duration kFirstInterval = std::chrono::milliseconds(20);
 constexpr Duration kLongestWait = std::chrono::seconds(3);
 constexpr Duration kConfigWriteTimeout = std::chrono::seconds(2);
 
-/// True if `own` is the wildcard address 0.0.0.0 with the same port as `known`. In that case `known` should be kept,
+/// True if `own` is a wildcard address with the same port as `known`. In that case `known` should be kept,
 /// because it is more specific: a client may have set it with `reconfig`.
 bool has_same_port(std::string_view known, std::string_view own) {
-  constexpr std::string_view kEverywhere = "0.0.0.0";
-  return own.starts_with(kEverywhere) && known.ends_with(own.substr(kEverywhere.size()));
+  return env::is_wildcard(env::host_of(own)) && env::port_of(known) == env::port_of(own);
 }
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "env/address.h"
 
 namespace quorate::zookeeper {
 namespace {
@@ -30,7 +31,7 @@ std::string_view take_last(std::string_view& text, char separator) {
 
 std::string next_port(std::string_view address) {
   constexpr std::uint32_t kHighestPort = 65'535;
-  const std::uint32_t port = parse_number<std::uint32_t>(take_last(address, ':')).value_or(0);
+  const std::uint32_t port = parse_number<std::uint32_t>(env::port_of(address)).value_or(0);
   return std::to_string(port < kHighestPort ? port + 1 : port - 1);
 }
 
@@ -124,13 +125,12 @@ std::string Ensemble::text() const {
 }
 
 std::string election_address(const EnsembleServer& server) {
-  return server.address.substr(0, server.address.rfind(':') + 1) + second_port_of(server);
+  const std::uint16_t port = parse_number<std::uint16_t>(second_port_of(server)).value_or(0);
+  return env::Address{std::string(env::host_of(server.address)), port}.text();
 }
 
 std::string member_address(std::string_view urls) {
-  urls = urls.substr(0, urls.find(','));
-  const std::size_t scheme = urls.find("://");
-  return std::string(scheme == std::string_view::npos ? urls : urls.substr(scheme + 3));
+  return std::string(env::without_scheme(urls.substr(0, urls.find(','))));
 }
 
 std::vector<EnsembleServer> keep_known(const Ensemble& known, std::span<const EnsembleMember> members) {

@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "consensus/contract/membership_codec.h"
+#include "env/address.h"
 #include "zookeeper/tree/jute.h"
 
 namespace quorate::zookeeper {
@@ -23,16 +24,7 @@ void for_each_part(std::string_view text, std::string_view separators, const Vis
   }
 }
 
-/// Removes the last port from `text`, such as "host:port:port", and returns it.
-std::optional<std::uint16_t> take_port(std::string_view& text) {
-  const std::size_t colon = text.rfind(':');
-  if (colon == std::string_view::npos) {
-    return std::nullopt;
-  }
-  const std::optional<std::uint16_t> port = parse_number<std::uint16_t>(text.substr(colon + 1));
-  text = text.substr(0, colon);
-  return port;
-}
+bool has_host_and_port(std::string_view text) { return env::Address::parse(text) && !env::host_of(text).empty(); }
 
 /// server.<id>=<host>:<port>:<port>[:participant|:observer];[<host>:]<port>
 std::optional<EnsembleServer> parse_server(std::string_view line) {
@@ -46,7 +38,6 @@ std::optional<EnsembleServer> parse_server(std::string_view line) {
   const auto id = parse_number<std::uint64_t>(line.substr(kName.size(), equals - kName.size()));
   std::string clients(line.substr(semicolon + 1));
   clients.insert(0, clients.contains(':') ? "" : "0.0.0.0:");
-  std::string_view host_of_clients = clients;
   std::string_view rest = line.substr(equals + 1, semicolon - equals - 1);
   EnsembleServer server{.id = id.value_or(0), .address = {}, .is_voter = true, .clients = clients};
   for (const std::string_view role : {":participant", ":observer"}) {
@@ -55,17 +46,15 @@ std::optional<EnsembleServer> parse_server(std::string_view line) {
       server.is_voter = role == ":participant";
     }
   }
-  const std::optional<std::uint16_t> second = take_port(rest);
-  server.address = rest;
-  if (!id || !second || !take_port(rest) || rest.empty() || !take_port(host_of_clients) || host_of_clients.empty()) {
+  server.address = env::leading_address(rest);
+  const auto second = parse_number<std::uint16_t>(env::port_of(rest.substr(server.address.size())));
+  if (!id || !second || !has_host_and_port(server.address) || !has_host_and_port(clients)) {
     return std::nullopt;
   }
   // Normalize the server's line by formatting and parsing it, so that the result is the same as on every other server.
   server.second_port = std::to_string(*second);
   return Ensemble::parse(Ensemble{{server}}.text()).servers.at(0);
 }
-
-std::string_view port_of(std::string_view address) { return address.substr(address.rfind(':') + 1); }
 
 const PresentMember* find_member(std::span<const PresentMember> members, std::string_view address) {
   const auto found = std::ranges::find_if(
@@ -169,7 +158,7 @@ std::expected<std::vector<service::MemberChange>, tree::ErrorCode> changes_to(st
       changes.push_back({.kind = Kind::update, .node = member->node, .urls = urls});
       moved.push_back(member->node);
     } else if (before != present.servers.end() && !before->clients.empty() &&
-               port_of(server.clients) != port_of(before->clients)) {
+               env::port_of(server.clients) != env::port_of(before->clients)) {
       return std::unexpected(tree::ErrorCode::bad_arguments);
     }
     if (before != present.servers.end() && before->is_voter && !server.is_voter) {

@@ -7,6 +7,7 @@ import time
 
 import pytest
 
+from ipv6_host import ipv6_host  # noqa: F401
 from library_members import BUILT, Program, check_counter, killed_at_end, read_counter, repeating
 from power import three_domains
 from processes import free_ports, wait_for
@@ -105,6 +106,10 @@ def crash(request, tmp_path):
 
 
 def test_the_counter_counts(tmp_path):
+    check_counter(BUILT / "counter/counter", tmp_path)
+
+
+def test_the_counter_needs_no_ipv4(ipv6_host, tmp_path):
     check_counter(BUILT / "counter/counter", tmp_path)
 
 

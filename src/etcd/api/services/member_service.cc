@@ -6,6 +6,7 @@
 
 #include "base/assert.h"
 #include "base/text.h"
+#include "env/address.h"
 #include "etcd/api/protobuf_arena.h"
 #include "etcd/api/services/unary_handlers.h"
 #include "etcd/rpc.pb.h"
@@ -24,17 +25,9 @@ constexpr RpcStatus kBadUrls = {rpc::Code::invalid_argument, "etcdserver: given 
 
 /// Accepts "http://host:port" and "https://host:port" without a path.
 RpcStatus check_url(std::string_view url) {
-  const std::size_t scheme = url.find("://");
-  if (scheme == std::string_view::npos) {
-    return kBadUrls;
-  }
-  const std::string_view address = url.substr(scheme + 3);
-  const std::size_t colon = address.rfind(':');
-  if ((!url.starts_with("http://") && !url.starts_with("https://")) || colon == std::string_view::npos || colon == 0 ||
-      address.find_first_of("/?#, ") != std::string_view::npos) {
-    return kBadUrls;
-  }
-  return parse_number<std::uint16_t>(address.substr(colon + 1)) ? RpcStatus{} : kBadUrls;
+  const Result<env::Url> parsed = env::Url::parse(url);
+  const bool is_plain = env::without_scheme(url).find_first_of("/, ") == std::string_view::npos;
+  return parsed && !parsed->is_unix() && is_plain ? RpcStatus{} : kBadUrls;
 }
 
 template <class Urls>

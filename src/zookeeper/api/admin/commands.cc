@@ -8,6 +8,7 @@
 
 #include "base/text.h"
 #include "codec/json.h"
+#include "env/address.h"
 #include "zookeeper/api/four_letter_words.h"
 #include "zookeeper/api/number_format.h"
 
@@ -232,19 +233,18 @@ void watch_summary(json::Object& out, const ServerReport& server) {
 /// Encodes `address` as ZooKeeper's address set. A ZooKeeper server may have several addresses; a Quorate member
 /// reports one.
 std::string address_set(std::string_view address) {
-  const std::size_t colon = address.rfind(':');
-  if (colon == std::string_view::npos) {
+  const Result<env::Address> parsed = env::Address::parse(address);
+  if (!parsed) {
     return json::Object().flag("empty", true).done();
   }
   const std::string one = json::text(address);
   const std::string list = json::list({one});
-  const std::string port(address.substr(colon + 1));
   return json::Object()
       .flag("empty", false)
       .add("all_addresses", list)
-      .add("wildcard_addresses", json::list({json::text("0.0.0.0:" + port)}))
-      .add("all_ports", json::list({port}))
-      .add("all_host_strings", json::list({json::text(address.substr(0, colon))}))
+      .add("wildcard_addresses", json::list({json::text(env::Address{"0.0.0.0", parsed->port}.text())}))
+      .add("all_ports", json::list({std::to_string(parsed->port)}))
+      .add("all_host_strings", json::list({json::text(parsed->host)}))
       .add("reachable_address", one)
       .add("all_reachable_addresses", list)
       .add("all_reachable_addresses_or_all", list)

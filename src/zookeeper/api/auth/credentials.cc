@@ -8,6 +8,7 @@
 #include <openssl/sha.h>
 
 #include "base/text.h"
+#include "env/address.h"
 
 namespace quorate::zookeeper {
 namespace {
@@ -24,11 +25,7 @@ std::string digest_of(ByteView credentials) {
 }  // namespace
 
 tree::Identity identity_of_address(std::string_view remote) {
-  std::string_view host = remote.substr(0, remote.rfind(':'));
-  if (host.starts_with('[') && host.ends_with(']')) {
-    host = host.substr(1, host.size() - 2);
-  }
-  return {.scheme = "ip", .id = std::string(host)};
+  return {.scheme = "ip", .id = std::string(env::host_of(remote))};
 }
 
 std::optional<tree::Identity> identity_of(std::string_view scheme, ByteView credentials, std::string_view remote) {
