@@ -1,16 +1,13 @@
 #include "play_server.h"
 
-#include <csignal>
 #include <span>
 #include <utility>
 
 #include "base/embedded_text.h"
 #include "env/address.h"
 #include "env/posix/loop.h"
-#include "env/posix/tcp_transport.h"
 #include "server/command_line/output.h"
-#include "server/listen/client_listener.h"
-#include "server/listen/unimplemented_handler.h"
+#include "server/command_line/page_server.h"
 #include "server/ui/static_files.h"
 #include "timeline_run.h"
 
@@ -20,13 +17,10 @@ std::span<const EmbeddedText> page_files();  // written by cmake/embed_texts.cma
 
 namespace {
 
-constexpr std::size_t kMaxConnections = 64;
 constexpr std::string_view kTimelinePath = "/told/";
 constexpr std::string_view kPolicy =
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none'; "
     "form-action 'none'; frame-ancestors 'none'";
-
-posix::EventLoop* g_loop = nullptr;  // a signal stops this loop
 
 rpc::HttpResponse refusal(int status, std::string text) { return {.status = status, .body = std::move(text) + "\n"}; }
 
@@ -75,22 +69,8 @@ int serve_play_ui(const std::string& address) {
     return print_error("quorate sim", loop.error().text);
   }
   PlayServer handler{std::string(env::host_of(address))};
-  server::UnimplementedHandler no_grpc;
-  server::ClientListener clients({}, no_grpc, handler, **loop, **loop, kMaxConnections, nullptr);
-  posix::TcpTransport transport(**loop);
-  if (const Status listening = transport.listen(address, clients); !listening) {
-    return print_error("quorate sim", "--listen " + address + ": " + listening.error().text);
-  }
-  const env::Address bound{std::string(env::host_of(address)), transport.last_port()};
-  print_line("Lessons and playground: http://" + bound.text() + "/ (press Ctrl-C to stop)");
-  std::fflush(stdout);
-  g_loop = loop->get();
-  for (const int signal : {SIGINT, SIGTERM}) {
-    std::signal(signal, [](int) { g_loop->stop(); });
-  }
-  std::signal(SIGPIPE, SIG_IGN);
-  (*loop)->run();
-  return 0;
+  const Status served = serve_page(**loop, handler, address, "Lessons and playground", "/");
+  return served ? 0 : print_error("quorate sim", served.error().text);
 }
 
 }  // namespace quorate

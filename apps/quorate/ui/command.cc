@@ -1,8 +1,6 @@
 #include "ui/command.h"
 
 #include <algorithm>
-#include <csignal>
-#include <cstdio>
 #include <memory>
 #include <utility>
 
@@ -12,11 +10,9 @@
 #include "env/posix/address.h"
 #include "env/posix/entropy.h"
 #include "env/posix/loop.h"
-#include "env/posix/tcp_transport.h"
 #include "server/command_line/command_line.h"
 #include "server/command_line/output.h"
-#include "server/listen/client_listener.h"
-#include "server/listen/unimplemented_handler.h"
+#include "server/command_line/page_server.h"
 #include "server/ui/web_ui.h"
 #include "ui/api_handler.h"
 #include "ui/local_responses.h"
@@ -25,9 +21,6 @@ namespace quorate {
 namespace {
 
 constexpr std::string_view kUi = "quorate ui";
-constexpr std::size_t kMaxConnections = 64;
-
-posix::EventLoop* g_ui_loop = nullptr;  // a signal stops this loop
 
 /// Handles all paths outside the web UI.
 class NotFoundHandler final : public rpc::HttpHandler {
@@ -61,22 +54,8 @@ int serve_ui(const std::string& endpoints, const client::Security& security, con
                     .may_write = may_write,
                     .handler = [&handler](const ui::ApiRequest& api_request) { return handler.respond(api_request); }},
                    **loop, not_found);
-  server::UnimplementedHandler no_grpc;
-  server::ClientListener clients({}, no_grpc, web_ui, **loop, **loop, kMaxConnections, nullptr);
-  posix::TcpTransport transport(**loop);
-  if (const Status listening = transport.listen(address, clients); !listening) {
-    return print_error(kUi, "--listen " + address + ": " + listening.error().text);
-  }
-  const env::Address bound{std::string(env::host_of(address)), transport.last_port()};
-  print_line("Web UI, using your credentials: http://" + bound.text() + "/ui/#key=" + key + " (press Ctrl-C to stop)");
-  std::fflush(stdout);
-  g_ui_loop = loop->get();
-  for (const int signal : {SIGINT, SIGTERM}) {
-    std::signal(signal, [](int) { g_ui_loop->stop(); });
-  }
-  std::signal(SIGPIPE, SIG_IGN);
-  (*loop)->run();
-  return 0;
+  const Status served = serve_page(**loop, web_ui, address, "Web UI, using your credentials", "/ui/#key=" + key);
+  return served ? 0 : print_error(kUi, served.error().text);
 }
 
 }  // namespace
