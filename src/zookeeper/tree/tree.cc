@@ -262,7 +262,7 @@ void Tree::note(Change::Kind kind, NodeIndex node, ByteView path) {
                       .path = std::string(path),
                       .node = node,
                       .acl = nodes_.at(node).acl,
-                      .had_children = kind == Change::Kind::erased && nodes_.extra(node).created_children != 0,
+                      .had_children = kind == Change::Kind::erased && has_had_children(node),
                       .parent = parent,
                       .parent_acl = has_parent ? nodes_.at(parent).acl : kOpenAcl});
 }
@@ -425,6 +425,11 @@ NodeImage Tree::image(NodeIndex index) const {
 ChildrenImage Tree::children(NodeIndex node) const {
   const NodeExtra extra = nodes_.extra(node);
   return {extra.pzxid, extra.created_children};
+}
+
+bool Tree::has_had_children(NodeIndex node) const {
+  const ChildrenImage now = children(node);
+  return now.created != 0 || now.zxid != nodes_.history(node).czxid;
 }
 
 bool Tree::restore(ByteView path, const NodeImage& image) {

@@ -130,6 +130,8 @@ class Tree {
   // ---- saving and restoring records
   [[nodiscard]] NodeImage image(NodeIndex node) const;
   [[nodiscard]] ChildrenImage children(NodeIndex node) const;
+  /// True if the node needs a children record. The counter alone does not tell, because it wraps around to 0.
+  [[nodiscard]] bool has_had_children(NodeIndex node) const;
   /// Restores a node from its record, replacing any existing node. Returns false if the parent is missing.
   [[nodiscard]] bool restore(ByteView path, const NodeImage& image);
   [[nodiscard]] bool restore(ByteView path, const ChildrenImage& children);

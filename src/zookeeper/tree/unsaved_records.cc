@@ -91,7 +91,7 @@ void UnsavedRecords::end_step(const StateRecord& state, Tree& tree, const Sessio
   parents_.erase(std::ranges::unique(parents_).begin(), parents_.end());
   for (const NodeIndex parent : parents_) {
     // The index may have been reused for another node. A node that never had children must have no children record.
-    if (tree.nodes().is_used(parent) && tree.children(parent).created != 0) {
+    if (tree.nodes().is_used(parent) && tree.has_had_children(parent)) {
       put(RecordKind::children, tree.nodes().path(parent), encode(tree.children(parent)));
     }
   }

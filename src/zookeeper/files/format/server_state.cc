@@ -129,9 +129,8 @@ Status write_records(const ServerState& state, group::RecordSpace space, LogInde
   };
   visit_nodes(state.tree, [&](const std::string& path, tree::NodeIndex node) {
     write(tree::RecordKind::node, path, tree::encode(state.tree.image(node), state.tree.acls()));
-    const tree::ChildrenImage children = state.tree.children(node);
-    if (children != tree::ChildrenImage{state.tree.nodes().history(node).czxid, 0}) {
-      write(tree::RecordKind::children, path, tree::encode(children));
+    if (state.tree.has_had_children(node)) {
+      write(tree::RecordKind::children, path, tree::encode(state.tree.children(node)));
     }
   });
   for (const auto& [id, timeout_ms] : state.sessions) {
