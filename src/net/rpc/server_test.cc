@@ -388,6 +388,21 @@ TEST_F(ServerTest, DrainsAfterShutDown) {
   EXPECT_FALSE(wire->is_open) << "it did not";
 }
 
+TEST_F(ServerTest, ServesTheLastStreamIdAndStillDrains) {
+  connect();
+  ASSERT_EQ(nghttp2_session_set_next_stream_id(client().session(), INT32_MAX), 0);
+  client().unary("/test.Service/Echo", "x");
+  wire->run();
+  EXPECT_EQ(response(INT32_MAX).status(), "0");
+  wire->connection->shut_down();
+  wire->run();
+  for (int timeouts = 0; timeouts < 2 && wire->is_open; ++timeouts) {  // for the ping, and for the client to close
+    wire->pass(std::chrono::seconds(2));
+    wire->flush();
+  }
+  EXPECT_FALSE(wire->is_open);
+}
+
 TEST_F(ServerTest, RespondsToCallsThatTheClientSentBeforeItReadGoaway) {
   connect();
   client().unary("/test.Service/Echo", "first");

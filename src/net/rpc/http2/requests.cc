@@ -66,7 +66,7 @@ void Http2Session::reset_malformed(const ServerCall& call) {
 
 void Http2Session::headers_complete(ServerCall& call) {
   call.fields_.end_block();
-  if (call.stream_ > last_stream_ || header_bytes_ > limits_.max_kept_header_bytes) {
+  if ((last_stream_ && call.stream_ > *last_stream_) || header_bytes_ > limits_.max_kept_header_bytes) {
     nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, call.stream_, NGHTTP2_REFUSED_STREAM);
     return;
   }
@@ -263,7 +263,7 @@ void Http2Session::frame_received(const nghttp2_frame& frame) {
         if (!guard_.allows_ping(now_, !calls_.empty())) {
           enhance_your_calm("too_many_pings");
         }
-      } else if (is_draining_ && last_stream_ == std::numeric_limits<std::int32_t>::max()) {
+      } else if (is_draining_ && !last_stream_) {
         go_away(NGHTTP2_NO_ERROR, {});
       }
       break;

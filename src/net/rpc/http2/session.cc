@@ -181,7 +181,7 @@ void Http2Session::shut_down() {
 
 void Http2Session::go_away(std::uint32_t error, std::string_view text) {
   last_stream_ = nghttp2_session_get_last_proc_stream_id(session_);
-  nghttp2_submit_goaway(session_, NGHTTP2_FLAG_NONE, last_stream_, error,
+  nghttp2_submit_goaway(session_, NGHTTP2_FLAG_NONE, *last_stream_, error,
                         reinterpret_cast<const std::uint8_t*>(text.data()), text.size());
 }
 
@@ -189,7 +189,7 @@ void Http2Session::check_drain(Instant now) {
   if (!is_draining_ || now - drain_began_ <= kDrainTimeout) {
     return;
   }
-  if (last_stream_ == std::numeric_limits<std::int32_t>::max()) {
+  if (!last_stream_) {
     go_away(NGHTTP2_NO_ERROR, {});
     request_flush();
   } else if (calls_.empty()) {

@@ -11,9 +11,9 @@
 // Owned by its Connection, on the loop. Sources: RFC 9113 (HTTP/2); the public description of gRPC over HTTP/2.
 
 #include <cstdint>
-#include <limits>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <span>
 #include <string>
@@ -191,10 +191,10 @@ class Http2Session {
   bool is_closing_ = false;      ///< closes when the queued bytes are written
   bool is_draining_ = false;     ///< GOAWAY was sent; the client closes the connection when its last call has ended
   Instant drain_began_;
-  std::int32_t last_stream_ = std::numeric_limits<std::int32_t>::max();  ///< the last stream id in GOAWAY
-  bool is_calling_ = false;     ///< true inside receive() or flush(), where a flush follows anyway
-  bool has_settings_ = false;   ///< the client's preface is complete
-  bool is_in_headers_ = false;  ///< a header block has begun and not ended
+  std::optional<std::int32_t> last_stream_;  ///< the last stream id in the final GOAWAY
+  bool is_calling_ = false;                  ///< true inside receive() or flush(), where a flush follows anyway
+  bool has_settings_ = false;                ///< the client's preface is complete
+  bool is_in_headers_ = false;               ///< a header block has begun and not ended
   Instant headers_began_;
   Instant created_at_;
   Instant heard_;            ///< when the client last sent something
