@@ -476,6 +476,18 @@ TEST_F(FrontEndTest, APingMayOvertakeOtherRequests) {
   EXPECT_EQ(front_end->report().connections.at(0).last.operation, static_cast<std::int32_t>(tree::Operation::ping));
 }
 
+TEST_F(FrontEndTest, XidsMayWrapAround) {
+  connect();
+  std::int64_t zxid = 0;
+  for (const std::int32_t xid : {INT32_MAX, INT32_MIN, -4, -2, 0, 1}) {  // -4 and -2 usually mean a login and a ping
+    client->send_frame(FakeClient::request(xid, kCreate, "12345678"));
+    ASSERT_EQ(session().requests.size(), 1U);
+    session().respond("");
+    client->flush();
+    EXPECT_EQ(client->next_frame(), header(xid, ++zxid));
+  }
+}
+
 TEST_F(FrontEndTest, ADigestProvesAnIdentity) {
   connect();
   client->send_frame(auth_packet("digest", "super:test"));

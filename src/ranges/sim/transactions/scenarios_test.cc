@@ -465,6 +465,24 @@ TEST_F(TransactionScenario, ATimestampIsReservedInTheRangeTableBeforeItIsIssued)
   EXPECT_GT(timestamp(/*via=*/1), issued);
 }
 
+TEST_F(TransactionScenario, ABatchOfTimestampsNeverOverflowsTheLogicalPart) {
+  constexpr std::uint32_t kCount = kMaxTimestamps - 1;  // two batches almost fill a millisecond
+  Timestamp previous = timestamp();
+  const auto request = [&] {
+    auto& pending = new_call<Result<Timestamp>>();
+    on(kAdmin).timestamps(kCount, Instant::max(), pending.callback());
+    return &pending;
+  };
+  for (auto* const batch : {request(), request(), request(), request()}) {
+    const Result<Timestamp> last = result_of(*batch);
+    ASSERT_TRUE(last);
+    const Timestamp first = *last - kCount + 1;
+    EXPECT_GT(first, previous);
+    EXPECT_EQ(mvcc::physical_ms_of(first), mvcc::physical_ms_of(*last)) << "clients count back in the logical part";
+    previous = *last;
+  }
+}
+
 TEST_F(TransactionScenario, ATimestampFromTheFutureIsRefused) {
   const Timestamp future = timestamp() + mvcc::timestamp_at(kHourMs);
   EXPECT_EQ(call("a", prewriting(future, "a", "1", "a")).code, ReplyCode::invalid);
