@@ -1,5 +1,6 @@
 """Starts, kills, stops and queries real `quorate serve` processes on loopback, for the system tests."""
 
+import contextlib
 import itertools
 import json
 import os
@@ -94,6 +95,22 @@ def file_sizes(directory, pattern="*"):
         except FileNotFoundError:
             pass  # removed between the two calls
     return sizes
+
+
+def disk_bytes(directory):
+    """The space that the files under a directory take."""
+    total = 0
+    for folder, _, names in os.walk(directory):
+        for name in names:
+            with contextlib.suppress(FileNotFoundError):
+                total += 512 * os.stat(os.path.join(folder, name)).st_blocks
+    return total
+
+
+def cpu_seconds(process):
+    """User and system time."""
+    fields = pathlib.Path(f"/proc/{process.pid}/stat").read_text().rsplit(") ", 1)[1].split()
+    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
 def whole_lines(path):
@@ -253,9 +270,7 @@ class Node:
         return int(json.loads(body).get("quorate", 0)) if status == 200 else 0
 
     def cpu_seconds(self):
-        """User and system time of its process."""
-        fields = pathlib.Path(f"/proc/{self.process.pid}/stat").read_text().rsplit(") ", 1)[1].split()
-        return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+        return cpu_seconds(self.process)
 
     def resident_bytes(self):
         pages = int(pathlib.Path(f"/proc/{self.process.pid}/statm").read_text().split()[1])

@@ -88,10 +88,11 @@ class Fields:
 
 
 class Link:
-    """A connection with a session of its own."""
+    """A connection with a session of its own. `tls` is an ssl.SSLContext."""
 
-    def __init__(self, port, timeout_ms=10_000):
+    def __init__(self, port, timeout_ms=10_000, tls=None):
         self.port = port
+        self.tls = tls
         self.timeout = timeout_ms
         self.session = 0
         self.password = bytes(16)
@@ -103,6 +104,8 @@ class Link:
     def connect(self):
         """Opens the session, or continues it."""
         self.socket = socket.create_connection(("127.0.0.1", self.port), timeout=20)
+        if self.tls:
+            self.socket = self.tls.wrap_socket(self.socket, server_hostname="127.0.0.1")
         self.send(struct.pack(">iqiq", 0, 0, self.timeout, self.session) + data(self.password) + b"\0")
         answer = self.receive()
         _, self.timeout, self.session = struct.unpack(">iiq", answer[:16])

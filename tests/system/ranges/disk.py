@@ -1,9 +1,8 @@
 """Overwrites of the same keys for an hour. Old versions and old parts of the log must leave the disk."""
 
-import contextlib
-import os
 import time
 
+from processes import disk_bytes
 from ranges import Load, RangeCluster, TxnNode, figures_of
 
 MB = 10**6
@@ -12,15 +11,6 @@ KEYS, VALUE_BYTES = 128, 128_000
 BOUND_BYTES = 800 * MB  # of one node. Its log takes up to half of it
 SLACK_BYTES = 150 * MB  # the log and the record store reserve each new file whole, with about 70 MB
 SAMPLE_SECONDS = 2
-
-
-def disk_bytes(node):
-    total = 0
-    for folder, _, names in os.walk(node.data_dir):
-        for name in names:
-            with contextlib.suppress(FileNotFoundError):
-                total += 512 * os.stat(os.path.join(folder, name)).st_blocks
-    return total
 
 
 def watch(cluster, seconds):
@@ -32,7 +22,7 @@ def watch(cluster, seconds):
             time.sleep(SAMPLE_SECONDS)
             for node in cluster.nodes:
                 assert node.alive, f"{node.name} ended by itself; its log ends:\n{node.log()[-2500:]}"
-                peak = max(peak, disk_bytes(node))
+                peak = max(peak, disk_bytes(node.data_dir))
                 assert peak <= BOUND_BYTES, f"{node.name} has {peak // MB} MB; the bound is {BOUND_BYTES // MB} MB"
         peaks.append(peak)
         print(f"  until minute {part * seconds / 360:.1f}: at most {peak // MB} MB on a node", flush=True)

@@ -23,6 +23,11 @@ func init() {
 	clientlog.ReplaceGlobals(logger, properties)
 }
 
+// UseTLS names the PEM files for later calls of Txn and Raw. Without an authority, they use plaintext.
+func UseTLS(authority, certificate, key string) {
+	config.UpdateGlobal(func(all *config.Config) { all.Security = config.NewSecurity(authority, certificate, key, nil) })
+}
+
 // Txn connects to comma-separated HOST:PORT addresses, or ends the program.
 func Txn(addresses string) *txnkv.Client {
 	client, err := txnkv.NewClient(strings.Split(addresses, ","))
@@ -34,7 +39,7 @@ func Txn(addresses string) *txnkv.Client {
 
 // Raw is like Txn, for the raw key space.
 func Raw(addresses string) *rawkv.Client {
-	return RawWith(addresses, config.DefaultConfig().Security)
+	return RawWith(addresses, config.GetGlobalConfig().Security)
 }
 
 // RawWith is like Raw, with certificates and options for PD's client.

@@ -21,6 +21,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"quorate/tests/harness/connect"
 )
 
 var (
@@ -34,6 +36,10 @@ var (
 	pause     = flag.Duration("pause", 0, "of each client after each put")
 	timeout   = flag.Duration("timeout", 30*time.Second, "of one put")
 	trace     = flag.String("trace", "", "a file for a line for each put: its key, its start and end in Unix nanoseconds, and its error")
+	live      = flag.Bool("live", false, "print the seconds of each successful put at once, instead of the summary and the trace")
+	caFile    = flag.String("ca", "", "the certificate authority, for TLS")
+	certFile  = flag.String("cert", "", "the client's certificate")
+	keyFile   = flag.String("key", "", "its key")
 )
 
 type put struct {
@@ -48,6 +54,7 @@ var left, failed atomic.Int64
 
 func main() {
 	flag.Parse()
+	connect.UseTLS(*caFile, *certFile, *keyFile)
 	operate := operationNamed(*kind)
 	left.Store(*total)
 	if *total == math.MaxInt64 {
@@ -63,6 +70,9 @@ func main() {
 		group.Go(func() { puts[number] = work(operate) })
 	}
 	group.Wait()
+	if *live {
+		return
+	}
 	elapsed := time.Since(began)
 	all := slices.Concat(puts...)
 	if *trace != "" {
@@ -82,7 +92,11 @@ func work(operate operation) (puts []put) {
 		ctx, cancel := context.WithTimeout(context.Background(), *timeout)
 		timestamps, err := operate(ctx, key, value)
 		cancel()
-		puts = append(puts, put{key, began, time.Since(began) - timestamps, timestamps, err})
+		if !*live {
+			puts = append(puts, put{key, began, time.Since(began) - timestamps, timestamps, err})
+		} else if err == nil {
+			fmt.Println(time.Since(began).Seconds())
+		}
 		if err != nil && failed.Add(1) == 1 {
 			log.Print(err)
 		}
