@@ -29,12 +29,12 @@ Status MemberGroups::open() {
   node_.member_group()->watch([this] { schedule_tick(Duration()); });
   node_.member_group()->serve_queries([this](ByteView query) { return survey_.respond(query); });
   report_backlogs(0);
-  stages_.open([](GroupId id) { return id > group_of(0); });
+  replicas_.open([](GroupId id) { return id > group_of(0); });
   // A crash may have left files behind: while they were deleted, or while they were written for a recovery.
   std::vector<GroupId> ended = node_.host().retired_groups();
   for (const auto& [id, placed] : table().placements()) {
     if (placed.is_deleted() && timeline_of(id) > 0 && view_of(number_of(id)).placed->origin != id &&
-        stages_.stage_of(id) == ReplicaStage::absent) {
+        replicas_.stage_of(id) == ReplicaStage::absent) {
       ended.push_back(id);
     }
   }
@@ -55,7 +55,7 @@ node::ReplicaFacts MemberGroups::facts_of(GroupId id) const {
   using enum node::ReplicaFacts::Placement;
   const NodeId self = node_.identity().self;
   const node::GroupPlacement* const placed = table().placement_of(id);
-  if (placed == nullptr || stages_.stage_of(id) == ReplicaStage::logged) {
+  if (placed == nullptr || replicas_.stage_of(id) == ReplicaStage::logged) {
     return {.placement = here};  // a logged replica runs first, because the table may be older than it
   }
   if (placed->is_host(self)) {
@@ -72,7 +72,7 @@ node::ReplicaFacts MemberGroups::facts_of(GroupId id) const {
 Status MemberGroups::reconcile_all() {
   for (const auto& [id, first_members] : table().groups()) {
     const node::ReplicaFacts facts = facts_of(id);
-    switch (node::reconcile(stages_.stage_of(id), facts)) {
+    switch (node::reconcile(replicas_.stage_of(id), facts)) {
       case node::ReplicaAction::none:
       case node::ReplicaAction::wait: break;  // each change of the table leads here again
       case node::ReplicaAction::create: seed_replica(id); break;
@@ -82,7 +82,7 @@ Status MemberGroups::reconcile_all() {
     }
     GroupService* const service = running_service(id);
     if (service != nullptr && table().placement_of(id) != nullptr &&
-        std::exchange(replicas_.at(id).is_following, false)) {
+        std::exchange(replicas_.running(id)->is_following, false)) {
       node_.stop_following(id);
     }
     if (service != nullptr && table().groups().contains(successor_of(id))) {
@@ -94,21 +94,25 @@ Status MemberGroups::reconcile_all() {
 
 Status MemberGroups::start_replica(GroupId id) {
   const v1::GroupNumber number = number_of(id);
-  Replica& replica = replicas_[id];
+  auto owned = std::make_unique<Replica>();
+  Replica& replica = *owned;
   const node::GroupSpec spec{.id = id,
                              .first_members = table().groups().at(id),
                              .may_quiesce = config_.may_quiesce(number),
                              .may_omit_members = true,
-                             .is_seeded = stages_.stage_of(id) == ReplicaStage::creating};
+                             .is_seeded = replicas_.stage_of(id) == ReplicaStage::creating};
   service::GroupContext context = node_.group_context_of(spec);
-  context.config.first_sequence = replica.last_sequence;
+  context.config.first_sequence = last_sequences_[id];
   replica.service = GroupService::make(
       context, config_,
       {node_.environment().files, node_.environment().entropy, hooks_.workers_of(number),
        [this, id] { on_changed(id); }, [this, &replica] { return is_table_current_ || replica.is_following; }});
   replica.is_following = true;
-  QUORATE_TRY(node_.start_following_group(*this, spec, *replica.service));
-  stages_.on_started(id);
+  if (Status started = node_.start_following_group(*this, spec, *replica.service); !started) {
+    failed_starts_.push_back(std::move(owned));
+    return started;
+  }
+  replicas_.on_started(id, std::move(owned));
   if (is_table_current_) {
     schedule_tick(Duration());  // it may be placed elsewhere by now
   }
@@ -119,10 +123,10 @@ Status MemberGroups::start_replica(GroupId id) {
 void MemberGroups::seed_replica(GroupId id) {
   const node::GroupPlacement& placed = *table().placement_of(id);
   GroupService* const origin = running_service(placed.origin);
-  if (const Instant now = node_.context().clock.now(); now < replicas_[id].next_seeding) {
-    schedule_tick(replicas_[id].next_seeding - now);
+  if (const Instant now = node_.context().clock.now(); now < next_seedings_[id]) {
+    schedule_tick(next_seedings_[id] - now);
   } else if (const std::optional<LogIndex> end = origin == nullptr ? LogIndex() : origin->replay_log()) {
-    stages_.on_creating(id);
+    replicas_.on_creating(id);
     if (origin == nullptr || *end < placed.origin_end) {
       on_seeded(id.value(),
                 fail(ErrorCode::corrupt, "it has lost entries since the plan; call Node::plan_recovery again"));
@@ -148,13 +152,13 @@ void MemberGroups::on_seeded(std::uint64_t id, Status flushed) {
     context.notify({node::Severity::error,
                     "cannot copy a group for its recovery",
                     {{"group", std::to_string(id)}, {"why", flushed.error().text}}});
-    stages_.on_creation_failed(GroupId(id));
-    replicas_.at(GroupId(id)).next_seeding = step_deadline(context);
+    replicas_.on_creation_failed(GroupId(id));
+    next_seedings_[GroupId(id)] = step_deadline(context);
     schedule_tick(Duration());
   } else if (const Status started = start_replica(GroupId(id)); started) {
     if (const GroupId origin = table().placement_of(GroupId(id))->origin; running_service(origin) != nullptr) {
       running_service(origin)->close_state_machine();
-      replicas_.at(origin).machine = Replica::Machine::closed;  // a later plan may need it again
+      replicas_.running(origin)->machine = Replica::Machine::closed;  // a later plan may need it again
     }
     context.notify(
         {node::Severity::warning, "a group continues from this member's copy", {{"group", std::to_string(id)}}});
@@ -164,9 +168,9 @@ void MemberGroups::on_seeded(std::uint64_t id, Status flushed) {
 }
 
 Status MemberGroups::retire_replica(GroupId id, const node::ReplicaFacts& facts) {
-  QUORATE_TRY(stages_.erase(id, facts, Callback<>::to<&MemberGroups::on_retired>(this, id.value())));
+  QUORATE_TRY(replicas_.erase(id, facts, Callback<>::to<&MemberGroups::on_retired>(this, id.value())));
   const GroupView group = view_of(number_of(id));
-  Replica& replica = replicas_.at(id);
+  Replica& replica = *replicas_.started(id);
   replica = {.service = std::move(replica.service)};
   replica.service->stop_serving(
       {v1::ErrorCode::stopped, group.id == id ? group.whereabouts() : group_text(id) + " has a new timeline"});
@@ -174,26 +178,27 @@ Status MemberGroups::retire_replica(GroupId id, const node::ReplicaFacts& facts)
 }
 
 void MemberGroups::on_retired(std::uint64_t id) {
-  Replica& replica = replicas_.at(GroupId(id));
-  replica.service->erase([this, &replica, id] {
-    replica = {.last_sequence = replica.service->last_sequence()};
-    stages_.on_erased(GroupId(id));
+  GroupService& service = *replicas_.started(GroupId(id))->service;
+  service.erase([this, &service, id] {
+    last_sequences_[GroupId(id)] = service.last_sequence();
+    replicas_.on_erased(GroupId(id));
     node_.context().notify({.message = "the files of a group were deleted", .fields = {{"group", std::to_string(id)}}});
     schedule_tick(Duration());
   });
 }
 
-const MemberGroups::Replica& MemberGroups::replica_of(v1::GroupNumber number) const {
-  const auto found = replicas_.find(view_of(number).id);
-  return found == replicas_.end() ? no_replica_ : found->second;
+const MemberGroups::Replica& MemberGroups::replica_of(GroupId id) const {
+  const Replica* const replica = replicas_.started(id);
+  return replica == nullptr ? no_replica_ : *replica;
 }
 
 GroupService* MemberGroups::running_service(GroupId id) const {
-  return stages_.stage_of(id) == ReplicaStage::running ? replicas_.at(id).service.get() : nullptr;
+  const Replica* const replica = replicas_.running(id);
+  return replica == nullptr ? nullptr : replica->service.get();
 }
 
 bool MemberGroups::has_data(GroupId id) const {
-  const ReplicaStage stage = stages_.stage_of(id);
+  const ReplicaStage stage = replicas_.stage_of(id);
   return !is_table_current_ || (stage != ReplicaStage::absent && stage != ReplicaStage::tombstone);
 }
 
@@ -239,8 +244,8 @@ void MemberGroups::on_tick(std::uint64_t) {
     node_.stop_with(synced.error());
     return;
   }
-  for (const auto& [id, replica] : replicas_) {
-    if (replica.machine == Replica::Machine::closed && running_service(id) && groups_.contains(number_of(id))) {
+  for (const GroupId id : replicas_.groups()) {
+    if (replica_of(id).machine == Replica::Machine::closed && running_service(id) && groups_.contains(number_of(id))) {
       // A replaced timeline needs its state machine only to seed the new one.
       if (const GroupView group = view_of(number_of(id));
           group.id == id ||
@@ -298,7 +303,7 @@ void MemberGroups::open_state_machine(GroupId id, Done<void> done) {
     workers.post(Worker::loop, [this, id, opened] { on_state_machine_opened(id, opened); });
     done(std::move(opened));
   };
-  Replica& replica = replicas_.at(id);
+  Replica& replica = *replicas_.running(id);
   replica.machine = Replica::Machine::loading;
   replica.service->open_state_machine(groups_.at(number_of(id)).type, std::move(on_any_worker));
 }
@@ -308,17 +313,17 @@ void MemberGroups::on_state_machine_opened(GroupId id, const v1::Result<void>& o
     return;
   }
   if (opened) {
-    replicas_.at(id).machine = Replica::Machine::open;
+    replicas_.running(id)->machine = Replica::Machine::open;
     on_changed(id);
   } else {
-    replicas_.at(id).failure = {v1::ErrorCode::stopped, opened.error().text};
+    replicas_.running(id)->failure = {v1::ErrorCode::stopped, opened.error().text};
     report_stop(id);
   }
   held_.sweep();
 }
 
 void MemberGroups::report_stop(GroupId id) {
-  Replica& replica = replicas_.at(id);
+  Replica& replica = *replicas_.running(id);
   const std::optional<v1::Error> stopped = replica.failure ? replica.failure : replica.service->status().stopped;
   if (stopped && !is_stopped_ && !std::exchange(replica.has_reported_stop, true)) {
     node_.context().notify({node::Severity::error,
@@ -342,9 +347,9 @@ void MemberGroups::report_backlogs(std::uint64_t) {
   constexpr std::uint64_t kManyEntries = 10'000;
   constexpr int kElectionTimeoutsBetweenWarnings = 60;
   const node::NodeContext& context = node_.context();
-  for (const auto& [id, replica] : replicas_) {
+  for (const GroupId id : replicas_.groups()) {
     const v1::GroupNumber number = number_of(id);
-    const bool runs = replica.machine == Replica::Machine::open && !state_machine_status(number).stopped;
+    const bool runs = replica_of(id).machine == Replica::Machine::open && !state_machine_status(number).stopped;
     if (const std::uint64_t entries = backlog(number);
         entries >= (runs ? kManyEntries : 1) && id == view_of(number).id) {
       context.notify({node::Severity::warning,
@@ -358,8 +363,8 @@ void MemberGroups::report_backlogs(std::uint64_t) {
 }
 
 void MemberGroups::on_changed(GroupId id) {
-  const Replica& replica = replicas_.at(id);
-  if (!replica.is_following) {
+  const Replica& replica = replica_of(id);
+  if (replica.service != nullptr && !replica.is_following) {
     mover_.on_changed();
   }
   if (table().groups().contains(successor_of(id))) {
@@ -436,8 +441,8 @@ void MemberGroups::release(std::uint64_t, HeldCalls::Call& call, service::CallSt
 }
 
 bool MemberGroups::has_pending_requests() const {
-  return std::ranges::any_of(replicas_, [](const auto& one) {
-    return one.second.machine == Replica::Machine::open && one.second.service->pending() > 0;
+  return replicas_.any_started([](const Replica& replica) {
+    return replica.machine == Replica::Machine::open && replica.service->pending() > 0;
   });
 }
 
@@ -445,9 +450,9 @@ void MemberGroups::shut_down() {
   close();
   held_.shut_down();
   admin_.shut_down();
-  for (auto& [id, replica] : replicas_) {
-    if (replica.service != nullptr) {
-      replica.service->stop_serving(stop_reason_);
+  for (const GroupId id : replicas_.groups()) {
+    if (const Replica* const replica = replicas_.started(id)) {
+      replica->service->stop_serving(stop_reason_);
       on_changed(id);  // reports the end of its leadership
     }
   }

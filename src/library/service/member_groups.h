@@ -94,16 +94,14 @@ class MemberGroups final : public node::Service, private LocalReplicas {
     bool is_being_listed = false;
     NodeId reported_leader{};
   };
-  /// One timeline of a group on this member. `stages_` has its stage.
+  /// One timeline of a group that runs on this member, or is retiring.
   struct Replica {
     enum class Machine : std::uint8_t { closed, loading, open };
-    std::unique_ptr<GroupService> service{};  ///< set while the replica is running or retiring
+    std::unique_ptr<GroupService> service{};
     Machine machine = Machine::closed;
     bool is_following = false;           ///< the group's members follow the cluster's
     std::optional<v1::Error> failure{};  ///< why the state machine could not be opened
-    std::uint64_t last_sequence = 0;     ///< of the previous service
     bool has_reported_stop = false;
-    Instant next_seeding{};  ///< delays the retry after a failure
   };
 
   // LocalReplicas
@@ -111,8 +109,10 @@ class MemberGroups final : public node::Service, private LocalReplicas {
   [[nodiscard]] bool has_data(GroupId id) const override;
 
   [[nodiscard]] const node::MemberTable& table() const { return node_.member_group()->table(); }
-  /// The replica of the group's newest timeline; an empty one if there is none.
-  [[nodiscard]] const Replica& replica_of(v1::GroupNumber number) const;
+  /// An empty replica if none has started.
+  [[nodiscard]] const Replica& replica_of(GroupId id) const;
+  /// The same for the group's newest timeline.
+  [[nodiscard]] const Replica& replica_of(v1::GroupNumber number) const { return replica_of(view_of(number).id); }
   [[nodiscard]] node::ReplicaFacts facts_of(GroupId id) const;
   [[nodiscard]] Status reconcile_all();
   [[nodiscard]] Status start_replica(GroupId id);
@@ -141,9 +141,11 @@ class MemberGroups final : public node::Service, private LocalReplicas {
   const GroupConfig config_;
   const Hooks hooks_;
   std::map<v1::GroupNumber, Group> groups_;
-  std::map<GroupId, Replica> replicas_;
+  node::ReplicaSet<Replica> replicas_{node_};
   const Replica no_replica_{};
-  node::ReplicaSet stages_{node_};
+  std::vector<std::unique_ptr<Replica>> failed_starts_;  ///< the workers may still have their jobs
+  std::map<GroupId, std::uint64_t> last_sequences_;      ///< of the erased services
+  std::map<GroupId, Instant> next_seedings_;             ///< delays the retry after a failure
   ReplicaSurvey survey_{node_, *this};
   GroupMover mover_{node_, *this, survey_};
   GroupAdmin admin_{node_, survey_, config_.timeout};

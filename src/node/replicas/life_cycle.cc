@@ -23,6 +23,14 @@ ReplicaAction reconcile(ReplicaStage stage, const ReplicaFacts& facts) {
   return facts.source == parent ? wait : facts.source == local ? create : start;
 }
 
+std::optional<ReplicaStage> erasing_stage(ReplicaStage stage, const ReplicaFacts& facts) {
+  switch (reconcile(stage, facts)) {
+    case ReplicaAction::retire: return ReplicaStage::retiring;
+    case ReplicaAction::remove: return ReplicaStage::removing;
+    default: return std::nullopt;
+  }
+}
+
 bool is_legal_transition(ReplicaStage from, ReplicaStage to) {
   using enum ReplicaStage;
   switch (from) {

@@ -1,12 +1,14 @@
 #pragma once
 // The life cycle of a node's replica of a placed group: a range, or a group of the library. README.md has the diagram.
 //
-// Pure functions. A product supplies the facts, and ReplicaSet keeps the stages.
+// Pure functions. A product supplies the facts, and ReplicaSet keeps the states.
 
 #include <cstdint>
+#include <optional>
 
 namespace quorate::node {
 
+/// The tag of a replica's state (replica_set.h).
 enum class ReplicaStage : std::uint8_t {
   absent,
   logged,     ///< the log has data of the group, but no replica runs
@@ -48,6 +50,9 @@ enum class ReplicaAction : std::uint8_t {
 
 /// The next step that brings a replica in line with its placement.
 [[nodiscard]] ReplicaAction reconcile(ReplicaStage stage, const ReplicaFacts& facts);
+/// The stage in which the replica is erased; nullopt if it must be kept.
+[[nodiscard]] std::optional<ReplicaStage> erasing_stage(ReplicaStage stage, const ReplicaFacts& facts);
+/// True for the arrows of the diagram.
 [[nodiscard]] bool is_legal_transition(ReplicaStage from, ReplicaStage to);
 
 }  // namespace quorate::node

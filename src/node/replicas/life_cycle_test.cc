@@ -1,6 +1,7 @@
 #include "node/replicas/life_cycle.h"
 
 #include <array>
+#include <sstream>
 #include <string>
 
 #include <gtest/gtest.h>
@@ -21,18 +22,55 @@ std::string actions_for(const ReplicaFacts& facts) {
   return row;
 }
 
+using Placement = ReplicaFacts::Placement;
+using Source = ReplicaFacts::Source;
+
+/// Every input of reconcile().
+constexpr struct {
+  Placement placement;
+  Source source;
+  const char* if_spare;
+  const char* if_needed;
+} kActions[] = {
+    {Placement::unknown, Source::leader, "- - - - - - -", "- - - - - - -"},
+    {Placement::unknown, Source::local, "- - - - - - -", "- - - - - - -"},
+    {Placement::unknown, Source::parent, "- - - - - - -", "- - - - - - -"},
+    {Placement::here, Source::leader, "start start start - - - -", "start start start - - - -"},
+    {Placement::here, Source::local, "create create create - - - -", "create create create - - - -"},
+    {Placement::here, Source::parent, "wait wait wait - retire - -", "wait wait wait - wait - -"},
+    {Placement::elsewhere, Source::leader, "- retire - - retire - -", "- wait - - wait - -"},
+    {Placement::elsewhere, Source::local, "- retire - - retire - -", "- wait - - wait - -"},
+    {Placement::elsewhere, Source::parent, "- retire - - retire - -", "- wait - - wait - -"},
+    {Placement::gone, Source::leader, "- remove remove - remove - -", "- wait wait - wait - -"},
+    {Placement::gone, Source::local, "- remove remove - remove - -", "- wait wait - wait - -"},
+    {Placement::gone, Source::parent, "- remove remove - remove - -", "- wait wait - wait - -"},
+};
+
 TEST(LifeCycle, EachStageHasOneActionForItsFacts) {
-  using enum ReplicaFacts::Placement;
-  using enum ReplicaFacts::Source;
-  EXPECT_EQ(actions_for({unknown, leader, false}), "- - - - - - -");
-  EXPECT_EQ(actions_for({here, leader, false}), "start start start - - - -");
-  EXPECT_EQ(actions_for({here, local, false}), "create create create - - - -");
-  EXPECT_EQ(actions_for({here, parent, false}), "wait wait wait - retire - -");
-  EXPECT_EQ(actions_for({here, parent, true}), "wait wait wait - wait - -");
-  EXPECT_EQ(actions_for({elsewhere, leader, false}), "- retire - - retire - -");
-  EXPECT_EQ(actions_for({elsewhere, leader, true}), "- wait - - wait - -");
-  EXPECT_EQ(actions_for({gone, leader, false}), "- remove remove - remove - -");
-  EXPECT_EQ(actions_for({gone, leader, true}), "- wait wait - wait - -");
+  for (const auto& row : kActions) {
+    SCOPED_TRACE(&row - kActions);
+    EXPECT_EQ(actions_for({row.placement, row.source, false}), row.if_spare);
+    EXPECT_EQ(actions_for({row.placement, row.source, true}), row.if_needed);
+  }
+}
+
+TEST(LifeCycle, OnlyASpareCopyIsErasedAndOnlyAGoneGroupLeavesNoTombstone) {
+  for (const auto& row : kActions) {
+    SCOPED_TRACE(&row - kActions);
+    std::istringstream actions(row.if_spare);
+    for (int number = 0; number < kStages; ++number) {
+      const auto stage = static_cast<ReplicaStage>(number);
+      std::string action;
+      actions >> action;
+      EXPECT_FALSE(erasing_stage(stage, {row.placement, row.source, true}));
+      const std::optional<ReplicaStage> next = erasing_stage(stage, {row.placement, row.source, false});
+      EXPECT_EQ(next.has_value(), action == "retire" || action == "remove");
+      if (next) {
+        EXPECT_EQ(*next, row.placement == Placement::gone ? ReplicaStage::removing : ReplicaStage::retiring);
+        EXPECT_TRUE(is_legal_transition(stage, *next));
+      }
+    }
+  }
 }
 
 TEST(LifeCycle, OnlyTheTransitionsOfTheDiagramAreLegal) {

@@ -1,44 +1,136 @@
 #pragma once
-// The stages of one product's replicas on a node, and the only way to erase such a replica.
+// One product's replicas on a node. Each has one state, which owns its data. README.md has the diagram.
+//
+// `Replica` is the product's object for a replica that has started. `Creation` is what it needs to start a new one.
 //
 // Invariants:
-//   1. Each change of a stage is a legal transition (life_cycle.h).
-//   2. A replica is erased only as reconcile() says, and never while its copy is needed.
+//   1. Each change of a state is a legal transition (life_cycle.h).
+//   2. A replica is erased only here, as reconcile() says, and never while its copy is needed.
 // Owned by the product's service, on the loop.
 
+#include <algorithm>
 #include <functional>
-#include <map>
+#include <memory>
+#include <unordered_map>
+#include <utility>
+#include <variant>
+#include <vector>
 
+#include "base/assert.h"
+#include "base/match.h"
 #include "node/node.h"
 #include "node/replicas/life_cycle.h"
 
 namespace quorate::node {
 
+template <class Replica, class Creation = std::monostate>
 class ReplicaSet {
  public:
   explicit ReplicaSet(Node& node) : node_(node) {}
 
   /// Notes the logs and tombstones that the node has found of the product's groups. Call it in Service::open().
-  void open(const std::function<bool(GroupId)>& is_own);
+  void open(const std::function<bool(GroupId)>& is_own) {
+    for (const GroupId group : node_.host().absent_groups()) {
+      states_[group] = Logged();
+    }
+    for (const GroupId group : node_.host().retired_groups()) {
+      states_[group] = Tombstone();
+    }
+    std::erase_if(states_, [&is_own](const auto& one) { return !is_own(one.first); });
+  }
 
-  [[nodiscard]] ReplicaStage stage_of(GroupId group) const;
-  [[nodiscard]] bool is_being_erased(GroupId group) const;
-  /// All groups that are not absent.
-  [[nodiscard]] const std::map<GroupId, ReplicaStage>& all() const { return stages_; }
+  /// All groups that are not absent, in ascending order.
+  [[nodiscard]] std::vector<GroupId> groups() const {
+    std::vector<GroupId> all;
+    for (const auto& [group, state] : states_) {
+      all.push_back(group);
+    }
+    std::ranges::sort(all);
+    return all;
+  }
+  [[nodiscard]] ReplicaStage stage_of(GroupId group) const {
+    return std::visit([](const auto& state) { return state.kStage; }, state_of(group));
+  }
+  [[nodiscard]] bool is_being_erased(GroupId group) const {
+    return stage_of(group) == ReplicaStage::retiring || stage_of(group) == ReplicaStage::removing;
+  }
+  /// The replica must be in the stage `creating`.
+  [[nodiscard]] Creation creation_of(GroupId group) const { return std::get<Creating>(state_of(group)).data; }
+  /// Null unless the replica is running.
+  [[nodiscard]] Replica* running(GroupId group) const {
+    const Running* const state = std::get_if<Running>(&state_of(group));
+    return state == nullptr ? nullptr : state->data.get();
+  }
+  /// Like running(), but also finds a replica that has run and is being erased.
+  [[nodiscard]] Replica* started(GroupId group) const {
+    const Match replica_in{[](const std::unique_ptr<Replica>& replica) { return replica.get(); },
+                           [](const auto&) -> Replica* { return nullptr; }};
+    return std::visit([&](const auto& state) { return replica_in(state.data); }, state_of(group));
+  }
+  /// True if `holds` is true of any replica that started() finds. The order of the calls is unspecified.
+  [[nodiscard]] bool any_started(const std::function<bool(const Replica&)>& holds) const {
+    return std::ranges::any_of(states_, [&](const auto& one) {
+      const Replica* const replica = started(one.first);
+      return replica != nullptr && holds(*replica);
+    });
+  }
 
-  void on_creating(GroupId group) { advance(group, ReplicaStage::creating); }
-  void on_creation_failed(GroupId group) { advance(group, ReplicaStage::absent); }
-  void on_started(GroupId group) { advance(group, ReplicaStage::running); }
+  // ---- transitions
+  void on_creating(GroupId group, Creation creation = {}) { advance(group, Creating{creation}); }
+  void on_creation_failed(GroupId group) { advance(group, Absent()); }
+  void on_started(GroupId group, std::unique_ptr<Replica> replica) { advance(group, Running{std::move(replica)}); }
   /// Stops the replica, and erases its log and records. After `erased`, the product deletes whatever else it has of the
   /// group, and calls on_erased().
-  [[nodiscard]] Status erase(GroupId group, const ReplicaFacts& facts, Callback<> erased);
-  void on_erased(GroupId group);
+  [[nodiscard]] Status erase(GroupId group, const ReplicaFacts& facts, Callback<> erased) {
+    const std::optional<ReplicaStage> next = erasing_stage(stage_of(group), facts);
+    QUORATE_ASSERT(!facts.is_needed, "a copy is erased only when enough others have its data", group);
+    QUORATE_ASSERT(next.has_value(), "the replica is due", group);
+    const bool leaves_tombstone = next == ReplicaStage::retiring;
+    QUORATE_TRY(leaves_tombstone ? node_.retire_group(group, erased) : node_.remove_group(group, erased));
+    Running* const state = std::get_if<Running>(&states_[group]);
+    std::unique_ptr<Replica> replica = state == nullptr ? nullptr : std::move(state->data);
+    leaves_tombstone ? advance(group, Retiring{std::move(replica)}) : advance(group, Removing{std::move(replica)});
+    return {};
+  }
+  /// Destroys the product's object.
+  void on_erased(GroupId group) {
+    stage_of(group) == ReplicaStage::removing ? advance(group, Absent()) : advance(group, Tombstone());
+  }
 
  private:
-  void advance(GroupId group, ReplicaStage to);
+  template <ReplicaStage Stage, class Data = std::monostate>
+  struct Tagged {
+    static constexpr ReplicaStage kStage = Stage;
+    Data data;
+  };
+  using Absent = Tagged<ReplicaStage::absent>;
+  using Logged = Tagged<ReplicaStage::logged>;
+  using Tombstone = Tagged<ReplicaStage::tombstone>;
+  using Creating = Tagged<ReplicaStage::creating, Creation>;
+  using Running = Tagged<ReplicaStage::running, std::unique_ptr<Replica>>;
+  // The host uses the object until the erasure ends. It is null if the replica was not running.
+  using Retiring = Tagged<ReplicaStage::retiring, std::unique_ptr<Replica>>;
+  using Removing = Tagged<ReplicaStage::removing, std::unique_ptr<Replica>>;
+  using State = std::variant<Absent, Logged, Tombstone, Creating, Running, Retiring, Removing>;
+
+  [[nodiscard]] const State& state_of(GroupId group) const {
+    const auto found = states_.find(group);
+    return found == states_.end() ? absent_ : found->second;
+  }
+  template <class Next>
+  void advance(GroupId group, Next next) {
+    QUORATE_ASSERT(is_legal_transition(stage_of(group), Next::kStage), "the transition is legal", group,
+                   static_cast<int>(stage_of(group)), static_cast<int>(Next::kStage));
+    if (Next::kStage == ReplicaStage::absent) {
+      states_.erase(group);
+    } else {
+      states_[group] = std::move(next);
+    }
+  }
 
   Node& node_;
-  std::map<GroupId, ReplicaStage> stages_;
+  const State absent_{};
+  std::unordered_map<GroupId, State> states_;
 };
 
 }  // namespace quorate::node

@@ -2,13 +2,14 @@
 // This node's replica of one range: its state machine, and what the key space knows about it. There may be 100,000 of
 // them, so it has no timer and no queue.
 //
-// Owned by LocalRanges, on the loop. It outlives its replica.
+// Owned by the replica's state in RangeReplicas, on the loop. It outlives its group::Replica.
 
 #include <cstdint>
 #include <optional>
 #include <vector>
 
 #include "group/host/host.h"
+#include "node/replicas/replica_set.h"
 #include "ranges/service/key_space_context.h"
 #include "ranges/store/range_state_machine.h"
 
@@ -40,6 +41,22 @@ class RangeEvents {
   [[nodiscard]] virtual bool has_committed(RangeId range) const = 0;
 };
 
+/// The last findings on why a replica's data is kept, although it is due for removal or for a snapshot.
+struct Retention {
+  bool for_recovery = false;  ///< the range that owns its keys has no leader, so unsafe recovery may need them
+  bool for_children = false;  ///< it has missed a split, and the children do not have enough copies of their keys
+};
+
+/// A split at which a replica has stopped applying.
+struct DelayedSplit {
+  enum class Awaits : std::uint8_t {
+    erasure,      ///< of this node's uninitialized replicas of the children
+    replacement,  ///< unsafe recovery has yet to copy keys that the split would erase
+  };
+  Awaits awaits;
+  Callback<> resume;
+};
+
 class LocalRange final : public group::GroupEvents, private RangeObserver {
  public:
   LocalRange(RangeId the_id, env::RecordStore& records, RangeEvents& events)
@@ -48,6 +65,9 @@ class LocalRange final : public group::GroupEvents, private RangeObserver {
   [[nodiscard]] const RangeState& state() const { return state_machine.state(); }
   [[nodiscard]] const Descriptor& descriptor() const { return state_machine.state().descriptor; }
   [[nodiscard]] bool may_campaign() const override { return replica == nullptr || events_.may_campaign(*this); }
+  [[nodiscard]] bool waits_for_replacement() const {
+    return delayed_split && delayed_split->awaits == DelayedSplit::Awaits::replacement;
+  }
 
   const RangeId id;
   RangeStateMachine state_machine;
@@ -61,14 +81,8 @@ class LocalRange final : public group::GroupEvents, private RangeObserver {
   /// The last log index when the repair of a damaged log finished; unset during the repair. Splits up to this index may
   /// already have been applied once, before the damage.
   std::optional<LogIndex> repaired_at = LogIndex();
-  /// The replica is due for removal, but is kept for unsafe recovery because the range that owns its keys has no
-  /// leader.
-  bool is_kept_for_recovery = false;
-  /// True if the replica has missed a split, so it still holds keys of the child ranges. Once the children have enough
-  /// copies of them, it is replaced by a snapshot or removed.
-  bool waits_for_children = false;
-  /// True while applying a split is postponed, because it would erase keys that unsafe recovery has yet to copy.
-  bool waits_for_replacement = false;
+  Retention kept;
+  std::optional<DelayedSplit> delayed_split;
   bool is_counted_without_leader = false;  ///< this range is included in KeySpaceCounts::without_leader
   std::vector<Ticket> held;                ///< requests that wait for a leader; some may have completed
 
@@ -118,5 +132,13 @@ class LocalRange final : public group::GroupEvents, private RangeObserver {
 
   RangeEvents& events_;
 };
+
+/// How a replica starts.
+struct RangeStart {
+  bool is_new = false;  ///< the replica cannot have lost data to earlier log damage; see group::GroupConfig
+  bool campaigns = false;
+};
+
+using RangeReplicas = node::ReplicaSet<LocalRange, RangeStart>;
 
 }  // namespace quorate::ranges

@@ -15,11 +15,9 @@ constexpr int kReconciliationsPerElectionTimeout = 10;
 /// True if the replica may have applied a split that is not durable yet. It must not be removed then: the host would
 /// keep it running until the split is saved. Meanwhile the range could make it a voter again, and the pending removal,
 /// which cannot be cancelled, would delete a voter.
-/// That includes a split from before a restart, which the replica has yet to replay (LocalRanges::replaying_).
-bool has_unsaved_split(const LocalRange& range, const std::map<RangeId, LogIndex>& replaying) {
-  const auto until = replaying.find(range.id);
-  const bool replays = until != replaying.end() && range.state_machine.applied() < until->second &&
-                       range.replica->status().loss.kind == consensus::Loss::Kind::none;
+/// That includes a split from before a restart, which the replica has yet to replay.
+bool has_unsaved_split(const LocalRange& range, const ReplayBarrier& replay) {
+  const bool replays = replay.is_replaying(range) && range.replica->status().loss.kind == consensus::Loss::Kind::none;
   return range.may_be_parent && (replays || !range.state_machine.is_descriptor_saved());
 }
 
@@ -39,14 +37,14 @@ Status LocalRanges::open() {
   const auto own_range = [this](GroupId group) {
     return kind_of(range_of(group)) == context_.options.kind ? range_of(group) : RangeId();
   };
-  stages_.open([&own_range](GroupId group) { return !own_range(group).is_none(); });
+  replicas_.open([&own_range](GroupId group) { return !own_range(group).is_none(); });
   env::RecordBatch half_removed;
   for (const GroupId group : context_.node.groups_with_records()) {
     const RangeId range = own_range(group);
     if (range_table_.gone.contains(range) && stage_of(range) != Stage::logged) {
       half_removed.erase_range(group::RecordSpace::first_of(group), group::RecordSpace::after_all(group));
     } else if (!range.is_none()) {
-      QUORATE_TRY(add({.range = range}));
+      QUORATE_TRY(add(range, {}));
     }
   }
   if (!half_removed.empty()) {
@@ -55,10 +53,7 @@ Status LocalRanges::open() {
   return {};
 }
 
-LocalRange* LocalRanges::find(RangeId range) const {
-  const auto found = replicas_.find(range);
-  return found == replicas_.end() || found->second->replica == nullptr ? nullptr : found->second.get();
-}
+LocalRange* LocalRanges::find(RangeId range) const { return replicas_.running(group_of(range)); }
 
 const LocalRange* LocalRanges::find(ByteView key) const {
   const auto after = by_start_.upper_bound(key);
@@ -67,12 +62,11 @@ const LocalRange* LocalRanges::find(ByteView key) const {
 
 std::vector<RangeId> LocalRanges::ids() const {
   std::vector<RangeId> ids;
-  for (const auto& [id, range] : replicas_) {
-    if (range->replica != nullptr) {
-      ids.push_back(id);
+  for (const GroupId group : replicas_.groups()) {
+    if (replicas_.stage_of(group) == Stage::running) {
+      ids.push_back(range_of(group));
     }
   }
-  std::ranges::sort(ids);
   return ids;
 }
 
@@ -106,12 +100,12 @@ void LocalRanges::index_start(const LocalRange& range) {
 
 /// Adds a local replica. Its data in the record store determines whether it starts as newly created, starts
 /// uninitialized, or resumes.
-Status LocalRanges::add(const NewReplica& new_replica) {
-  auto range = std::make_unique<LocalRange>(new_replica.range, context_.node.environment().records, events_);
-  group::GroupConfig config{.group = group_of(new_replica.range),
+Status LocalRanges::add(RangeId id, RangeStart start) {
+  auto range = std::make_unique<LocalRange>(id, context_.node.environment().records, events_);
+  group::GroupConfig config{.group = group_of(id),
                             .factory = context_.options.cores,
                             .core = context_.node.options().core,
-                            .is_new = new_replica.is_new,
+                            .is_new = start.is_new,
                             .may_be_uninitialized = true};
   config.core.initial_membership = {};
   config.core.quorum_sizes = {};
@@ -119,7 +113,7 @@ Status LocalRanges::add(const NewReplica& new_replica) {
   // The ranges that a split creates inherit the voters in the descriptor. Joint consensus ensures that a majority of
   // those voters has the split in its log.
   config.core.always_joint = true;
-  config.core.campaigns_at_once = new_replica.campaigns;
+  config.core.campaigns_at_once = start.campaigns;
   if (const Result<LogIndex> applied = range->state_machine.recover(group::kFirstGeneration); applied == LogIndex(1)) {
     config.bootstrap_membership =
         consensus::Membership{.voters = range->descriptor().voters, .outgoing_voters = {}, .learners = {}};
@@ -129,24 +123,22 @@ Status LocalRanges::add(const NewReplica& new_replica) {
   }
   group::Host& host = context_.node.host();
   QUORATE_TRY(host.add_group(std::move(config), range->state_machine, *range));
-  range->replica = &host.replica(group_of(new_replica.range));
-  stages_.on_started(group_of(new_replica.range));
+  range->replica = &host.replica(group_of(id));
   range->may_be_parent = range->replica->committed() > LogIndex(1);
   if (range->replica->status().loss.kind != consensus::Loss::Kind::none) {
     range->repaired_at.reset();
   }
-  if (range->replica->committed() > range->state_machine.applied()) {
-    replaying_[new_replica.range] = range->replica->committed();
-  }
+  replay_.add(*range);
   ++context_.counts.replicas;
-  LocalRange& added = *(replicas_[new_replica.range] = std::move(range));
+  LocalRange& added = *range;
+  replicas_.on_started(group_of(id), std::move(range));
   events_.on_changed(added);
   events_.on_leader_changed(added);
   return {};
 }
 
-void LocalRanges::add_or_stop(const NewReplica& new_replica) {
-  if (const Status added = add(new_replica); !added) {
+void LocalRanges::add_or_stop(RangeId id, RangeStart start) {
+  if (const Status added = add(id, start); !added) {
     context_.node.stop_with(added.error());
   }
 }
@@ -159,7 +151,7 @@ bool LocalRanges::create_child(LocalRange& parent, const Descriptor& child, LogI
     return false;
   }
   const Stage stage = stage_of(child.id);
-  if (stage == Stage::running || stages_.is_being_erased(group_of(child.id))) {
+  if (stage == Stage::running || replicas_.is_being_erased(group_of(child.id))) {
     context_.trace("ranges.child_exists", child.id);
     return false;
   }
@@ -172,7 +164,7 @@ bool LocalRanges::create_child(LocalRange& parent, const Descriptor& child, LogI
   replica.persist_commit(index);
   parent.may_be_parent = true;
   context_.trace(stage != Stage::absent ? "ranges.child_created_again" : "ranges.child_created", child.id);
-  if (new_children_.empty()) {
+  if (to_start_.empty()) {
     context_.loop.defer(Callback<>::to<&LocalRanges::start_new_children>(this));
   }
   // If this split is being replayed, the child may have existed on this node and lost its log to corruption. So the
@@ -180,15 +172,15 @@ bool LocalRanges::create_child(LocalRange& parent, const Descriptor& child, LogI
   // that, because the log may have been repaired just before the replay.
   const bool is_new =
       replica.status().loss.kind == consensus::Loss::Kind::none && parent.repaired_at && index > *parent.repaired_at;
-  stages_.on_creating(group_of(child.id));
-  new_children_.push_back({.range = child.id, .is_new = is_new, .campaigns = parent.is_leader});
+  replicas_.on_creating(group_of(child.id), {.is_new = is_new, .campaigns = parent.is_leader});
+  to_start_.push_back(child.id);
   return true;
 }
 
 void LocalRanges::start_new_children(std::uint64_t) {
-  for (const NewReplica& new_replica : std::exchange(new_children_, {})) {
+  for (const RangeId child : std::exchange(to_start_, {})) {
     if (!context_.is_closed) {
-      add_or_stop(new_replica);
+      add_or_stop(child, replicas_.creation_of(group_of(child)));
     }
   }
 }
@@ -208,7 +200,7 @@ bool LocalRanges::bootstrap(const RangeEntry& entry) {
     return true;
   }
   context_.trace("ranges.founded", entry.descriptor.id, entry.replaced_range.value());
-  stages_.on_creating(group_of(entry.descriptor.id));
+  replicas_.on_creating(group_of(entry.descriptor.id));
   records.flush(Callback<Status>::to<&LocalRanges::on_bootstrapped>(this, entry.descriptor.id.value()));
   return true;
 }
@@ -223,9 +215,8 @@ void LocalRanges::on_bootstrapped(std::uint64_t range, Status flushed) {
     return;
   }
   const RangeEntry* entry = range_table_.find(id);
-  add_or_stop({.range = id,
-               .is_new = entry != nullptr && !entry->replaced_range.is_none(),
-               .campaigns = entry != nullptr && entry->descriptor.voters.front() == context_.self});
+  add_or_stop(id, {.is_new = entry != nullptr && !entry->replaced_range.is_none(),
+                   .campaigns = entry != nullptr && entry->descriptor.voters.front() == context_.self});
 }
 
 // ---- following the range table------------------------------------------------------------------------------
@@ -247,16 +238,14 @@ void LocalRanges::reconcile_soon(RangeId range) {
   for (const auto& [id, entry] : range_table_.by_id) {
     to_reconcile_.insert(id);
   }
-  for (const auto& [group, stage] : stages_.all()) {
+  for (const GroupId group : replicas_.groups()) {
     to_reconcile_.insert(range_of(group));
   }
 }
 
 void LocalRanges::reconcile_batch(std::uint64_t) {
-  std::erase_if(recent_parents_,
-                [this](RangeId id) { return find(id) == nullptr || find(id)->state_machine.is_collected(); });
-  for (std::size_t done = 0; done < kReconciliationsPerSlice && !to_reconcile_.empty() && new_children_.empty();
-       ++done) {
+  splits_.prune();
+  for (std::size_t done = 0; done < kReconciliationsPerSlice && !to_reconcile_.empty() && to_start_.empty(); ++done) {
     const RangeId range = to_reconcile_.extract(to_reconcile_.begin()).value();
     if (!reconcile(range)) {
       to_reconcile_later_.insert(range);
@@ -287,7 +276,7 @@ bool LocalRanges::reconcile(RangeId range) {
                      range);
       // Never mark the replica as new, not even a learner: it may have been a voter earlier, and disk corruption may
       // have destroyed the tombstone with its votes.
-      add_or_stop({.range = range, .is_new = false});
+      add_or_stop(range, {.is_new = false});
   }
   return true;
 }
@@ -309,7 +298,7 @@ node::ReplicaFacts LocalRanges::facts_of(RangeId range) {
   if (local == nullptr) {
     return {.placement = here, .source = source_of(*entry)};
   }
-  local->is_kept_for_recovery = false;
+  local->kept.for_recovery = false;
   return {.placement = here};
 }
 
@@ -333,11 +322,11 @@ bool LocalRanges::is_needed(RangeId range, const Descriptor* listed) {
   if (local == nullptr) {
     return stage_of(range) == Stage::logged && is_any_replaying();
   }
-  if (listed != nullptr && (may_have_returned(*local, *listed) || has_unsaved_split(*local, replaying_))) {
+  if (listed != nullptr && (may_have_returned(*local, *listed) || has_unsaved_split(*local, replay_))) {
     return true;
   }
-  local->is_kept_for_recovery = copies_.is_needed(*local);
-  return local->is_kept_for_recovery || !may_give_up(*local, listed);
+  local->kept.for_recovery = copies_.is_needed(*local);
+  return local->kept.for_recovery || !may_give_up(*local, listed);
 }
 
 /// True if this node is no longer a member of the range. The range table's descriptor `listed` does not include this
@@ -364,24 +353,16 @@ bool LocalRanges::may_have_returned(const LocalRange& range, const Descriptor& l
 bool LocalRanges::may_come_from_local_split(const Descriptor& range) const {
   const auto is_ancestor = [&](const LocalRange& other) {
     const Descriptor& older = other.descriptor();
-    const bool has_ended = other.is_kept_for_recovery && other.replica != nullptr &&
+    const bool has_ended = other.kept.for_recovery && other.replica != nullptr &&
                            other.state_machine.applied() >= other.replica->committed();
     return !other.state().is_uninitialized() && older.contains(range.start) && older.version < range.version &&
-           !other.waits_for_children && !range_table_.replaced.contains(other.id) && !has_ended;
+           !other.kept.for_children && !range_table_.replaced.contains(other.id) && !has_ended;
   };
-  const auto is_awaited = [&](const auto& split) {
-    return range.id >= split.second.children.first && range.id < split.second.children.end;
-  };
-  // may_split() has let such a split pass, so an uninitialized replica would now get its keys erased.
-  const auto has_applied_split = [&](RangeId id) {
-    const LocalRange* parent = find(id);
-    return parent != nullptr && parent->state_machine.has_pending_child_for(range.start);
-  };
-  if (std::ranges::any_of(waiting_splits_, is_awaited) || std::ranges::any_of(recent_parents_, has_applied_split)) {
+  if (splits_.may_create(range)) {
     return true;
   }
   if (stage_of(range.id) == Stage::logged) {
-    return std::ranges::any_of(replicas_, [&](const auto& other) { return is_ancestor(*other.second); });
+    return replicas_.any_started(is_ancestor);
   }
   // A range that has changed its members does not wait for a lagging parent.
   const LocalRange* left = find(range.start);
@@ -391,14 +372,7 @@ bool LocalRanges::may_come_from_local_split(const Descriptor& range) const {
 /// True while some replica is still replaying its log. Until then, the log of a range without records must be kept,
 /// even if the range has moved off this node: a replayed split may recreate the range, and the kept log may contain a
 /// further split whose child does belong on this node.
-bool LocalRanges::is_any_replaying() {
-  std::erase_if(replaying_, [this](const auto& one) {
-    const auto range = replicas_.find(one.first);
-    return range == replicas_.end() ||
-           (range->second->state_machine.applied() >= one.second && range->second->state_machine.is_descriptor_saved());
-  });
-  return !replaying_.empty();
-}
+bool LocalRanges::is_any_replaying() { return !replay_.is_passed(replicas_); }
 
 // ---- keeping enough copies ----------------------------------------------------------------------------------
 
@@ -420,7 +394,7 @@ bool LocalRanges::may_give_up(LocalRange& range, const Descriptor* later) {
   // Unapplied log entries may contain merges that extend the range. So the loop below continues past the range's end
   // key, as long as the ranges there have later versions than this replica.
   const bool may_have_merged = range.replica != nullptr && range.replica->status().last > range.state_machine.applied();
-  range.waits_for_children = true;
+  range.kept.for_children = true;
   for (ByteView key = later == nullptr ? own.start : later->end;;) {
     const RangeEntry* entry = range_table_.find(key);
     const bool is_own_key = own.contains(key);
@@ -445,7 +419,7 @@ bool LocalRanges::may_give_up(LocalRange& range, const Descriptor* later) {
     }
     key = replacement.end;
   }
-  range.waits_for_children = false;
+  range.kept.for_children = false;
   return true;
 }
 
@@ -476,7 +450,7 @@ bool LocalRanges::has_pending_replacement(const Descriptor& range) const {
   for (; at != range_table_.ranges.end() && (range.end.empty() || at->first < range.end); ++at) {
     const Descriptor& replacement = at->second.descriptor;
     if (!at->second.replaced_range.is_none() && replacement.has_voter(context_.self) &&
-        !replicas_.contains(replacement.id) && stage_of(replacement.id) != Stage::creating) {
+        replicas_.started(group_of(replacement.id)) == nullptr && stage_of(replacement.id) != Stage::creating) {
       return true;
     }
   }
@@ -486,42 +460,42 @@ bool LocalRanges::has_pending_replacement(const Descriptor& range) const {
 /// Returns false, and calls `ready` later, if the split must wait because it would erase keys that a child or a
 /// replacement range still needs (invariants 6 and 7 in local_ranges.h).
 bool LocalRanges::may_split(LocalRange& parent, const Split& split, Callback<> ready) {
-  parent.waits_for_children = false;
-  waiting_splits_.erase(parent.id);
+  parent.kept.for_children = false;
+  parent.delayed_split.reset();
+  splits_.release(parent.id);
   const RangeIds children{split.first_id, RangeId(split.first_id.value() + split.keys.size())};
-  parent.waits_for_replacement = false;
   for (RangeId child = children.first; child < children.end; child = child.next()) {
-    parent.waits_for_replacement = range_table_.gone.contains(child) && has_pending_replacement(parent.descriptor());
-    if (parent.waits_for_replacement || stages_.is_being_erased(group_of(child)) || blocks_split(child)) {
-      waiting_splits_[parent.id] = {children, ready};
+    const bool is_replaced = range_table_.gone.contains(child) && has_pending_replacement(parent.descriptor());
+    if (is_replaced || replicas_.is_being_erased(group_of(child)) || blocks_split(child)) {
+      parent.delayed_split = {is_replaced ? DelayedSplit::Awaits::replacement : DelayedSplit::Awaits::erasure, ready};
+      splits_.reserve(parent.id, children);
       split_timer_.arm_no_later_than(context_.now());
       return false;
     }
   }
-  recent_parents_.insert(parent.id);
+  splits_.on_applied(parent.id);
   return true;
 }
 
 void LocalRanges::remove_blocking_replicas(std::uint64_t) {
-  for (const auto& [parent, split] : std::map(waiting_splits_)) {
+  for (const auto& [parent, children] : std::map(splits_.reserved())) {
     bool awaits_erasure = false;
-    for (RangeId child = split.children.first; child < split.children.end; child = child.next()) {
+    for (RangeId child = children.first; child < children.end; child = child.next()) {
       if (blocks_split(child)) {
         context_.trace("ranges.uninitialized_yields_to_split", child);
         erase(child, {.placement = Facts::Placement::here,
                       .source = Facts::Source::parent,
                       .is_needed = !find(child)->state().is_uninitialized()});
       }
-      awaits_erasure |= stages_.is_being_erased(group_of(child));
+      awaits_erasure |= replicas_.is_being_erased(group_of(child));
     }
     LocalRange* const range = find(parent);
-    if (range != nullptr && range->waits_for_replacement && has_pending_replacement(range->descriptor())) {
+    if (range != nullptr && range->waits_for_replacement() && has_pending_replacement(range->descriptor())) {
       split_timer_.arm_no_later_than(context_.now() + context_.election_timeout / kReconciliationsPerElectionTimeout);
     } else if (!awaits_erasure) {
-      waiting_splits_.erase(parent);
-      if (range != nullptr) {
-        range->waits_for_replacement = false;
-        split.ready();
+      splits_.release(parent);
+      if (range != nullptr && range->delayed_split) {
+        std::exchange(range->delayed_split, std::nullopt)->resume();
       }
     }
   }
@@ -531,12 +505,12 @@ void LocalRanges::remove_blocking_replicas(std::uint64_t) {
 
 void LocalRanges::erase(RangeId range, const Facts& facts) {
   const Callback<> erased = Callback<>::to<&LocalRanges::on_erased>(this, range.value());
-  if (const Status begun = stages_.erase(group_of(range), facts, erased); !begun) {
+  if (const Status begun = replicas_.erase(group_of(range), facts, erased); !begun) {
     context_.node.stop_with(begun.error());
     return;
   }
   context_.trace(stage_of(range) == Stage::retiring ? "ranges.replica_left" : "ranges.replica_of_gone_range", range);
-  if (LocalRange* local = find(range); local != nullptr) {
+  if (LocalRange* local = replicas_.started(group_of(range)); local != nullptr) {
     if (const auto indexed = by_start_.find(local->descriptor().start);
         indexed != by_start_.end() && indexed->second == range) {
       by_start_.erase(indexed);
@@ -548,10 +522,9 @@ void LocalRanges::erase(RangeId range, const Facts& facts) {
 }
 
 void LocalRanges::on_erased(std::uint64_t range) {
-  stages_.on_erased(group_of(RangeId(range)));
-  replicas_.erase(RangeId(range));
+  replicas_.on_erased(group_of(RangeId(range)));
   reconcile_soon(RangeId(range));
-  if (!waiting_splits_.empty()) {
+  if (!splits_.reserved().empty()) {
     split_timer_.arm_no_later_than(context_.now());
   }
 }

@@ -20,16 +20,15 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <memory>
 #include <set>
 #include <string>
-#include <unordered_map>
 #include <vector>
 
-#include "node/replicas/replica_set.h"
 #include "ranges/range_table/range_table_state_machine.h"
 #include "ranges/service/local_range.h"
+#include "ranges/service/pending_splits.h"
 #include "ranges/service/recovery/local_copies.h"
+#include "ranges/service/replay_barrier.h"
 
 namespace quorate::ranges {
 
@@ -58,7 +57,7 @@ class LocalRanges {
   /// The ids of all local replicas, in ascending order.
   [[nodiscard]] std::vector<RangeId> ids() const;
   /// True if a split has written a child's records, but the child's replica is not started, so find() misses it.
-  [[nodiscard]] bool has_new_children() const { return !new_children_.empty(); }
+  [[nodiscard]] bool has_new_children() const { return !to_start_.empty(); }
   /// True if every range that the table places here has a replica, and the table knows the splits of all replicas.
   [[nodiscard]] bool has_all_replicas() const;
   /// True if the range table has a later descriptor than the replica, or is not recent enough to tell (invariant 1).
@@ -74,27 +73,15 @@ class LocalRanges {
   using Stage = node::ReplicaStage;
   using Facts = node::ReplicaFacts;
 
-  struct NewReplica {
-    RangeId range;
-    bool is_new = false;  ///< the replica cannot have lost data to earlier log damage; see group::GroupConfig
-    bool campaigns = false;
-  };
-  /// A delayed split. It waits until this node's uninitialized replicas of the child ranges are removed, or until a
-  /// replacement range from unsafe recovery no longer needs the parent's keys.
-  struct WaitingSplit {
-    RangeIds children;
-    Callback<> ready;
-  };
-
-  [[nodiscard]] Status add(const NewReplica& new_replica);
-  void add_or_stop(const NewReplica& new_replica);
+  [[nodiscard]] Status add(RangeId id, RangeStart start);
+  void add_or_stop(RangeId id, RangeStart start);
   void start_new_children(std::uint64_t);
   void reconcile_batch(std::uint64_t);
   void reconcile_again(std::uint64_t);
   /// Adds or removes the local replica of `range` to match the range table. Returns false if this must be retried
   /// later.
   [[nodiscard]] bool reconcile(RangeId range);
-  [[nodiscard]] Stage stage_of(RangeId range) const { return stages_.stage_of(group_of(range)); }
+  [[nodiscard]] Stage stage_of(RangeId range) const { return replicas_.stage_of(group_of(range)); }
   [[nodiscard]] Facts facts_of(RangeId range);
   [[nodiscard]] Facts::Source source_of(const RangeEntry& entry);
   [[nodiscard]] bool is_needed(RangeId range, const Descriptor* listed);
@@ -116,17 +103,11 @@ class LocalRanges {
   const RangeTableStateMachine& table_state_machine_;
   const RangeTable& range_table_;
   RangeEvents& events_;
-  node::ReplicaSet stages_{context_.node};
-  std::unordered_map<RangeId, std::unique_ptr<LocalRange>> replicas_;  ///< running, or being erased
+  RangeReplicas replicas_{context_.node};
+  PendingSplits splits_{replicas_};
+  ReplayBarrier replay_;
   std::map<std::string, RangeId, std::less<>> by_start_;  ///< if two replicas share a start key, the newer one
-  /// Ranges created by a split, whose initial records are already written. Their replicas start at the end of this loop
-  /// iteration.
-  std::vector<NewReplica> new_children_;
-  std::map<RangeId, WaitingSplit> waiting_splits_;  ///< keyed by the parent range
-  /// Includes every replica that has applied a split, but has not created the children yet.
-  std::set<RangeId> recent_parents_;
-  /// Replicas that are replaying their logs after a start, each with the commit index to reach. Some may have finished.
-  std::map<RangeId, LogIndex> replaying_;
+  std::vector<RangeId> to_start_;                         ///< children of splits, at the end of this loop iteration
   std::set<RangeId> to_reconcile_;
   std::set<RangeId> to_reconcile_later_;
   bool follows_range_table_ = false;

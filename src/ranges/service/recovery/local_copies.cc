@@ -16,7 +16,7 @@ constexpr int kReplacementChecksPerElectionTimeout = 10;
 bool is_fully_applied(const LocalRange& range, const RangeTable& range_table) {
   const bool waits_for_repair = range.replica->status().loss.kind != consensus::Loss::Kind::none;
   return range.state_machine.is_collected() &&
-         (waits_for_repair || range.waits_for_replacement ||
+         (waits_for_repair || range.waits_for_replacement() ||
           range.state_machine.applied() >= range.replica->committed()) &&
          !range_table.lacks(range.descriptor());
 }

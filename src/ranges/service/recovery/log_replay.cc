@@ -14,7 +14,7 @@ constexpr std::uint64_t kReplayWorkPerSlice = 2048;
 Copy applied_copy_of(const LocalRange& range) {
   const consensus::CoreStatus status = range.replica->status();
   EntryId last = group::LogReader::of(*range.replica).last_entry();
-  if (range.waits_for_replacement && !range.leader.is_none()) {
+  if (range.waits_for_replacement() && !range.leader.is_none()) {
     // This replica has stopped applying at a split that moves the keys being recovered to another range. Its leader
     // keeps appending, but entries after the split cannot change those keys, so ignore them.
     last.index = range.state_machine.applied();
