@@ -192,7 +192,7 @@ void MessageRouter::on_message(NodeId from, peer::Channel channel, GroupId group
 bool MessageRouter::admits(const HostedGroups::Hosted& hosted, NodeId from, std::size_t bytes) const {
   ReplicaImpl* const replica = hosted.replica;
   return replica == nullptr ||
-         (replica->check_lineage(from, received_) &&
+         (replica->check_lineage(from, received_) && !replica->is_fenced() &&
           (received_.entries.empty() || (!drops_data(*replica, bytes) && replica->admit_entries(bytes))));
 }
 

@@ -273,7 +273,7 @@ std::optional<Term> ReplicaImpl::query_highest_term() {
 
 bool ReplicaImpl::postpones_campaign() {
   return node_.history.is_listening || rollback_ == RollbackRecovery::isolated || !events_.may_campaign() ||
-         exchange_.must_yield(rollback_ != RollbackRecovery::none);
+         is_fenced() || exchange_.must_yield(rollback_ != RollbackRecovery::none);
 }
 
 void ReplicaImpl::write_commit_note() {

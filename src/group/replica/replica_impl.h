@@ -94,6 +94,8 @@ class ReplicaImpl final : public CoreDriver,
   }
   /// See FileStateMachine::admit_entries().
   [[nodiscard]] bool admit_entries(std::size_t bytes) { return files_ == nullptr || files_->admit_entries(bytes); }
+  /// See FileStateMachine::is_fenced().
+  [[nodiscard]] bool is_fenced() const { return files_ != nullptr && files_->is_fenced(); }
 
   // Replica
   [[nodiscard]] bool propose(RequestId request_id, Buffer command, NodeId origin) override;

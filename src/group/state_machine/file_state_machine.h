@@ -49,6 +49,9 @@ class FileStateMachine : public StateMachine {
   /// Called for each received message with entries; `bytes` is its size. Returns false to drop the message, because the
   /// state machine will apply nothing, so that the log would grow without bound.
   [[nodiscard]] virtual bool admit_entries(std::size_t /*bytes*/) { return true; }
+  /// While this is true, the replica drops all consensus messages and starts no election on a timeout. So it counts for
+  /// no other replica's quorum.
+  [[nodiscard]] virtual bool is_fenced() const { return false; }
 
   /// True if the last recover() returned no index because the files are damaged. Then the replica may start
   /// uninitialized.

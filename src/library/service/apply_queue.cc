@@ -156,7 +156,7 @@ StateMachineStatus ApplyQueue::status() const {
 
 bool ApplyQueue::admit_entries(std::size_t bytes) {
   bytes_since_stop_ = status_.stopped ? bytes_since_stop_ + bytes : 0;
-  return may_append() && bytes_since_stop_ <= config_.save_after_bytes;
+  return bytes_since_stop_ <= config_.save_after_bytes;
 }
 
 bool ApplyQueue::takes_entries() const {

@@ -59,8 +59,6 @@ class ApplyQueue final : public group::FileStateMachine, private RunnerEvents, p
   void seal() { is_sealed_ = true; }
   [[nodiscard]] std::optional<LogIndex> replay_log(group::LogReader& log);
   void close_state_machine();
-  /// False if this timeline was replaced, or may have been.
-  [[nodiscard]] bool may_append() const { return !is_sealed_ && is_timeline_confirmed_(); }
 
   // group::StateMachine
   [[nodiscard]] Result<LogIndex> recover(Generation generation) override;
@@ -83,6 +81,7 @@ class ApplyQueue final : public group::FileStateMachine, private RunnerEvents, p
   [[nodiscard]] LogIndex saved() const override { return manifest_.index; }
   void on_log_durable() override { schedule(); }
   [[nodiscard]] bool admit_entries(std::size_t bytes) override;
+  [[nodiscard]] bool is_fenced() const override { return !is_timeline_confirmed_(); }
   [[nodiscard]] bool is_damaged() const override { return manifest_.is_damaged; }
   void drop_other_generations() override;
   void open_snapshot(LogIndex min_index, Callback<std::shared_ptr<group::SnapshotFile>> opened) override {

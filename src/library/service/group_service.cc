@@ -106,7 +106,7 @@ class GroupServiceImpl final : public GroupService, private service::ServiceStat
   }
   [[nodiscard]] std::optional<service::Growth> admit(std::uint8_t /*kind*/, ByteView /*request*/,
                                                      const service::GrowthInFlight& /*in_flight*/) override {
-    return apply_queue_.may_append() ? std::optional(service::Growth()) : std::nullopt;
+    return apply_queue_.is_fenced() ? std::nullopt : std::optional(service::Growth());
   }
   [[nodiscard]] bool slows_clients() const override { return true; }
   [[nodiscard]] WallTime command_time(const env::MajorityTime& now) const override { return now.earliest; }

@@ -40,7 +40,7 @@ struct GroupEnvironment {
   Workers& workers;
   /// Called on the loop when the leader, the members or StateMachineStatus::stopped may have changed. May be empty.
   std::function<void()> on_changed{};
-  /// While it returns false, the replica acknowledges no entries, and as a leader it proposes no commands.
+  /// While it returns false, the replica is fenced: it neither votes, nor acknowledges, nor proposes commands.
   std::function<bool()> is_timeline_confirmed = [] { return true; };
 };
 
@@ -83,7 +83,8 @@ class GroupService : public service::ReplicatedService {
   virtual void confirm(Instant deadline, service::ResponseCallback to) = 0;
 
   // ---- recovery
-  /// Ends this timeline: fails the pending calls, and takes no more entries. No call may follow.
+  /// Ends this timeline: fails the pending calls, and applies no more entries. The replica must be fenced, and no call
+  /// may follow.
   virtual void seal() = 0;
   /// After seal(): queues the next entries of the log for the state machine, even uncommitted ones. Returns the last
   /// index once all are queued. Until then, call it again after each GroupEnvironment::on_changed.

@@ -103,10 +103,10 @@ Status MemberGroups::start_replica(GroupId id) {
                              .is_seeded = replicas_.stage_of(id) == ReplicaStage::creating};
   service::GroupContext context = node_.group_context_of(spec);
   context.config.first_sequence = last_sequences_[id];
-  replica.service = GroupService::make(
-      context, config_,
-      {node_.environment().files, node_.environment().entropy, hooks_.workers_of(number),
-       [this, id] { on_changed(id); }, [this, &replica] { return is_table_current_ || replica.is_following; }});
+  replica.service =
+      GroupService::make(context, config_,
+                         {node_.environment().files, node_.environment().entropy, hooks_.workers_of(number),
+                          [this, id] { on_changed(id); }, [this, id] { return is_timeline_confirmed(id); }});
   replica.is_following = true;
   if (Status started = node_.start_following_group(*this, spec, *replica.service); !started) {
     failed_starts_.push_back(std::move(owned));
@@ -386,16 +386,21 @@ void MemberGroups::report_leader(v1::GroupNumber number) {
 
 // ---- calls ----------------------------------------------------------------------------------------------
 
-GroupService* MemberGroups::serving(v1::GroupNumber number) const {
-  const Replica& replica = replica_of(number);
-  if (replica.machine != Replica::Machine::open || view_of(number).is_recovering()) {
-    return nullptr;
+bool MemberGroups::is_timeline_confirmed(GroupId id) const {
+  if (is_table_current_) {
+    return !table().groups().contains(successor_of(id));
   }
   // An old table may not even know that the group is placed, so its voters are compared too.
-  const bool may_be_replaced =
-      !is_table_current_ && (!replica.is_following || core_status(number).membership.voters !=
-                                                          node_.member_sync().members().status().membership.voters);
-  return may_be_replaced ? nullptr : replica.service.get();
+  return table().placement_of(id) == nullptr &&
+         node_.host().status(id).membership.voters == node_.member_sync().members().status().membership.voters;
+}
+
+GroupService* MemberGroups::serving(v1::GroupNumber number) const {
+  const GroupView group = view_of(number);
+  const Replica& replica = replica_of(group.id);
+  const bool serves =
+      replica.machine == Replica::Machine::open && !group.is_recovering() && is_timeline_confirmed(group.id);
+  return serves ? replica.service.get() : nullptr;
 }
 
 std::optional<v1::Error> MemberGroups::refusal_of(v1::GroupNumber number) const {

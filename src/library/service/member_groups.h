@@ -12,8 +12,8 @@
 //   4. A replica is deleted only after this member has published its start. Until then its member table may be older
 //      than its log.
 //   5. A deleted replica leaves a tombstone with its vote. So the group may return.
-//   6. A placed group serves and takes entries only after this member has published its start, because its timeline
-//      may have been replaced.
+//   6. A placed group serves, votes and acknowledges only after this member has published its start, because its
+//      timeline may have been replaced. It stops doing so once the table has a later timeline.
 //   7. The copies of a replaced timeline are kept until the new one has settled. That serves only then, because
 //      another recovery may still start from those copies.
 // Owned by the node, on its loop.
@@ -120,6 +120,8 @@ class MemberGroups final : public node::Service, private LocalReplicas {
   void on_seeded(std::uint64_t id, Status flushed);
   [[nodiscard]] Status retire_replica(GroupId id, const node::ReplicaFacts& facts);
   void on_retired(std::uint64_t id);
+  /// False if the timeline was replaced, or may have been while this member was down (invariant 6).
+  [[nodiscard]] bool is_timeline_confirmed(GroupId id) const;
   /// Null unless the group can take calls here.
   [[nodiscard]] GroupService* serving(v1::GroupNumber number) const;
   /// The initial members that the first group still waits for; see v1::Options::bootstrap_with_majority.

@@ -28,7 +28,7 @@ struct Journal {
 /// Five members. The operator's calls are made on member 1.
 class PlacedGroup : public TestMembers {
  protected:
-  PlacedGroup() : TestMembers(5) {}
+  explicit PlacedGroup(std::uint64_t size = 5) : TestMembers(size) {}
 
   MemberGroups& groups(std::uint64_t member) { return process(member).member->groups(); }
   void restart(std::uint64_t member) { start(member, Journal::type()); }
@@ -44,7 +44,7 @@ class PlacedGroup : public TestMembers {
     Awaited<void> transferred;
     process(5).member->transfer_leadership(1, "5", transferred.done());
     EXPECT_TRUE(await(transferred));
-    run(50);
+    run(500);  // the stored member tables list the group, so a restart runs its replica
   }
   v1::Result<void> place(v1::GroupNumber number, v1::Placement hosts) {
     Awaited<void> call;
@@ -87,24 +87,88 @@ class PlacedGroup : public TestMembers {
     process(3).held = {};
     run_until([this] { return status(3).is_leader && status(3).applied == 2; });
   }
-  /// The hosts 4 and 5 are a majority of the group, but not of the cluster. Only 4 has restarted.
-  void expect_no_commit_with_restarted_host(std::uint64_t leading, std::uint64_t following) {
-    start_on({{"3", "4", "5"}});
-    network.cut = {following};
-    run_until_stable();
-    EXPECT_TRUE(append(leading, "b"));
-    network.cut = {1, 2, 3};
-    restart(4);
-    run_until([&] { return status(following).leader == std::to_string(leading); });
-    EXPECT_FALSE(append(5, "c"));
-    network.cut = {3};
-    run_until_stable();
-    EXPECT_TRUE(append(5, "d"));
+  /// Makes one attempt at a linearizable read.
+  bool can_read(std::uint64_t member) {
+    struct Read final : v1::detail::Query {
+      void run(const void*) override { done({}); }
+      void fail(v1::Error error) override { done(std::move(error)); }
+      Done<void> done;
+    };
+    Awaited<void> call;
+    auto read = std::make_unique<Read>();
+    read->done = call.done();
+    group(member).query(std::move(read), /*is_linearizable=*/true);
+    return static_cast<bool>(await(call));
   }
 };
 
-TEST_F(PlacedGroup, ARestartedFollowerWaitsForTheCluster) { expect_no_commit_with_restarted_host(5, 4); }
-TEST_F(PlacedGroup, ARestartedLeaderWaitsForTheCluster) { expect_no_commit_with_restarted_host(4, 5); }
+/// Seven members, so that three hosts are no majority of the cluster.
+class RestartedHost : public PlacedGroup, public testing::WithParamInterface<v1::Protocol> {
+ protected:
+  RestartedHost() : PlacedGroup(7) { protocol = GetParam(); }
+};
+
+INSTANTIATE_TEST_SUITE_P(, RestartedHost,
+                         testing::Values(v1::Protocol::raft, v1::Protocol::multi_paxos, v1::Protocol::zab));
+
+TEST_P(RestartedHost, GivesAReplacedTimelineNoQuorum) {
+  start_on({{"3", "4", "5"}});
+  kill(4);
+  network.cut = {5};
+  EXPECT_TRUE(await(begin_recovery_on(3)));
+  EXPECT_EQ(append(3, "b").value(), "ab");
+  network.cut = {1, 2, 3, 6, 7};
+  restart(4);
+  run_until_stable();
+  EXPECT_FALSE(groups(4).core_status(1).role == consensus::Role::leader);
+  EXPECT_FALSE(groups(5).core_status(1).role == consensus::Role::leader);
+  EXPECT_FALSE(can_read(5));
+}
+
+TEST_P(RestartedHost, CountsAsDownUntilItReachesTheCluster) {
+  start_on({{"3", "4", "5"}});
+  network.cut = {1, 2, 6, 7};
+  restart(5);
+  run_until_stable();
+  EXPECT_TRUE(append(4, "b"));
+  network.cut = {1, 2, 3, 6, 7};
+  EXPECT_FALSE(can_read(4));
+  EXPECT_FALSE(append(4, "c"));
+  network.cut = {3};
+  run_until_stable();
+  EXPECT_TRUE(append(4, "d"));
+}
+
+TEST_F(PlacedGroup, ARestartedFollowerConfirmsNoReadOfItsLeader) {
+  start_on({{"3", "4", "5"}});
+  network.cut = {1, 2, 3};
+  restart(4);
+  EXPECT_FALSE(can_read(5));
+}
+
+TEST_F(PlacedGroup, ARestartedSoleVoterConfirmsNoReadOfALearner) {
+  start_on({{"5"}, {"4"}});
+  network.cut = {1, 2, 3};
+  restart(5);
+  EXPECT_FALSE(can_read(4));
+  network.cut = {};
+  run_until_stable();
+  EXPECT_TRUE(can_read(4));
+}
+
+TEST_F(PlacedGroup, ACopyThatIsKeptForARecoveryGivesNoQuorum) {
+  start_on({{"3", "5"}});
+  network.cut = {5};
+  process(3).held = {Worker::saving};
+  begin_recovery_on(3);
+  network.cut = {1, 2, 3, 4, 5};
+  run_until_stable();
+  network.cut = {1, 2, 4};
+  run_until_stable();
+  EXPECT_EQ(status(5).timeline, 0U);
+  EXPECT_NE(groups(5).core_status(1).role, consensus::Role::leader);
+  EXPECT_EQ(groups(5).core_status(1).leader, NodeId());
+}
 
 TEST_F(PlacedGroup, OtherGroupsServeDuringARecovery) {
   begin_blocked_recovery();

@@ -172,9 +172,7 @@ class TestMembers : public testing::Test, public fakes::TestCluster<fakes::TestN
   }
 
   static constexpr std::uint64_t kNumbers[] = {1, 2, 3};
-  const std::filesystem::path root = testing::TempDir() + "quorate_" +
-                                     testing::UnitTest::GetInstance()->current_test_info()->name() +
-                                     std::to_string(std::random_device()());
+  const std::filesystem::path root = testing::TempDir() + "quorate_members_" + std::to_string(std::random_device()());
   v1::Protocol protocol = v1::Protocol::raft;
   std::size_t max_waiting_bytes = GroupConfig().max_waiting_bytes;
   std::function<void(std::uint64_t number, MemberConfig&)> configure = [](std::uint64_t, MemberConfig&) {};
