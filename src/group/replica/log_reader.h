@@ -13,6 +13,11 @@
 
 namespace quorate::group {
 
+struct SlotTerms {
+  Lineage lineage{};     ///< includes the uncommitted entries, up to the first gap
+  LogIndex committed{};  ///< as far as the replica knows
+};
+
 class LogReader {
  public:
   virtual ~LogReader() = default;
@@ -20,6 +25,9 @@ class LogReader {
 
   /// If the protocol allows gaps, this is the last entry before the first gap.
   [[nodiscard]] virtual EntryId last_entry() const = 0;
+  /// Describes a log in which any uncommitted slot may be stale, as with Multi-Paxos. Empty if the last entry
+  /// identifies the whole log.
+  [[nodiscard]] virtual SlotTerms slot_terms() = 0;
   [[nodiscard]] virtual LogIndex last_discarded() const = 0;
   /// The lineage of the applied entries; empty unless the replica is running.
   [[nodiscard]] virtual Lineage applied_lineage() = 0;

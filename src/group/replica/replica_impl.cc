@@ -397,6 +397,13 @@ EntryId ReplicaImpl::last_entry() const {
   return {last, term_at(last)};
 }
 
+SlotTerms ReplicaImpl::slot_terms() {
+  if (terms_rise_ || !started_ || stopped_) {
+    return {};
+  }
+  return {lineage_.summarize(core_->status().last).lineage, lineage_.committed()};
+}
+
 bool ReplicaImpl::read_entries(LogIndex first, LogIndex last, std::vector<Entry>& out, Callback<Status> ready) {
   std::vector<wal::LogEntry> slice;
   last = std::min(last, LogIndex(first.value() + limits_.slice_entries));

@@ -138,6 +138,7 @@ class ReplicaImpl final : public CoreDriver,
 
   // LogReader
   [[nodiscard]] EntryId last_entry() const override;
+  [[nodiscard]] SlotTerms slot_terms() override;
   [[nodiscard]] LogIndex last_discarded() const override { return discarded_.index; }
   [[nodiscard]] Lineage applied_lineage() override;
   void retain_after(LogIndex index) override { retained_after_ = index; }

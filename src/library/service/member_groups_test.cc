@@ -220,6 +220,30 @@ TEST_F(PlacedGroup, ALogWithAGapCountsOnlyUpToTheGap) {
   EXPECT_EQ(append(4, "d").value(), "abd");
 }
 
+TEST_F(PlacedGroup, AStaleLastSlotDoesNotHideCommittedCommands) {
+  protocol = v1::Protocol::multi_paxos;
+  start_on({{"3", "4", "5"}, {"2"}});
+  network.cut = {5};
+  for (const char* const stale : {"x", "y", "z"}) {  // the next leader's no-op and "b" replace the first two
+    const LogIndex last = groups(5).core_status(1).last;
+    begin(5, stale);
+    run_until([&] { return groups(5).core_status(1).last > last; });
+  }
+  run_until_stable();
+  restart(5);  // it must not retry its commands
+  network.cut = {2, 5};
+  EXPECT_EQ(append(3, "b").value(), "ab");
+  network.cut = {2};
+  run_until([this] { return status(5).applied == 2; });
+  network.cut = {3, 4};
+  const auto last_term = [this](std::uint64_t member) {
+    return group::LogReader::of(process(member).member->node().host().replica(group_of(1))).last_entry().term;
+  };
+  ASSERT_LT(last_term(5), last_term(2));
+  EXPECT_TRUE(await(begin_recovery_on(5)));
+  EXPECT_EQ(append(5, "d").value(), "abzd");
+}
+
 TEST_F(PlacedGroup, AMoveSkipsASuccessorWithAHungDisk) {
   start_on({{"3", "4", "5"}});
   const auto id_of = [this](std::uint64_t member) { return process(member).member->node().identity().self; };

@@ -22,6 +22,30 @@ std::uint64_t plan_id_of(GroupId successor, NodeId source, LogIndex end) {
   return hasher.value();
 }
 
+/// The index up to which `copy` has the entries that any replica knows to be committed.
+LogIndex committed_prefix(const ReplicaReport& copy, const ReplicaReports& reports) {
+  LogIndex prefix;
+  for (const auto& [member, other] : reports) {
+    if (other.group == copy.group) {
+      const LogIndex common = std::min(copy.last.index, other.slots.committed);
+      const LogIndex stale = group::find_fork(copy.slots.lineage, other.slots.lineage, common, /*terms_rise=*/false);
+      prefix = std::max(prefix, stale.is_none() ? common : std::min(common, stale.previous()));
+    }
+  }
+  return prefix;
+}
+
+/// The term that tells whether `copy` is more recent than `other`. If slots can be stale, the last one proves nothing.
+/// It is then the term of the first slot in which the logs differ; none if one log is a prefix of the other.
+Term deciding_term(const ReplicaReport& copy, const ReplicaReport& other) {
+  const group::Lineage& own = copy.slots.lineage;
+  if (own.runs.empty() || other.slots.lineage.runs.empty()) {
+    return copy.last.term;
+  }
+  const LogIndex slot = group::find_fork(own, other.slots.lineage, copy.last.index, /*terms_rise=*/false);
+  return slot.is_none() ? Term() : std::ranges::lower_bound(own.runs, slot, {}, &group::Lineage::Run::last)->term;
+}
+
 std::string line_of(const v1::ReplicaStatus& replica) {
   if (!replica.has_responded) {
     return replica.name + " does not respond";
@@ -109,11 +133,14 @@ v1::Result<v1::RecoveryPlan> GroupView::plan(const ReplicaReports& reports) cons
   if (!hosts) {
     return hosts.error();
   }
-  const auto& [source, best] = *std::ranges::max_element(reports, {}, [this](const auto& one) {
+  const auto rank = [&](const auto& one, const auto& other) {
     const ReplicaReport& copy = one.second;
     const bool is_kept = copy.group != id || is_host(one.first);  // a former host may be erasing its copy
-    return std::tuple(is_kept, copy.group, copy.last.term, copy.last.index, copy.is_running);
-  });
+    return std::tuple(is_kept, copy.group, committed_prefix(copy, reports), deciding_term(copy, other.second),
+                      copy.last.index, copy.is_running);
+  };
+  const auto& [source, best] = *std::ranges::max_element(
+      reports, [&](const auto& one, const auto& other) { return rank(one, other) < rank(other, one); });
   const auto can_vote = [&](NodeId voter) {
     return reports.contains(voter) && reports.at(voter).group == id && reports.at(voter).is_sound;
   };

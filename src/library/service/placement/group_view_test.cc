@@ -33,6 +33,16 @@ class GroupRecoveryPlan : public testing::Test {
     return reports[NodeId(member)] = {
                .group = kOld, .last = {LogIndex(index), Term(term)}, .is_sound = true, .members = all};
   }
+  /// `log` has the term of each slot as a digit, and a bar after those that the member knows to be committed.
+  void report_slots(std::uint64_t member, std::string log) {
+    group::SlotTerms slots{.committed = LogIndex(log.find('|'))};
+    std::erase(log, '|');
+    for (const char digit : log) {
+      const LogIndex slot = slots.lineage.last().index.next();
+      slots.lineage.runs.push_back({slot, slot, Term(static_cast<std::uint64_t>(digit - '0'))});
+    }
+    report(member, log.size(), slots.lineage.last().term.value()).slots = slots;
+  }
   [[nodiscard]] GroupView view() const { return {table, 7}; }
   [[nodiscard]] v1::Result<v1::RecoveryPlan> plan() const { return view().plan(reports); }
 
@@ -50,6 +60,22 @@ TEST_F(GroupRecoveryPlan, TheMostRecentLogIsTheSource) {
   EXPECT_EQ(plan().value().source, "2");
   report(1, 10, 3);
   EXPECT_EQ(plan().value().source, "1");
+}
+
+TEST_F(GroupRecoveryPlan, StaleSlotsDoNotCount) {
+  for (const auto& [better, worse] : {
+           std::pair("122|", "1|112"),  // stale slots before a current one
+           std::pair("1|22", "1|112"),  // the same, but no survivor knows of the commit
+           std::pair("111|", "1|222"),  // an older proposal was chosen
+           std::pair("1|221", "1|2"),   // a stale slot at the end
+           std::pair("|1222", "12|"),   // a restart has lost the commit index
+       }) {
+    for (const std::uint64_t member : {1U, 2U}) {
+      report_slots(member, better);
+      report_slots(3 - member, worse);
+      EXPECT_EQ(plan().value().source, std::to_string(member)) << better << " and " << worse;
+    }
+  }
 }
 
 TEST_F(GroupRecoveryPlan, AGroupWithAMajorityHasNone) {

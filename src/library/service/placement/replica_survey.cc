@@ -5,7 +5,6 @@
 #include "codec/reader.h"
 #include "codec/writer.h"
 #include "consensus/contract/membership_codec.h"
-#include "group/replica/log_reader.h"
 #include "service/members/change_safety_checks.h"
 
 namespace quorate::library {
@@ -47,6 +46,9 @@ Buffer ReplicaSurvey::respond(ByteView query) const {
       out.u8(state_machine.is_open && !state_machine.stopped && state_machine.pending_loads == 0);
       out.u64(state_machine.applied);
       out.sized_bytes(consensus::encode_membership(core.membership).view());
+      const group::SlotTerms slots = group::LogReader::of(replica).slot_terms();
+      group::write_lineage(out, slots.lineage);
+      out.u64(slots.committed.value());
       break;
     }
   }
@@ -62,6 +64,7 @@ void ReplicaSurvey::on_response(std::uint64_t number, const service::Response& r
     report = {GroupId(in.u64()), {LogIndex(in.u64()), Term(in.u64())}, in.u8() != 0, in.u8() != 0, in.u8() != 0,
               in.u64()};
     report.members = consensus::decode_membership(in.sized_bytes()).value_or(consensus::Membership());
+    report.slots = {group::read_lineage(in).value_or(group::Lineage()), LogIndex(in.u64())};
   }
   if (response.outcome == service::Outcome::ok && in.ok()) {
     round.reports[member] = std::move(report);

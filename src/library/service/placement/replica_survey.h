@@ -9,6 +9,7 @@
 #include <map>
 #include <vector>
 
+#include "group/replica/log_reader.h"
 #include "library/service/group_service.h"
 #include "node/member_group.h"
 #include "node/node.h"
@@ -33,6 +34,7 @@ struct ReplicaReport {
   bool is_running = false;
   std::uint64_t applied = 0;  ///< see StateMachineStatus
   consensus::Membership members{};
+  group::SlotTerms slots{};
 };
 
 /// The members that have responded.
