@@ -262,7 +262,7 @@ void Operator::recover(Server& survivor) {
   cluster_.trace({"sim.recovered"});
 }
 
-void Operator::recover_group(v1::GroupNumber group, Server& source) {
+void Operator::recover_group(v1::GroupNumber group) {
   const auto plan = std::make_shared<v1::RecoveryPlan>();
   retry_until_success("plan the recovery of group " + std::to_string(group), [&](Member& member, Done<void> done) {
     member.groups().admin().plan_recovery(group, [plan, done = std::move(done)](auto planned) mutable {
@@ -271,6 +271,7 @@ void Operator::recover_group(v1::GroupNumber group, Server& source) {
     });
   });
   while (random_.chance(1, 2) && !cluster_.has_failed()) {
+    Server& source = *cluster_.any<Server>(random_, [&plan](const Server& one) { return one.name() == plan->source; });
     source.member()->groups().admin().recover(*plan, [](const v1::Result<void>&) {});
     await("a recovery begins", [&] { return source.member()->groups().view_of(group).follows_plan(plan->id); });
     cluster_.run_for(cluster_.election_timeout() * static_cast<int>(random_.between(0, 20)) / 100);

@@ -40,8 +40,8 @@ class Operator {
   void recover(Server& survivor);
   /// Deletes the group, and waits until no server has its replica or its files.
   void delete_group(v1::GroupNumber group);
-  /// Recovers a group that has lost its majority. `source` must have the only copy, and may crash meanwhile.
-  void recover_group(v1::GroupNumber group, Server& source);
+  /// Recovers a group that has lost its majority. The source may crash meanwhile.
+  void recover_group(v1::GroupNumber group);
 
  private:
   [[nodiscard]] v1::Placement draw_placement(const Server* left_out);

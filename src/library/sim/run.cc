@@ -138,7 +138,7 @@ class ClusterRun {
     }
     cluster_.run_for(10 * timeout());  // all stalls and restarts end
     if (supervisor_.plan().moves_group) {
-      random_.chance(1, 2) ? move_to_slow_host(*all[0], *all[1]) : lose_group(*all[0], *all[1]);
+      random_.chance(1, 2) ? move_to_slow_host(*all[0], *all[1]) : lose_group(all);
     } else if (all.size() == 4) {
       replace_all_but(*all[0], *all[1], std::span(all).subspan(2));
     }
@@ -161,15 +161,32 @@ class ClusterRun {
     cluster_.trace({"sim.moved_to_slow_hosts"});
   }
 
-  /// Each acknowledged command is on the disks of both voters, so the recovery must lose none.
-  void lose_group(Server& survivor, Server& lost) {
-    operator_.place(kGroup, {{survivor.name(), lost.name()}});
-    clients().start(4 * timeout());
-    cluster_.run_for(2 * timeout());
-    cluster_.end(lost, /*loses_power=*/true);
+  /// Loses half of two or four voters. Each acknowledged command is then on a survivor's disk, so the recovery must
+  /// lose none. One more survivor, a voter or a learner, may have missed the last commands.
+  void lose_group(std::span<Server* const> all) {
+    const std::size_t half = all.size() >= 5 ? 2 : 1;
+    const std::span<Server* const> lost = all.first(half);
+    Server& lagging = *all[2];
+    v1::Placement hosts;
+    for (const Server* const one : all.first(2 * half + 1)) {
+      (hosts.voters.size() < 2 * half ? hosts.voters : hosts.learners).push_back(one->name());
+    }
+    operator_.place(kGroup, hosts);
+    clients().start(6 * timeout());
+    cluster_.run_for(timeout());
+    if (random_.chance(1, 2)) {
+      cluster_.end(lagging, /*loses_power=*/true);
+    }
+    cluster_.run_for(3 * timeout());
+    for (Server* const one : lost) {
+      cluster_.end(*one, /*loses_power=*/true);
+    }
+    cluster_.start(lagging);
+    operator_.await(lagging.name() + " is ready",
+                    [&lagging] { return lagging.is_member() && lagging.node().is_ready(); });
     cluster_.run_for(10 * timeout());
-    operator_.recover_group(kGroup, survivor);
-    cluster_.start(lost);
+    operator_.recover_group(kGroup);
+    cluster_.start_all();
   }
 
   /// `absent` returns to a cluster in which it knows no running member.
