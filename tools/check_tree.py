@@ -3,6 +3,7 @@
 
 No binaries and no large files (except recorded data directories and small pictures), no absolute paths of a machine, no marks of unfinished
 work, no conflict markers. Text ends in one newline and has no trailing blanks. No code searches the text of an error.
+No C++ file has `_and_` in its name.
 """
 
 import pathlib
@@ -17,6 +18,7 @@ RECORDED = re.compile(r"(^|/)(testdata|seeds|recorded)/")  # inputs of tests: an
 # The words are cut in two, so that this file passes its own rule.
 UNFINISHED = re.compile(r"\b(TO" r"DO|FIX" r"ME|XX" r"X|HA" r"CK)\b")
 MACHINE_PATH = re.compile(r"(?<![\w.])/(wo" r"rk/|tm" r"p/build|home/\w|root/\w|Users/\w)")
+TWO_SUBJECTS = re.compile(r"_and_[^/]*\.(h|cc)$")
 CONFLICT = re.compile(r"^(<{7}|>{7}) ")
 PROGRAM = re.compile(r"(src|apps|include)/(?!.*_test\.).*\.(cc|h|js)")
 SEARCH = r"""(\.(contains|r?find|starts_with|ends_with|substr|includes|startsWith|endsWith|indexOf|match)\(| [=!]==? ["'])"""
@@ -61,6 +63,8 @@ def check_file(root, name):
         return []
     if RECORDED.search(name):
         return []
+    if TWO_SUBJECTS.search(name):
+        return [f"{name}: name a file after its type, or split it if it has two"]
     data = path.read_bytes()
     if len(data) > MAX_BYTES:
         return [f"{name}: {len(data)} bytes; at most {MAX_BYTES}"]

@@ -1,5 +1,5 @@
 #pragma once
-// The calls of the Lock and Election services that do not wait in a queue: Unlock, Proclaim, Resign, Leader, Observe.
+// The calls of the Lock and Election services that take one request: Unlock, Proclaim, Resign, Leader.
 //
 // Owned by the RecipeService, on the loop.
 
@@ -72,34 +72,6 @@ class Leader final : public OneStep {
 
  private:
   const std::string prefix_;
-};
-
-/// Implements Observe: streams the election's current leader, each change of its value, and each new leader.
-class Observer final : public Recipe {
- public:
-  Observer(RecipeService& service, rpc::Call& call, const v3electionpb::LeaderRequest& request)
-      : Recipe(service, call), prefix_(request.name() + "/") {}
-  void begin() override;
-  void on_drain() override;
-
- protected:
-  void on_response(ByteView message) override;
-  void on_failure(rpc::Code code, const std::string& text) override;
-
- private:
-  enum class Stage : std::uint8_t {
-    looking,   ///< looking up the leader
-    waiting,   ///< no leader; waiting for the first key
-    following  ///< watching the leader's key
-  };
-
-  void on_first_keys(const etcdserverpb::WatchResponse& seen);
-  void on_changes(const etcdserverpb::WatchResponse& seen);
-  void show(const etcdserverpb::ResponseHeader& header, const mvccpb::KeyValue& leader);
-  void follow(const std::string& key, std::int64_t from_revision);
-
-  const std::string prefix_;
-  Stage stage_ = Stage::looking;
 };
 
 }  // namespace quorate::etcd

@@ -3,6 +3,7 @@
 #include <memory>
 
 #include "etcd/api/recipes/contender.h"
+#include "etcd/api/recipes/observer.h"
 #include "etcd/api/recipes/one_step.h"
 #include "etcd/api/recipes/recipe.h"
 #include "etcd/election.pb.h"
