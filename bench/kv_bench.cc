@@ -12,7 +12,7 @@
 
 #include <time.h>
 
-#include "etcd/store/store.h"
+#include "etcd/store/state_machine/store_impl.h"
 #include "etcd/wire/request.h"
 
 namespace {
@@ -193,24 +193,24 @@ int main(int argc, char** argv) {
   Waiter waiter;
   {
     MapRecords records;
-    const auto store = etcd::store::Store::make(GroupId(1), records, {}, waiter);
+    const auto store = etcd::store::make_store(GroupId(1), records, {}, waiter);
     put_all(*store, records, keys, 1, "put 256 B, new random 8-byte keys", false);
     put_all(*store, records, keys, 1, "put 256 B, the same keys again", false);
     count_all(*store, 200'000);
   }
   {
     MapRecords records;
-    const auto store = etcd::store::Store::make(GroupId(1), records, {}, waiter);
+    const auto store = etcd::store::make_store(GroupId(1), records, {}, waiter);
     put_all(*store, records, keys, 1, "put 256 B, /registry/... keys", true);
   }
   {
     MapRecords records;
     records.keep = true;
     const std::uint64_t some = keys < 200'000 ? keys : 200'000;
-    auto store = etcd::store::Store::make(GroupId(1), records, {}, waiter);
+    auto store = etcd::store::make_store(GroupId(1), records, {}, waiter);
     put_all(*store, records, some, 1, "put 256 B, engine keeps them (std::map)", false);
     read_all(*store, some, 1, "get of 1000 keys");
-    store = etcd::store::Store::make(GroupId(1), records, {}, waiter);
+    store = etcd::store::make_store(GroupId(1), records, {}, waiter);
     const Clock clock;
     (void)store->recover(group::kFirstGeneration);
     report("recover", clock.ns(), some);

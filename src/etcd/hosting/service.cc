@@ -21,6 +21,7 @@
 #include "etcd/service/min_lease_ttl.h"
 #include "etcd/service/standby_calls.h"
 #include "etcd/service/watch_interface.h"
+#include "etcd/store/state_machine/store_impl.h"
 #include "node/health/evaluation.h"
 #include "server/listen/client_port.h"
 #include "server/members/can_stop.h"
@@ -100,8 +101,8 @@ Status EtcdService::open() {
                              node_.environment().clock, loop, node_.environment().traces);
   const store::SavedIndexOptions saved_index{
       .files = index_files_.get(), .on_failed_save = Callback<const Error&>::to<&EtcdService::on_failed_save>(this)};
-  store_ = store::Store::make(id, node_.environment().records,
-                              store_options_of(options_, context_.clients, node_.options(), saved_index), *service_);
+  store_ = store::make_store(id, node_.environment().records,
+                             store_options_of(options_, context_.clients, node_.options(), saved_index), *service_);
   members_ = std::make_unique<StoreMembers>(*service_, *store_);
   const node::GroupSpec spec{.id = id,
                              .cores = history::watched(context_.protocol.cores, *sent_),

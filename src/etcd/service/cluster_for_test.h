@@ -10,7 +10,7 @@
 #include "env/memory/record_store.h"
 #include "etcd/service/kv_service.h"
 #include "etcd/service/watch_interface.h"
-#include "etcd/store/store.h"
+#include "etcd/store/state_machine/store_impl.h"
 #include "etcd/wire/request.h"
 #include "testing/fakes/scripted_cluster_for_test.h"
 
@@ -156,7 +156,7 @@ inline Node::Node(Cluster& the_cluster, NodeId the_id, KvConfig the_config)
   all_linked_since = Instant() - std::chrono::hours(1);
   records = std::make_unique<env::MemoryRecordStore>(memory, cluster.loop, cluster.loop, entropy);
   relay_ = std::make_unique<Relay>(*this);
-  store = store::Store::make(GroupId(1), *records, {}, *relay_);
+  store = store::make_store(GroupId(1), *records, {}, *relay_);
   EXPECT_TRUE(store->recover(group::kFirstGeneration).has_value());
   incarnation = 0;
   restart();
@@ -177,7 +177,7 @@ inline void Node::reopen() {
   const env::MemoryStoreBehaviour behaviour = records->behaviour;
   records = std::make_unique<env::MemoryRecordStore>(memory, cluster.loop, cluster.loop, entropy);
   records->behaviour = behaviour;
-  store = store::Store::make(GroupId(1), *records, {}, *relay_);
+  store = store::make_store(GroupId(1), *records, {}, *relay_);
   EXPECT_TRUE(store->recover(group::kFirstGeneration).has_value());
   restart();
 }

@@ -124,7 +124,7 @@ TEST(Reads, ReadsWaitForValuesThatMustBeFetched) {
     void on_compacted(std::int64_t) override {}
     void on_replaced(std::int64_t) override {}
   } nobody;
-  cluster[2].store = store::Store::make(GroupId(1), *cluster[2].records, {}, nobody);
+  cluster[2].store = store::make_store(GroupId(1), *cluster[2].records, {}, nobody);
   ASSERT_TRUE(cluster[2].store->recover(group::kFirstGeneration).has_value());
   cluster[2].records->behaviour.pending_per_million = 1'000'000;
   cluster[2].records->behaviour.lookup_delay = 10ms;

@@ -627,7 +627,7 @@ class Model {
     fakes::TestLoop loop;
     env::MemoryRecordStore records(memory, loop, loop, entropy);
     Keeper keeper(*this);
-    const std::unique_ptr<store::Store> store = store::Store::make(GroupId(2), records, {}, keeper);
+    const std::unique_ptr<store::Store> store = store::make_store(GroupId(2), records, {}, keeper);
     for (std::size_t i = 0; i < cluster_.log.size(); ++i) {
       const Result<group::Command> command = store::decode_command(cluster_.log[i].command.view());
       if (command->header.kind != std::to_underlying(store::CommandKind::compact)) {

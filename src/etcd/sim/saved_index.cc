@@ -5,6 +5,7 @@
 
 #include "base/assert.h"
 #include "etcd/store/records/record.h"
+#include "etcd/store/state_machine/store_impl.h"
 
 namespace quorate::sim {
 namespace {
@@ -68,8 +69,8 @@ void damage_saved_index(Disk& disk, Random& random, TraceSink& traces) {
 void check_saved_index(env::RecordStore& records, Disk& disk, GroupId group, etcd::store::StoreObserver& observer,
                        TraceSink& traces) {
   for (const Generation generation : generations_with_index(records, group)) {
-    const auto with = etcd::store::Store::make(group, records, {.saved_index = {.files = &disk}}, observer);
-    const auto without = etcd::store::Store::make(group, records, {}, observer);
+    const auto with = etcd::store::make_store(group, records, {.saved_index = {.files = &disk}}, observer);
+    const auto without = etcd::store::make_store(group, records, {}, observer);
     if (!without->recover(generation)) {
       continue;  // the records are unusable even without the index, so there is nothing to compare
     }

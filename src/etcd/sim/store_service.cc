@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "etcd/sim/saved_index.h"
+#include "etcd/store/state_machine/store_impl.h"
 
 namespace quorate::sim {
 
@@ -71,7 +72,7 @@ Status StoreService::open() {
     if (options_.index_disk != nullptr) {
       check_saved_index(env.records, *options_.index_disk, group.id, group, env.traces);
     }
-    group.store = etcd::store::Store::make(group.id, env.records, options_.store, group);
+    group.store = etcd::store::make_store(group.id, env.records, options_.store, group);
     node::GroupSpec spec{.id = group.id, .has_weights = true};
     if (group.id == node::kFirstGroup) {
       spec.members = &members_.emplace(*group.service, *group.store);

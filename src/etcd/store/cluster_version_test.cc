@@ -81,11 +81,11 @@ TEST(ClusterVersion, an_older_program_refuses_the_records) {
   world.put("a", "1");
   publish(world, 5, 1);
   world.collect_all();
-  const auto older = Store::make(GroupId(3), world.records, {.version = 0}, world.observer);
+  const auto older = make_store(GroupId(3), world.records, {.version = 0}, world.observer);
   EXPECT_TRUE(older->recover(group::kFirstGeneration).has_value()) << "until the version is raised, it may go back";
   raise(world, 1, {NodeId(5)});
   world.collect_all();
-  const auto again = Store::make(GroupId(3), world.records, {.version = 0}, world.observer);
+  const auto again = make_store(GroupId(3), world.records, {.version = 0}, world.observer);
   const Result<LogIndex> refused = again->recover(group::kFirstGeneration);
   ASSERT_FALSE(refused.has_value());
   EXPECT_EQ(refused.error().code, ErrorCode::newer_format) << "not damaged";
@@ -112,7 +112,7 @@ TEST(ClusterVersion, the_next_versions_command_needs_the_next_version) {
   world.collect_all();
   world.start();
   EXPECT_EQ(world.state_hash(), after);
-  const auto older = Store::make(GroupId(3), world.records, {.version = 1}, world.observer);
+  const auto older = make_store(GroupId(3), world.records, {.version = 1}, world.observer);
   EXPECT_EQ(older->recover(group::kFirstGeneration).error().code, ErrorCode::newer_format);
 }
 

@@ -18,10 +18,10 @@
 #include "base/result.h"
 #include "etcd/auth/auth_state.h"
 #include "etcd/store/index/key_index.h"
+#include "etcd/store/index/saved_format.h"
 #include "etcd/store/lease_table.h"
 #include "etcd/store/records/record.h"
 #include "etcd/store/records/version_record.h"
-#include "etcd/store/saved_index/format.h"
 #include "etcd/store/standby.h"
 
 namespace quorate::etcd::store {

@@ -80,7 +80,7 @@ TEST(StoreRestore, continues_in_the_new_generation) {
     world->collect_all();
   }
   EXPECT_EQ(behind.state_hash(), source.state_hash());
-  const auto again = Store::make(GroupId(3), behind.records, {}, behind.observer);
+  const auto again = make_store(GroupId(3), behind.records, {}, behind.observer);
   const Result<LogIndex> index = again->recover(Generation(2));
   ASSERT_TRUE(index.has_value()) << index.error().text;
   Hasher hasher;
@@ -130,7 +130,7 @@ TEST(StoreRestore, compactions_of_both_states_are_independent) {
     world->put("k1", "after");
     world->collect_all();
   }
-  const auto again = Store::make(GroupId(3), behind.records, {}, behind.observer);
+  const auto again = make_store(GroupId(3), behind.records, {}, behind.observer);
   ASSERT_TRUE(again->recover(Generation(2)).has_value());
   while (again->compact_step(3)) {
   }

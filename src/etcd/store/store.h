@@ -177,9 +177,6 @@ struct StandbyState;
 
 class Store : public group::StateMachine {
  public:
-  [[nodiscard]] static std::unique_ptr<Store> make(GroupId group, env::RecordStore& records, StoreOptions limits,
-                                                   StoreObserver& observer);
-
   // ---- reads of the applied state; `request` is the client's encoded message ----
   // Serves an etcdserverpb.RangeRequest. On `pending`, call again after `ready`. On `paused`, the response takes more
   // than one step; use scan().

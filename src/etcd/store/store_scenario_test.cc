@@ -513,7 +513,7 @@ TEST(StoreScenario, a_lost_record_is_detected) {
     env::RecordBatch batch;
     batch.erase(world.records.batches[0].ops[lost].key);
     ASSERT_TRUE(world.records.write(std::move(batch)).has_value());
-    const auto store = Store::make(GroupId(3), world.records, {}, world.observer);
+    const auto store = make_store(GroupId(3), world.records, {}, world.observer);
     const Result<LogIndex> result = store->recover(group::kFirstGeneration);
     ASSERT_FALSE(result.has_value()) << lost;
     EXPECT_EQ(result.error().code, ErrorCode::corrupt);
@@ -530,7 +530,7 @@ TEST(StoreScenario, records_of_a_later_version_are_skipped_or_refused) {
     env::RecordBatch batch;
     batch.put(Buffer::copy_of(std::string(first.view()) + static_cast<char>(kind)), Buffer::copy_of("later"));
     ASSERT_TRUE(world.records.write(std::move(batch)).has_value());
-    const auto store = Store::make(GroupId(3), world.records, {}, world.observer);
+    const auto store = make_store(GroupId(3), world.records, {}, world.observer);
     const Result<LogIndex> result = store->recover(group::kFirstGeneration);
     EXPECT_EQ(result.has_value(), kind >= 0x80);
     if (!result) {
@@ -572,7 +572,7 @@ TEST(StoreScenario, damaged_records_are_refused) {
   value[0] = static_cast<char>(value[0] | 0x40);
   batch.ops = {{env::RecordBatch::Op::Kind::put, batch.ops[0].key, Buffer::copy_of(value)}};
   ASSERT_TRUE(world.records.write(std::move(batch)).has_value());
-  const auto store = Store::make(GroupId(3), world.records, {}, world.observer);
+  const auto store = make_store(GroupId(3), world.records, {}, world.observer);
   const Result<LogIndex> result = store->recover(group::kFirstGeneration);
   ASSERT_FALSE(result.has_value());
   EXPECT_EQ(result.error().code, ErrorCode::newer_format);

@@ -16,7 +16,7 @@
 
 #include "codec/writer.h"
 #include "etcd/store/range_scan.h"
-#include "etcd/store/store.h"
+#include "etcd/store/state_machine/store_impl.h"
 #include "etcd/wire/request.h"
 #include "testing/fakes/files.h"
 
@@ -279,7 +279,7 @@ class World {
   /// Starts a new store over the engine's current records.
   LogIndex start() {
     limits_.saved_index.files = &files.emplace(disk);
-    store = Store::make(GroupId(3), records, limits_, observer);
+    store = make_store(GroupId(3), records, limits_, observer);
     const Result<LogIndex> applied = store->recover(group::kFirstGeneration);
     EXPECT_TRUE(applied.has_value()) << (applied ? "" : applied.error().text);
     return applied.value_or(LogIndex());

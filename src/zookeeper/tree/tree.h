@@ -19,7 +19,7 @@
 #include "base/cost_meter.h"
 #include "base/hash.h"
 #include "zookeeper/tree/acl.h"
-#include "zookeeper/tree/memory/node_table.h"
+#include "zookeeper/tree/node_table.h"
 #include "zookeeper/tree/quotas.h"
 #include "zookeeper/tree/stat.h"
 

@@ -5,7 +5,7 @@
 
 #include "etcd/store/records/record.h"
 #include "etcd/store/saved_index/recovery.h"
-#include "etcd/store/store.h"
+#include "etcd/store/state_machine/store_impl.h"
 
 namespace quorate::etcd::backup {
 namespace {
@@ -99,7 +99,7 @@ class OfflineStore final : public group::OfflineState, private store::StoreObser
   void on_replaced(std::int64_t) override {}
 
   const store::RecordKeys keys_{space};
-  const std::unique_ptr<store::Store> store_ = store::Store::make(space.group, records, {}, *this);
+  const std::unique_ptr<store::Store> store_ = store::make_store(space.group, records, {}, *this);
   std::map<std::string, std::string> listed_;  ///< for each key, the key of its latest record
 };
 

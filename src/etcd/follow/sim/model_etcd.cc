@@ -10,6 +10,7 @@
 #include "etcd/follow/quorum_fence.h"
 #include "etcd/sim/backup/restored_node.h"
 #include "etcd/sim/requests.h"
+#include "etcd/store/state_machine/store_impl.h"
 #include "group/host/restored_log.h"
 
 namespace quorate::sim {
@@ -80,7 +81,7 @@ ModelEtcd::ModelEtcd(Cluster& cluster, Random random, Options options)
       clock_(),
       env_(cluster.queue(), Owner{}, random_.split("env"), clock_),
       engine_(records_, env_, env_, env_),
-      store_(etcd::store::Store::make(kRestoredGroup, engine_, {}, *this)) {
+      store_(etcd::store::make_store(kRestoredGroup, engine_, {}, *this)) {
   propose({}, false, [] {});
 }
 

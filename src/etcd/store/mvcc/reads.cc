@@ -6,7 +6,7 @@
 #include "base/assert.h"
 #include "etcd/store/lease_scan.h"
 #include "etcd/store/mvcc/txn.h"
-#include "etcd/store/txn_scan.h"
+#include "etcd/store/mvcc/txn_scan.h"
 
 namespace quorate::etcd::store {
 

@@ -15,7 +15,7 @@
 
 #include "base/bytes.h"
 #include "etcd/store/index/key_entry.h"
-#include "etcd/store/ring_buffer.h"
+#include "etcd/store/records/ring_buffer.h"
 
 namespace quorate::etcd::store {
 

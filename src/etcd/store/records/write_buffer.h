@@ -13,7 +13,7 @@
 #include "env/record_store.h"
 #include "etcd/store/records/recent_records.h"
 #include "etcd/store/records/record.h"
-#include "etcd/store/ring_buffer.h"
+#include "etcd/store/records/ring_buffer.h"
 
 namespace quorate::etcd::store {
 

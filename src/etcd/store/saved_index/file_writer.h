@@ -13,7 +13,7 @@
 
 #include "env/files.h"
 #include "etcd/store/index/key_index.h"
-#include "etcd/store/saved_index/format.h"
+#include "etcd/store/index/saved_format.h"
 
 namespace quorate::etcd::store {
 

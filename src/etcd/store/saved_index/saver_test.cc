@@ -46,7 +46,7 @@ class SavedIndex : public ::testing::Test {
   }
   std::string& first_file() { return world.disk.files.at("keys-3a.index").durable; }
   void run_older_program() {
-    world.store = Store::make(GroupId(3), world.records, {}, world.observer);
+    world.store = make_store(GroupId(3), world.records, {}, world.observer);
     ASSERT_TRUE(world.store->recover(group::kFirstGeneration).has_value());
   }
 
@@ -153,7 +153,7 @@ TEST_F(SavedIndex, does_not_let_an_older_program_open_the_records_of_a_newer_clu
   batch.put(RecordKeys({GroupId(3), group::kFirstGeneration}).version(),
             encode_version_record({.version = kNewestVersion + 1}));
   ASSERT_TRUE(world.records.write(std::move(batch)).has_value());
-  world.store = Store::make(GroupId(3), world.records, {.saved_index = {.files = &*world.files}}, world.observer);
+  world.store = make_store(GroupId(3), world.records, {.saved_index = {.files = &*world.files}}, world.observer);
   const Result<LogIndex> recovered = world.store->recover(group::kFirstGeneration);
   ASSERT_FALSE(recovered.has_value());
   EXPECT_EQ(recovered.error().code, ErrorCode::newer_format);

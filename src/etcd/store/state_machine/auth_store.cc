@@ -1,4 +1,4 @@
-#include "etcd/store/auth_store.h"
+#include "etcd/store/state_machine/auth_store.h"
 
 #include <optional>
 #include <string>

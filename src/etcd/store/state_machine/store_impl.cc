@@ -1,22 +1,19 @@
-// Implements the state machine of store.h. It decodes commands and dispatches them to its components, and replaces
-// their state on recovery or when a snapshot arrives. README.md shows the components.
-
-#include "etcd/store/store.h"
+#include "etcd/store/state_machine/store_impl.h"
 
 #include <algorithm>
 #include <optional>
 #include <utility>
 
 #include "base/assert.h"
-#include "etcd/store/alarms.h"
-#include "etcd/store/auth_store.h"
-#include "etcd/store/members.h"
 #include "etcd/store/mvcc/hash_job.h"
 #include "etcd/store/mvcc/reads.h"
 #include "etcd/store/mvcc/writes.h"
 #include "etcd/store/saved_index/recovery.h"
 #include "etcd/store/saved_index/saver.h"
 #include "etcd/store/standby.h"
+#include "etcd/store/state_machine/alarms.h"
+#include "etcd/store/state_machine/auth_store.h"
+#include "etcd/store/state_machine/members.h"
 
 namespace quorate::etcd::store {
 namespace {
@@ -399,8 +396,8 @@ void StoreImpl::adopt_restored() {
 
 }  // namespace
 
-std::unique_ptr<Store> Store::make(GroupId group, env::RecordStore& records, StoreOptions limits,
-                                   StoreObserver& observer) {
+std::unique_ptr<Store> make_store(GroupId group, env::RecordStore& records, StoreOptions limits,
+                                  StoreObserver& observer) {
   return std::make_unique<StoreImpl>(group, records, limits, observer);
 }
 

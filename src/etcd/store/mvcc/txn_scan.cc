@@ -1,4 +1,4 @@
-#include "etcd/store/txn_scan.h"
+#include "etcd/store/mvcc/txn_scan.h"
 
 #include <algorithm>
 #include <utility>

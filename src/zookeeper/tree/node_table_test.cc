@@ -1,4 +1,4 @@
-#include "zookeeper/tree/memory/node_table.h"
+#include "zookeeper/tree/node_table.h"
 
 #include <cstring>
 #include <functional>

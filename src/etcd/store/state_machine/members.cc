@@ -1,4 +1,4 @@
-#include "etcd/store/members.h"
+#include "etcd/store/state_machine/members.h"
 
 #include <algorithm>
 #include <string>

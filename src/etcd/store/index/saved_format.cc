@@ -1,4 +1,4 @@
-#include "etcd/store/saved_index/format.h"
+#include "etcd/store/index/saved_format.h"
 
 #include <algorithm>
 
