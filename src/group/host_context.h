@@ -19,9 +19,7 @@
 #include "env/entropy.h"
 #include "env/loop.h"
 #include "env/record_store.h"
-#include "group/replica/write_throttle.h"
-#include "group/snapshot/rate_limiter.h"
-#include "group/snapshot/transfer_limits.h"
+#include "group/rate_limiter.h"
 #include "net/peer/mesh.h"
 #include "wal/log.h"
 
@@ -111,31 +109,6 @@ struct HostContext {
   SnapshotSlots* sending_slots = nullptr;
   SnapshotSlots* receiving_slots = nullptr;
   std::uint64_t snapshot_sessions = 0;  ///< node-wide counter, so that a re-added range never reuses a session number
-};
-
-/// Limits for the work and the memory of one replica.
-struct ReplicaLimits {
-  /// Limit for the bytes of proposals that are not applied yet; more are refused. All replicas of the node share this
-  /// limit. A replica that uses less than its equal share may still propose when the others have reached the limit.
-  std::size_t max_uncommitted_bytes = 64U << 20;
-  std::size_t uncommitted_share_bytes = 64U << 20;
-  std::size_t max_attached_bytes = 1U << 20;  ///< maximum payload bytes per message; at least one entry is sent
-  std::size_t max_parked_sends = 256;         ///< maximum sends queued per peer while entries are read from disk
-  std::size_t slice_entries = 1024;           ///< maximum entries applied per loop iteration, to not delay heartbeats
-  std::size_t slice_bytes = 4U << 20;         ///< maximum payload bytes applied in one loop iteration
-  std::uint64_t slice_work = 2048;            ///< maximum Work in one loop iteration; SliceWork adjusts it
-  Duration slice_time = std::chrono::milliseconds(4);  ///< the target duration of one apply slice
-  /// If at least this many committed entries wait, applying them is postponed to the next loop iteration. The messages
-  /// and the log write of the current iteration then go out first, so the other nodes and the disk can work while this
-  /// node applies.
-  std::uint64_t postponed_entries = 8;
-  std::uint64_t tail_entries = 250'000;  ///< entries kept in the log for disconnected members
-  std::uint64_t tail_bytes = 64U << 20;  ///< maximum payload bytes of the entries kept for disconnected members
-  /// The maximum number of entries kept for members that are catching up. Applies only once the node's log is full.
-  std::uint64_t catch_up_entries = 1'000'000;
-  std::uint64_t catch_up_bytes = 2ULL << 30;  ///< maximum payload bytes kept for members that are catching up
-  WriteThrottleLimits throttle;
-  SnapshotLimits snapshots;
 };
 
 }  // namespace quorate::group

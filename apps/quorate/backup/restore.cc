@@ -12,7 +12,7 @@
 #include "backup/past_state.h"
 #include "backup/scratch_engine.h"
 #include "base/utc_text.h"
-#include "group/host/restored_log.h"
+#include "group/restored_log.h"
 #include "server/command_line/output.h"
 #include "zookeeper/config/config.h"
 #include "zookeeper/config/consensus_protocol.h"

@@ -4,7 +4,7 @@
 
 #include "codec/crc32c.h"
 #include "etcd/files/snapshot_file.h"
-#include "group/host/restored_log.h"
+#include "group/restored_log.h"
 #include "server/data/new_member.h"
 
 namespace quorate::etcd {

@@ -5,7 +5,7 @@
 
 #include "consensus/quorum/quorum.h"
 #include "group/conditions/leader_policy.h"
-#include "group/host/engine_writer.h"
+#include "group/engine_writer.h"
 #include "group/range_groups.h"
 
 namespace quorate::group {

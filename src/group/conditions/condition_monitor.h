@@ -15,7 +15,7 @@
 
 #include "consensus/contract/core.h"
 #include "group/conditions/node_condition.h"
-#include "group/host/host.h"
+#include "group/host_config.h"
 #include "group/host_context.h"
 
 namespace quorate::group {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "group/host/host.h"
+#include "group/host_config.h"
 
 namespace quorate::group {
 namespace {

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "group/conditions/node_condition.h"
-#include "group/host/host.h"
+#include "group/host_config.h"
 
 namespace quorate::group {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "group/host/engine_writer.h"
+#include "group/engine_writer.h"
 #include "group/range_groups.h"
 #include "group/state_machine/record_space.h"
 

@@ -12,18 +12,18 @@
 
 #include "base/assert.h"
 #include "consensus/contract/membership_codec.h"
-#include "group/conditions/leader_mover.h"
-#include "group/host/engine_writer.h"
+#include "group/apply_time_budget.h"
+#include "group/concurrency_limit.h"
+#include "group/engine_writer.h"
 #include "group/host/group_recovery.h"
 #include "group/host/group_removals.h"
 #include "group/host/history_guard.h"
 #include "group/host/hosted_groups.h"
+#include "group/host/leader_mover.h"
 #include "group/host/member_links.h"
 #include "group/host/message_router.h"
 #include "group/range_groups.h"
 #include "group/repair/scrubber.h"
-#include "group/replica/apply_time_budget.h"
-#include "group/snapshot/concurrency_limit.h"
 
 namespace quorate::group {
 namespace {

@@ -6,8 +6,8 @@
 #include <variant>
 
 #include "codec/crc32c.h"
-#include "group/host/restored_log.h"
 #include "group/range_groups.h"
+#include "group/restored_log.h"
 
 namespace quorate::group {
 namespace {

@@ -10,7 +10,7 @@
 #include "codec/writer.h"
 #include "consensus/contract/core.h"
 #include "consensus/contract/membership_codec.h"
-#include "group/host/restored_log.h"
+#include "group/restored_log.h"
 
 namespace quorate::group {
 namespace {

@@ -5,8 +5,8 @@
 
 #include "base/assert.h"
 #include "consensus/contract/membership_codec.h"
+#include "group/apply_time_budget.h"
 #include "group/range_groups.h"
-#include "group/replica/apply_time_budget.h"
 #include "group/state_machine/current_entry.h"
 
 namespace quorate::group {

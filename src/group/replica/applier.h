@@ -20,6 +20,7 @@
 #include "env/timer.h"
 #include "group/host_context.h"
 #include "group/replica/proposal_queue.h"
+#include "group/replica/replica_limits.h"
 #include "group/replica/state_views.h"
 #include "group/state_machine/state_machine.h"
 #include "wal/log.h"

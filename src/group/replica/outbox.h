@@ -19,6 +19,7 @@
 #include "env/timer.h"
 #include "group/host_context.h"
 #include "group/lineage/lineage_exchange.h"
+#include "group/replica/replica_limits.h"
 
 namespace quorate::group {
 

@@ -17,8 +17,8 @@
 
 #include "consensus/contract/core.h"
 #include "env/timer.h"
-#include "group/host/engine_writer.h"
-#include "group/host/host.h"
+#include "group/engine_writer.h"
+#include "group/group_events.h"
 #include "group/host_context.h"
 #include "group/lineage/lineage_exchange.h"
 #include "group/message.h"
@@ -31,6 +31,7 @@
 #include "group/replica/put_latency_stages.h"
 #include "group/replica/record_pins.h"
 #include "group/replica/replica.h"
+#include "group/replica/replica_limits.h"
 #include "group/replica/waiting_reads.h"
 #include "group/replica/write_throttle.h"
 #include "group/snapshot/receiver.h"

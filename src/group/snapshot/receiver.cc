@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/assert.h"
-#include "group/host/engine_writer.h"
+#include "group/engine_writer.h"
 #include "group/range_groups.h"
 
 namespace quorate::group {

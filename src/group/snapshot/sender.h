@@ -22,11 +22,13 @@
 #include "consensus/contract/input.h"
 #include "env/record_store.h"
 #include "env/timer.h"
-#include "group/host/host.h"
+#include "group/concurrency_limit.h"
+#include "group/group_events.h"
 #include "group/host_context.h"
-#include "group/snapshot/concurrency_limit.h"
 #include "group/snapshot/message.h"
+#include "group/snapshot_limits.h"
 #include "group/state_machine/file_state_machine.h"
+#include "group/state_machine/state_machine.h"
 
 namespace quorate::group {
 

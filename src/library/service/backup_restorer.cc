@@ -4,7 +4,7 @@
 
 #include "codec/crc32c.h"
 #include "codec/writer.h"
-#include "group/host/restored_log.h"
+#include "group/restored_log.h"
 #include "library/state/backup.h"
 #include "node/member_group.h"
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/text.h"
-#include "group/host/restored_log.h"
+#include "group/restored_log.h"
 #include "library/service/member_options.h"
 #include "library/state/group_files.h"
 #include "library/state/manifest.h"

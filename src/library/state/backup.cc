@@ -7,7 +7,7 @@
 
 #include "codec/reader.h"
 #include "codec/writer.h"
-#include "group/host/restored_log.h"
+#include "group/restored_log.h"
 #include "library/state/block_file.h"
 #include "library/state/manifest.h"
 #include "library/state/real_files.h"

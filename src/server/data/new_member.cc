@@ -11,7 +11,7 @@
 #include "env/posix/loop.h"
 #include "env/posix/system_error.h"
 #include "env/rocksdb/store.h"
-#include "group/host/restored_log.h"
+#include "group/restored_log.h"
 #include "server/config/consensus_protocol.h"
 #include "server/config/quorum_sizes.h"
 #include "server/data/wal_directory.h"

@@ -1,7 +1,7 @@
 #include "zookeeper/files/import.h"
 
 #include "base/hash.h"
-#include "group/host/restored_log.h"
+#include "group/restored_log.h"
 #include "node/service.h"
 #include "server/data/new_member.h"
 #include "zookeeper/config/consensus_protocol.h"

@@ -11,7 +11,7 @@
 #include "etcd/sim/backup/restored_node.h"
 #include "etcd/sim/requests.h"
 #include "etcd/store/state_machine/store_impl.h"
-#include "group/host/restored_log.h"
+#include "group/restored_log.h"
 
 namespace quorate::sim {
 namespace {

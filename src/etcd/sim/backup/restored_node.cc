@@ -6,7 +6,7 @@
 #include "base/assert.h"
 #include "codec/sha256.h"
 #include "etcd/files/bbolt/reader.h"
-#include "group/host/restored_log.h"
+#include "group/restored_log.h"
 #include "testing/world/node_env.h"
 
 namespace quorate::sim {

@@ -1,4 +1,4 @@
-#include "group/snapshot/concurrency_limit.h"
+#include "group/concurrency_limit.h"
 
 namespace quorate::group {
 

@@ -16,6 +16,7 @@
 
 #include "group/conditions/condition_monitor.h"
 #include "group/conditions/leader_policy.h"
+#include "group/host/host.h"
 #include "group/host/hosted_groups.h"
 
 namespace quorate::group {

@@ -1,4 +1,4 @@
-#include "group/host/engine_writer.h"
+#include "group/engine_writer.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "group/conditions/leader_mover.h"
+#include "group/host/leader_mover.h"
 
 #include <algorithm>
 #include <utility>
