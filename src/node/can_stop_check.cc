@@ -7,7 +7,7 @@
 #include "codec/field_writer.h"
 #include "codec/proto_fields.h"
 #include "node/node.h"
-#include "service/members/change_safety_checks.h"
+#include "service/change_safety_checks.h"
 
 namespace quorate::node {
 namespace {

@@ -14,7 +14,7 @@
 #include "base/result.h"
 #include "env/files.h"
 #include "net/peer/mesh.h"
-#include "node/node_context.h"
+#include "node/context/node_context.h"
 
 namespace quorate::node {
 

@@ -3,7 +3,7 @@
 
 #include "base/ids.h"
 #include "consensus/contract/core.h"
-#include "node/node_context.h"
+#include "node/context/node_context.h"
 #include "wal/log.h"
 
 namespace quorate::node {

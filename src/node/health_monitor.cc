@@ -8,7 +8,7 @@
 #include "group/conditions/condition_monitor.h"
 #include "group/range_groups.h"
 #include "node/consistency/consistency_check.h"
-#include "node/consistency/history_report.h"
+#include "node/history_report.h"
 #include "node/node.h"
 
 namespace quorate::node {

@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "env/timer.h"
+#include "node/context/node_context.h"
 #include "node/health/finding_log.h"
 #include "node/health/trends.h"
-#include "node/node_context.h"
 #include "node/service.h"
 
 namespace quorate::node {

@@ -15,7 +15,7 @@
 #include "node/member_table/member_state_machine.h"
 #include "node/service.h"
 #include "service/cluster_members.h"
-#include "service/request_engine.h"
+#include "service/engine/request_engine.h"
 
 namespace quorate::node {
 

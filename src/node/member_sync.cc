@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "service/members/change_safety_checks.h"
+#include "service/change_safety_checks.h"
 
 namespace quorate::node {
 namespace {

@@ -21,8 +21,8 @@
 #include <vector>
 
 #include "env/timer.h"
+#include "node/context/node_context.h"
 #include "node/membership_mirror.h"
-#include "node/node_context.h"
 #include "service/cluster_members.h"
 #include "service/node_groups.h"
 

@@ -6,7 +6,7 @@
 
 #include "base/text.h"
 #include "net/peer/handshake.h"
-#include "service/members/change_safety_checks.h"
+#include "service/change_safety_checks.h"
 
 namespace quorate::node {
 namespace {

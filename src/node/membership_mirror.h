@@ -20,7 +20,7 @@
 
 #include "env/timer.h"
 #include "group/replica/replica.h"
-#include "node/node_context.h"
+#include "node/context/node_context.h"
 #include "service/cluster_members.h"
 #include "service/replicated_service.h"
 

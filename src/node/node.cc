@@ -9,9 +9,9 @@
 #include "group/host/force_new_cluster.h"
 #include "group/range_groups.h"
 #include "node/consistency/consistency_check.h"
-#include "node/consistency/history_report.h"
 #include "node/damage_report.h"
 #include "node/health/link_refusals.h"
+#include "node/history_report.h"
 #include "node/member_group.h"
 #include "node/second_cluster_check.h"
 #include "node/server_list_transport.h"
@@ -289,7 +289,8 @@ Status Node::start_group(const Service& owner, const GroupSpec& group, group::St
     membership_group_ = group.id;
     member_sync_.set_members(*group.members);
     subject.history = &history_;
-    consistency_ = std::make_unique<ConsistencyCheck>(*this, group.id);
+    consistency_ =
+        std::make_unique<ConsistencyCheck>(*this, options_.comparison, group.id, options_.host.mesh.instance.start);
     subject.consistency = consistency_.get();
     subject.on_members_restored = [this] { on_members_restored(); };
   }

@@ -28,14 +28,15 @@
 #include "node/auto_join.h"
 #include "node/cloned_disk_guard.h"
 #include "node/consistency/comparison_config.h"
+#include "node/context/node_view.h"
+#include "node/discovery/new_member_discovery.h"
 #include "node/group_observer.h"
 #include "node/health_monitor.h"
 #include "node/history/node_history.h"
 #include "node/identity.h"
 #include "node/majority_clock.h"
 #include "node/member_sync.h"
-#include "node/new_member_discovery.h"
-#include "node/publishing/publisher.h"
+#include "node/publisher.h"
 #include "node/service.h"
 #include "service/replicated_service.h"
 #include "service/request_budget.h"
@@ -116,7 +117,7 @@ struct GroupSpec {
   bool is_seeded = false;
 };
 
-class Node final : private group::HostEvents {
+class Node final : public NodeView, private group::HostEvents {
  public:
   /// The objects of `environment` and `events` outlive the node.
   Node(NodeOptions options, const group::Environment& environment, NodeEvents& events);
@@ -178,9 +179,9 @@ class Node final : private group::HostEvents {
   [[nodiscard]] Incarnation incarnation() const { return incarnation_; }
   /// The node's environment. Its record store can remap the records of groups with ids of 2^32 and above
   /// (env/remapping_store.h).
-  [[nodiscard]] const group::Environment& environment() const { return environment_; }
-  [[nodiscard]] const NodeContext& context() const { return context_; }
-  [[nodiscard]] group::Host& host() const { return *host_; }
+  [[nodiscard]] const group::Environment& environment() const override { return environment_; }
+  [[nodiscard]] const NodeContext& context() const override { return context_; }
+  [[nodiscard]] group::Host& host() const override { return *host_; }
   [[nodiscard]] const MemberSync& member_sync() const { return member_sync_; }
   /// The dedicated membership group, available once the services are being opened. Null if a service owns the
   /// membership, or if the membership is fixed.
@@ -194,12 +195,9 @@ class Node final : private group::HostEvents {
   [[nodiscard]] std::vector<GroupId> groups_with_records() const;
   /// The observer of `group`. Only groups with a log have one.
   [[nodiscard]] const GroupObserver& observer_of(GroupId group) const { return *groups_.at(group).observer; }
-  /// The name that the member has published. If there is none: its name in the identity, or else its id.
-  [[nodiscard]] std::string name_of(NodeId member) const;
-  /// A group's name for operators: the name of its service, plus the group id if the service has several groups. A
-  /// range is named like "range 7".
-  [[nodiscard]] std::string name_of(GroupId group) const;
-  [[nodiscard]] quorum::PhaseSizes quorum_sizes_of(GroupId group) const;
+  [[nodiscard]] std::string name_of(NodeId member) const override;
+  [[nodiscard]] std::string name_of(GroupId group) const override;
+  [[nodiscard]] quorum::PhaseSizes quorum_sizes_of(GroupId group) const override;
   /// Responds to the question of a server without data, or of a job (server_list.h).
   group::JoinResponse on_join_request(std::string_view question) override;
   /// True if `member` will be removed, because an authoritative server list does not name it. Services should move

@@ -17,7 +17,7 @@
 #include "base/time.h"
 #include "consensus/contract/entry.h"
 #include "env/transport.h"
-#include "node/server_list.h"
+#include "node/discovery/server_list.h"
 
 namespace quorate::node {
 

@@ -21,9 +21,9 @@
 #include "env/transport.h"
 #include "group/host/member_url_table.h"
 #include "net/peer/members_query.h"
+#include "node/context/node_context.h"
+#include "node/discovery/server_list.h"
 #include "node/member_sync.h"
-#include "node/node_context.h"
-#include "node/server_list.h"
 
 namespace quorate::node {
 

@@ -12,7 +12,7 @@
 
 #include "consensus/contract/core.h"
 #include "group/host/host.h"
-#include "service/members/change_request.h"
+#include "service/change_request.h"
 #include "service/response.h"
 
 namespace quorate::service {
@@ -35,7 +35,7 @@ class ClusterMembers {
  public:
   virtual ~ClusterMembers() = default;
 
-  /// Changes the membership. May be called on any node. See service/members/member_changer.h for the meaning of
+  /// Changes the membership. May be called on any node. See service/engine/member_changer.h for the meaning of
   /// success.
   virtual Ticket change(MemberChange wanted, Instant deadline, ResponseCallback to) = 0;
   /// Performs a linearizable read barrier. After it succeeds, status() reflects every change that was committed before

@@ -12,7 +12,7 @@
 #include "env/loop.h"
 #include "env/record_store.h"
 #include "group/host/host.h"
-#include "service/members/change_request.h"
+#include "service/change_request.h"
 #include "service/response.h"
 #include "service/service_config.h"
 

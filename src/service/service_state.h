@@ -13,7 +13,7 @@
 #include "base/version.h"
 #include "env/clock.h"
 #include "service/growth_in_flight.h"
-#include "service/leases/lease_expiry_times.h"
+#include "service/lease_expiry_times.h"
 #include "service/request_table.h"
 #include "service/response.h"
 

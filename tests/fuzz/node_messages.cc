@@ -29,7 +29,7 @@
 #include "ranges/range_table/commands.h"
 #include "ranges/service/messages.h"
 #include "ranges/transactions/messages.h"
-#include "service/members/change_request.h"
+#include "service/change_request.h"
 #include "service/service_message.h"
 #include "target.h"
 #include "zookeeper/tree/command.h"

@@ -7,7 +7,7 @@
 //      permissions are checked again immediately before the response is built.
 //   2. A membership change or leadership transfer is checked after a ReadIndex, even if authentication is disabled in
 //      this member's state. The leader checks a membership change again when it appends it
-//      (service/members/member_changer.h).
+//      (service/engine/member_changer.h).
 //   3. A member that has no cluster state yet returns no data.
 //   4. A member without a leader still serves member lists and backups, checked against its local permissions. So its
 //      data can be saved even if the quorum is permanently lost. The exception is a restarted member whose log

@@ -8,7 +8,7 @@
 #include "etcd/service/kv_config.h"
 #include "etcd/service/kv_stats.h"
 #include "etcd/store/store.h"
-#include "service/engine_context.h"
+#include "service/engine/engine_context.h"
 
 namespace quorate::etcd {
 

@@ -22,7 +22,7 @@
 #include "etcd/service/simple_tokens.h"
 #include "etcd/store/store.h"
 #include "group/host/host.h"
-#include "service/members/change_request.h"
+#include "service/change_request.h"
 #include "service/operator_call.h"
 #include "service/response.h"
 
@@ -71,9 +71,9 @@ class KvService : public store::StoreObserver {
   [[nodiscard]] virtual SimpleTokens& tokens() = 0;
   /// Performs a ReadIndex without reading any data. Used for MemberList and for the health and readiness checks.
   virtual Ticket barrier_read(Instant deadline, service::ResponseCallback to) = 0;
-  /// Returns `ok` if this member may serve its local state (service/catch_up_after_restart.h). Once `ok`, it stays
-  /// `ok`. Otherwise returns the reason: `waits_for_leader` or `catching_up`. Serializable reads and lists check this
-  /// themselves.
+  /// Returns `ok` if this member may serve its local state (service/engine/catch_up_after_restart.h). Once `ok`, it
+  /// stays `ok`. Otherwise returns the reason: `waits_for_leader` or `catching_up`. Serializable reads and lists check
+  /// this themselves.
   [[nodiscard]] virtual service::Outcome catch_up_state() const = 0;
   /// Completes once catch_up_state() is `ok`. If the wait times out, the outcome is the current catch_up_state().
   virtual Ticket await_catch_up(Instant deadline, service::ResponseCallback to) = 0;

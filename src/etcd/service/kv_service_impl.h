@@ -16,7 +16,7 @@
 #include "etcd/service/storage_quota.h"
 #include "etcd/service/version_monitor.h"
 #include "etcd/service/watch_event_delivery.h"
-#include "service/request_engine.h"
+#include "service/engine/request_engine.h"
 
 namespace quorate::etcd {
 

@@ -1,4 +1,4 @@
-#include "service/leadership_transfer.h"
+#include "service/engine/leadership_transfer.h"
 
 #include <gtest/gtest.h>
 

@@ -8,7 +8,7 @@
 
 #include "base/bytes.h"
 #include "etcd/auth/caller.h"
-#include "service/leases/lease_expiry_times.h"
+#include "service/lease_expiry_times.h"
 
 namespace quorate::etcd {
 

@@ -1,7 +1,7 @@
 #include <gtest/gtest.h>
 
 #include "etcd/service/cluster_for_test.h"
-#include "service/members/member_changer.h"
+#include "service/engine/member_changer.h"
 
 namespace quorate::etcd {
 namespace {

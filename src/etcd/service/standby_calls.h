@@ -14,8 +14,8 @@
 
 #include "etcd/service/kv_context.h"
 #include "etcd/store/standby.h"
+#include "service/engine/request_engine.h"
 #include "service/operator_call.h"
-#include "service/request_engine.h"
 
 namespace quorate::etcd {
 

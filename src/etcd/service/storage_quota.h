@@ -15,7 +15,7 @@
 #include "etcd/service/kv_context.h"
 #include "etcd/store/command.h"
 #include "etcd/store/store.h"
-#include "service/request_engine.h"
+#include "service/engine/request_engine.h"
 
 namespace quorate::etcd {
 

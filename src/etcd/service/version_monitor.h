@@ -9,8 +9,8 @@
 #include "env/timer.h"
 #include "etcd/service/kv_context.h"
 #include "etcd/store/command.h"
-#include "service/next_version_mark.h"
-#include "service/request_engine.h"
+#include "service/engine/next_version_mark.h"
+#include "service/engine/request_engine.h"
 
 namespace quorate::etcd {
 

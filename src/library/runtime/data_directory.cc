@@ -11,7 +11,7 @@
 #include "base/text.h"
 #include "env/posix/entropy.h"
 #include "env/posix/files.h"
-#include "library/service/backup_restorer.h"
+#include "library/service/member/backup_restorer.h"
 #include "library/service/member_options.h"
 
 namespace quorate::library {

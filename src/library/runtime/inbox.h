@@ -19,7 +19,7 @@
 
 #include "env/posix/loop.h"
 #include "library/runtime/executor.h"
-#include "library/service/member.h"
+#include "library/service/member/member.h"
 
 namespace quorate::library {
 

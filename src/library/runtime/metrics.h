@@ -7,7 +7,7 @@
 #include <string>
 
 #include "env/posix/files.h"
-#include "library/service/member.h"
+#include "library/service/member/member.h"
 
 namespace quorate::library {
 

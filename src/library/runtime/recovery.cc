@@ -12,7 +12,7 @@
 #include "env/posix/files.h"
 #include "library/runtime/data_directory.h"
 #include "library/runtime/peer_transport.h"
-#include "library/service/member.h"
+#include "library/service/member/member.h"
 #include "library/service/state_machine_exceptions.h"
 #include "library/state/record_file.h"
 #include "net/peer/members_query.h"

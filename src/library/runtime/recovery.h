@@ -1,6 +1,6 @@
 #pragma once
 // v1::Node::recover(): runs a member without a network and without state machines, on the calling thread, until it is
-// the only member of its cluster (library/service/member.h).
+// the only member of its cluster (library/service/member/member.h).
 
 #include "base/result.h"
 #include "quorate/options.h"

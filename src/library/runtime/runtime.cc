@@ -9,7 +9,7 @@
 #include "library/runtime/data_directory.h"
 #include "library/runtime/group_handle.h"
 #include "library/runtime/metrics.h"
-#include "library/service/joiner.h"
+#include "library/service/member/joiner.h"
 #include "library/service/state_machine_exceptions.h"
 
 namespace quorate::library {

@@ -26,8 +26,8 @@
 #include "library/service/call_batch.h"
 #include "library/service/group_config.h"
 #include "library/service/log_entry.h"
+#include "service/engine/request_engine.h"
 #include "service/pending_calls.h"
-#include "service/request_engine.h"
 
 namespace quorate::library {
 

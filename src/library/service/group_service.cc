@@ -14,7 +14,7 @@
 #include "library/service/state_machine_exceptions.h"
 #include "library/state/backup.h"
 #include "library/state/group_number.h"
-#include "service/request_engine.h"
+#include "service/engine/request_engine.h"
 
 namespace quorate::library {
 namespace {

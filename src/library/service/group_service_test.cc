@@ -4,7 +4,7 @@
 #include <stdexcept>
 #include <string>
 
-#include "library/service/joiner.h"
+#include "library/service/member/joiner.h"
 #include "library/service/members_for_test.h"
 #include "library/state/backup.h"
 #include "library/state/manifest.h"

@@ -12,7 +12,7 @@
 
 #include "env/timer.h"
 #include "library/service/apply_queue.h"
-#include "service/request_engine.h"
+#include "service/engine/request_engine.h"
 
 namespace quorate::library {
 

@@ -15,8 +15,8 @@
 
 #include "env/timer.h"
 #include "library/service/apply_queue.h"
+#include "service/engine/request_engine.h"
 #include "service/pending_calls.h"
-#include "service/request_engine.h"
 
 namespace quorate::library {
 

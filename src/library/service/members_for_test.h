@@ -16,7 +16,7 @@
 
 #include <gtest/gtest.h>
 
-#include "library/service/member.h"
+#include "library/service/member/member.h"
 #include "library/state/record_file.h"
 #include "testing/fakes/cluster_for_test.h"
 

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/assert.h"
-#include "library/service/backup_restorer.h"
+#include "library/service/member/backup_restorer.h"
 #include "library/sim/supervisor.h"
 #include "library/state/group_files.h"
 

@@ -13,8 +13,8 @@
 #include <string>
 #include <vector>
 
-#include "library/service/joiner.h"
-#include "library/service/member.h"
+#include "library/service/member/joiner.h"
+#include "library/service/member/member.h"
 #include "library/service/session_order.h"
 #include "library/sim/instrumented_state_machine.h"
 #include "library/sim/plan.h"

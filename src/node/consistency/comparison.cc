@@ -5,8 +5,7 @@
 #include <utility>
 
 #include "base/text.h"
-#include "node/node.h"
-#include "service/members/change_safety_checks.h"
+#include "service/change_safety_checks.h"
 
 namespace quorate::node {
 namespace {
@@ -26,10 +25,12 @@ std::string printable_name(const StateSlice& slice, std::size_t position) {
 
 }  // namespace
 
-Comparison::Comparison(Node& node, ComparisonChannel& channel, GroupId group, Duration pause, OnReport on_report)
+Comparison::Comparison(const NodeView& node, ComparisonChannel& channel, GroupId group, Duration pause,
+                       std::uint64_t slice_records, OnReport on_report)
     : node_(node),
       channel_(channel),
       pause_(pause),
+      slice_records_(slice_records),
       on_report_(std::move(on_report)),
       report_{.group = group},
       timer_(node.context().loop, Callback<>::to<&Comparison::advance>(this)) {
@@ -72,7 +73,7 @@ void Comparison::begin_attempt() {
   request_ = {.coordinator = node_.context().self,
               .attempt = channel_.new_attempt(),
               .group = report_.group,
-              .slice_records = node_.options().comparison.slice_records};
+              .slice_records = slice_records_};
   awaited_ = {members_.begin(), members_.end()};
   slices_.clear();
   was_declined_ = false;

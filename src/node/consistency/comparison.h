@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "node/consistency/comparison_channel.h"
+#include "node/consistency/comparison_config.h"
 
 namespace quorate::node {
 
@@ -24,7 +25,8 @@ class Comparison {
   using OnReport = std::function<void(const ComparisonReport&)>;
 
   /// `pause` is the time before each slice.
-  Comparison(Node& node, ComparisonChannel& channel, GroupId group, Duration pause, OnReport on_report);
+  Comparison(const NodeView& node, ComparisonChannel& channel, GroupId group, Duration pause,
+             std::uint64_t slice_records, OnReport on_report);
 
   /// Ignores the responses to other comparisons.
   void on_response(NodeId from, const ComparisonMessage& response);
@@ -46,9 +48,10 @@ class Comparison {
   /// Releases the members' views, and gives them the report.
   void end_attempt(Outcome outcome);
 
-  Node& node_;
+  const NodeView& node_;
   ComparisonChannel& channel_;
   const Duration pause_;
+  const std::uint64_t slice_records_;
   const OnReport on_report_;
   Stage stage_ = Stage::before_attempt;
   int attempts_ = 0;

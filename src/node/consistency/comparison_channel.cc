@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "codec/field_list.h"
-#include "node/node.h"
 
 namespace quorate::node {
 namespace {
@@ -21,11 +20,12 @@ constexpr auto kComparisonMessageFields = [](auto& field, auto& message) {
 
 }  // namespace
 
-ComparisonChannel::ComparisonChannel(Node& node, GroupId carrier, Receiver receiver)
+ComparisonChannel::ComparisonChannel(const NodeView& node, GroupId carrier, std::uint64_t last_attempt,
+                                     Receiver receiver)
     : node_(node),
       carrier_(carrier),
       receiver_(receiver),
-      last_attempt_(node.options().host.mesh.instance.start),
+      last_attempt_(last_attempt),
       timer_(node.context().loop, Callback<>::to<&ComparisonChannel::deliver_own>(this)) {}
 
 bool ComparisonChannel::is_open() const {

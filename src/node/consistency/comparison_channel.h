@@ -12,10 +12,9 @@
 #include "base/bytes.h"
 #include "env/timer.h"
 #include "node/consistency/comparison_report.h"
+#include "node/context/node_view.h"
 
 namespace quorate::node {
-
-class Node;
 
 /// Consecutive records of a state. Equal states are cut into equal slices.
 struct StateSlice {
@@ -48,8 +47,9 @@ class ComparisonChannel {
   /// The first byte of each message. It sets them apart from the messages of the carrier's service.
   static constexpr char kMarker = static_cast<char>(0xC1);
 
-  /// Uses the service channel of the group `carrier`, which runs on all members.
-  ComparisonChannel(Node& node, GroupId carrier, Receiver receiver);
+  /// Uses the service channel of the group `carrier`, which runs on all members. Attempts are numbered after
+  /// `last_attempt`, which must differ for each start of the node.
+  ComparisonChannel(const NodeView& node, GroupId carrier, std::uint64_t last_attempt, Receiver receiver);
 
   /// True if this node runs the cluster's version, and that version has these messages.
   [[nodiscard]] bool is_open() const;
@@ -66,7 +66,7 @@ class ComparisonChannel {
  private:
   void deliver_own(std::uint64_t);
 
-  Node& node_;
+  const NodeView& node_;
   const GroupId carrier_;
   const Receiver receiver_;
   std::uint64_t last_attempt_;

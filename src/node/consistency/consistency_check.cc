@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "base/text.h"
-#include "node/node.h"
 
 namespace quorate::node {
 namespace {
@@ -15,12 +14,14 @@ constexpr std::size_t kMaxStateReaders = 64;
 
 }  // namespace
 
-ConsistencyCheck::ConsistencyCheck(Node& node, GroupId carrier)
+ConsistencyCheck::ConsistencyCheck(const NodeView& node, const ComparisonConfig& config, GroupId carrier,
+                                   std::uint64_t last_attempt)
     : node_(node),
-      channel_(node, carrier, ComparisonChannel::Receiver::to<&ConsistencyCheck::dispatch>(this)),
+      config_(config),
+      channel_(node, carrier, last_attempt, ComparisonChannel::Receiver::to<&ConsistencyCheck::dispatch>(this)),
       pass_timer_(node.context().loop, Callback<>::to<&ConsistencyCheck::continue_pass>(this)),
       quarantine_timer_(node.context().loop, Callback<>::to<&ConsistencyCheck::quarantine>(this)) {
-  if (const Duration interval = node.options().comparison.interval; interval > Duration()) {
+  if (const Duration interval = config_.interval; interval > Duration()) {
     pass_timer_.arm(node.context().clock.now() + std::min(interval, kFirstPassDelay));
   }
 }
@@ -35,14 +36,15 @@ std::vector<GroupId> ConsistencyCheck::groups() const {
 }
 
 void ConsistencyCheck::compare(GroupId group, Speed speed, Comparison::OnReport on_report) {
-  const Duration pause = std::min(node_.options().comparison.pause, channel_.timeout());
+  const Duration pause = std::min(config_.pause, channel_.timeout());
   coordinated_.remove_if([](const Comparison& one) { return one.has_ended(); });
-  coordinated_.emplace_back(node_, channel_, group, speed == Speed::full ? Duration() : pause, std::move(on_report));
+  coordinated_.emplace_back(node_, channel_, group, speed == Speed::full ? Duration() : pause, config_.slice_records,
+                            std::move(on_report));
 }
 
 void ConsistencyCheck::continue_pass(std::uint64_t) {
   const auto schedule = [this] {
-    pass_timer_.arm(node_.context().clock.now() + (pass_.empty() ? node_.options().comparison.interval : Duration()));
+    pass_timer_.arm(node_.context().clock.now() + (pass_.empty() ? config_.interval : Duration()));
   };
   if (pass_.empty()) {
     pass_ = groups();

@@ -23,7 +23,8 @@ class ConsistencyCheck {
   enum class Speed : std::uint8_t { background, full };
 
   /// Schedules the background passes. Each compares the groups that this node leads, one at a time.
-  ConsistencyCheck(Node& node, GroupId carrier);
+  /// See ComparisonChannel for `carrier` and `last_attempt`.
+  ConsistencyCheck(const NodeView& node, const ComparisonConfig& config, GroupId carrier, std::uint64_t last_attempt);
 
   /// The local groups whose state machines can be compared, ascending.
   [[nodiscard]] std::vector<GroupId> groups() const;
@@ -48,7 +49,8 @@ class ConsistencyCheck {
   void on_own_state_differs(GroupId group, LogIndex index, const std::string& detail);
   void quarantine(std::uint64_t);
 
-  Node& node_;
+  const NodeView& node_;
+  const ComparisonConfig config_;
   ComparisonChannel channel_;
   std::list<Comparison> coordinated_;
   std::map<std::pair<NodeId, std::uint64_t>, StateReader> readers_;  ///< by coordinator and attempt

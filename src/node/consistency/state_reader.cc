@@ -4,7 +4,6 @@
 
 #include "base/hash.h"
 #include "codec/crc32c.h"
-#include "node/node.h"
 
 namespace quorate::node {
 namespace {
@@ -15,7 +14,7 @@ constexpr std::size_t kMaxRecordNameBytes = 200;
 
 }  // namespace
 
-StateReader::StateReader(Node& node, ComparisonChannel& channel, const ComparisonMessage& open,
+StateReader::StateReader(const NodeView& node, ComparisonChannel& channel, const ComparisonMessage& open,
                          std::function<void()> on_ended)
     : node_(node),
       channel_(channel),

@@ -16,7 +16,8 @@ namespace quorate::node {
 class StateReader {
  public:
   /// `on_ended` must destroy the reader. It is called after end(), or when the coordinator is silent.
-  StateReader(Node& node, ComparisonChannel& channel, const ComparisonMessage& open, std::function<void()> on_ended);
+  StateReader(const NodeView& node, ComparisonChannel& channel, const ComparisonMessage& open,
+              std::function<void()> on_ended);
 
   /// Handles `next` and `list`.
   void on_request(const ComparisonMessage& request);
@@ -31,7 +32,7 @@ class StateReader {
   void add(std::string name, std::uint64_t hash, std::size_t bytes);
   void respond(ComparisonMessage::Kind kind, StateSlice slice);
 
-  Node& node_;
+  const NodeView& node_;
   ComparisonChannel& channel_;
   const std::function<void()> on_ended_;
   const std::shared_ptr<group::StateView> view_;

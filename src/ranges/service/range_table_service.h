@@ -10,8 +10,8 @@
 #include "ranges/range_table/range_table_state_machine.h"
 #include "ranges/service/key_space_context.h"
 #include "ranges/service/messages.h"
+#include "service/engine/request_engine.h"
 #include "service/replicated_service.h"
-#include "service/request_engine.h"
 
 namespace quorate::ranges {
 

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "base/text.h"
-#include "node/server_list.h"
+#include "node/discovery/server_list.h"
 
 namespace quorate::server {
 namespace {

@@ -13,7 +13,7 @@
 #include <string_view>
 #include <utility>
 
-#include "node/node_context.h"
+#include "node/context/node_context.h"
 #include "server/logging/log_outputs.h"
 
 namespace quorate::server {

@@ -10,7 +10,7 @@
 #include "base/text.h"
 #include "env/posix/loop.h"
 #include "env/posix/tcp_transport.h"
-#include "node/bootstrap.h"
+#include "node/discovery/bootstrap.h"
 #include "server/config/quorum_sizes.h"
 #include "server/listen/tls_setup.h"
 #include "server/members/identity_resolution.h"

@@ -1,12 +1,12 @@
 #pragma once
-// Runs the I/O-free bootstrap logic (node/bootstrap.h) for a server that is listed in a ServerFile. The functions that
-// query other servers block.
+// Runs the I/O-free bootstrap logic (node/discovery/bootstrap.h) for a server that is listed in a ServerFile. The
+// functions that query other servers block.
 
 #include <optional>
 #include <set>
 
 #include "consensus/contract/protocol.h"
-#include "node/server_list.h"
+#include "node/discovery/server_list.h"
 #include "server/config/options.h"
 #include "server/logging/event_log.h"
 #include "server/members/identity.h"

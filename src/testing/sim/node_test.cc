@@ -10,7 +10,7 @@
 #include "base/text.h"
 #include "consensus/protocols/each_protocol_for_test.h"
 #include "node/member_group.h"
-#include "service/request_engine.h"
+#include "service/engine/request_engine.h"
 #include "testing/sim/cluster.h"
 
 namespace quorate::sim {

@@ -16,7 +16,7 @@
 #include <optional>
 
 #include "env/timer.h"
-#include "service/request_engine.h"
+#include "service/engine/request_engine.h"
 #include "zookeeper/service/config_node_format.h"
 #include "zookeeper/service/znode_config.h"
 #include "zookeeper/tree/store.h"

@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "base/callback.h"
-#include "service/engine_context.h"
+#include "service/engine/engine_context.h"
 #include "zookeeper/service/client_connection.h"
 #include "zookeeper/service/read_only_connection.h"
 

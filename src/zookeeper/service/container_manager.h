@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "env/timer.h"
-#include "service/request_engine.h"
+#include "service/engine/request_engine.h"
 #include "zookeeper/service/znode_config.h"
 #include "zookeeper/tree/store.h"
 

@@ -9,7 +9,7 @@
 #include "base/histogram.h"
 #include "base/ids.h"
 #include "base/time.h"
-#include "service/leader_tracker.h"
+#include "service/engine/leader_tracker.h"
 
 namespace quorate::zookeeper {
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "env/timer.h"
-#include "service/engine_context.h"
+#include "service/engine/engine_context.h"
 #include "zookeeper/service/connection_interface.h"
 #include "zookeeper/tree/read.h"
 #include "zookeeper/tree/store.h"

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "consensus/contract/entry.h"
-#include "service/members/change_request.h"
+#include "service/change_request.h"
 #include "zookeeper/service/config_node_format.h"
 #include "zookeeper/tree/protocol.h"
 

@@ -15,7 +15,7 @@
 
 #include "env/timer.h"
 #include "service/cluster_members.h"
-#include "service/request_engine.h"
+#include "service/engine/request_engine.h"
 #include "zookeeper/service/reconfig_request.h"
 #include "zookeeper/service/znode_config.h"
 #include "zookeeper/tree/read.h"

@@ -9,7 +9,7 @@
 #include <optional>
 #include <vector>
 
-#include "service/request_engine.h"
+#include "service/engine/request_engine.h"
 #include "zookeeper/service/leadership_tracker.h"
 #include "zookeeper/service/znode_service.h"
 #include "zookeeper/tree/store.h"

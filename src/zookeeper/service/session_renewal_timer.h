@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "env/timer.h"
-#include "service/engine_context.h"
+#include "service/engine/engine_context.h"
 #include "zookeeper/service/connection_table.h"
 
 namespace quorate::zookeeper {

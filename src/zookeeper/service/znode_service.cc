@@ -8,7 +8,7 @@
 #include <span>
 #include <utility>
 
-#include "service/next_version_mark.h"
+#include "service/engine/next_version_mark.h"
 #include "zookeeper/service/connection_context.h"
 #include "zookeeper/service/container_manager.h"
 #include "zookeeper/service/session_timeout.h"

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "service/members/change_request.h"
+#include "service/change_request.h"
 #include "service/replicated_service.h"
 #include "zookeeper/service/connection_interface.h"
 #include "zookeeper/service/leadership_tracker.h"

@@ -50,7 +50,7 @@
 #include "ranges/mvcc/records.h"
 #include "ranges/store/request.h"
 #include "ranges/transactions/messages.h"
-#include "service/members/change_request.h"
+#include "service/change_request.h"
 #include "service/service_message.h"
 #include "testing/fakes/loop.h"
 #include "wal/log_format.h"

@@ -7,7 +7,7 @@
 #include "group/conditions/condition_monitor.h"
 #include "library/state/group_number.h"
 #include "node/replicas/move_stages.h"
-#include "service/members/change_safety_checks.h"
+#include "service/change_safety_checks.h"
 
 namespace quorate::library {
 

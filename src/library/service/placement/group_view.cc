@@ -9,7 +9,7 @@
 #include "consensus/contract/membership_codec.h"
 #include "library/service/member_options.h"
 #include "library/state/group_number.h"
-#include "service/members/change_safety_checks.h"
+#include "service/change_safety_checks.h"
 
 namespace quorate::library {
 namespace {

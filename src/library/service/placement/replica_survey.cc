@@ -5,7 +5,7 @@
 #include "codec/reader.h"
 #include "codec/writer.h"
 #include "consensus/contract/membership_codec.h"
-#include "service/members/change_safety_checks.h"
+#include "service/change_safety_checks.h"
 
 namespace quorate::library {
 

@@ -154,7 +154,7 @@ node::ClusterIdentity ListedDaemon::identity_after(const node::BootstrapResult& 
 Status ListedDaemon::start_node(bool forces_new_cluster) {
   node::NodeOptions options = draw_node_options();
   // An empty server that reaches no server with data founds a second cluster, which lacks a majority
-  // (node/bootstrap.h).
+  // (node/discovery/bootstrap.h).
   file_.cluster = file_.cluster.is_none() ? identity_->cluster : file_.cluster;
   has_checked_cores = identity_->cluster == file_.cluster;
   if (!has_checked_cores) {

@@ -10,8 +10,8 @@
 #include <set>
 #include <string>
 
-#include "node/bootstrap.h"
-#include "node/server_list.h"
+#include "node/discovery/bootstrap.h"
+#include "node/discovery/server_list.h"
 #include "testing/sim/daemon.h"
 
 namespace quorate::sim {
@@ -34,7 +34,7 @@ class ListedDaemon final : public Daemon {
   void copy_disk_of(Server& other) override;
   /// This server sees no change of the file before `time`.
   void keep_list_until(Instant time);
-  /// The response of the running server to a job's question (node/server_list.h).
+  /// The response of the running server to a job's question (node/discovery/server_list.h).
   [[nodiscard]] group::JoinStatus respond_to_job(const std::string& question);
 
   [[nodiscard]] const std::string& listed_name() const { return listed_name_; }

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "service/members/change_request.h"
+#include "service/change_request.h"
 #include "service/response.h"
 #include "testing/runs/workload.h"
 

@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "service/members/change_request.h"
+#include "service/change_request.h"
 #include "testing/runs/operators/blocking_call.h"
 #include "testing/runs/operators/listed_daemon.h"
 #include "testing/runs/workload.h"

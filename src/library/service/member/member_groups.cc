@@ -1,0 +1,506 @@
+#include "library/service/member/member_groups.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/text.h"
+#include "group/restored_log.h"
+#include "library/service/member_options.h"
+#include "library/state/group_files.h"
+#include "library/state/manifest.h"
+
+namespace quorate::library {
+
+using node::ReplicaStage;
+
+MemberGroups::MemberGroups(node::Node& node, GroupConfig config, Hooks hooks)
+    : node_(node),
+      config_(std::move(config)),
+      hooks_(std::move(hooks)),
+      held_({.clock = node.context().clock,
+             .loop = node.context().loop,
+             .timeout = config_.timeout,
+             .sweep_interval = node.options().core.heartbeat_interval},
+            HeldCalls::OnSweep::to<&MemberGroups::release>(this)) {}
+
+// ---- replicas -------------------------------------------------------------------------------------------
+
+Status MemberGroups::open() {
+  node_.member_group()->watch([this] { schedule_tick(Duration()); });
+  node_.member_group()->serve_queries([this](ByteView query) { return survey_.respond(query); });
+  report_backlogs(0);
+  replicas_.open([](GroupId id) { return id > group_of(0); });
+  // A crash may have left files behind: while they were deleted, or while they were written for a recovery.
+  std::vector<GroupId> ended = node_.host().retired_groups();
+  for (const auto& [id, placed] : table().placements()) {
+    if (placed.is_deleted() && timeline_of(id) > 0 && view_of(number_of(id)).placed->origin != id &&
+        replicas_.stage_of(id) == ReplicaStage::absent) {
+      ended.push_back(id);
+    }
+  }
+  for (const GroupId id : ended) {
+    QUORATE_TRY(GroupFiles(id, config_.files, node_.environment().files).remove_all());
+  }
+  return reconcile_all();
+}
+
+void MemberGroups::start(const std::function<void()>& ready) {
+  is_table_current_ = true;
+  held_.sweep();  // before a later call can overtake them
+  schedule_tick(Duration());
+  ready();
+}
+
+node::ReplicaFacts MemberGroups::facts_of(GroupId id) const {
+  using enum node::ReplicaFacts::Placement;
+  const NodeId self = node_.identity().self;
+  const node::GroupPlacement* const placed = table().placement_of(id);
+  if (placed == nullptr || replicas_.stage_of(id) == ReplicaStage::logged) {
+    return {.placement = here};  // a logged replica runs first, because the table may be older than it
+  }
+  if (placed->is_host(self)) {
+    return placed->origin.is_none()
+               ? node::ReplicaFacts{here}
+               : node::ReplicaFacts{is_table_current_ ? here : unknown, node::ReplicaFacts::Source::local};
+  }
+  // A removed member keeps its data, and its votes for as long as it runs.
+  return {.placement = is_table_current_ ? elsewhere : unknown,
+          .is_needed = running_service(id) != nullptr &&
+                       (!table().published().contains(self) || view_of(number_of(id)).placed->origin == id)};
+}
+
+Status MemberGroups::reconcile_all() {
+  for (const auto& [id, first_members] : table().groups()) {
+    const node::ReplicaFacts facts = facts_of(id);
+    switch (node::reconcile(replicas_.stage_of(id), facts)) {
+      case node::ReplicaAction::none:
+      case node::ReplicaAction::wait: break;  // each change of the table leads here again
+      case node::ReplicaAction::create: seed_replica(id); break;
+      case node::ReplicaAction::start: QUORATE_TRY(start_replica(id)); break;
+      case node::ReplicaAction::retire:
+      case node::ReplicaAction::remove: QUORATE_TRY(retire_replica(id, facts));
+    }
+    GroupService* const service = running_service(id);
+    if (service != nullptr && table().placement_of(id) != nullptr &&
+        std::exchange(replicas_.running(id)->is_following, false)) {
+      node_.stop_following(id);
+    }
+    if (service != nullptr && table().groups().contains(successor_of(id))) {
+      service->seal();
+    }
+  }
+  return {};
+}
+
+Status MemberGroups::start_replica(GroupId id) {
+  const v1::GroupNumber number = number_of(id);
+  auto owned = std::make_unique<Replica>();
+  Replica& replica = *owned;
+  const node::GroupSpec spec{.id = id,
+                             .first_members = table().groups().at(id),
+                             .may_quiesce = config_.may_quiesce(number),
+                             .may_omit_members = true,
+                             .is_seeded = replicas_.stage_of(id) == ReplicaStage::creating};
+  service::GroupContext context = node_.group_context_of(spec);
+  context.config.first_sequence = last_sequences_[id];
+  replica.service =
+      GroupService::make(context, config_,
+                         {node_.environment().files, node_.environment().entropy, hooks_.workers_of(number),
+                          [this, id] { on_changed(id); }, [this, id] { return is_timeline_confirmed(id); }});
+  replica.is_following = true;
+  if (Status started = node_.start_following_group(*this, spec, *replica.service); !started) {
+    failed_starts_.push_back(std::move(owned));
+    return started;
+  }
+  replicas_.on_started(id, std::move(owned));
+  if (is_table_current_) {
+    schedule_tick(Duration());  // it may be placed elsewhere by now
+  }
+  return {};
+}
+
+/// Writes the first state of a recovered group. Its log begins only when that is durable, so a crash repeats the work.
+void MemberGroups::seed_replica(GroupId id) {
+  const node::GroupPlacement& placed = *table().placement_of(id);
+  GroupService* const origin = running_service(placed.origin);
+  if (const Instant now = node_.context().clock.now(); now < next_seedings_[id]) {
+    schedule_tick(next_seedings_[id] - now);
+  } else if (const std::optional<LogIndex> end = origin == nullptr ? LogIndex() : origin->replay_log()) {
+    replicas_.on_creating(id);
+    if (origin == nullptr || *end < placed.origin_end) {
+      on_seeded(id.value(),
+                fail(ErrorCode::corrupt, "it has lost entries since the plan; call Node::plan_recovery again"));
+      return;
+    }
+    origin->seed(id, [this, id](const v1::Result<std::uint64_t>& seeded) {
+      env::RecordStore& records = node_.environment().records;
+      const Manifest manifest{group::kRestoredEntry.index, groups_.at(number_of(id)).type.is_on_disk};
+      const Status written = seeded ? write_manifest(records, {id, group::kFirstGeneration}, manifest)
+                                    : fail(ErrorCode::io, seeded.error().text);
+      written ? records.flush(Callback<Status>::to<&MemberGroups::on_seeded>(this, id.value()))
+              : on_seeded(id.value(), written);
+    });
+  }
+}
+
+void MemberGroups::on_seeded(std::uint64_t id, Status flushed) {
+  const node::NodeContext& context = node_.context();
+  if (is_stopped_) {
+    return;
+  }
+  if (!flushed) {
+    context.notify({node::Severity::error,
+                    "cannot copy a group for its recovery",
+                    {{"group", std::to_string(id)}, {"why", flushed.error().text}}});
+    replicas_.on_creation_failed(GroupId(id));
+    next_seedings_[GroupId(id)] = step_deadline(context);
+    schedule_tick(Duration());
+  } else if (const Status started = start_replica(GroupId(id)); started) {
+    if (const GroupId origin = table().placement_of(GroupId(id))->origin; running_service(origin) != nullptr) {
+      running_service(origin)->close_state_machine();
+      replicas_.running(origin)->machine = Replica::Machine::closed;  // a later plan may need it again
+    }
+    context.notify(
+        {node::Severity::warning, "a group continues from this member's copy", {{"group", std::to_string(id)}}});
+  } else {
+    node_.stop_with(started.error());
+  }
+}
+
+Status MemberGroups::retire_replica(GroupId id, const node::ReplicaFacts& facts) {
+  QUORATE_TRY(replicas_.erase(id, facts, Callback<>::to<&MemberGroups::on_retired>(this, id.value())));
+  const GroupView group = view_of(number_of(id));
+  Replica& replica = *replicas_.started(id);
+  replica = {.service = std::move(replica.service)};
+  replica.service->stop_serving(
+      {v1::ErrorCode::stopped, group.id == id ? group.whereabouts() : group_text(id) + " has a new timeline"});
+  return {};
+}
+
+void MemberGroups::on_retired(std::uint64_t id) {
+  GroupService& service = *replicas_.started(GroupId(id))->service;
+  service.erase([this, &service, id] {
+    last_sequences_[GroupId(id)] = service.last_sequence();
+    replicas_.on_erased(GroupId(id));
+    node_.context().notify({.message = "the files of a group were deleted", .fields = {{"group", std::to_string(id)}}});
+    schedule_tick(Duration());
+  });
+}
+
+const MemberGroups::Replica& MemberGroups::replica_of(GroupId id) const {
+  const Replica* const replica = replicas_.started(id);
+  return replica == nullptr ? no_replica_ : *replica;
+}
+
+GroupService* MemberGroups::running_service(GroupId id) const {
+  const Replica* const replica = replicas_.running(id);
+  return replica == nullptr ? nullptr : replica->service.get();
+}
+
+bool MemberGroups::has_data(GroupId id) const {
+  const ReplicaStage stage = replicas_.stage_of(id);
+  return !is_table_current_ || (stage != ReplicaStage::absent && stage != ReplicaStage::tombstone);
+}
+
+bool MemberGroups::has_all_groups() const {
+  return std::ranges::all_of(table().groups(), [this](const auto& listed) {
+    const GroupView group = view_of(number_of(listed.first));
+    return !group.is_host(node_.identity().self) || running_service(group.id) != nullptr;
+  });
+}
+
+/// Blocks removals while a new group may be starting. The leader's safety check sees only the groups whose replicas it
+/// already runs. It would miss a group that was just registered, and that group may need the removed member.
+std::optional<std::string> MemberGroups::needs(NodeId member) const {
+  const auto lacks_replica = [this](const auto& listed) {
+    return table().placement_of(listed.first) == nullptr && running_service(listed.first) == nullptr;
+  };
+  if (node_.member_group()->may_list_more() || std::ranges::any_of(table().groups(), lacks_replica)) {
+    return "a new group may be about to start";
+  }
+  return mover_.needs(member);
+}
+
+std::vector<std::string> MemberGroups::awaited_founders() const {
+  std::vector<std::string> names;
+  if (table().groups().empty() && !config_.bootstraps_with_majority) {
+    for (const NodeId voter : node_.member_sync().members().status().membership.voters) {
+      if (!table().published().contains(voter)) {
+        names.push_back(node_.name_of(voter));
+      }
+    }
+  }
+  return names;
+}
+
+void MemberGroups::schedule_tick(Duration delay) {
+  if (!is_stopped_) {
+    timer_.arm_no_later_than(node_.context().clock.now() + delay);
+  }
+}
+
+void MemberGroups::on_tick(std::uint64_t) {
+  if (const Status synced = reconcile_all(); !synced) {
+    node_.stop_with(synced.error());
+    return;
+  }
+  for (const GroupId id : replicas_.groups()) {
+    if (replica_of(id).machine == Replica::Machine::closed && running_service(id) && groups_.contains(number_of(id))) {
+      // A replaced timeline needs its state machine only to seed the new one.
+      if (const GroupView group = view_of(number_of(id));
+          group.id == id ||
+          (group.placed->origin == id && group.is_host(node_.identity().self) && !running_service(group.id))) {
+        open_state_machine(id, [](const v1::Result<void>&) {});
+      }
+    }
+  }
+  const Instant deadline = node_.context().clock.now() + node_.context().election_timeout;
+  const bool is_founded = awaited_founders().empty();
+  for (auto& [number, group] : groups_) {
+    report_leader(number);
+    if (!table().groups().contains(group_of(number))) {
+      if (is_founded && !std::exchange(group.is_being_listed, true)) {
+        node_.member_group()->list_group(group_of(number), deadline,
+                                         service::ResponseCallback::to<&MemberGroups::on_listing_ended>(this, number));
+      }
+      schedule_tick(node_.options().core.heartbeat_interval);
+    }
+  }
+  held_.sweep();
+  mover_.on_changed();
+}
+
+void MemberGroups::on_listing_ended(std::uint64_t number, const service::Response& /*response*/) {
+  groups_.at(static_cast<v1::GroupNumber>(number)).is_being_listed = false;
+}
+
+// ---- state machines -------------------------------------------------------------------------------------
+
+void MemberGroups::open_group(v1::GroupNumber number, v1::detail::StateMachineType type, Done<void> done) {
+  if (const Status checked = check_group_number(number); is_stopped_ || !checked) {
+    done(is_stopped_ ? stop_reason_ : public_error(checked.error()));
+    return;
+  }
+  if (!groups_.try_emplace(number, Group{std::move(type)}).second) {
+    done(replica_of(number).failure.value_or(
+        v1::Error{v1::ErrorCode::refused, "group " + std::to_string(number) + " is already open"}));
+    return;
+  }
+  const GroupView group = view_of(number);
+  if (running_service(group.id) == nullptr || !group.is_host(node_.identity().self)) {
+    schedule_tick(Duration());
+    done({});
+    return;
+  }
+  open_state_machine(group.id, [this, id = group.id, done = std::move(done)](const v1::Result<void>& opened) mutable {
+    done(running_service(id) == nullptr ? v1::Result<void>() : opened);  // a group that has moved away stays open
+  });
+}
+
+void MemberGroups::open_state_machine(GroupId id, Done<void> done) {
+  auto on_any_worker = [this, id, &workers = hooks_.workers_of(number_of(id)),
+                        done = std::move(done)](v1::Result<void> opened) mutable {
+    workers.post(Worker::loop, [this, id, opened] { on_state_machine_opened(id, opened); });
+    done(std::move(opened));
+  };
+  Replica& replica = *replicas_.running(id);
+  replica.machine = Replica::Machine::loading;
+  replica.service->open_state_machine(groups_.at(number_of(id)).type, std::move(on_any_worker));
+}
+
+void MemberGroups::on_state_machine_opened(GroupId id, const v1::Result<void>& opened) {
+  if (running_service(id) == nullptr) {
+    return;
+  }
+  if (opened) {
+    replicas_.running(id)->machine = Replica::Machine::open;
+    on_changed(id);
+  } else {
+    replicas_.running(id)->failure = {v1::ErrorCode::stopped, opened.error().text};
+    report_stop(id);
+  }
+  held_.sweep();
+}
+
+void MemberGroups::report_stop(GroupId id) {
+  Replica& replica = *replicas_.running(id);
+  const std::optional<v1::Error> stopped = replica.failure ? replica.failure : replica.service->status().stopped;
+  if (stopped && !is_stopped_ && !std::exchange(replica.has_reported_stop, true)) {
+    node_.context().notify({node::Severity::error,
+                            "a group has stopped on this member",
+                            {{"group", std::to_string(id.value())}, {"why", stopped->text}}});
+  }
+}
+
+std::uint64_t MemberGroups::backlog(v1::GroupNumber number) const {
+  const GroupId id = view_of(number).id;
+  if (!node_.host().has_group(id)) {
+    return 0;
+  }
+  const group::Replica& replica = node_.host().replica(id);
+  return replica.committed().value() - replica.applied().value();
+}
+
+/// Warns if a state machine is far behind its log. The log then keeps growing, because it must retain all unapplied
+/// entries, and the other members do not slow down for this one.
+void MemberGroups::report_backlogs(std::uint64_t) {
+  constexpr std::uint64_t kManyEntries = 10'000;
+  constexpr int kElectionTimeoutsBetweenWarnings = 60;
+  const node::NodeContext& context = node_.context();
+  for (const GroupId id : replicas_.groups()) {
+    const v1::GroupNumber number = number_of(id);
+    const bool runs = replica_of(id).machine == Replica::Machine::open && !state_machine_status(number).stopped;
+    if (const std::uint64_t entries = backlog(number);
+        entries >= (runs ? kManyEntries : 1) && id == view_of(number).id) {
+      context.notify({node::Severity::warning,
+                      runs                       ? "the log is growing because a state machine is slower than its group"
+                      : groups_.contains(number) ? "the log is growing because a state machine is not running"
+                                                 : "the log is growing because a group was not opened on this member",
+                      {{"group", std::to_string(group_of(number).value())}, {"entries", std::to_string(entries)}}});
+    }
+  }
+  backlog_timer_.arm(context.clock.now() + kElectionTimeoutsBetweenWarnings * context.election_timeout);
+}
+
+void MemberGroups::on_changed(GroupId id) {
+  const Replica& replica = replica_of(id);
+  if (replica.service != nullptr && !replica.is_following) {
+    mover_.on_changed();
+  }
+  if (table().groups().contains(successor_of(id))) {
+    schedule_tick(Duration());  // a recovery may wait for this replica
+  }
+  if (replica.machine == Replica::Machine::open) {
+    report_stop(id);
+    report_leader(number_of(id));
+  }
+}
+
+void MemberGroups::report_leader(v1::GroupNumber number) {
+  const GroupService* const service = serving(number);
+  const NodeId leader = service == nullptr ? NodeId() : service->announced_leader();
+  if (leader != std::exchange(groups_.at(number).reported_leader, leader)) {
+    hooks_.on_leader(number, leader);
+  }
+}
+
+// ---- calls ----------------------------------------------------------------------------------------------
+
+bool MemberGroups::is_timeline_confirmed(GroupId id) const {
+  if (is_table_current_) {
+    return !table().groups().contains(successor_of(id));
+  }
+  // An old table may not even know that the group is placed, so its voters are compared too.
+  return table().placement_of(id) == nullptr &&
+         node_.host().status(id).membership.voters == node_.member_sync().members().status().membership.voters;
+}
+
+GroupService* MemberGroups::serving(v1::GroupNumber number) const {
+  const GroupView group = view_of(number);
+  const Replica& replica = replica_of(group.id);
+  const bool serves =
+      replica.machine == Replica::Machine::open && !group.is_recovering() && is_timeline_confirmed(group.id);
+  return serves ? replica.service.get() : nullptr;
+}
+
+std::optional<v1::Error> MemberGroups::refusal_of(v1::GroupNumber number) const {
+  const GroupView group = view_of(number);
+  return group.is_host(node_.identity().self) ? replica_of(number).failure
+                                              : v1::Error{v1::ErrorCode::stopped, group.whereabouts()};
+}
+
+void MemberGroups::with_group(v1::GroupNumber number, std::size_t bytes, Done<GroupService*> call) {
+  if (is_stopped_ || node_.is_stopping()) {
+    call(replica_of(number).failure.value_or(stop_reason_));
+  } else if (GroupService* const service = serving(number)) {
+    call(service);
+  } else if (std::optional<v1::Error> refusal = refusal_of(number)) {
+    call(std::move(*refusal));
+  } else if (held_.bytes() > config_.max_waiting_bytes) {
+    call(v1::Error{v1::ErrorCode::not_done, "too many pending calls for a group that is starting"});
+  } else {
+    held_.add({number}, Instant::max(), std::move(call), bytes);
+  }
+}
+
+void MemberGroups::release(std::uint64_t, HeldCalls::Call& call, service::CallStatus status) {
+  const Replica& replica = replica_of(call.group);
+  if (const std::optional<v1::Error> refusal = refusal_of(call.group);
+      refusal || status == service::CallStatus::stopped) {
+    held_.pass(call.ticket, refusal.value_or(stop_reason_));
+  } else if (GroupService* const service = serving(call.group)) {
+    held_.pass(call.ticket, service);
+  } else if (status == service::CallStatus::timed_out) {
+    const std::string awaited = join(awaited_founders(), ", ");
+    const std::string reason =
+        view_of(call.group).is_recovering()         ? "it is being recovered"
+        : replica.machine == Replica::Machine::open ? "a majority of the cluster must confirm its timeline"
+        : replica.service != nullptr                ? "its state machine is loading"
+        : awaited.empty() ? "its first start needs a majority that accepts this member; see Options::on_log"
+                          : "a new cluster waits for all initial members, unless "
+                            "Options::bootstrap_with_majority is set; not known to have started: " +
+                                awaited;
+    held_.pass(call.ticket, v1::Error{v1::ErrorCode::not_done,
+                                      "group " + std::to_string(call.group) + " has not started in time: " + reason});
+  }
+}
+
+bool MemberGroups::has_pending_requests() const {
+  return replicas_.any_started([](const Replica& replica) {
+    return replica.machine == Replica::Machine::open && replica.service->pending() > 0;
+  });
+}
+
+void MemberGroups::shut_down() {
+  close();
+  held_.shut_down();
+  admin_.shut_down();
+  for (const GroupId id : replicas_.groups()) {
+    if (const Replica* const replica = replicas_.started(id)) {
+      replica->service->stop_serving(stop_reason_);
+      on_changed(id);  // reports the end of its leadership
+    }
+  }
+}
+
+void MemberGroups::close() {
+  backlog_timer_.cancel();
+  is_stopped_ = true;
+  timer_.cancel();
+  mover_.close();
+}
+
+// ---- status ---------------------------------------------------------------------------------------------
+
+std::vector<v1::GroupNumber> MemberGroups::opened() const {
+  std::vector<v1::GroupNumber> numbers;
+  for (const auto& [number, group] : groups_) {
+    numbers.push_back(number);
+  }
+  return numbers;
+}
+
+StateMachineStatus MemberGroups::state_machine_status(v1::GroupNumber number) const {
+  const GroupService* const service = running_service(view_of(number).id);
+  StateMachineStatus status = service == nullptr ? StateMachineStatus() : service->status();
+  status.stopped = status.stopped ? status.stopped : replica_of(number).failure;
+  return status;
+}
+
+bool MemberGroups::has_stopped_state_machine() const {
+  return std::ranges::any_of(groups_,
+                             [this](const auto& one) { return state_machine_status(one.first).stopped.has_value(); });
+}
+
+consensus::CoreStatus MemberGroups::core_status(v1::GroupNumber number) const {
+  const GroupId id = view_of(number).id;
+  return node_.host().has_group(id) ? node_.host().status(id) : consensus::CoreStatus();
+}
+
+health::ServiceReport MemberGroups::health() const {
+  return {.start_hint = "the library",
+          .recovery_advice = "create a new cluster from backups, with Node::restore",
+          .is_server_advice = false};
+}
+
+}  // namespace quorate::library

@@ -1,0 +1,81 @@
+#include "node/history_report.h"
+
+#include <algorithm>
+#include <string>
+
+#include "base/text.h"
+#include "node/node.h"
+
+namespace quorate::node {
+namespace {
+
+std::string point_of(const Node& node, const peer::Divergence& divergence) {
+  return "at index " + std::to_string(divergence.index.value()) + " of " + node.name_of(divergence.group);
+}
+
+health::Finding quarantine_finding(const Node& node, NodeId member, const peer::Divergence& divergence) {
+  const std::string point = point_of(node, divergence);
+  return {.urgency = health::Urgency::now,
+          .kind = std::string(health::kQuarantineFinding),
+          .headline =
+              "member " + node.name_of(member) + " is quarantined: " +
+              (divergence.detail.empty() ? "its history forked from the majority's " + point
+                                         : "its data differs from the majority's " + point + ": " + divergence.detail),
+          .impact =
+              "it neither serves nor votes. It keeps its data, which may have acknowledged writes that the others lack",
+          .advice = node.options().advice_for_quarantine,
+          .member = member};
+}
+
+health::Finding fork_finding(const Node& node, NodeId peer, const peer::Divergence& fork) {
+  const auto [one, other] = std::minmax({node.identity().self, peer});
+  return {.urgency = health::Urgency::now,
+          .kind = std::string(health::kForkFinding),
+          .headline = "the histories of members " + node.name_of(one) + " and " + node.name_of(other) + " forked " +
+                      point_of(node, fork),
+          .impact = "disks were rolled back, and acknowledged writes may be on one side only. The two exchange no data",
+          .advice =
+              "start all members. Those outside the majority then stop serving and keep their data: "
+              "docs/operating/one-history.md",
+          .member = peer,
+          .is_server_advice = true};
+}
+
+health::Finding rollback_finding(const Node& node, NodeId witness) {
+  std::vector<std::string> absent;
+  for (const peer::LinkStatus& link : node.host().links()) {
+    if (!link.up) {
+      absent.push_back(node.name_of(link.node));
+    }
+  }
+  return {.urgency = absent.empty() ? health::Urgency::soon : health::Urgency::now,
+          .kind = std::string(health::kRollbackFinding),
+          .headline = "the disk of member " + node.name_of(node.identity().self) +
+                      " was rolled back: " + node.name_of(witness) + " has seen a later state of it",
+          .impact =
+              "it neither votes nor serves until it has heard from all voters. Then it is repaired from the most "
+              "recent log",
+          .advice = absent.empty() ? "no action is needed, unless another finding asks for a recovery"
+                                   : "start " + join(absent, ", ") + "; a quarantined member must rejoin. " +
+                                         node.options().advice_for_lost_voter,
+          .member = node.identity().self};
+}
+
+}  // namespace
+
+std::vector<health::Finding> history_findings(const Node& node) {
+  const group::HistoryStatus status = node.host().history();
+  std::vector<health::Finding> findings;
+  if (status.quarantine) {
+    findings.push_back(quarantine_finding(node, node.identity().self, *status.quarantine));
+  } else if (!status.witnesses.empty()) {
+    findings.push_back(rollback_finding(node, status.witnesses.front()));
+  }
+  for (const auto& [peer, refusal] : status.diverged_peers) {
+    findings.push_back(refusal.code == peer::RefusalCode::forked ? fork_finding(node, peer, refusal.divergence)
+                                                                 : quarantine_finding(node, peer, refusal.divergence));
+  }
+  return findings;
+}
+
+}  // namespace quorate::node

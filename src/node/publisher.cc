@@ -1,0 +1,100 @@
+#include "node/publisher.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "base/text.h"
+#include "node/damage_report.h"
+#include "node/health/cluster_summary.h"
+#include "node/health/link_refusals.h"
+#include "node/node.h"
+
+namespace quorate::node {
+namespace {
+
+constexpr Duration kPublishTimeout = std::chrono::seconds(2);
+constexpr Duration kPublishRetryPause = std::chrono::milliseconds(20);
+constexpr Duration kExplainAfter = std::chrono::milliseconds(2500);
+constexpr Duration kProbeTimeout = std::chrono::milliseconds(500);
+
+}  // namespace
+
+Publisher::Publisher(const Node& node, GroupId group, std::function<void()> published)
+    : node_(node),
+      group_(group),
+      context_(node.context()),
+      members_(node.member_sync().members()),
+      published_(std::move(published)),
+      probes_(node.environment().transport) {
+  probe_timer_.arm(context_.clock.now() + kExplainAfter);
+  publish(0);
+}
+
+void Publisher::publish_again() {
+  has_changed_ = true;
+  if (!std::exchange(is_publishing_, true)) {
+    publish(0);
+  }
+}
+
+void Publisher::publish(std::uint64_t) {
+  has_changed_ = false;
+  members_.publish(node_.options().published, context_.clock.now() + kPublishTimeout,
+                   service::ResponseCallback::to<&Publisher::on_response>(this));
+}
+
+void Publisher::on_response(std::uint64_t, const service::Response& response) {
+  if (response.outcome == service::Outcome::ok && !has_changed_) {
+    is_publishing_ = false;
+    probe_timer_.cancel();
+    explain_timer_.cancel();
+    probes_.end();
+    if (published_) {
+      std::exchange(published_, {})();
+    }
+  } else if (response.outcome != service::Outcome::stopped) {
+    // Publishing is idempotent, so it is retried after an unknown outcome.
+    retry_timer_.arm(context_.clock.now() + kPublishRetryPause);
+  }
+}
+
+void Publisher::probe_absent_peers(std::uint64_t) {
+  explain_timer_.arm(context_.clock.now() + kProbeTimeout);
+  const std::vector<peer::LinkStatus> links = node_.host().links();
+  for (const consensus::MemberUrls& member : node_.host().member_urls()) {
+    if (const auto link = std::ranges::find(links, member.node, &peer::LinkStatus::node);
+        link != links.end() && !link->up) {
+      probes_.start_probe(member);
+    }
+  }
+}
+
+void Publisher::explain(std::uint64_t) {
+  probe_timer_.arm(context_.clock.now() + kExplainAfter);
+  context_.notify({Severity::warning, "waiting for a majority", {{"reachable", missing_majority()}}});
+  report_loss(group_, members_.status(), context_.notify);
+}
+
+std::string Publisher::missing_majority() const {
+  const ClusterIdentity& identity = node_.identity();
+  const consensus::Membership membership = members_.status().membership;
+  const std::size_t members = membership.voters.empty() ? identity.members.size() : membership.voters.size();
+  const auto counts = [&](NodeId node) { return membership.voters.empty() || membership.is_voter(node); };
+  std::size_t reachable = counts(identity.self) ? 1 : 0;
+  std::vector<std::string> absent;
+  for (const peer::LinkStatus& link : node_.host().links()) {
+    if (counts(link.node) && link.up) {
+      ++reachable;
+    } else if (counts(link.node)) {
+      const std::string reason = health::display_text_of(link.last_error.text);
+      absent.push_back(node_.name_of(link.node) + " " +
+                       (reason.empty() ? std::string(probes_.found(link.node)) : reason));
+    }
+  }
+  std::ranges::sort(absent);
+  return health::reachable_text(reachable, members, identity.quorum_sizes.larger_of(members)) +
+         (absent.empty() ? "" : ": " + join(absent, ", "));
+}
+
+}  // namespace quorate::node
