@@ -14,7 +14,7 @@
 #include "library/sim/search.h"
 #include "play_server.h"
 #include "printed_run.h"
-#include "ranges/sim/summary.h"
+#include "ranges/sim/run/summary.h"
 #include "scenario_list.h"
 #include "search_progress.h"
 #include "server/command_line/output.h"

@@ -7,7 +7,7 @@
 #include "consensus/protocols/protocols.h"
 #include "etcd/follow/sim/workload.h"
 #include "etcd/sim/workload.h"
-#include "ranges/sim/workload.h"
+#include "ranges/sim/run/workload.h"
 #include "register/sim/workload.h"
 #include "zookeeper/sim/workload.h"
 

@@ -15,16 +15,16 @@
 #include "server/config/consensus_protocol.h"
 #include "server/config/members_file.h"
 #include "server/config/node_config.h"
-#include "server/data/entry_skip.h"
 #include "server/data/rejoin.h"
 #include "server/data/unused_directory.h"
 #include "server/listen/tls_setup.h"
 #include "server/members/can_stop.h"
 #include "server/members/compare_calls.h"
 #include "server/members/identity_resolution.h"
-#include "server/members/members_port.h"
 #include "server/members/server_file_bootstrap.h"
+#include "server/members_port.h"
 #include "server/metrics/node_metrics.h"
+#include "server/process/entry_skip.h"
 #include "server/shutdown_timeouts.h"
 
 namespace quorate::server {

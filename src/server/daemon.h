@@ -15,9 +15,9 @@
 #include "env/posix/entropy.h"
 #include "env/posix/tcp_transport.h"
 #include "net/tls/transport.h"
-#include "server/data/crash_record.h"
 #include "server/faults/fault_file.h"
 #include "server/metrics/trace_counts.h"
+#include "server/process/crash_record.h"
 #include "server/product.h"
 
 namespace quorate::server {

@@ -11,6 +11,7 @@
 #include <string>
 #include <string_view>
 
+#include "net/rpc/connection/sniffing_connection.h"
 #include "net/rpc/gzip.h"
 #include "net/rpc/h2_client_for_test.h"
 #include "net/rpc/server.h"
@@ -102,7 +103,7 @@ void run(ByteView input) {
   {
     const rpc::ServerLimits limits{.max_message_bytes = 100'000, .max_partial_bytes = 200'000};
     rpc::testing::TestOutput output;
-    const auto connection = rpc::Connection::make(limits, handler, http, output);
+    const auto connection = rpc::make_connection(limits, handler, http, output);
     Instant now{};
     for (std::size_t at = 0; at < bytes.size(); at += chunk) {
       const std::string_view part = std::string_view(bytes).substr(at, chunk);

@@ -7,7 +7,7 @@
 #include "env/record_store.h"
 #include "node/archive/catalog.h"
 #include "range/client.h"
-#include "server/data/new_member.h"
+#include "server/members/new_member.h"
 
 namespace quorate::backup_cli {
 

@@ -7,7 +7,7 @@
 #include "env/posix/tcp_transport.h"
 #include "etcd/files/restore.h"
 #include "server/command_line/output.h"
-#include "server/data/new_member.h"
+#include "server/members/new_member.h"
 #include "zookeeper/config/config.h"
 #include "zookeeper/config/consensus_protocol.h"
 #include "zookeeper/files/import.h"

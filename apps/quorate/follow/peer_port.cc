@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "codec/reader.h"
 #include "follow/poster.h"
+#include "net/rpc/connection/sniffing_connection.h"
 
 namespace quorate::follow {
 namespace {
@@ -73,7 +74,7 @@ PeerPort::PeerPort(posix::EventLoop& loop, client::Security security)
                 learner_->on_snapshot();
               }
             };
-            return std::make_unique<SnapshotDetector>(rpc::Connection::make(kLimits, no_grpc_, *this, output),
+            return std::make_unique<SnapshotDetector>(rpc::make_connection(kLimits, no_grpc_, *this, output),
                                                       on_snapshot);
           },
           loop, loop, kMaxConnections, nullptr) {}

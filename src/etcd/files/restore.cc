@@ -5,7 +5,7 @@
 #include "codec/crc32c.h"
 #include "etcd/files/snapshot_file.h"
 #include "group/restored_log.h"
-#include "server/data/new_member.h"
+#include "server/members/new_member.h"
 
 namespace quorate::etcd {
 

@@ -1,7 +1,7 @@
 #pragma once
 // `quorate snapshot restore`: creates the data directory of one member of a new cluster from a snapshot file. An
-// incomplete snapshot file is rejected. server/data/new_member.h lists the other invariants. Owned by the command, on
-// its thread; blocking.
+// incomplete snapshot file is rejected. server/members/new_member.h lists the other invariants. Owned by the command,
+// on its thread; blocking.
 
 #include <cstdint>
 #include <optional>

@@ -23,7 +23,7 @@
 #include "etcd/service/watch_interface.h"
 #include "etcd/store/state_machine/store_impl.h"
 #include "node/health/evaluation.h"
-#include "server/listen/client_port.h"
+#include "server/client_port.h"
 #include "server/members/can_stop.h"
 #include "server/metrics/debug_vars.h"
 #include "server/metrics/node_metrics.h"

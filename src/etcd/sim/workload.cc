@@ -18,7 +18,7 @@
 #include "etcd/sim/unauthorized_clients.h"
 #include "etcd/sim/watcher.h"
 #include "etcd/wire/request.h"
-#include "testing/runs/operators/blocking_call.h"
+#include "testing/runs/blocking_call.h"
 
 namespace quorate::sim {
 namespace {

@@ -15,6 +15,7 @@
 #include <nghttp2/nghttp2.h>
 
 #include "base/assert.h"
+#include "net/rpc/connection/sniffing_connection.h"
 #include "net/rpc/grpc_message.h"
 #include "net/rpc/server.h"
 
@@ -256,7 +257,7 @@ class TestClient {
 class Wire {
  public:
   Wire(Handler& handler, HttpHandler& http, const ServerLimits& limits = {})
-      : connection(Connection::make(limits, handler, http, output)) {}
+      : connection(make_connection(limits, handler, http, output)) {}
 
   void run() {
     for (int i = 0; i < 1000; ++i) {

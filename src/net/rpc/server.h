@@ -258,8 +258,6 @@ class Output {
 
 class Connection {
  public:
-  [[nodiscard]] static std::unique_ptr<Connection> make(const ServerLimits& limits, Handler& handler, HttpHandler& http,
-                                                        Output& output);
   virtual ~Connection() = default;
 
   /// Processes bytes from the client. If it returns false, the caller must flush() and then close the connection.

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "base/assert.h"
-#include "net/rpc/server_call.h"
+#include "net/rpc/http2/server_call.h"
 #include "net/threads/remote_session.h"
 
 namespace quorate::threads {

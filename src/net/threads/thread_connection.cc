@@ -4,7 +4,8 @@
 #include <tuple>
 #include <utility>
 
-#include "net/rpc/server_call.h"
+#include "net/rpc/connection/sniffing_connection.h"
+#include "net/rpc/http2/server_call.h"
 
 namespace quorate::threads {
 namespace {
@@ -27,7 +28,7 @@ void ThreadConnection::on_bytes(Buffer bytes) {
   }
   if (read_ == 0 && side_.grpc_ && bytes.view().starts_with(kHttp2Preface)) {
     side_.emit(event::Http2Began{id_});
-    session_ = rpc::Connection::make(side_.grpc_->limits, *this, *this, *this);
+    session_ = rpc::make_connection(side_.grpc_->limits, *this, *this, *this);
   }
   const std::size_t size = bytes.size();
   if (session_ == nullptr) {

@@ -7,7 +7,7 @@
 
 #include "base/text.h"
 #include "ranges/mvcc/key_encoding.h"
-#include "ranges/sim/transactions/event_text.h"
+#include "ranges/sim/transaction_text.h"
 
 namespace quorate::ranges::simulated {
 namespace {

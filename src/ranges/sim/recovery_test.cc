@@ -8,8 +8,8 @@
 #include <gtest/gtest.h>
 
 #include "ranges/sim/clients.h"
+#include "ranges/sim/run/workload.h"
 #include "ranges/sim/scenario_for_test.h"
-#include "ranges/sim/workload.h"
 
 namespace quorate::ranges::simulated {
 namespace {

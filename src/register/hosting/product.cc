@@ -7,8 +7,8 @@
 #include "env/timer.h"
 #include "node/health/cluster_summary.h"
 #include "register/api/api.h"
-#include "server/listen/client_port.h"
-#include "server/members/members_port.h"
+#include "server/client_port.h"
+#include "server/members_port.h"
 #include "server/metrics/node_metrics.h"
 
 namespace quorate::write_once {

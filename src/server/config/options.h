@@ -14,8 +14,8 @@
 #include "base/result.h"
 #include "base/version.h"
 #include "net/tls/settings.h"
+#include "server/config/log_options.h"
 #include "server/config/url.h"
-#include "server/logging/log_outputs.h"
 
 namespace quorate::server {
 

@@ -13,8 +13,8 @@
 #include <string_view>
 
 #include "env/timer.h"
-#include "server/data/node_resources.h"
 #include "server/faults/partitionable_transport.h"
+#include "server/process/node_resources.h"
 
 namespace quorate::server {
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "net/rpc/connection/sniffing_connection.h"
 
 namespace quorate::server {
 namespace {
@@ -157,7 +158,7 @@ ClientListener::ClientListener(const rpc::ServerLimits& limits, rpc::Handler& ha
                                env::Loop& loop, const env::Clock& clock, std::size_t max_connections,
                                rpc::ClientMemory* memory)
     : ClientListener([limits, &handler,
-                      &http](rpc::Output& output) { return rpc::Connection::make(limits, handler, http, output); },
+                      &http](rpc::Output& output) { return rpc::make_connection(limits, handler, http, output); },
                      loop, clock, max_connections, memory) {}
 
 ClientListener::ClientListener(ConnectionMaker make, env::Loop& loop, const env::Clock& clock,

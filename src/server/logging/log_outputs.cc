@@ -1,19 +1,15 @@
 #include "server/logging/log_outputs.h"
 
 #include <algorithm>
-#include <cctype>
 
 #include <spdlog/sinks/basic_file_sink.h>
 #include <spdlog/sinks/stdout_sinks.h>
-#include <yaml-cpp/yaml.h>
 
 #include "server/config/flag_values.h"
 #include "server/logging/rotating_log.h"
 
 namespace quorate::server {
 namespace {
-
-constexpr std::string_view kRotationFlag = "log-rotation-config-json";
 
 bool is_stream(std::string_view output) { return output == "default" || output == "stderr" || output == "stdout"; }
 
@@ -26,35 +22,6 @@ Result<std::shared_ptr<spdlog::sinks::sink>> open_file_sink(const std::string& p
 }
 
 }  // namespace
-
-Result<LogRotation> parse_log_rotation(std::string_view json) {
-  LogRotation rotation;
-  try {
-    const YAML::Node all = YAML::Load(std::string(json));
-    if (!all.IsMap()) {
-      return bad_value(kRotationFlag, json, "must be a JSON object");
-    }
-    for (const auto& item : all) {
-      auto key = item.first.as<std::string>();
-      std::ranges::transform(key, key.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-      if (key == "maxsize") {
-        rotation.max_megabytes = item.second.as<std::uint64_t>();
-      } else if (key == "maxage") {
-        rotation.max_age_days = item.second.as<std::uint32_t>();
-      } else if (key == "maxbackups") {
-        rotation.max_backups = item.second.as<std::uint32_t>();
-      } else if (key == "localtime") {
-        rotation.has_local_time = item.second.as<bool>();
-      } else if (key == "compress") {
-        rotation.compresses = item.second.as<bool>();
-      }
-    }
-  } catch (const YAML::Exception& error) {
-    return bad_value(kRotationFlag, json, error.what());
-  }
-  rotation.max_megabytes = rotation.max_megabytes == 0 ? LogRotation().max_megabytes : rotation.max_megabytes;
-  return rotation;
-}
 
 Result<LogSinks> open_log_outputs(const std::vector<std::string>& outputs, const std::optional<LogRotation>& rotation) {
   std::vector<std::string> all = outputs;

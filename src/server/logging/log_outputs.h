@@ -1,34 +1,19 @@
 #pragma once
-// Log destinations: --log-outputs and --log-rotation-config-json, following etcd's rules.
+// Log destinations: --log-outputs, following etcd's rules.
 
-#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "base/result.h"
+#include "server/config/log_options.h"
 
 namespace spdlog::sinks {
 class sink;
 }
 
 namespace quorate::server {
-
-enum class LogFormat : std::uint8_t { automatic, console, json };
-
-/// When a log file is rotated, and how old files are retained. A limit of 0 means no limit.
-struct LogRotation {
-  std::uint64_t max_megabytes = 100;
-  std::uint32_t max_age_days = 0;
-  std::uint32_t max_backups = 0;
-  bool has_local_time = false;  ///< names of old files use local time, not UTC
-  bool compresses = false;      ///< old files are compressed with gzip
-};
-
-/// Parses {"maxsize": 100, "maxage": 0, "maxbackups": 0, "localtime": false, "compress": false}; keys may be missing.
-[[nodiscard]] Result<LogRotation> parse_log_rotation(std::string_view json);
 
 using LogSinks = std::vector<std::shared_ptr<spdlog::sinks::sink>>;
 

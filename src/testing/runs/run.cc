@@ -4,10 +4,10 @@
 #include <functional>
 #include <string>
 
-#include "testing/runs/operators/copied_disks.h"
-#include "testing/runs/operators/member_operator.h"
-#include "testing/runs/operators/server_list_operator.h"
-#include "testing/runs/operators/stateful_set_operator.h"
+#include "testing/runs/copied_disks.h"
+#include "testing/runs/member_operator.h"
+#include "testing/runs/server_list_operator.h"
+#include "testing/runs/stateful_set_operator.h"
 #include "testing/sim/core_checks.h"
 #include "testing/sim/faults/rolled_back_disks.h"
 

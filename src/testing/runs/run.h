@@ -32,9 +32,9 @@ struct Product {
 /// The operator that changes the set of servers.
 enum class OperatorKind : std::uint8_t {
   none,
-  member_api,    ///< operators/member_operator.h
-  server_list,   ///< operators/server_list_operator.h
-  stateful_set,  ///< operators/stateful_set_operator.h
+  member_api,    ///< member_operator.h
+  server_list,   ///< server_list_operator.h
+  stateful_set,  ///< stateful_set_operator.h
   product,       ///< Workload::operate()
 };
 

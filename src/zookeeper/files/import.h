@@ -1,7 +1,7 @@
 #pragma once
 // Creates the data directory of one member of a new cluster, with the tree imported from a ZooKeeper server.
 //
-// Members that import the same state bootstrap the same cluster: see server/data/new_member.h. For `quorate import
+// Members that import the same state bootstrap the same cluster: see server/members/new_member.h. For `quorate import
 // zookeeper`; blocking.
 
 #include <functional>

@@ -8,8 +8,8 @@
 
 #include "base/name_list.h"
 #include "env/address.h"
+#include "server/client_port.h"
 #include "server/listen/client_listener.h"
-#include "server/listen/client_port.h"
 #include "server/listen/tls_setup.h"
 #include "server/listen/unimplemented_handler.h"
 #include "server/logging/log_rate_limiter.h"

@@ -140,7 +140,7 @@ class EtcdRevisionKey {
 };
 
 /// Encodes the meta record. `index_head` identifies the saved key index that matches the records
-/// (saved_index/format.h), or is empty if there is none.
+/// (index/saved_format.h), or is empty if there is none.
 [[nodiscard]] Buffer encode_meta(const Meta& meta, ByteView index_head = {});
 [[nodiscard]] Result<Meta> decode_meta(ByteView value, ByteView* index_head = nullptr);
 [[nodiscard]] Buffer encode_lease(std::int64_t granted_ttl, std::uint64_t idle_ms = 0);

@@ -5,6 +5,7 @@
 
 #include <gtest/gtest.h>
 
+#include "net/rpc/connection/sniffing_connection.h"
 #include "net/rpc/h2_client_for_test.h"
 #include "net/rpc/server.h"
 #include "net/rpc/service_for_test.h"
@@ -20,7 +21,7 @@ class Http1Test : public ::testing::Test {
  protected:
   void connect(const ServerLimits& limits = {}) {
     output.bytes.clear();
-    connection = Connection::make(limits, handler, http, output);
+    connection = make_connection(limits, handler, http, output);
     is_open = true;
   }
   /// Sends the bytes and returns the response.

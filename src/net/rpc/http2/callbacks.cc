@@ -7,7 +7,7 @@
 
 #include "base/assert.h"
 #include "net/rpc/http2/session.h"
-#include "net/rpc/session_memory.h"
+#include "net/rpc/http2/session_memory.h"
 
 namespace quorate::rpc {
 namespace {

@@ -24,11 +24,11 @@
 
 #include "base/bytes.h"
 #include "base/time.h"
-#include "net/rpc/frame_rate_limits.h"
 #include "net/rpc/http2/exchange.h"
-#include "net/rpc/output_blocks.h"
+#include "net/rpc/http2/frame_rate_limits.h"
+#include "net/rpc/http2/output_blocks.h"
+#include "net/rpc/http2/server_call.h"
 #include "net/rpc/server.h"
-#include "net/rpc/server_call.h"
 
 namespace quorate::rpc {
 

@@ -7,6 +7,7 @@
 
 #include <gtest/gtest.h>
 
+#include "net/rpc/connection/sniffing_connection.h"
 #include "net/rpc/h2_client_for_test.h"
 #include "net/rpc/service_for_test.h"
 
@@ -37,7 +38,7 @@ class WebSocketTest : public ::testing::Test, public HttpHandler, public HttpPro
   }
 
   std::string connect(const std::string& first_bytes) {
-    connection = Connection::make({.max_http_body_bytes = kLimit}, handler, *this, output);
+    connection = make_connection({.max_http_body_bytes = kLimit}, handler, *this, output);
     return send(first_bytes);
   }
   /// Returns what the server has written.

@@ -5,7 +5,7 @@
 
 #include "base/match.h"
 #include "ranges/sim/event_text.h"
-#include "ranges/sim/transactions/event_text.h"
+#include "ranges/sim/transaction_text.h"
 
 namespace quorate::ranges::simulated {
 namespace {

@@ -4,7 +4,7 @@
 #include <iterator>
 #include <ranges>
 
-#include "ranges/sim/transactions/event_text.h"
+#include "ranges/sim/transaction_text.h"
 
 namespace quorate::ranges::simulated {
 namespace {

@@ -8,7 +8,7 @@
 #include "ranges/mvcc/key_encoding.h"
 #include "ranges/sim/clients.h"
 #include "ranges/sim/event_text.h"
-#include "ranges/sim/transactions/event_text.h"
+#include "ranges/sim/transaction_text.h"
 
 namespace quorate::ranges::simulated {
 namespace {

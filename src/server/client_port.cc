@@ -1,0 +1,95 @@
+#include "server/client_port.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "env/posix/unix_socket.h"
+#include "server/config/node_config.h"
+#include "server/listen/connection_limits.h"
+#include "server/listen/tls_setup.h"
+
+namespace quorate::server {
+
+ClientPort::ClientPort(const ServiceContext& context, rpc::Handler& handler, rpc::HttpHandler& http)
+    : options_(context.clients),
+      data_dir_(context.member.data_dir),
+      loop_(*context.resources.loop),
+      log_(context.log),
+      memory_(context.client_memory),
+      browsers_(options_, http, log_),
+      transport_(loop_, options_.threads, threads::GrpcPort{client_limits_of(options_), handler, browsers_}),
+      clients_(client_limits_of(options_), handler, browsers_, loop_, loop_, kMaxClientConnections, &memory_) {}
+
+ClientPort::~ClientPort() = default;
+
+bool ClientPort::has_clients() const {
+  return clients_.connection_count() > 0 ||
+         (monitoring_clients_ != nullptr && monitoring_clients_->connection_count() > 0);
+}
+
+Status ClientPort::listen_at_client_urls(rpc::HttpHandler& monitoring) {
+  QUORATE_TRY(listen(options_.listen_urls));
+  QUORATE_TRY(listen(options_.http_urls));
+  return listen_for_monitoring(options_.metrics_urls, monitoring);
+}
+
+Status ClientPort::listen_for_monitoring(const std::vector<Url>& urls, rpc::HttpHandler& monitoring) {
+  monitoring_clients_ = std::make_unique<ClientListener>(client_limits_of(options_), no_grpc_, monitoring, loop_, loop_,
+                                                         kMaxMonitoringConnections, &memory_);
+  return listen(urls, *monitoring_clients_);
+}
+
+Status ClientPort::open_tls() {
+  if (transport_.has_tls()) {
+    return {};
+  }
+  Result<tls::Settings> settings = client_tls_settings(options_, data_dir_, log_);
+  QUORATE_TRY(settings);
+  return transport_.load_tls(std::move(*settings), logged_tls_reports(log_, "rejected connection on client endpoint",
+                                                                      [this] { clients_.count_rejected_handshake(); }));
+}
+
+Status ClientPort::listen(const std::vector<Url>& urls, ClientListener& clients) {
+  QUORATE_TRY(open_tls());
+  for (const Url& url : urls) {
+    if (options_.skips_long_sockets && url.is_unix() && url.host.size() > posix::kMaxSocketPathBytes) {
+      log_.warn("the etcd API is disabled because its socket path is too long",
+                {{"path", url.host},
+                 {"most bytes", std::to_string(posix::kMaxSocketPathBytes)},
+                 {"next",
+                  "to use `quorate member` and other commands, set a shorter path: --listen-client-urls=unix:///PATH "
+                  "--advertise-client-urls=unix:///PATH"}});
+      continue;
+    }
+    if (url.is_secure() && !options_.tls.can_listen()) {
+      return fail(ErrorCode::invalid, url.text() + " needs a certificate: --cert-file and --key-file, or --auto-tls");
+    }
+    const bool has_twin = std::ranges::any_of(urls, [&](const Url& other) {
+      return other.address() == url.address() && other.is_secure() != url.is_secure();
+    });
+    if (!has_twin || url.is_secure()) {
+      using Security = ClientTransport::Security;
+      const Security security = has_twin ? Security::both : url.is_secure() ? Security::tls : Security::plaintext;
+      QUORATE_TRY(&clients == &clients_ ? transport_.listen(url.address(), security, clients)
+                                        : transport_.listen_on_loop(url.address(), security, clients));
+    }
+    if (url.is_secure()) {
+      log_.info("serving client traffic securely", {{"traffic", "grpc+http"}, {"address", url.address()}});
+    } else {
+      log_.write(url.is_loopback() ? Level::info : Level::warn,
+                 "serving client traffic insecurely; this is strongly discouraged!",
+                 {{"traffic", "http"}, {"address", url.address()}});
+    }
+  }
+  return {};
+}
+
+void ClientPort::begin_graceful_stop() {
+  transport_.stop_accepting();
+  clients_.shut_down();
+  if (monitoring_clients_ != nullptr) {
+    monitoring_clients_->shut_down();
+  }
+}
+
+}  // namespace quorate::server

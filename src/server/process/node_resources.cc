@@ -1,0 +1,68 @@
+#include "server/process/node_resources.h"
+
+#include <cstdlib>
+#include <utility>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "base/text.h"
+#include "env/posix/entropy.h"
+#include "server/data/unused_directory.h"
+#include "server/data/wal_directory.h"
+
+namespace quorate::server {
+namespace {
+
+/// Writes the node's first log line.
+void log_starting(const MemberOptions& options, const ClusterIdentity& identity, const consensus::Protocol& protocol,
+                  const posix::DataDirectory& directory, EventLog& log) {
+  const quorum::PhaseSizes& sizes = identity.quorum_sizes;
+  log.info("starting", {{"name", options.name},
+                        {"member", hex(identity.self.value())},
+                        {"cluster", hex(identity.cluster.value())},
+                        {"members", std::to_string(identity.members.size())},
+                        {"consensus", std::string(protocol.name())},
+                        {"quorums", sizes.are_majorities() ? "majorities" : sizes.text()},
+                        {"data", options.data_dir},
+                        {"start", std::to_string(directory.incarnation().value())}});
+  if (const std::uint32_t mode = directory.open_to_others(); mode != 0) {
+    log.warn("the data directory is accessible to other users, although its contents are not",
+             {{"data", options.data_dir}, {"mode", fmt::format("{:04o}", mode)}, {"next", "chmod 0700"}});
+  }
+}
+
+}  // namespace
+
+Result<NodeResources> open_node_resources(const MemberOptions& options, ClusterIdentity& identity,
+                                          const consensus::Protocol& protocol, EventLog& log) {
+  NodeResources resources;
+  Result<std::unique_ptr<posix::EventLoop>> loop = posix::EventLoop::make();
+  QUORATE_TRY(loop);
+  resources.loop = std::move(*loop);
+  const posix::DataIdentity who{.cluster = identity.cluster,
+                                .member = identity.self,
+                                .protocol = std::string(protocol.name()),
+                                .quorum_sizes = identity.quorum_sizes};
+  Result<posix::DataDirectory> directory = posix::DataDirectory::open(
+      options.data_dir, who, origin_of(identity), [&options] { return is_unused(options.data_dir); },
+      {.allows_foreign_files = true, .has_marker = !options.server_file || options.server_file->is_authoritative});
+  QUORATE_TRY(directory);
+  resources.directory = std::move(*directory);
+  Result<posix::Descriptor> log_lock =
+      prepare_wal_directory(options.data_dir, options.wal_dir, resources.directory->data_dir_id());
+  QUORATE_TRY(log_lock);
+  resources.log_lock = std::move(*log_lock);
+  identity.cluster = resources.directory->cluster();
+  resources.instance = {resources.directory->incarnation(), resources.directory->data_dir_id(),
+                        posix::SystemEntropy().next()};
+  log_starting(options, identity, protocol, *resources.directory, log);
+  resources.systemd = std::make_unique<SystemdNotifier>([](const char* name) { return std::getenv(name); },
+                                                        *resources.loop, *resources.loop);
+  Result<std::unique_ptr<posix::PosixFiles>> files = posix::PosixFiles::open(options.data_dir, *resources.loop);
+  QUORATE_TRY(files);
+  resources.files = std::move(*files);
+  return resources;
+}
+
+}  // namespace quorate::server
