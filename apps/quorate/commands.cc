@@ -9,21 +9,22 @@
 
 #include <unistd.h>
 
+#include "admin/member_command.h"
+#include "admin/replica_command.h"
+#include "admin/status_command.h"
+#include "admin/top_command.h"
+#include "admin/user_command.h"
 #include "backup/command.h"
 #include "base/text.h"
 #include "bench/command.h"
-#include "cluster/member_command.h"
-#include "cluster/replica_command.h"
-#include "cluster/status_command.h"
-#include "cluster/top_command.h"
-#include "cluster/user_command.h"
 #include "consensus/protocols/protocols.h"
 #include "data/export_command.h"
 #include "data/import_command.h"
+#include "data/migrate_command.h"
 #include "data/snapshot_command.h"
 #include "dev/command.h"
+#include "dev/simulator_program.h"
 #include "doctor/command.h"
-#include "follow/command.h"
 #include "paxos_command.h"
 #include "products.h"
 #include "range/command.h"
@@ -33,7 +34,6 @@
 #include "server/command_line/old_spellings.h"
 #include "server/command_line/output.h"
 #include "server/serve.h"
-#include "simulator_program.h"
 #include "ui/command.h"
 
 namespace quorate {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "cluster/client.h"
-#include "doctor/finding.h"
+#include "cluster/finding.h"
 #include "node/health/cluster_summary.h"
 
 namespace quorate {

@@ -4,9 +4,9 @@
 #include <cstdio>
 
 #include "base/text.h"
+#include "cluster/cluster_json.h"
 #include "codec/json.h"
 #include "server/config/flag_values.h"
-#include "ui/cluster_json.h"
 
 namespace quorate {
 namespace {

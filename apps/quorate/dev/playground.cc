@@ -9,8 +9,8 @@
 
 #include "dev/cluster.h"
 #include "dev/process.h"
+#include "dev/simulator_program.h"
 #include "env/posix/address.h"
-#include "simulator_program.h"
 
 namespace quorate::dev {
 namespace {

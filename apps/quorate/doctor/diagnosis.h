@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "cluster/client.h"
-#include "doctor/finding.h"
+#include "cluster/finding.h"
 
 namespace quorate {
 

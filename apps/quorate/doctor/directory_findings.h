@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "doctor/finding.h"
+#include "cluster/finding.h"
 #include "server/data/stopped_directory.h"
 
 namespace quorate {

@@ -14,7 +14,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "data/snapshot_save.h"
+#include "cluster/snapshot_save.h"
 #include "env/posix/system_error.h"
 
 namespace quorate::follow {

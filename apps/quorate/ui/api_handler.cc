@@ -6,8 +6,9 @@
 #include <utility>
 #include <vector>
 
+#include "admin/top_command.h"
 #include "base/text.h"
-#include "cluster/top_command.h"
+#include "cluster/cluster_json.h"
 #include "codec/json.h"
 #include "doctor/diagnosis.h"
 #include "etcd/rpc.pb.h"
@@ -15,7 +16,6 @@
 #include "ranges/admin/messages.h"
 #include "server/metrics/load_report.h"
 #include "service/operator_call.h"
-#include "ui/cluster_json.h"
 #include "ui/key_change.h"
 #include "ui/key_history.h"
 #include "ui/local_responses.h"

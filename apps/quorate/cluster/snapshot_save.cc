@@ -1,4 +1,4 @@
-#include "data/snapshot_save.h"
+#include "cluster/snapshot_save.h"
 
 #include <array>
 #include <cerrno>

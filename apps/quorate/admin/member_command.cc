@@ -1,4 +1,4 @@
-#include "cluster/member_command.h"
+#include "admin/member_command.h"
 
 #include <algorithm>
 #include <chrono>
@@ -12,9 +12,9 @@
 #include <CLI/CLI.hpp>
 #include <unistd.h>
 
+#include "admin/members_file_commands.h"
 #include "base/text.h"
 #include "cluster/client.h"
-#include "cluster/members_file_commands.h"
 #include "cluster/membership_view.h"
 #include "codec/json.h"
 #include "env/address.h"

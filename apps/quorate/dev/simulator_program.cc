@@ -1,4 +1,4 @@
-#include "simulator_program.h"
+#include "dev/simulator_program.h"
 
 #include <cerrno>
 #include <filesystem>

@@ -1,4 +1,4 @@
-#include "cluster/user_command.h"
+#include "admin/user_command.h"
 
 #include <algorithm>
 #include <chrono>

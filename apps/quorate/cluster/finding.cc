@@ -1,4 +1,4 @@
-#include "doctor/finding.h"
+#include "cluster/finding.h"
 
 #include "codec/json.h"
 

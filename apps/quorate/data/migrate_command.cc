@@ -1,4 +1,4 @@
-#include "follow/command.h"
+#include "data/migrate_command.h"
 
 #include <array>
 #include <csignal>

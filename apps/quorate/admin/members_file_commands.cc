@@ -1,4 +1,4 @@
-#include "cluster/members_file_commands.h"
+#include "admin/members_file_commands.h"
 
 #include <algorithm>
 #include <chrono>

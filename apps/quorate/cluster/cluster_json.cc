@@ -1,4 +1,4 @@
-#include "ui/cluster_json.h"
+#include "cluster/cluster_json.h"
 
 #include <algorithm>
 #include <utility>

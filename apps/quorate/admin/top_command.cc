@@ -1,4 +1,4 @@
-#include "cluster/top_command.h"
+#include "admin/top_command.h"
 
 #include <algorithm>
 #include <array>

@@ -1,4 +1,4 @@
-#include "cluster/replica_command.h"
+#include "admin/replica_command.h"
 
 #include <algorithm>
 #include <map>

@@ -1,4 +1,4 @@
-#include "cluster/status_command.h"
+#include "admin/status_command.h"
 
 #include <cstdio>
 #include <optional>
