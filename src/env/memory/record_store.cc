@@ -18,7 +18,6 @@ Lookup MemoryRecordStore::get(ByteView key, Callback<> ready) {
   if (const auto warm = fetched_.find(key); warm != fetched_.end()) {
     fetched_.erase(warm);
   } else if (happens(behaviour.pending_per_million)) {
-    ++counters.pending_lookups;
     const std::uint64_t token = ++last_token_;
     fetches_.try_emplace(token, Fetch{std::string(key), ready}, loop_, end_of_read(),
                          Callback<>::to<&MemoryRecordStore::on_fetched>(this, token));
@@ -85,7 +84,6 @@ void MemoryRecordStore::on_flushed(std::uint64_t token) {
   auto node = flushes_.extract(token);
   QUORATE_ASSERT(!node.empty(), "a flush ends once", token);
   if (happens(behaviour.fail_flushes_per_million)) {
-    ++counters.failed_flushes;
     node.mapped().done(fail(ErrorCode::io, "the engine could not flush: simulated I/O error"));
     return;
   }

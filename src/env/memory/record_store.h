@@ -37,9 +37,7 @@ struct MemoryStoreBehaviour {
 };
 
 struct MemoryStoreCounters {
-  std::uint64_t pending_lookups = 0;
   std::uint64_t flushes = 0;
-  std::uint64_t failed_flushes = 0;
 };
 
 class MemoryRecordStore final : public RecordStore {

@@ -37,7 +37,6 @@ class TaskQueue final : public TaskRunner {
   /// Called when the loop is destroyed. Drops all queued work, and any work posted later.
   void close();
 
-  [[nodiscard]] int event_descriptor() const { return event_descriptor_; }
   [[nodiscard]] std::uint64_t wakeups() const { return wakeups_.load(std::memory_order_relaxed); }
 
  private:

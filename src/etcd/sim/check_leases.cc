@@ -12,7 +12,6 @@ struct Lease {
   Instant kept_alive{};      ///< when the last acknowledged grant or keep-alive was invoked
   Instant last_requested{};  ///< the end of the last renewal that may have succeeded: the latest start of the TTL
   bool granted = false;
-  bool revoke_requested = false;  ///< a client requested a revoke whose outcome is success or unknown
   Instant revoke_invoked = Instant::max();
   Instant revoke_returned = Instant::max();  ///< when an acknowledged revoke returned
 };
@@ -43,7 +42,6 @@ std::map<std::int64_t, Lease> gather(const History& history) {
       case OperationKind::lease_revoke:
         if (op.outcome != OperationOutcome::refused) {
           Lease& lease = leases[op.argument];
-          lease.revoke_requested = true;
           lease.revoke_invoked = std::min(lease.revoke_invoked, op.invoked);
           if (ok) {
             lease.revoke_returned = std::min(lease.revoke_returned, op.returned);

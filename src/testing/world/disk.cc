@@ -222,7 +222,6 @@ void Disk::put(Content& file, std::uint64_t offset, std::string_view bytes) {
   }
   std::copy(bytes.begin(), bytes.end(), file.current.begin() + static_cast<std::ptrdiff_t>(offset));
   file.unsynced.push_back({offset, std::string(bytes)});
-  counters.bytes_written += bytes.size();
 }
 
 void Disk::make_durable(Content& file) {
@@ -258,7 +257,6 @@ void Disk::on_power_loss() {
   pending_.clear();
   busy_until_ = queue_.now();
   const std::uint64_t survive = random_.between(0, unsynced_names_.size());
-  counters.names_lost += unsynced_names_.size() - survive;
   for (std::uint64_t i = 0; i < survive; ++i) {
     apply(durable_, unsynced_names_[i]);
   }
@@ -279,8 +277,6 @@ void Disk::lose_unsynced(Content& file) {
   static constexpr std::uint64_t kKeepPerCent[] = {0, 50, 95, 100};
   std::uint64_t keep = kKeepPerCent[random_.between(0, 3)];
   for (const Write& write : file.unsynced) {
-    std::uint64_t kept = 0;
-    std::uint64_t lost = 0;
     for (std::uint64_t at = write.offset; at < write.offset + write.bytes.size();) {
       const std::uint64_t end = std::min((at / kSectorBytes + 1) * kSectorBytes, write.offset + write.bytes.size());
       if (random_.chance(keep, 100)) {
@@ -289,16 +285,11 @@ void Disk::lose_unsynced(Content& file) {
         }
         std::copy_n(write.bytes.begin() + static_cast<std::ptrdiff_t>(at - write.offset),
                     static_cast<std::ptrdiff_t>(end - at), file.durable.begin() + static_cast<std::ptrdiff_t>(at));
-        ++kept;
       } else {
-        ++lost;
         keep = behaviour.writes_in_order ? 0 : keep;
       }
       at = end;
     }
-    counters.sectors_kept += kept;
-    counters.sectors_lost += lost;
-    counters.torn_writes += kept > 0 && lost > 0 ? 1 : 0;
   }
   file.unsynced.clear();
   file.current = file.durable;

@@ -27,11 +27,6 @@ inline constexpr std::uint64_t kSectorBytes = 512;  ///< written atomically
 
 struct DiskCounters {
   std::uint64_t syncs = 0;
-  std::uint64_t bytes_written = 0;
-  std::uint64_t sectors_lost = 0;  ///< unsynced sectors that power losses dropped
-  std::uint64_t sectors_kept = 0;  ///< unsynced sectors that power losses kept
-  std::uint64_t torn_writes = 0;   ///< writes of which some sectors were kept and some lost
-  std::uint64_t names_lost = 0;
   std::uint64_t errors = 0;  ///< calls that failed with EIO or for lack of space
 };
 

@@ -125,7 +125,6 @@ void Network::send(std::uint64_t number, int from, std::span<const Buffer> chunk
   const int to = 1 - from;
   ++counters.chunks;
   if (random_.chance(behaviour.loss_per_mille, 1000)) {
-    ++counters.lost;
     return;
   }
   std::vector<ByteView> parts;
@@ -137,14 +136,12 @@ void Network::send(std::uint64_t number, int from, std::span<const Buffer> chunk
     return;
   }
   if (random_.chance(behaviour.corrupt_per_mille, 1000)) {
-    ++counters.corrupted;
     bytes = flip_one_bit(bytes, random_);
   }
   Side& side = link->sides[to];
   const bool is_delayed = side.owner.node == delayed_.first || link->sides[from].owner.node == delayed_.first;
   Instant at = std::max(queue_.now() + draw_delay() + (is_delayed ? delayed_.second : Duration()), side.last_arrival);
   if (random_.chance(behaviour.reorder_per_mille, 1000)) {
-    ++counters.reordered;
     at = queue_.now() + kReorderDelayFactor * draw_delay();
   } else {
     side.last_arrival = at;
@@ -154,7 +151,6 @@ void Network::send(std::uint64_t number, int from, std::span<const Buffer> chunk
   flight.to = to;
   flight.bytes = bytes;
   if (random_.chance(behaviour.duplicate_per_mille, 1000)) {
-    ++counters.duplicated;
     launch(flight, at + draw_delay());
   }
   if (behaviour.replay_per_mille > 0) {
@@ -165,7 +161,6 @@ void Network::send(std::uint64_t number, int from, std::span<const Buffer> chunk
       history[random_.between(0, kHistoryChunks - 1)] = bytes;
     }
     if (random_.chance(behaviour.replay_per_mille, 1000)) {
-      ++counters.replayed;
       Flight old = flight;
       old.bytes = history[random_.between(0, history.size() - 1)];
       launch(std::move(old), at + kReplayDelayFactor * draw_delay());
@@ -209,14 +204,12 @@ void Network::arrive(std::uint64_t number) {
   const std::uint32_t from = link->sides[1 - flight.to].owner.node;
   const std::uint32_t to = link->sides[flight.to].owner.node;
   if (is_blocked(from, to)) {
-    ++counters.blocked;
     if (flight.kind == Flight::Kind::connect) {
       notify_closed(flight.link, 0, env::CloseReason::unreachable);
     }
     return;
   }
   if (flight.kind == Flight::Kind::chunk && blackholed_.contains({from, to})) {
-    ++counters.blocked;
     return;
   }
   switch (flight.kind) {
@@ -230,7 +223,6 @@ void Network::arrive(std::uint64_t number) {
     case Flight::Kind::closed:
       if (env::StreamEvents* events = link->sides[flight.to].events; events != nullptr) {
         link->sides[flight.to].events = nullptr;
-        ++counters.resets;
         events->on_closed(flight.reason, "simulated");
       }
       return;

@@ -23,13 +23,6 @@ namespace quorate::sim {
 
 struct NetworkCounters {
   std::uint64_t chunks = 0;
-  std::uint64_t lost = 0;
-  std::uint64_t duplicated = 0;
-  std::uint64_t reordered = 0;
-  std::uint64_t blocked = 0;   ///< stopped by a partition
-  std::uint64_t replayed = 0;  ///< an old chunk of the same direction was delivered again much later
-  std::uint64_t corrupted = 0;
-  std::uint64_t resets = 0;
 };
 
 /// Faults of the network. The fault injector changes them during a run.

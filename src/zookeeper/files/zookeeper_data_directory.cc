@@ -215,7 +215,6 @@ class Reader {
       return fail(ErrorCode::corrupt, location + "the transaction " + shown_zxid(transaction.zxid) + " of type " +
                                           std::to_string(transaction.type) + " cannot be read");
     }
-    ++result_.transactions;
     result_.logged_digest =
         digest && digest->version == files::kDigestVersion ? std::optional(digest->value) : std::nullopt;
     return {};

@@ -74,7 +74,6 @@ class WatchTable {
       }
     }
   }
-  [[nodiscard]] std::size_t paths() const { return paths_.size(); }
   [[nodiscard]] std::size_t size() const { return size_; }  ///< the number of (connection, path) pairs
 
  private:

@@ -201,7 +201,6 @@ ZnodeStats ZnodeServiceImpl::stats() const {
   stats.connections = table_.sessions();
   stats.pending = table_.pending();
   stats.watches = watches_.size();
-  stats.watched_paths = watches_.paths();
   stats.watchers = watchers_;
   return stats;
 }
