@@ -42,6 +42,11 @@ bool equals_ignore_case(std::string_view one, std::string_view other) {
   return std::ranges::equal(one, other, {}, small_letter, small_letter);
 }
 
+std::string decimal_text(double value) {
+  const auto tenths = static_cast<std::uint64_t>(value * 10 + 0.5);
+  return std::to_string(tenths / 10) + "." + std::to_string(tenths % 10);
+}
+
 std::string hex(std::uint64_t number) {
   char digits[16];
   return {digits, std::to_chars(digits, digits + sizeof digits, number, 16).ptr};

@@ -44,6 +44,8 @@ template <std::integral Number = std::uint64_t>
   return error == std::errc() && end == text.data() + text.size() ? std::optional(number) : std::nullopt;
 }
 
+/// Formats a value that is not negative with one decimal place.
+[[nodiscard]] std::string decimal_text(double value);
 /// Lower-case hexadecimal without "0x" and without leading zeros, as etcd writes ids.
 [[nodiscard]] std::string hex(std::uint64_t number);
 /// Two hexadecimal digits for each byte.

@@ -33,4 +33,11 @@ class Sha256 {
   std::uint64_t total_bytes_ = 0;
 };
 
+/// Returns the 32-byte digest of `bytes`.
+[[nodiscard]] inline std::string sha256(ByteView bytes) {
+  Sha256 sum;
+  sum.add(bytes);
+  return sum.finish();
+}
+
 }  // namespace quorate::codec

@@ -7,6 +7,7 @@
 #include "backup/repository.h"
 #include "base/text.h"
 #include "cluster/http_client.h"
+#include "codec/sha256.h"
 
 namespace quorate::backup_cli {
 namespace {
@@ -76,7 +77,7 @@ class BucketStore final : public archive::ObjectStore {
     call.method = method;
     call.url += path;
     call.body = body;
-    call.headers.push_back("x-amz-content-sha256: " + bytes_to_hex(sha256_of(body.value_or(""))));
+    call.headers.push_back("x-amz-content-sha256: " + bytes_to_hex(codec::sha256(body.value_or(""))));
     Result<HttpResult> result = http_call(call);
     for (int attempt = 1; attempt < kBucketAttempts && (!result || result->status >= 500 || result->status == 429);
          ++attempt) {

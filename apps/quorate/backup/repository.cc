@@ -137,7 +137,7 @@ class Repository final : public archive::ObjectStore {
 
   const StorePointer base_;
   const std::string key_;  ///< empty: no encryption
-  const std::string key_id_ = key_.empty() ? "" : sha256_of("id" + key_).substr(0, kKeyIdBytes);
+  const std::string key_id_ = key_.empty() ? "" : codec::sha256("id" + key_).substr(0, kKeyIdBytes);
   std::mutex mutex_;
   range_cli::Progress progress_;
   std::uint64_t transferred_ = 0;
@@ -153,16 +153,10 @@ Result<std::string> read_key(const std::string& path) {
                 "--encryption-key-file: '" + path +
                     "' must be a readable file with at least 32 random characters, as from `openssl rand -hex 32`");
   }
-  return sha256_of(secret);
+  return codec::sha256(secret);
 }
 
 }  // namespace
-
-std::string sha256_of(ByteView bytes) {
-  codec::Sha256 hash;
-  hash.add(bytes);
-  return hash.finish();
-}
 
 Result<StorePointer> open_repository(const std::string& location, const std::string& key_file) {
   constexpr std::string_view kS3 = "s3://";

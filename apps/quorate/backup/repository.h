@@ -20,6 +20,4 @@ using StorePointer = std::unique_ptr<archive::ObjectStore>;
 [[nodiscard]] StorePointer open_directory(const std::string& path);
 [[nodiscard]] Result<StorePointer> open_bucket(std::string_view bucket_and_prefix);
 
-[[nodiscard]] std::string sha256_of(ByteView bytes);
-
 }  // namespace quorate::backup_cli

@@ -326,9 +326,7 @@ std::optional<Jwt::CachedToken> Jwt::read_claims(std::string_view head, std::str
 }
 
 std::optional<TokenSigner::Claims> Jwt::verify(std::string_view token) {
-  codec::Sha256 sum;
-  sum.add(token);
-  const std::string hash = sum.finish();
+  const std::string hash = codec::sha256(token);
   auto found = cache_.find(hash);
   if (found == cache_.end()) {
     const std::size_t first = token.find('.');

@@ -6,15 +6,6 @@
 #include "codec/sha256.h"
 
 namespace quorate::etcd {
-namespace {
-
-std::string hash_of_token(ByteView token) {
-  codec::Sha256 sum;
-  sum.add(token);
-  return sum.finish();
-}
-
-}  // namespace
 
 void SimpleTokens::add(ByteView user, ByteView token, Duration age, Instant now) {
   if (age >= time_to_live_) {
@@ -24,11 +15,11 @@ void SimpleTokens::add(ByteView user, ByteView token, Duration age, Instant now)
     std::erase_if(tokens_, [now](const auto& entry) { return entry.second.expires <= now; });
     clean_above_ = std::max<std::size_t>(64, 2 * tokens_.size());
   }
-  tokens_[hash_of_token(token)] = {Buffer::copy_of(user), now + time_to_live_ - std::max(age, Duration())};
+  tokens_[codec::sha256(token)] = {Buffer::copy_of(user), now + time_to_live_ - std::max(age, Duration())};
 }
 
 std::optional<Buffer> SimpleTokens::use(ByteView token, Instant now) {
-  const auto found = tokens_.find(hash_of_token(token));
+  const auto found = tokens_.find(codec::sha256(token));
   if (found == tokens_.end() || found->second.expires <= now) {
     return std::nullopt;
   }

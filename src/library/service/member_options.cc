@@ -72,11 +72,7 @@ Status check_between(const std::string& field, Number value, Number min, Number 
   return {};
 }
 
-std::uint64_t short_sha256(ByteView bytes) {
-  codec::Sha256 sum;
-  sum.add(bytes);
-  return codec::Reader(sum.finish()).u64();
-}
+std::uint64_t short_sha256(ByteView bytes) { return codec::Reader(codec::sha256(bytes)).u64(); }
 
 void set_times(const v1::Options& options, node::NodeOptions& node) {
   const Duration election = options.election_timeout;

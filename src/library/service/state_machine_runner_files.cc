@@ -2,8 +2,6 @@
 
 #include <algorithm>
 #include <istream>
-#include <limits>
-#include <locale>
 #include <ostream>
 #include <tuple>
 #include <utility>
@@ -12,15 +10,10 @@
 #include "library/service/state_machine_exceptions.h"
 #include "library/service/state_machine_runner.h"
 #include "library/state/real_files.h"
+#include "library/state/stream_format.h"
 
 namespace quorate::library {
 namespace {
-
-/// Sets the stream's locale and precision, so that all members format numbers identically and lose no digits.
-void prepare_stream(std::ios& stream) {
-  stream.imbue(std::locale::classic());
-  stream.precision(std::numeric_limits<double>::max_digits10);
-}
 
 /// Runs the user's `save` on the file. If it throws and the file has an I/O error, the I/O error is returned, because
 /// it may have caused the exception.

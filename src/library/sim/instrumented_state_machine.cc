@@ -2,28 +2,21 @@
 
 #include <exception>
 #include <iterator>
-#include <limits>
-#include <locale>
 #include <sstream>
 #include <stdexcept>
 #include <utility>
 
 #include "library/sim/state_machine_checker.h"
+#include "library/state/stream_format.h"
 
 namespace quorate::library::simulated {
 namespace {
-
-/// Gives `stream` the same locale and precision as the streams that the library passes to save() and load().
-void prepare_like_library(std::ios& stream) {
-  stream.imbue(std::locale::classic());
-  stream.precision(std::numeric_limits<double>::max_digits10);
-}
 
 /// Returns a saved state: the ordinal, the size of the bytes that `write` produces, and those bytes.
 std::string saved_by(StateMachineChecker& checker, ProcessState& host, std::uint64_t ordinal,
                      const std::function<void(std::ostream&)>& write) {
   std::ostringstream out;
-  prepare_like_library(out);
+  prepare_stream(out);
   checker.call(host, "save()", ordinal, [&] { write(out); });
   if (!out) {
     checker.history().fail(kNoFailure, ordinal, "save() leaves its stream in a failed state");
@@ -168,7 +161,7 @@ void InstrumentedStateMachine::load(std::istream& in) {
     throw std::runtime_error("the saved state has a wrong size");
   }
   std::istringstream whole(saved.substr(2 * kNumberBytes));
-  prepare_like_library(whole);
+  prepare_stream(whole);
   History& history = checker_.history();
   ordinal_ = number_before(saved);
   if (ordinal_ > history.size()) {

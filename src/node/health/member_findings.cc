@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "base/text.h"
 #include "node/health/evaluation.h"
 #include "node/health/link_refusals.h"
 #include "node/health/service_findings.h"
@@ -12,12 +13,6 @@
 
 namespace quorate::health {
 namespace {
-
-/// Formats `value` with one decimal place.
-std::string decimal_text(double value) {
-  const auto tenths = static_cast<std::uint64_t>(value * 10 + 0.5);
-  return std::to_string(tenths / 10) + "." + std::to_string(tenths % 10);
-}
 
 std::string size_text(std::uint64_t bytes) {
   return bytes < (256U << 20) ? std::to_string(bytes >> 20) + " MiB"

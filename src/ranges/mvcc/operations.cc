@@ -32,14 +32,6 @@ void for_each_key(const One& one, const auto& use) {
   }
 }
 
-Status at_most(std::string_view field, std::uint64_t value, std::string_view unit, std::size_t limit) {
-  if (value <= limit) {
-    return {};
-  }
-  return fail(ErrorCode::invalid, std::string(field) + " has " + std::to_string(value) + " " + std::string(unit) +
-                                      "; the limit is " + std::to_string(limit));
-}
-
 Status check_timestamp(std::string_view field, Timestamp ts, Timestamp min) {
   if (min <= ts && ts < kEndOfTime) {
     return {};
@@ -62,16 +54,16 @@ Status check_common(const One& one) {
     ++keys;
     longest = std::max(longest, key.size());
   });
-  QUORATE_TRY(at_most("the request", keys, "keys", kMaxItems));
-  QUORATE_TRY(at_most("a key", longest, "bytes", kMaxUserKeyBytes));
+  QUORATE_TRY(check_at_most("the request", keys, "keys", kMaxItems));
+  QUORATE_TRY(check_at_most("a key", longest, "bytes", kMaxUserKeyBytes));
   if constexpr (requires { one.to; }) {  // one extra byte: a scan continues from the last key plus a zero byte
-    QUORATE_TRY(
-        at_most("a bound of the interval", std::max(one.from.size(), one.to.size()), "bytes", kMaxUserKeyBytes + 1));
+    QUORATE_TRY(check_at_most("a bound of the interval", std::max(one.from.size(), one.to.size()), "bytes",
+                              kMaxUserKeyBytes + 1));
   }
   if constexpr (requires { one.primary; }) {
-    QUORATE_TRY(at_most("the primary key", one.primary.size(), "bytes", kMaxUserKeyBytes));
-    QUORATE_TRY(
-        at_most("the request", keys * one.primary.size(), "bytes of primary keys in its locks", kMaxPrimaryBytes));
+    QUORATE_TRY(check_at_most("the primary key", one.primary.size(), "bytes", kMaxUserKeyBytes));
+    QUORATE_TRY(check_at_most("the request", keys * one.primary.size(), "bytes of primary keys in its locks",
+                              kMaxPrimaryBytes));
   }
   if constexpr (requires { one.start_ts; }) {
     QUORATE_TRY(check_timestamp("the start timestamp", one.start_ts, 1));
@@ -84,7 +76,7 @@ Status check_common(const One& one) {
   }
   if constexpr (requires { one.snapshot; }) {
     QUORATE_TRY(
-        at_most("the context", one.snapshot.resolved.size() + one.snapshot.committed.size(), "locks", kMaxItems));
+        check_at_most("the context", one.snapshot.resolved.size() + one.snapshot.committed.size(), "locks", kMaxItems));
   }
   return {};
 }
@@ -96,7 +88,7 @@ Status check_own(const Scan& scan) {
 }
 
 Status check_own(const ScanLocks& scan) {
-  return at_most("the request", scan.transactions.size(), "transactions", kMaxItems);
+  return check_at_most("the request", scan.transactions.size(), "transactions", kMaxItems);
 }
 
 Status check_own(const Prewrite& prewrite) {
@@ -114,9 +106,9 @@ Status check_own(const Prewrite& prewrite) {
   if (std::ranges::adjacent_find(keys) != keys.end()) {
     return fail(ErrorCode::invalid, "a prewrite has two mutations of one key");
   }
-  QUORATE_TRY(at_most("the request", prewrite.secondaries.size(), "secondary keys", kMaxItems));
+  QUORATE_TRY(check_at_most("the request", prewrite.secondaries.size(), "secondary keys", kMaxItems));
   for (const Buffer& key : prewrite.secondaries) {
-    QUORATE_TRY(at_most("a secondary key", key.size(), "bytes", kMaxUserKeyBytes));
+    QUORATE_TRY(check_at_most("a secondary key", key.size(), "bytes", kMaxUserKeyBytes));
   }
   QUORATE_TRY(check_timestamp("for_update_ts", prewrite.for_update_ts, 0));
   QUORATE_TRY(check_timestamp("the timestamp of an async commit", prewrite.async_commit_ts, 0));
@@ -136,7 +128,7 @@ Status check_own(const ResolveLock& resolve) {
     QUORATE_TRY(check_timestamp("the start timestamp", outcome.start_ts, 1));
     QUORATE_TRY(check_commit_ts(outcome.start_ts, outcome.commit_ts));
   }
-  return at_most("the request", resolve.outcomes.size(), "transactions", kMaxItems);
+  return check_at_most("the request", resolve.outcomes.size(), "transactions", kMaxItems);
 }
 
 Status check_own(const PessimisticLock& lock) { return check_timestamp("for_update_ts", lock.for_update_ts, 1); }
@@ -146,10 +138,18 @@ Status check_own(const RaiseSafePoints& raise) {
 }
 
 Status check_own(const RemoveGarbage& removal) {
-  return at_most("the request", removal.records.size(), "records", kMaxItems);
+  return check_at_most("the request", removal.records.size(), "records", kMaxItems);
 }
 
 }  // namespace
+
+Status check_at_most(std::string_view field, std::uint64_t value, std::string_view unit, std::size_t limit) {
+  if (value <= limit) {
+    return {};
+  }
+  return fail(ErrorCode::invalid, std::string(field) + " has " + std::to_string(value) + " " + std::string(unit) +
+                                      "; the limit is " + std::to_string(limit));
+}
 
 bool is_read(const Operation& operation) {
   return std::holds_alternative<Get>(operation) || std::holds_alternative<Scan>(operation) ||

@@ -245,5 +245,8 @@ using Operation = std::variant<Get, Scan, ScanLocks, FindGarbage, Prewrite, Comm
 [[nodiscard]] std::size_t size_bytes_of(const Operation& operation);
 /// Fails if a field exceeds its limit or is invalid. The text names the field and the limit.
 [[nodiscard]] Status validate(const Operation& operation);
+/// Fails if `value` exceeds `limit`, with a text such as "a key has 5000 bytes; the limit is 4096".
+[[nodiscard]] Status check_at_most(std::string_view field, std::uint64_t value, std::string_view unit,
+                                   std::size_t limit);
 
 }  // namespace quorate::ranges::mvcc

@@ -23,34 +23,26 @@ std::size_t bytes_of_keys(const std::vector<Buffer>& keys) {
   return bytes;
 }
 
-Status check_at_most(std::string_view field, std::size_t value, std::string_view unit, std::size_t limit) {
-  if (value <= limit) {
-    return {};
-  }
-  return fail(ErrorCode::invalid, std::string(field) + " has " + std::to_string(value) + " " + std::string(unit) +
-                                      "; the limit is " + std::to_string(limit));
-}
-
 /// Checks the key's size. The empty key is allowed, because TiKV's Java client writes it on startup.
-Status validate_key(const Buffer& key) { return check_at_most("a key", key.size(), "bytes", kMaxKeyBytes); }
+Status validate_key(const Buffer& key) { return mvcc::check_at_most("a key", key.size(), "bytes", kMaxKeyBytes); }
 
 Status validate_keys(const std::vector<Buffer>& keys) {
   for (const Buffer& key : keys) {
     QUORATE_TRY(validate_key(key));
   }
-  return check_at_most("the request", keys.size(), "keys", kMaxKeys);
+  return mvcc::check_at_most("the request", keys.size(), "keys", kMaxKeys);
 }
 
 /// Checks the bounds' lengths. One extra byte is allowed: a client resumes a scan from the last key plus a zero byte.
 Status validate_bounds(const Buffer& from, const Buffer& to) {
-  return check_at_most("a bound of the interval", std::max(from.size(), to.size()), "bytes", kMaxKeyBytes + 1);
+  return mvcc::check_at_most("a bound of the interval", std::max(from.size(), to.size()), "bytes", kMaxKeyBytes + 1);
 }
 
 Status validate_put(const Put& put) {
   for (const Pair& pair : put.pairs) {
     QUORATE_TRY(validate_key(pair.key));
   }
-  return check_at_most("the request", put.pairs.size(), "keys", kMaxKeys);
+  return mvcc::check_at_most("the request", put.pairs.size(), "keys", kMaxKeys);
 }
 
 Status validate_split(const Split& split) {
@@ -177,8 +169,8 @@ Status validate(const Request& request) {
                                [](const Measured& measured) { return validate_keys(measured.expired); },
                                [](const mvcc::Operation& one) { return mvcc::validate(one); }, of_others},
                          request.operation));
-  return check_at_most("the request", request.size_bytes(), "bytes of keys and values",
-                       std::holds_alternative<Absorb>(request.operation) ? kMaxAbsorbBytes : kMaxWriteBytes);
+  return mvcc::check_at_most("the request", request.size_bytes(), "bytes of keys and values",
+                             std::holds_alternative<Absorb>(request.operation) ? kMaxAbsorbBytes : kMaxWriteBytes);
 }
 
 }  // namespace quorate::ranges

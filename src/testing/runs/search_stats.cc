@@ -3,15 +3,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/text.h"
+
 namespace quorate::sim {
 namespace {
 
 constexpr std::uint64_t kRunsForCoverage = 2000;
-
-std::string one_decimal(double value) {
-  const auto tenths = static_cast<std::uint64_t>(value * 10 + 0.5);
-  return std::to_string(tenths / 10) + "." + std::to_string(tenths % 10);
-}
 
 }  // namespace
 
@@ -44,10 +41,10 @@ double SearchStats::per_run(std::uint64_t total) const {
 }
 
 std::string SearchStats::summary() const {
-  return "per run: " + one_decimal(per_run(acknowledged_)) + " acknowledged, " + one_decimal(per_run(unknown_)) +
-         " unknown, " + one_decimal(per_run(watch_events_)) + " watch events, " +
-         one_decimal(per_run(leader_changes_)) + " leader changes, " + one_decimal(per_run(crashes_)) + " crashes, " +
-         one_decimal(per_run(power_losses_)) + " power losses, " + one_decimal(per_run(events_)) + " events";
+  return "per run: " + decimal_text(per_run(acknowledged_)) + " acknowledged, " + decimal_text(per_run(unknown_)) +
+         " unknown, " + decimal_text(per_run(watch_events_)) + " watch events, " +
+         decimal_text(per_run(leader_changes_)) + " leader changes, " + decimal_text(per_run(crashes_)) + " crashes, " +
+         decimal_text(per_run(power_losses_)) + " power losses, " + decimal_text(per_run(events_)) + " events";
 }
 
 std::string SearchStats::report() const {
@@ -67,8 +64,8 @@ std::vector<std::string> SearchStats::coverage_gaps(std::uint64_t min_acknowledg
   std::vector<std::string> missing;
   const auto require = [&](std::uint64_t total, double min, std::string_view what) {
     if (per_run(total) < min) {
-      missing.push_back(one_decimal(per_run(total)) + " " + std::string(what) + " per run, at least " +
-                        one_decimal(min) + " are needed");
+      missing.push_back(decimal_text(per_run(total)) + " " + std::string(what) + " per run, at least " +
+                        decimal_text(min) + " are needed");
     }
   };
   require(acknowledged_, static_cast<double>(min_acknowledged), "acknowledged operations");

@@ -74,9 +74,8 @@ Header read_header(ByteView bytes) {
 
 /// Returns a bcrypt salt that is unique to the entry, equal on all importing members, and independent of the password.
 std::string salt_of(const EtcdEntry& entry, const Header& header) {
-  codec::Sha256 sum;
-  sum.add(std::to_string(entry.term) + "/" + std::to_string(entry.index) + "/" + std::to_string(header.id));
-  return sum.finish().substr(0, 16);
+  return codec::sha256(std::to_string(entry.term) + "/" + std::to_string(entry.index) + "/" + std::to_string(header.id))
+      .substr(0, 16);
 }
 
 std::unexpected<Error> cannot_convert(const EtcdEntry& entry, const std::string& what) {

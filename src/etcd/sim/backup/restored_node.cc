@@ -29,9 +29,7 @@ Result<std::string_view> database_of(std::string_view file) {
     return fail(ErrorCode::corrupt, "the backup has no sum");
   }
   const std::string_view database = file.substr(0, file.size() - codec::kSha256Bytes);
-  codec::Sha256 sum;
-  sum.add(database);
-  if (sum.finish() != file.substr(database.size())) {
+  if (codec::sha256(database) != file.substr(database.size())) {
     return fail(ErrorCode::corrupt, "the backup does not have the sum at its end");
   }
   return database;

@@ -90,10 +90,8 @@ class OfflineTree final : public group::OfflineState, private tree::StoreObserve
       batch.put(tree::record_key(space.first(), kind, name), Buffer::adopt(tree::encode(value)));
     };
     for (const auto& [id, old] : store_.sessions()) {
-      codec::Sha256 hash;
-      hash.add({old.password.data(), old.password.size()});
       tree::Session session{.timeout_ms = old.timeout_ms};
-      hash.finish().copy(session.password.data(), session.password.size());
+      codec::sha256({old.password.data(), old.password.size()}).copy(session.password.data(), session.password.size());
       put(tree::RecordKind::session, tree::session_key(id), session);
     }
     put(tree::RecordKind::state, {}, tree::StateRecord{index, version() + bumps * kZxidBump});
