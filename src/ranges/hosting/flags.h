@@ -6,7 +6,7 @@
 
 #include "net/tls/settings.h"
 #include "ranges/admin/key_spaces.h"
-#include "ranges/service/options.h"
+#include "ranges/service/policy/options.h"
 #include "ranges/transactions/options.h"
 #include "server/config/flag.h"
 #include "server/config/options.h"

@@ -18,7 +18,7 @@ class AdminCommandExecutor {
   AdminCommandExecutor(Context& context, RangeTableService& range_table, const ClusterView& cluster,
                        Splitter& splitter);
 
-  /// Implements KeySpace::run_admin_command(), except for a RecoverCommand (see recovery/unsafe_recovery.h).
+  /// Implements KeySpace::run_admin_command(), except for a RecoverCommand (see unsafe_recovery.h).
   Ticket add(AdminCommand command, Instant deadline, Callback<const Status&> to);
 
  private:

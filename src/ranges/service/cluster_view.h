@@ -13,7 +13,7 @@
 #include <set>
 #include <vector>
 
-#include "ranges/service/local_ranges.h"
+#include "ranges/service/local/local_ranges.h"
 #include "ranges/service/policy/node_liveness.h"
 #include "ranges/service/range_table_service.h"
 

@@ -10,7 +10,7 @@
 #include <cstdint>
 #include <map>
 
-#include "ranges/service/local_ranges.h"
+#include "ranges/service/local/local_ranges.h"
 #include "ranges/service/range_table_service.h"
 
 namespace quorate::ranges {

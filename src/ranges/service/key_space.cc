@@ -10,7 +10,7 @@
 #include "ranges/service/membership_voter_changer.h"
 #include "ranges/service/placement_coordinator.h"
 #include "ranges/service/readiness.h"
-#include "ranges/service/recovery/unsafe_recovery.h"
+#include "ranges/service/unsafe_recovery.h"
 
 namespace quorate::ranges {
 namespace {

@@ -19,8 +19,9 @@
 
 #include "node/node.h"
 #include "ranges/range_table/range_table.h"
-#include "ranges/service/options.h"
-#include "ranges/service/recovery/newest_copy.h"
+#include "ranges/service/local/key_space_counts.h"
+#include "ranges/service/policy/newest_copy.h"
+#include "ranges/service/policy/options.h"
 #include "ranges/store/range_state_machine.h"
 
 namespace quorate::ranges {
@@ -57,20 +58,6 @@ struct RecoveryPlan {
   std::vector<Copy> copies{};  ///< the copies to recover from, in key order; empty if nothing needs recovery
 };
 using AdminCommand = std::variant<SplitCommand, StepCommand, DrainCommand, RecoverCommand>;
-
-/// Counters since this node started, and gauges.
-struct KeySpaceCounts {
-  std::uint64_t replicas = 0;
-  std::uint64_t leaders = 0;
-  std::uint64_t without_leader = 0;  ///< local replicas without a known leader
-  std::uint64_t reads = 0;
-  std::uint64_t writes = 0;
-  std::uint64_t splits = 0;  ///< splits, merges, moves and transfers count only operations that this node led
-  std::uint64_t merges = 0;
-  std::uint64_t moves = 0;
-  std::uint64_t transfers = 0;
-  std::uint64_t elections = 0;  ///< won by replicas of this node
-};
 
 class KeySpace {
  public:

@@ -5,7 +5,7 @@
 // It lives as long as its key space, on the loop. Its call tables must be registered in Context::pending_calls, so that
 // the key space abandons their calls, waits for them, and shuts them down.
 
-#include "ranges/service/local_ranges.h"
+#include "ranges/service/local/local_ranges.h"
 #include "ranges/service/range_table_service.h"
 
 namespace quorate::ranges {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "ranges/placement/placement.h"
-#include "ranges/service/recovery/newest_copy.h"
+#include "ranges/service/policy/newest_copy.h"
 #include "ranges/store/request.h"
 
 namespace quorate::ranges {

@@ -8,7 +8,8 @@
 #include <optional>
 
 #include "ranges/range_table/range_table_state_machine.h"
-#include "ranges/service/key_space_context.h"
+#include "ranges/service/key_space.h"
+#include "ranges/service/local/key_space_context.h"
 #include "ranges/service/messages.h"
 #include "service/engine/request_engine.h"
 #include "service/replicated_service.h"

@@ -25,10 +25,10 @@
 #include <vector>
 
 #include "ranges/range_table/range_table_state_machine.h"
-#include "ranges/service/local_range.h"
-#include "ranges/service/pending_splits.h"
-#include "ranges/service/recovery/local_copies.h"
-#include "ranges/service/replay_barrier.h"
+#include "ranges/service/local/local_copies.h"
+#include "ranges/service/local/local_range.h"
+#include "ranges/service/local/pending_splits.h"
+#include "ranges/service/local/replay_barrier.h"
 
 namespace quorate::ranges {
 

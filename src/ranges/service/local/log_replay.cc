@@ -1,4 +1,4 @@
-#include "ranges/service/recovery/log_replay.h"
+#include "ranges/service/local/log_replay.h"
 
 #include "consensus/contract/membership_codec.h"
 #include "group/replica/log_reader.h"

@@ -1,11 +1,11 @@
-#include "ranges/service/recovery/local_copies.h"
+#include "ranges/service/local/local_copies.h"
 
 #include <algorithm>
 #include <iterator>
 #include <utility>
 
 #include "group/state_machine/record_space.h"
-#include "ranges/service/local_ranges.h"
+#include "ranges/service/local/local_ranges.h"
 
 namespace quorate::ranges {
 namespace {

@@ -1,4 +1,4 @@
-#include "ranges/service/recovery/unsafe_recovery.h"
+#include "ranges/service/unsafe_recovery.h"
 
 #include <algorithm>
 #include <iterator>

@@ -6,7 +6,7 @@
 
 #include <map>
 
-#include "ranges/service/local_range.h"
+#include "ranges/service/local/local_range.h"
 
 namespace quorate::ranges {
 

@@ -8,7 +8,7 @@
 #include <map>
 #include <set>
 
-#include "ranges/service/local_range.h"
+#include "ranges/service/local/local_range.h"
 
 namespace quorate::ranges {
 

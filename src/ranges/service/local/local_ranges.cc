@@ -1,4 +1,4 @@
-#include "ranges/service/local_ranges.h"
+#include "ranges/service/local/local_ranges.h"
 
 #include <algorithm>
 #include <iterator>

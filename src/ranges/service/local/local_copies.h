@@ -18,7 +18,7 @@
 #include <vector>
 
 #include "ranges/range_table/range_table.h"
-#include "ranges/service/recovery/log_replay.h"
+#include "ranges/service/local/log_replay.h"
 
 namespace quorate::ranges {
 

@@ -10,7 +10,7 @@
 
 #include "group/host/host.h"
 #include "node/replicas/replica_set.h"
-#include "ranges/service/key_space_context.h"
+#include "ranges/service/local/key_space_context.h"
 #include "ranges/store/range_state_machine.h"
 
 namespace quorate::ranges {

@@ -7,10 +7,13 @@
 
 #include "env/timer.h"
 #include "node/node.h"
-#include "ranges/service/key_space.h"
+#include "ranges/service/local/key_space_counts.h"
+#include "ranges/service/policy/options.h"
 #include "service/pending_calls.h"
 
 namespace quorate::ranges {
+
+class KeySpaceExtension;
 
 using service::CallStatus;
 

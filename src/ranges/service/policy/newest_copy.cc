@@ -1,4 +1,4 @@
-#include "ranges/service/recovery/newest_copy.h"
+#include "ranges/service/policy/newest_copy.h"
 
 #include <algorithm>
 #include <map>

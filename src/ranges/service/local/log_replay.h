@@ -8,8 +8,8 @@
 #include <cstdint>
 #include <vector>
 
-#include "ranges/service/local_range.h"
-#include "ranges/service/recovery/newest_copy.h"
+#include "ranges/service/local/local_range.h"
+#include "ranges/service/policy/newest_copy.h"
 
 namespace quorate::ranges {
 
