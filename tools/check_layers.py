@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Checks the tree against tools/layers.toml. Rejects includes that it does not allow, cycles between folders, protocol names
-in folders that serve all, and what breaks one of the three rules of the tree:
+"""Checks the tree against tools/layers.toml. Rejects includes that it does not allow, cycles between folders (subfolders
+included), protocol names in folders that serve all, and what breaks one of the three rules of the tree:
 
 1. The platform and the server include no product, and no product includes another.
 2. Inside a product, no folder includes a higher layer. Pure folders include only pure ones.
@@ -76,7 +76,7 @@ class Layers:
         self.limits = rules.get("limits")
         self.namespaces = rules.get("namespaces")
         self.violations = []
-        self.edges = {}
+        self.edges = {}  # directory -> included directory -> the place of one such include
 
     def check(self):
         self.check_rules()
@@ -92,7 +92,8 @@ class Layers:
             self.check_sizes()
         cycle = find_cycle(self.edges)
         if cycle:
-            self.violations.append(f"cycle between folders: {' -> '.join(cycle)}")
+            places = ", ".join(self.edges[source][target] for source, target in zip(cycle, cycle[1:]))
+            self.violations.append(f"cycle between folders: {' -> '.join(cycle)} ({places})")
         return self.violations
 
     def check_rules(self):
@@ -155,7 +156,8 @@ class Layers:
 
     def check_file(self, path):
         relative = path.relative_to(self.root)
-        folder = self.folder_of(relative.parent.as_posix().removeprefix("src/"))
+        directory = relative.parent.as_posix().removeprefix("src/")
+        folder = self.folder_of(directory)
         if folder not in self.folders:
             self.violations.append(f"{relative}: folder {folder} has no entry in tools/layers.toml")
             return
@@ -166,7 +168,7 @@ class Layers:
             where = f"{relative}:{number}"
             include = INCLUDE.match(line)
             if include and include.group(1) == '"':
-                self.check_own(where, folder, is_test, include.group(2))
+                self.check_own(where, directory, is_test, include.group(2))
             elif include:
                 self.check_external(where, folder, is_test, include.group(2))
             elif self.folders[folder].get("pure") and not is_test:
@@ -192,16 +194,20 @@ class Layers:
                 self.violations.append(f"{path.relative_to(self.root)}:{number}: {name.group(0)} in a folder that serves "
                                        "every protocol: say what holds of which, not who")
 
-    def check_own(self, where, folder, is_test, target):
+    def check_own(self, where, directory, is_test, target):
+        folder = self.folder_of(directory)
         if target.endswith(".pb.h") or target.startswith("quorate/"):
             self.check_external(where, folder, is_test, target)
             return
         if folder.startswith("apps/") and (self.root / folder / target).is_file():
-            return  # an application's own headers stand beside it
-        if not (self.root / "src" / target).is_file() and not (target.startswith("tests/") and (self.root / target).is_file()):
+            target = f"{folder}/{target}"  # an application's own headers stand beside it
+        elif not (self.root / "src" / target).is_file() and not (target.startswith("tests/") and (self.root / target).is_file()):
             self.violations.append(f'{where}: "{target}" is no file under src/ (includes are written from there)')
             return
-        included = self.folder_of(pathlib.PurePosixPath(target).parent.as_posix())
+        included_directory = pathlib.PurePosixPath(target).parent.as_posix()
+        included = self.folder_of(included_directory)
+        if included_directory != directory and not is_test:
+            self.edges.setdefault(directory, {}).setdefault(included_directory, where)
         if TEST_FILE.search(target) and not is_test:
             self.violations.append(f"{where}: {target} is for tests only")
         if included == folder:
@@ -211,7 +217,6 @@ class Layers:
             if included not in rule["may"] + rule.get("test", []):
                 self.violations.append(f"{where}: a test of {folder} may not include {included} ({target})")
             return
-        self.edges.setdefault(folder, set()).add(included)
         if included not in rule["may"]:
             self.violations.append(f"{where}: {folder} may not include {included} ({target})")
 

@@ -10,9 +10,9 @@ RULES = {
     "folder": {
         "base": {"pure": True, "may": []},
         "log": {"pure": True, "may": ["base"], "test": ["wire"]},
-        "wire": {"may": ["base"], "subfolders": ["frames"]},
+        "wire": {"may": ["base"], "subfolders": ["frames", "text"]},
         "server": {"may": ["base", "log", "wire"]},
-        "apps/node": {"may": ["server"]},
+        "apps/node": {"may": ["server"], "subfolders": ["status"]},
     },
     "pure": {"headers": ["thread"], "names": ["steady_clock"]},
     "external": [
@@ -68,7 +68,22 @@ class CheckLayers(unittest.TestCase):
     def test_rejects_a_cycle(self):
         found = violations({"src/base/up.h": '#include "log/b.h"\n'})
         self.assertEqual(len(found), 2, found)
-        self.assertIn("cycle between folders: base -> log -> base", found)
+        self.assertIn("cycle between folders: base -> log -> base (src/base/up.h:1, src/log/b.h:1)", found)
+
+    def test_rejects_a_cycle_between_a_folder_and_its_subfolder(self):
+        self.one({"src/wire/frames/f.cc": '#include "wire/w.h"\n'}, "wire -> wire/frames -> wire", "src/wire/frames/f.cc:1")
+
+    def test_rejects_a_cycle_between_subfolders(self):
+        one_way = {"src/wire/text/t.h": '#include "wire/frames/f.h"\n#include "wire/w.h"\n'}
+        self.assertEqual(violations(one_way), [])
+        self.one(one_way | {"src/wire/w.h": "", "src/wire/frames/f.cc": '#include "wire/text/t.h"\n'}, "wire/frames -> wire/text -> wire/frames")
+
+    def test_rejects_a_cycle_in_a_program(self):
+        files = {"apps/node/status/s.h": '#include "own.h"\n', "apps/node/main.cc": '#include "status/s.h"\n'}
+        self.one(files, "apps/node -> apps/node/status -> apps/node")
+
+    def test_a_test_closes_no_cycle(self):
+        self.assertEqual(violations({"src/wire/frames/f_test.cc": '#include "wire/w.h"\n'}), [])
 
     def test_rejects_rules_that_allow_a_cycle(self):
         folders = RULES["folder"] | {"base": {"pure": True, "may": ["log"]}}
