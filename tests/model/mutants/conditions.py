@@ -9,6 +9,7 @@ import re
 
 COMMENT_OR_LITERAL = re.compile(r"""//[^\n]*|/\*.*?\*/|R"(\w*)\(.*?\)\1"|"(?:\\.|[^"\\])*"|(?<!\w)'(?:\\.|[^'\\])*'""", re.S)
 LOGICAL = re.compile(r"\s(&&|\|\|)\s")
+EXIT = re.compile(r"\)\s+(\{\s+)?(return|continue|break)\b")
 ORDER = re.compile(r"\s([<>]=?)\s")
 
 
@@ -31,15 +32,16 @@ class Mutant:
     def __str__(self):
         return f"{self.name} {self.path}:{self.line}: `{self.operand}` -> {self.change}"
 
-    def replacement(self, text):
-        """The operand with its run-time switch (mutant.h)."""
-        operand, switch = text[self.start:self.end], f'<0x{self.name}>("{self.name}"'
+    def edits(self, text):
+        """Yields (offset, characters to remove, text to insert), which put the operand into its run-time switch (mutant.h)."""
+        switch = f'<0x{self.name}>("{self.name}"'
         if self.change in ("true", "false"):
-            return f"::quorate::mutants::choose{switch}, static_cast<bool>({operand}), {self.change})"
-        order = ORDER.search(top_level(blanked(operand)))
-        sides = [operand[:order.start()], operand[order.end():]]
-        low, high = sides if "<" in order[1] else reversed(sides)
-        return f"::quorate::mutants::compare{switch}, ({low}), ({high}), {str('=' not in order[1]).lower()})"
+            yield self.start, 0, f"::quorate::mutants::choose{switch}, {self.change}, static_cast<bool>("
+        else:
+            order = ORDER.search(top_level(blanked(text[self.start:self.end])))
+            yield self.start, 0, f'::quorate::mutants::compare{switch}, "{order[1]}", ('
+            yield self.start + order.start(1), len(order[1]), "), ("
+        yield self.end, 0, "))"
 
 
 def blanked(text):
@@ -59,22 +61,38 @@ def top_level(code):
     return "".join(result)
 
 
+def start_of_ternary(code, end):
+    """The offset at which the condition before a question mark begins."""
+    depth = 0
+    for start in range(end, 0, -1):
+        is_after_separator = re.search(r"([,;]|\s[-+|]?=\s|[?:]\s|\}\n|\breturn )\Z", code[max(0, start - 8):start])
+        if depth == 0 and (is_after_separator or code[start - 1] in "([{"):
+            return start
+        depth += (code[start - 1] in ")]}") - (code[start - 1] in "([{")
+
+
 def conditions(code):
-    """The offsets of the conditions of `if`, and of the results of `return` that are comparisons or logical expressions."""
-    for found in re.finditer(r"\b(if \(|return )", code):
+    """Yields (start, end, is_guard) for each `if`, `while` and `?:`, and each logical expression that is returned or assigned.
+
+    A guard is a condition under which something is done, as opposed to an early exit.
+    """
+    for found in re.finditer(r"\b(if|while) \(|\breturn |\s=\s", code):
         start = found.end()
         flat = top_level(code[start:start + 2000])
-        if found[1] == "return ":
+        if not found[1]:
             flat = flat.partition(";")[0]
             if not LOGICAL.search(flat) and not ORDER.search(flat):
                 continue
         skipped = flat.rfind(";") + 1  # an init-statement
-        if not re.search(r"\s[=?]\s|,", flat[skipped:]):
-            yield start + skipped, start + len(flat)
+        if not re.search(r"\s[=?]\s|,", flat[skipped:]) and flat != "true":
+            end = start + len(flat)
+            yield start + skipped, end, found[1] == "if" and not EXIT.match(code, end)
+    for found in re.finditer(r"(?<!>)\s\?\s(?!_)", code):  # not a type trait, and not a choice between texts
+        yield start_of_ternary(code, found.start()), found.start(), True
 
 
-def mistakes(code, start, end, forced="false"):
-    """Yields (start, end, change). An operand of && or || is forgotten, a whole condition never holds, or a bound is off by one."""
+def mistakes(code, start, end, forced):
+    """Yields (start, end, change). An operand of && or || is forgotten, a whole condition is constant, or a bound is off by one."""
     start, end = end - len(code[start:end].lstrip()), start + len(code[start:end].rstrip())
     flat = top_level(code[start:end])
     if re.fullmatch(r"\(_*\)", flat):
@@ -84,11 +102,9 @@ def mistakes(code, start, end, forced="false"):
         cuts = [found.start(1) for found in LOGICAL.finditer(flat) if found[1] == operator]
         if cuts:
             for first, last in zip([-2, *cuts], [*cuts, len(flat)]):
-                yield from mistakes(code, start + first + 2, start + last, neutral)
+                yield from mistakes(code, start + first + 2, start + last, [neutral])
             return
-    if "QUORATE_INJECTED_BUG" in code[start:end]:
-        return
-    yield start, end, forced
+    yield from ((start, end, value) for value in forced)
     if (order := ORDER.search(flat)) and not re.search(r"\s[=!]=\s", flat):
         yield start, end, order[1][0] + ("" if "=" in order[1] else "=")
 
@@ -96,10 +112,8 @@ def mistakes(code, start, end, forced="false"):
 def mutants_of(path, text):
     """All mutants of a source. Two of them may overlap."""
     code, found = blanked(text), []
-    for condition in conditions(code):
-        if re.search(r"\bconstexpr\b[^;{}]*\) (const )?\{[^}]*$", code[max(0, condition[0] - 600):condition[0]]):
-            continue
-        for start, end, change in mistakes(code, *condition):
+    for first, last, is_guard in conditions(code):
+        for start, end, change in mistakes(code, first, last, ["false", "true"] if is_guard else ["false"]):
             operand = " ".join(text[start:end].split())
             equal = sum(other.operand == operand and other.change == change for other in found)
             found.append(Mutant(path, text.count("\n", 0, start) + 1, start, end, operand, change, equal))
@@ -107,7 +121,8 @@ def mutants_of(path, text):
 
 
 def mutated(text, mutants):
-    """The source with these mutants, which must not overlap."""
-    for mutant in sorted(mutants, key=lambda mutant: -mutant.start):
-        text = text[:mutant.start] + mutant.replacement(text) + text[mutant.end:]
+    """The source with these mutants. Of two that begin at the same offset, the longer one is outside, and a comparison is inside."""
+    inner_first = sorted(mutants, key=lambda mutant: (mutant.end, mutant.change in ("true", "false")))
+    for offset, removed, inserted in sorted((edit for mutant in inner_first for edit in mutant.edits(text)), key=lambda edit: -edit[0]):
+        text = text[:offset] + inserted + text[offset + removed:]
     return text

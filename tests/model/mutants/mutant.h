@@ -12,27 +12,36 @@
 
 namespace quorate::mutants {
 
-/// The value of a condition: `mutated` if this mutant is active, otherwise `original`.
-template <unsigned kId>
-bool choose(const char* name, bool original, bool mutated) {
-  if (original == mutated) return original;
-  static const bool is_active = [name] {
-    if (const char* const active = std::getenv("QUORATE_MUTANT")) return std::strcmp(active, name) == 0;
-    if (const char* const path = std::getenv("QUORATE_MUTANTS_REACHED")) {
-      std::FILE* const file = std::fopen(path, "a");
-      if (file == nullptr || std::fputs(name, file) < 0 || std::fclose(file) != 0) std::abort();
-    }
-    return false;
-  }();
-  return is_active ? mutated : original;
+[[gnu::noinline]] inline bool report_reached(const char* name) {
+  if (const char* const active = std::getenv("QUORATE_MUTANT")) return std::strcmp(active, name) == 0;
+  if (const char* const path = std::getenv("QUORATE_MUTANTS_REACHED")) {
+    std::FILE* const file = std::fopen(path, "a");
+    if (file == nullptr || std::fputs(name, file) < 0 || std::fclose(file) != 0) std::abort();
+  }
+  return false;
 }
 
-/// `low < high` if `is_strict`, otherwise `low <= high`. The mutant is the other one.
 template <unsigned kId>
-bool compare(const char* name, const auto& low, const auto& high, bool is_strict) {
-  const bool less = low < high;
-  const bool at_most = !(high < low);
-  return is_strict ? choose<kId>(name, less, at_most) : choose<kId>(name, at_most, less);
+[[gnu::noinline]] bool is_active(const char* name) {
+  static const bool answer = report_reached(name);
+  return answer;
+}
+
+/// The value of a condition: `mutated` if this mutant is active, otherwise `original`.
+template <unsigned kId>
+constexpr bool choose(const char* name, bool mutated, bool original) {
+  if consteval {
+    return original;
+  }
+  return original != mutated && is_active<kId>(name) ? mutated : original;
+}
+
+/// Compares with `order`, which is one of <, <=, > and >=. The mutant differs if both sides are equal.
+template <unsigned kId>
+constexpr bool compare(const char* name, const char* order, const auto& left, const auto& right) {
+  if (left < right) return order[0] == '<';
+  if (right < left) return order[0] == '>';
+  return choose<kId>(name, order[1] != '=', order[1] == '=');
 }
 
 }  // namespace quorate::mutants
