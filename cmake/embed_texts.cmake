@@ -2,7 +2,7 @@
 string(REGEX REPLACE "::?[^:]*$" "" namespace "quorate::${FUNCTION}")
 string(REGEX REPLACE "^.*::" "" function "${FUNCTION}")
 set(code "#include \"base/embedded_text.h\"\n\nnamespace ${namespace} {\n\n")
-string(APPEND code "std::span<const EmbeddedText> ${function}() {\n  using namespace std::string_view_literals;\n  static constexpr EmbeddedText kTexts[] = {\n")
+string(APPEND code "std::span<const EmbeddedText> ${function}() {  // NOLINT(*-function-size)\n  using namespace std::string_view_literals;\n  static constexpr EmbeddedText kTexts[] = {\n")
 foreach(file IN LISTS FILES)
   get_filename_component(stem ${file} NAME_WE)
   get_filename_component(folder ${file} DIRECTORY)

@@ -245,7 +245,7 @@ void EngineWriter::discard_logs() {
 }
 
 void EngineWriter::fail(const Error& reason) {
-  const Error copy = reason;
+  const Error copy = reason;  // NOLINT(performance-*): the calls below may destroy the original
   stop();
   failed_(copy);
 }

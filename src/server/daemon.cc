@@ -70,6 +70,37 @@ Status record_forced_start(env::FileSystem& files, ClusterId cluster) {
   return files.sync_directory("");
 }
 
+/// True if --force-new-cluster is left over from an earlier start. Logs why.
+Result<bool> ignores_force_flag(const ServerOptions& options, NodeResources& resources, bool had_data, EventLog& log) {
+  const bool is_forced = options.member.force_new_cluster;
+  const Result<bool> is_repeated = repeats_forced_start(*resources.files, resources.directory->cluster(), is_forced);
+  QUORATE_TRY(is_repeated);
+  if (*is_repeated) {
+    // Members may have been added since the last forced start, and forcing a new cluster again would drop them.
+    log.warn("--force-new-cluster is ignored because the previous start already used it",
+             {{"next", "remove the flag; to force a new cluster again, delete '" + options.member.data_dir + "/" +
+                           std::string(kForcedStartFile) + "' and restart with the flag"}});
+  } else if (is_forced && !had_data) {
+    // The flag is left over from a former cluster, and must not split this one at a later start either.
+    QUORATE_TRY(record_forced_start(*resources.files, resources.directory->cluster()));
+    log.warn("--force-new-cluster is ignored because this member has no data", {{"next", "remove the flag"}});
+  }
+  return *is_repeated || (is_forced && !had_data);
+}
+
+void warn_of_new_cluster(const ServerOptions& options, ClusterId cluster, bool has_forcing_line, EventLog& log) {
+  const bool is_forced = options.member.force_new_cluster;
+  log.warn(is_forced || has_forcing_line ? "--force-new-cluster: this is now the only member"
+                                         : "zoo.cfg lists no other server: this is now the only member",
+           {{"cluster", hex(cluster.value())},
+            {"means", "the cluster has a new ID, so the former members reject this member"},
+            {"next", has_forcing_line ? "remove the line from the members file; empty servers now join by themselves"
+                     : is_forced
+                         ? "remove the flag; a former member can rejoin only with an empty data directory"
+                         : "no action needed; to rejoin the other servers, restore their zoo.cfg entries and delete '" +
+                               options.member.data_dir + "'"}});
+}
+
 }  // namespace
 
 // ---- start ----------------------------------------------------------------------------------------------
@@ -108,23 +139,11 @@ Result<std::unique_ptr<Daemon>> Daemon::open(const ServerOptions& options, std::
     log.warn("this member rejoins; its quarantined data was moved to a subdirectory of the data directory");
   }
   const bool is_forced = options.member.force_new_cluster;
-  const Result<bool> is_repeated = repeats_forced_start(*resources->files, resources->directory->cluster(), is_forced);
-  QUORATE_TRY(is_repeated);
-  if (*is_repeated) {
-    // Members may have been added since the last forced start, and forcing a new cluster again would drop them.
-    forces_new_cluster = false;
-    log.warn("--force-new-cluster is ignored because the previous start already used it",
-             {{"next", "remove the flag; to force a new cluster again, delete '" + options.member.data_dir + "/" +
-                           std::string(kForcedStartFile) + "' and restart with the flag"}});
-  } else if (is_forced && !had_data) {
-    // The flag is left over from a former cluster, and must not split this one at a later start either.
-    forces_new_cluster = false;
-    QUORATE_TRY(record_forced_start(*resources->files, resources->directory->cluster()));
-    log.warn("--force-new-cluster is ignored because this member has no data", {{"next", "remove the flag"}});
-  }
+  const Result<bool> ignores_flag = ignores_force_flag(options, *resources, had_data, log);
+  QUORATE_TRY(ignores_flag);
   const bool has_forcing_line =
       had_data && is_forced_by_file(options, resources->directory->cluster(), resources->directory->data_dir_id(), log);
-  forces_new_cluster = forces_new_cluster || has_forcing_line;
+  forces_new_cluster = (forces_new_cluster && !*ignores_flag) || has_forcing_line;
   if (forces_new_cluster) {
     identity->cluster = ClusterId(posix::SystemEntropy().between(1, UINT64_MAX - 1));
   }
@@ -165,16 +184,7 @@ Result<std::unique_ptr<Daemon>> Daemon::open(const ServerOptions& options, std::
   // Store the new cluster id last, so that the node can still rejoin its former peers if a step above fails.
   if (forces_new_cluster) {
     QUORATE_TRY(daemon->resources_.directory->change_cluster(identity->cluster));
-    log.warn(
-        is_forced || has_forcing_line ? "--force-new-cluster: this is now the only member"
-                                      : "zoo.cfg lists no other server: this is now the only member",
-        {{"cluster", hex(identity->cluster.value())},
-         {"means", "the cluster has a new ID, so the former members reject this member"},
-         {"next", has_forcing_line ? "remove the line from the members file; empty servers now join by themselves"
-                  : is_forced
-                      ? "remove the flag; a former member can rejoin only with an empty data directory"
-                      : "no action needed; to rejoin the other servers, restore their zoo.cfg entries and delete '" +
-                            options.member.data_dir + "'"}});
+    warn_of_new_cluster(options, identity->cluster, has_forcing_line, log);
   }
   QUORATE_TRY(daemon->node_->start());
   log.info("listening",

@@ -43,7 +43,7 @@ Request* RequestTable::add(RequestKind kind, Buffer bytes, Instant began, Instan
   }
   std::uint32_t slot = free_;
   if (slot != 0) {
-    free_ = slots_[slot].next;
+    free_ = slots_[slot].next_;
   } else {
     slot = static_cast<std::uint32_t>(slots_.size());
     if (slot >= (1U << kSlotBits) - 1) {
@@ -52,7 +52,7 @@ Request* RequestTable::add(RequestKind kind, Buffer bytes, Instant began, Instan
     slots_.emplace_back();
   }
   Request& request = slots_[slot];
-  request.next = 0;  // everything else has its default value: see release()
+  request.next_ = 0;  // everything else has its default value: see release()
   request.number = ++sequence_ << kSlotBits | slot;
   request.kind = kind;
   request.stage = Stage::waiting;
@@ -111,7 +111,7 @@ void RequestTable::release(Request& request) {
   bytes_ -= request.bytes.size();
   release_bytes(request.bytes.size() + sizeof(Request));
   request = Request{};
-  request.next = free_;
+  request.next_ = free_;
   free_ = slot;
 }
 
@@ -131,11 +131,11 @@ void RequestTable::link(std::uint32_t slot) {
     checked_until_ = tick;
   }
   const auto bucket = static_cast<std::uint32_t>(static_cast<std::uint64_t>(tick) % kBuckets);
-  request.bucket = bucket + 1;
-  request.previous = 0;
-  request.next = buckets_[bucket];
-  if (request.next != 0) {
-    slots_[request.next].previous = slot;
+  request.bucket_ = bucket + 1;
+  request.previous_ = 0;
+  request.next_ = buckets_[bucket];
+  if (request.next_ != 0) {
+    slots_[request.next_].previous_ = slot;
   }
   buckets_[bucket] = slot;
   if (timed_ == 0) {
@@ -147,18 +147,18 @@ void RequestTable::link(std::uint32_t slot) {
 
 void RequestTable::unlink(std::uint32_t slot) {
   Request& request = slots_[slot];
-  if (request.bucket == 0) {
+  if (request.bucket_ == 0) {
     return;
   }
-  if (request.previous != 0) {
-    slots_[request.previous].next = request.next;
+  if (request.previous_ != 0) {
+    slots_[request.previous_].next_ = request.next_;
   } else {
-    buckets_[request.bucket - 1] = request.next;
+    buckets_[request.bucket_ - 1] = request.next_;
   }
-  if (request.next != 0) {
-    slots_[request.next].previous = request.previous;
+  if (request.next_ != 0) {
+    slots_[request.next_].previous_ = request.previous_;
   }
-  request.bucket = 0;
+  request.bucket_ = 0;
   --timed_;
 }
 
@@ -168,7 +168,7 @@ void RequestTable::take_due(Instant now, std::vector<Ticket>& due) {
   for (std::int64_t i = 0; i < rounds && timed_ > 0; ++i) {
     const std::size_t first = due.size();
     const auto bucket = static_cast<std::uint64_t>(checked_until_ + i) % kBuckets;
-    for (std::uint32_t slot = buckets_[bucket]; slot != 0; slot = slots_[slot].next) {
+    for (std::uint32_t slot = buckets_[bucket]; slot != 0; slot = slots_[slot].next_) {
       if (tick_of(slots_[slot].deadline) < until) {
         due.push_back(slots_[slot].number);
       }

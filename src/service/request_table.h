@@ -91,9 +91,9 @@ struct Request {
 
  private:
   friend class RequestTable;
-  std::uint32_t next = 0;  ///< next slot in its bucket, or in the list of free slots; 0: none
-  std::uint32_t previous = 0;
-  std::uint32_t bucket = 0;  ///< index of the request's deadline bucket, plus one; 0: none
+  std::uint32_t next_ = 0;  ///< next slot in its bucket, or in the list of free slots; 0: none
+  std::uint32_t previous_ = 0;
+  std::uint32_t bucket_ = 0;  ///< index of the request's deadline bucket, plus one; 0: none
 };
 
 class RequestTable {

@@ -48,8 +48,7 @@ class LeaderBasedCore : public Core {
 
   LeaderBasedCore(const CoreConfig& config, PersistedState& state)
       : config_(config),
-        memberships_(state.membership.voters.empty() ? config.initial_membership : std::move(state.membership),
-                     state.discarded),
+        memberships_(state.membership.voters.empty() ? config.initial_membership : state.membership, state.discarded),
         uncertain_tail_(state.uncertain_tail) {}
 
   // ---- inputs that every protocol handles alike

@@ -15,7 +15,7 @@ using namespace consensus;  // NOLINT(google-build-using-namespace): these files
 
 PaxosCore::PaxosCore(const CoreConfig& config, PersistedState&& state)
     : config_(config),
-      membership_(state.membership.voters.empty() ? config.initial_membership : std::move(state.membership)),
+      membership_(state.membership.voters.empty() ? config.initial_membership : state.membership),
       uncertain_tail_(state.uncertain_tail),
       loss_(state.loss) {
   QUORATE_ASSERT(config_.quorum_sizes.fit(voters().size()), "the quorums of the two phases share a voter (P-12)",

@@ -23,8 +23,8 @@
 
 namespace quorate::paxos {
 
-inline constexpr std::size_t kMaxCellBytes = 4096;            ///< longest name of a cell; a name must not be empty
-inline constexpr std::size_t kMaxValueBytes = 1536U * 1024U;  ///< largest value; a value may be empty
+inline constexpr std::size_t kMaxCellBytes = 4096;          ///< longest name of a cell; a name must not be empty
+inline constexpr std::size_t kMaxValueBytes = 1536 * 1024;  ///< largest value; a value may be empty
 
 /// Phase 1a: asks an acceptor to promise `ballot` for this cell.
 struct Prepare {

@@ -72,7 +72,7 @@ void GatewayCall::read_from(rpc::WebSocket& socket) {
 
 bool GatewayCall::take_body_from_socket() {
   std::optional<std::string> message = socket_->take_message();
-  request_.body = std::move(message).value_or(std::string());
+  request_.body = message ? std::move(*message) : std::string();
   rest_ = request_.body;
   return message.has_value();
 }

@@ -1,5 +1,6 @@
 #include "etcd/hosting/metrics.h"
 
+#include <cmath>
 #include <utility>
 
 #include "base/text.h"
@@ -168,7 +169,7 @@ void add_apply_times(server::Metrics& metrics, const EtcdMetricSources& sources,
                     server::kNsPerMillisecond);
   metrics.gauge("etcd_debugging_mvcc_db_compaction_last",
                 "The unix time of the last db compaction. Resets to 0 on start.",
-                static_cast<double>(stats.last_compaction_ms / 1000));
+                std::floor(static_cast<double>(stats.last_compaction_ms) / 1000));
 }
 
 void add_leases_and_watches(server::Metrics& metrics, const EtcdMetricSources& sources, const KvStats& stats) {

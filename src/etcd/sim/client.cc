@@ -174,7 +174,7 @@ void Client::choose_lease_operation(Operation& op) {
   op.key = "lease";  // not a real key; it only labels the operation in the history
   if (lease == 0) {
     op.kind = OperationKind::lease_grant;
-    op.argument = static_cast<std::int64_t>(number_ * 1'000'000 + sequence_ + 1);
+    op.argument = static_cast<std::int64_t>(std::uint64_t{number_} * 1'000'000 + sequence_ + 1);
     lease = op.argument;
     return;
   }

@@ -477,7 +477,7 @@ void HostImpl::on_fatal(const Error& reason) {
   }
   stop_replicas();
   node_.traces.trace({"group.host_stopped"});
-  const Error copy = reason;
+  const Error copy = reason;  // NOLINT(performance-*): the calls below may destroy the original
   events_.on_stopped(copy);
 }
 

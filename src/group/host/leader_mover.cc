@@ -31,7 +31,7 @@ void LeaderMover::tick() {
   ++now_;
   std::erase_if(chosen_, [this](const auto& one) { return one.second.second <= now_; });
   std::erase_if(avoided_until_, [this](const auto& one) { return one.second <= now_; });
-  pause_ticks_ = now_ < pause_began_ + 2 * pause_ticks_ ? pause_ticks_ : 0;
+  pause_ticks_ = now_ < pause_began_ + std::uint64_t{2} * pause_ticks_ ? pause_ticks_ : 0;
   std::erase_if(led_, [this](const auto& one) { return groups_.find(one.first) == nullptr; });
   const peer::Gossip own = node_.mesh->own_gossip();
   if (has_differences(own)) {

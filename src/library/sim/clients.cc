@@ -101,9 +101,10 @@ void Clients::act(std::uint64_t) {
   if (cluster_.now() >= end_) {
     return;
   }
-  cluster_.schedule(cluster_.election_timeout() *
-                        static_cast<int>(random_.between(0, 100 * std::min(supervisor_.plan().groups, 2U))) / 400,
-                    Callback<>::to<&Clients::act>(this));
+  cluster_.schedule(
+      cluster_.election_timeout() *
+          static_cast<int>(random_.between(0, std::uint64_t{100} * std::min(supervisor_.plan().groups, 2U))) / 400,
+      Callback<>::to<&Clients::act>(this));
   Server* const server = cluster_.any_server<Server>(random_);
   for (std::uint64_t left = random_.between(1, 4); left > 0; --left) {
     if (server != nullptr && server->has_group(group_) && calls_.size() < kMaxOpenCalls) {

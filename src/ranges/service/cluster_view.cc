@@ -231,7 +231,7 @@ void ClusterView::add_condition(NodeView& view) const {
   // A preferred node that keeps failing gets its ranges back no sooner than its other groups.
   const std::uint32_t penalty = conditions.move_penalty(group::MoveReason::priority);
   if (penalty > 0 && condition.leader_priority > conditions.own().leader_priority &&
-      conditions.ticks_linked_to(view.id) < group::kTicksOfAReason * group::back_off_of(penalty) &&
+      conditions.ticks_linked_to(view.id) < std::int64_t{group::kTicksOfAReason} * group::back_off_of(penalty) &&
       std::ranges::none_of(reported_, is_led_there)) {
     view.leader_rank = std::min<std::uint64_t>(view.leader_rank, 2);
   }

@@ -17,9 +17,9 @@ namespace {
 
 /// An interval of the user's keys, encoded and clamped to the range.
 env::Selection::Interval cut_to(const Descriptor& range, const Buffer& from, const Buffer& to) {
-  std::string end = mvcc::encode_bound(to.view());
+  const std::string end = mvcc::encode_bound(to.view());
   return {std::max(mvcc::encode_bound(from.view()), range.start),
-          !end.empty() && (range.end.empty() || end < range.end) ? std::move(end) : range.end};
+          !end.empty() && (range.end.empty() || end < range.end) ? end : range.end};
 }
 
 std::unique_ptr<env::RecordCursor> open_get(const mvcc::Get& get, const RangeRecords& records) {

@@ -375,7 +375,6 @@ void MemberChanger::on_confirmed(Request& request) {
 }
 
 void MemberChanger::respond_to_finished() {
-  using Kind = MemberChange::Kind;
   std::erase_if(done_, [this](Ticket number) {
     Request* request = context_.requests.find_waiting(number);
     if (request == nullptr) {
@@ -383,8 +382,9 @@ void MemberChanger::respond_to_finished() {
     }
     const std::optional<MemberChange> change = decode_member_change(request->bytes.view());
     QUORATE_ASSERT(change.has_value(), "the request was decoded when it arrived", number);
-    const bool changes_votes = change->kind == Kind::remove || change->kind == Kind::demote ||
-                               change->kind == Kind::promote || change->kind == Kind::set;
+    const bool changes_votes = change->kind == MemberChange::Kind::remove ||
+                               change->kind == MemberChange::Kind::demote ||
+                               change->kind == MemberChange::Kind::promote || change->kind == MemberChange::Kind::set;
     if (changes_votes && !have_groups_followed(request->began)) {
       return false;
     }

@@ -150,7 +150,8 @@ bool send(Tables& tables, std::uint32_t row, State& state) {
 /// Delivers one message or one write completion that has an effect. Returns false if there is none.
 bool let_messages_arrive(Tables& tables, State& state, std::vector<Action>& how) {
   std::vector<Action> actions;
-  for (std::uint8_t node = 0; node < tables.steps.model().bounds.nodes; ++node) {
+  const auto nodes = static_cast<std::uint8_t>(tables.steps.model().bounds.nodes);
+  for (std::uint8_t node = 0; node < nodes; ++node) {
     list_actions(tables, state, node, actions);
     for (const Action& action : actions) {
       State next = state;

@@ -180,7 +180,7 @@ void Playground::expand(std::string command) {
   } else if (verb == "settle") {
     settles_ = true;
   } else if (verb == "deliver") {
-    const std::string link = tokens[1];
+    const std::string& link = tokens[1];
     const auto waiting =
         static_cast<std::uint64_t>(std::ranges::count_if(own_cluster().network, [&](const scenarios::Packet& packet) {
           return name_of(packet.from) + "->" + name_of(packet.to) == link;

@@ -136,7 +136,8 @@ Result<std::optional<Buffer>> EtcdCommands::convert(const EtcdEntry& entry) {
   if (!fields.ok()) {
     return fail(ErrorCode::corrupt, "entry " + std::to_string(entry.index) + " of etcd's log is not readable");
   }
-  if (number >= kPut && number <= kLeaseRevoke && is_corrupt()) {
+  const bool is_about_versions = number >= kFirstOfVersions && number <= kLastOfVersions;
+  if (is_about_versions || (number >= kPut && number <= kLeaseRevoke && is_corrupt())) {
     return std::nullopt;
   }
   const bool no_space = has_alarm(wire::AlarmRequest::no_space);
@@ -159,9 +160,8 @@ Result<std::optional<Buffer>> EtcdCommands::convert(const EtcdEntry& entry) {
       if (!wire::read_request(request, lease)) {
         return cannot_convert(entry, "is not readable");
       }
-      return no_space ? std::nullopt
-                      : std::optional(
-                            allowed(store::CommandKind::lease_grant, request, static_cast<std::uint64_t>(lease.ttl)));
+      const auto ttl = static_cast<std::uint64_t>(lease.ttl);
+      return no_space ? std::nullopt : std::optional(allowed(store::CommandKind::lease_grant, request, ttl));
     }
     case kLeaseRevoke: return command(header.caller, store::CommandKind::lease_revoke, request);
     case kAlarm: {
@@ -190,9 +190,6 @@ Result<std::optional<Buffer>> EtcdCommands::convert(const EtcdEntry& entry) {
       case AuthConversion::Outcome::malformed: return cannot_convert(entry, "is not readable");
       case AuthConversion::Outcome::unknown: break;
     }
-  }
-  if (number >= kFirstOfVersions && number <= kLastOfVersions) {
-    return std::nullopt;
   }
   return cannot_convert(entry, "has the unknown request " + std::to_string(number));
 }

@@ -181,7 +181,7 @@ struct KeyIndex::Inner : Node {
     for (unsigned i = from; i < other.size; ++i) {
       children[size] = other.children[i];
       live[size] = other.live[i];
-      separators[size] = i == from ? std::move(separator) : std::move(other.separators[i]);
+      separators[size] = std::move(i == from ? separator : other.separators[i]);
       ++size;
     }
     other.size = from;

@@ -75,7 +75,7 @@ v1::Result<node::ClusterIdentity> Joiner::read_responses() const {
     }
   }
   if (found || as_initial_member_) {
-    return found ? std::move(*found) : *as_initial_member_;
+    return found ? *found : *as_initial_member_;
   }
   return v1::Error{v1::ErrorCode::not_done, "no member has accepted the join request: " + join(reasons, "; ")};
 }

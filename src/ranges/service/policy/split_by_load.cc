@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::uint32_t kSamplesPerPeriod = 16;
 constexpr std::uint32_t kHotPeriodsUntilSplit = 5;
-constexpr std::size_t kMaxSampledRequests = 4 * kSamplesPerPeriod * kHotPeriodsUntilSplit;
+constexpr std::size_t kMaxSampledRequests = std::size_t{4} * kSamplesPerPeriod * kHotPeriodsUntilSplit;
 
 bool halves(std::span<const std::string> sample, const std::string& key) {
   const auto left = static_cast<std::size_t>(std::ranges::count_if(sample, [&](const auto& one) { return one < key; }));
