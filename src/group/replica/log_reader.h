@@ -25,7 +25,7 @@ class LogReader {
 
   /// If the protocol allows gaps, this is the last entry before the first gap.
   [[nodiscard]] virtual EntryId last_entry() const = 0;
-  /// Describes a log in which any uncommitted slot may be stale, as with Multi-Paxos. Empty if the last entry
+  /// Describes a log in which any uncommitted slot may be stale. Empty if the last entry
   /// identifies the whole log.
   [[nodiscard]] virtual SlotTerms slot_terms() = 0;
   [[nodiscard]] virtual LogIndex last_discarded() const = 0;
