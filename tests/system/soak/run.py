@@ -39,7 +39,7 @@ def parse():
     parser.add_argument("--minutes", type=positive, default=60, help="duration of the load (60)")
     parser.add_argument("--rate", type=positive, default=100, help="steady writes per second; watches, leases and sessions scale with it (100)")
     parser.add_argument("--seed", type=int, default=1, help="decides the faults (1)")
-    parser.add_argument("--consensus", help="the protocol of the cluster, of those of `quorate protocols`")
+    parser.add_argument("--consensus", help="the protocol of the cluster, of those of `quorate protocol list`")
     parser.add_argument("--inject-leak", action="store_true", help="one member leaks memory and descriptors, so the run must fail")
     parser.add_argument("--output", type=pathlib.Path, metavar="DIR", default=ROOT / "build" / "soak" / time.strftime("%Y%m%d-%H%M%S"),
                         help="a new directory for samples, logs and data (build/soak/TIME)")
@@ -79,7 +79,7 @@ def soak(deployment, options):
 
 def check_data(deployment):
     deployment.recover(may_die=())
-    compare = [BINARY, "replicas", "compare", f"--endpoints={deployment.cluster.endpoints}"]
+    compare = [BINARY, "replica", "compare", f"--endpoints={deployment.cluster.endpoints}"]
     wait_for(lambda: subprocess.run(compare).returncode == 0, 120, "equal replicas")
     deployment.archiver.kill()
     deployment.repository.run("verify")
