@@ -115,5 +115,64 @@ TEST_F(StandbyTest, AnAbandonedStandbyNeverEnds) {
   EXPECT_EQ(world.put("a", "1").failure, Failure::standby);
 }
 
+TEST_F(StandbyTest, TheIndexOnlyMovesForward) {
+  put_entry(10, 10);
+  put_entry(10, 9);
+  EXPECT_EQ(world.store->revision(), 1);
+}
+
+TEST_F(StandbyTest, AnEntryIsEmptyOrChangesData) {
+  const Buffer alarm = World::command(CommandKind::alarm, wire::encode_request(wire::AlarmRequest{}).view());
+  EXPECT_EQ(run({.previous = 10, .index = 11, .payload = alarm.view()}).index, 10U);
+  EXPECT_EQ(run({.previous = 10, .index = 11, .payload = "?"}).index, 10U);
+  EXPECT_EQ(run({.previous = 10, .index = 11}).index, 11U);
+}
+
+TEST_F(StandbyTest, ACommandMustBeReadableAndReachAStandby) {
+  EXPECT_EQ(world.run(CommandKind::standby, "\xff").failure, Failure::malformed);
+  EXPECT_EQ(World().run(CommandKind::standby, encode_standby_command({.learner = kLearner})).failure,
+            Failure::malformed);
+}
+
+TEST_F(StandbyTest, OnlyChangesOfDataAreRefused) {
+  const auto run_auth = [this](auth::Operation operation) {
+    return world.run(CommandKind::auth, static_cast<char>(operation) + to_bytes(auth::encode_request({.name = "a"})));
+  };
+  EXPECT_EQ(world.revoke(1).failure, Failure::standby);
+  EXPECT_EQ(run_auth(auth::Operation::user_add).failure, Failure::standby);
+  EXPECT_NE(run_auth(auth::Operation::authenticate).failure, Failure::standby);
+  const wire::AlarmRequest alarm{wire::AlarmRequest::activate, 1, wire::AlarmRequest::no_space};
+  EXPECT_EQ(world.run(CommandKind::alarm, wire::encode_request(alarm).view()).failure, Failure::none);
+}
+
+TEST_F(StandbyTest, OnlyTheLearnersCorruptAlarmIsAFence) {
+  for (const Alarm alarm : {Alarm{1, wire::AlarmRequest::corrupt}, {kLearner, wire::AlarmRequest::no_space}, kFence}) {
+    set_alarms({});
+    EXPECT_EQ(set_alarms({alarm}).fence_index != 0, alarm == kFence);
+  }
+}
+
+TEST_F(StandbyTest, VerificationNeedsTheCurrentFenceAndAnEqualRevision) {
+  EXPECT_FALSE(run({.action = Action::verify, .index = 0, .revision = 1}).is_verified);
+  const std::uint64_t earlier = set_alarms({kFence}).index;
+  set_alarms({});
+  const std::uint64_t current = set_alarms({kFence}).index;
+  EXPECT_FALSE(run({.action = Action::verify, .index = earlier, .revision = 1}).is_verified);
+  EXPECT_FALSE(run({.action = Action::verify, .index = current, .revision = 2}).is_verified);
+  EXPECT_TRUE(run({.action = Action::verify, .index = current, .revision = 1}).is_verified);
+}
+
+TEST_F(StandbyTest, TheEndMustNameTheLastAppliedEntry) {
+  fence_and_verify();
+  EXPECT_EQ(run({.action = Action::end, .index = 10}).phase, Phase::following);
+  EXPECT_EQ(run({.action = Action::end, .index = 12}).phase, Phase::following);
+  EXPECT_EQ(run({.action = Action::end, .index = 11}).phase, Phase::ended);
+}
+
+TEST_F(StandbyTest, TheLagIsNeverNegative) {
+  EXPECT_EQ(run({.action = Action::heartbeat, .index = 13}).lag(), 3U);
+  EXPECT_EQ(run({.previous = 10, .index = 15}).lag(), 0U);
+}
+
 }  // namespace
 }  // namespace quorate::etcd::store::test

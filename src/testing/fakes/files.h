@@ -99,6 +99,9 @@ class TestFiles final : public env::FileSystem {
   [[nodiscard]] Status make_directory(std::string_view) override { return attempt(true); }
   [[nodiscard]] Status rename(std::string_view from, std::string_view to) override {
     QUORATE_TRY(attempt(true));
+    if (!disk_.files.contains(std::string(from))) {
+      return fail(ErrorCode::not_found, std::string(from));
+    }
     TestDisk::Content content = disk_.files.at(std::string(from));
     disk_.removed[std::string(from)] = content;
     disk_.files.erase(std::string(from));
@@ -132,6 +135,7 @@ class TestFiles final : public env::FileSystem {
     step();
     return {};
   }
+  [[nodiscard]] env::DiskSpace space(std::string_view) override { return reported_space; }
   /// Makes the same sequence of file operations as the real implementation, so that tests can crash between them.
   void prepare_async(std::string path, std::uint64_t size, Callback<Status> done) override {
     work_.push_back([this, path = std::move(path), size, done] { done(prepare(path, size)); });
@@ -151,6 +155,7 @@ class TestFiles final : public env::FileSystem {
 
   std::function<void()> on_step;
   TestFailure failure;
+  env::DiskSpace reported_space;
   std::uint64_t calls = 0;         ///< the number of calls so far that could have failed
   bool failed = false;             ///< the failure configured in `failure` has been injected
   bool lies_about_names = false;   ///< directory syncs do nothing
