@@ -43,6 +43,7 @@ rocksdb::Options make_rocksdb_options(const EngineOptions& options) {
   out.avoid_flush_during_shutdown = options.lose_unflushed_on_close;
   out.max_background_jobs = options.background_jobs;
   out.manifest_preallocation_size = std::min(out.manifest_preallocation_size, options.memtable_bytes);
+  out.max_manifest_file_size = 16U << 20;  // by default it grows to 1 GiB, all of which each start reads
   out.max_open_files = -1;
 
   out.write_buffer_size = options.memtable_bytes;
