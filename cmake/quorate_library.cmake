@@ -138,6 +138,7 @@ function(quorate_test name directory)
     target_compile_options(${name} PRIVATE -O1)
   else()
     target_compile_options(${name} PRIVATE -O0 -U_FORTIFY_SOURCE)
+    quorate_reuse_test_headers(${name})
   endif()
   add_test(NAME ${name} COMMAND ${name} WORKING_DIRECTORY ${directory})
   if(NOT CMAKE_CROSSCOMPILING) # an emulator is ten times slower
@@ -149,6 +150,22 @@ function(quorate_test name directory)
       set_tests_properties(${name} PROPERTIES TIMEOUT 300)
     endif()
   endif()
+endfunction()
+
+# quorate_reuse_test_headers(<target>): GoogleTest and the standard library are parsed once for all unoptimised tests.
+function(quorate_reuse_test_headers target)
+  if(NOT QUORATE_UNITY OR NOT CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+    return()
+  endif()
+  if(NOT TARGET quorate_test_headers)
+    file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/empty.cc CONTENT "")
+    add_executable(quorate_test_headers ${PROJECT_BINARY_DIR}/empty.cc)
+    target_link_libraries(quorate_test_headers PRIVATE ${QUORATE_TEST_LINK})
+    target_compile_options(quorate_test_headers PRIVATE ${QUORATE_WARNINGS} -O0 -U_FORTIFY_SOURCE)
+    target_precompile_headers(quorate_test_headers PRIVATE <gtest/gtest.h> <algorithm> <chrono> <deque> <expected> <ranges> <span>)
+  endif()
+  target_precompile_headers(${target} REUSE_FROM quorate_test_headers)
+  target_compile_options(${target} PRIVATE -Wno-error=invalid-pch) # with other flags, gcc parses the headers as usual
 endfunction()
 
 # quorate_unity(<target> <count>): compiles so many of the target's sources together (0: all), unless QUORATE_UNITY is off.
