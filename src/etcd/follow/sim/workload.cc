@@ -35,12 +35,7 @@ class FollowWorkload final : public Workload, private StoreEvents, private follo
       : cluster_(cluster),
         random_(random),
         discards_log_(random_.chance(1, 10)),
-        etcd_(cluster, random_.split("etcd"),
-              {.is_alone = random_.chance(1, 2),
-               .kept_entries = discards_log_ ? random_.between(50, 500) : 0,
-               .loss_percent = random_.between(0, 10),
-               .at_call = [this] { return maybe_crash(); },
-               .deliver = [this](follow::RaftMessage message) { deliver(std::move(message)); }}),
+        etcd_(make_etcd()),
         disk_(cluster.queue(), random_.split("disk")),
         calls_per_crash_(random_.between(10, 300)),
         removes_quorum_(random_.split("fence").chance(1, 2)),
@@ -117,6 +112,15 @@ class FollowWorkload final : public Workload, private StoreEvents, private follo
   AccessResult try_access(Server&, Access, bool) override { return AccessResult::not_promised; }
 
  private:
+  ModelEtcd make_etcd() {
+    ModelEtcd::Options options{.is_alone = random_.chance(1, 2),
+                               .kept_entries = discards_log_ ? random_.between(50, 500) : 0,
+                               .loss_percent = random_.between(0, 10),
+                               .at_call = [this] { return maybe_crash(); },
+                               .deliver = [this](follow::RaftMessage message) { deliver(std::move(message)); }};
+    return ModelEtcd(cluster_, random_.split("etcd"), std::move(options));
+  }
+
   // ---- the follower's process
 
   Status maybe_crash() {
