@@ -5,7 +5,6 @@
 #include <cstdio>
 #include <optional>
 #include <utility>
-#include <vector>
 
 #include <CLI/CLI.hpp>
 

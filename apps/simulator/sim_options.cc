@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <cstdlib>
 #include <type_traits>
-#include <utility>
-#include <vector>
 
 #include <CLI/CLI.hpp>
 

@@ -1,7 +1,6 @@
 #include "node/server_list_transport.h"
 
 #include <algorithm>
-#include <optional>
 
 #include "env/timer.h"
 #include "node/node.h"

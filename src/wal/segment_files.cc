@@ -1,7 +1,6 @@
 #include "wal/segment_files.h"
 
 #include <algorithm>
-#include <array>
 
 #include "base/assert.h"
 

@@ -6,7 +6,6 @@
 #include <iostream>
 #include <optional>
 #include <thread>
-#include <utility>
 #include <vector>
 
 #include <CLI/CLI.hpp>

@@ -1,7 +1,6 @@
 #include "cluster/cluster_json.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "base/text.h"
 #include "cluster/health_evaluation.h"

@@ -1,7 +1,6 @@
 #include "dev/options.h"
 
 #include <cstdio>
-#include <utility>
 
 #include "consensus/protocols/protocols.h"
 #include "server/command_line/command_line.h"

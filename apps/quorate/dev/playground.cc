@@ -4,7 +4,6 @@
 #include <cstdint>
 #include <cstdio>
 #include <fstream>
-#include <string_view>
 #include <thread>
 
 #include "dev/cluster.h"

@@ -1,6 +1,5 @@
 #include "follow/clients.h"
 
-#include <algorithm>
 #include <chrono>
 #include <thread>
 #include <utility>

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cerrno>
 #include <fstream>
-#include <utility>
 
 #include "codec/json.h"
 #include "env/posix/system_error.h"

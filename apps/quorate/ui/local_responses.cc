@@ -1,6 +1,5 @@
 #include "ui/local_responses.h"
 
-#include <string_view>
 #include <vector>
 
 #include "base/text.h"

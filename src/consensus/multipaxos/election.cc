@@ -1,6 +1,5 @@
 // Elections: pre-votes and role changes. The timers are in leadership/election_timeout.h.
 
-#include <algorithm>
 #include <utility>
 
 #include "base/assert.h"

@@ -1,7 +1,6 @@
 // Phase 2: the leader's proposals, the followers' acceptances, chosen slots, heartbeats.
 
 #include <algorithm>
-#include <utility>
 
 #include "base/assert.h"
 #include "consensus/contract/message_fields.h"

@@ -3,9 +3,7 @@
 // sections 2.2 and 3).
 
 #include <algorithm>
-#include <utility>
 
-#include "base/assert.h"
 #include "consensus/multipaxos/core.h"
 
 namespace quorate::multipaxos {

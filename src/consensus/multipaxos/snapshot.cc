@@ -4,9 +4,7 @@
 // from any node and in any ballot. Accepted values in later slots are kept, and stay undecided (P-10).
 
 #include <algorithm>
-#include <utility>
 
-#include "base/assert.h"
 #include "consensus/multipaxos/core.h"
 
 namespace quorate::multipaxos {

@@ -1,7 +1,6 @@
 // The acceptor: its promises and acceptances ("Paxos Made Simple", section 2.2).
 
 #include <algorithm>
-#include <utility>
 
 #include "base/assert.h"
 #include "consensus/paxos/core.h"

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/assert.h"
 #include "consensus/contract/message_fields.h"
 #include "consensus/paxos/core.h"
 

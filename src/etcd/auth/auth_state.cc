@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/assert.h"
-
 namespace quorate::etcd::auth {
 namespace {
 

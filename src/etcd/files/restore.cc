@@ -1,7 +1,5 @@
 #include "etcd/files/restore.h"
 
-#include <utility>
-
 #include "codec/crc32c.h"
 #include "etcd/files/snapshot_file.h"
 #include "group/restored_log.h"

@@ -1,6 +1,5 @@
 #include "etcd/follow/applier.h"
 
-#include <algorithm>
 #include <utility>
 #include <vector>
 

@@ -1,7 +1,6 @@
 #include "etcd/service/auto_compaction.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "base/assert.h"
 #include "etcd/store/standby.h"

@@ -1,7 +1,6 @@
 #include "etcd/sim/check_history.h"
 
 #include <algorithm>
-#include <set>
 
 #include "etcd/sim/check_members.h"
 #include "etcd/sim/key_versions.h"

@@ -1,7 +1,6 @@
 #include "group/repair/damage_assessment.h"
 
 #include <algorithm>
-#include <optional>
 #include <string_view>
 #include <utility>
 

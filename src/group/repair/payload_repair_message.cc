@@ -1,7 +1,6 @@
 #include "group/repair/payload_repair_message.h"
 
 #include <cstdint>
-#include <utility>
 
 #include "base/match.h"
 #include "codec/reader.h"

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <utility>
-#include <variant>
 
 #include "base/assert.h"
 #include "group/conditions/condition_monitor.h"

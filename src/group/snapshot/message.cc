@@ -1,7 +1,6 @@
 #include "group/snapshot/message.h"
 
 #include <array>
-#include <string>
 
 #include "codec/crc32c.h"
 #include "codec/reader.h"

@@ -1,6 +1,5 @@
 // Options, and the calls on a node.
 
-#include <chrono>
 #include <map>
 #include <utility>
 #include <vector>

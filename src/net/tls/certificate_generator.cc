@@ -1,6 +1,5 @@
 #include "net/tls/certificate_generator.h"
 
-#include <array>
 #include <cerrno>
 #include <cstring>
 #include <filesystem>

@@ -5,7 +5,6 @@
 #include <fstream>
 #include <ranges>
 #include <sstream>
-#include <string_view>
 
 #include <arpa/nameser.h>
 #include <netdb.h>

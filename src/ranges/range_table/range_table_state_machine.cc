@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <memory>
 
-#include "base/assert.h"
 #include "base/match.h"
 #include "codec/field_writer.h"
 #include "codec/proto_fields.h"

@@ -1,7 +1,5 @@
 #include "register/client/client.h"
 
-#include <utility>
-
 #include "net/client/rpc_client.h"
 #include "quorate/register.pb.h"
 

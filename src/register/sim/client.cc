@@ -1,6 +1,5 @@
 #include "register/sim/client.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "base/assert.h"

@@ -1,6 +1,5 @@
 #include "server/data/wal_directory.h"
 
-#include <algorithm>
 #include <cerrno>
 #include <filesystem>
 #include <fstream>

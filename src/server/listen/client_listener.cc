@@ -4,7 +4,6 @@
 #include <string>
 #include <utility>
 
-#include "base/assert.h"
 #include "net/rpc/connection/sniffing_connection.h"
 
 namespace quorate::server {

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <optional>
-#include <utility>
 
 #include "env/transport.h"
 #include "server/config/url_comparison.h"

@@ -1,7 +1,6 @@
 #include "service/engine/leadership_transfer.h"
 
 #include <algorithm>
-#include <utility>
 
 namespace quorate::service {
 

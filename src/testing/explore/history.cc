@@ -1,6 +1,5 @@
 #include "testing/explore/history.h"
 
-#include <algorithm>
 #include <optional>
 
 #include "consensus/contract/membership_codec.h"

@@ -1,7 +1,6 @@
 #include "testing/runs/server_list_operator.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "testing/runs/copied_disks.h"
 

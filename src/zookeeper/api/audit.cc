@@ -1,7 +1,6 @@
 #include "zookeeper/api/audit.h"
 
 #include <array>
-#include <optional>
 #include <utility>
 
 #include "zookeeper/tree/acl.h"

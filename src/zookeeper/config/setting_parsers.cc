@@ -1,6 +1,5 @@
 #include "zookeeper/config/setting_parsers.h"
 
-#include <algorithm>
 #include <fstream>
 #include <iterator>
 #include <utility>

@@ -1,7 +1,6 @@
 #include "zookeeper/hosting/audit.h"
 
 #include <string>
-#include <utility>
 
 #include "zookeeper/api/number_format.h"
 

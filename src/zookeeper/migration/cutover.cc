@@ -1,9 +1,7 @@
-#include <algorithm>
 #include <chrono>
 #include <map>
 #include <sstream>
 #include <thread>
-#include <utility>
 
 #include "zookeeper/migration/ensemble_client.h"
 #include "zookeeper/migration/migrator.h"

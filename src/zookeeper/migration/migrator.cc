@@ -1,6 +1,5 @@
 #include "zookeeper/migration/migrator.h"
 
-#include <charconv>
 #include <chrono>
 #include <utility>
 

@@ -1,6 +1,5 @@
 #include "zookeeper/sim/model_client.h"
 
-#include <algorithm>
 #include <array>
 #include <vector>
 

@@ -1,7 +1,6 @@
 #include "zookeeper/tree/write.h"
 
 #include <algorithm>
-#include <array>
 #include <cstddef>
 #include <optional>
 #include <utility>

@@ -1,9 +1,7 @@
 #include "etcd/api/services/watch_stream.h"
 
 #include <algorithm>
-#include <array>
 
-#include "base/assert.h"
 #include "codec/proto_fields.h"
 #include "codec/varint.h"
 

@@ -1,7 +1,5 @@
 #include "etcd/files/backup/file_cursor.h"
 
-#include <algorithm>
-
 #include "base/assert.h"
 
 namespace quorate::etcd::backup {

@@ -1,7 +1,5 @@
 #include "etcd/files/bbolt/writer.h"
 
-#include <algorithm>
-
 #include "base/assert.h"
 #include "codec/writer.h"
 

@@ -1,6 +1,5 @@
 #include "net/rpc/websocket/frames.h"
 
-#include <algorithm>
 #include <utility>
 
 namespace quorate::rpc {

@@ -1,6 +1,5 @@
 #include "zookeeper/api/auth/kerberos_names.h"
 
-#include <algorithm>
 #include <utility>
 
 namespace quorate::zookeeper {
