@@ -52,5 +52,10 @@ TEST_F(MajorityClockTest, DelayedHeartbeatsDoNotTurnTheTimeBack) {
   EXPECT_EQ(clock.majority_time().latest.unix_ms, wall().unix_ms);
 }
 
+TEST_F(MajorityClockTest, APeerCountsOnlyOnceItsClockIsKnown) {
+  sources.links.emplace_back().node = NodeId(2);
+  EXPECT_FALSE(clock.majority_time().has_majority);
+}
+
 }  // namespace
 }  // namespace quorate::node

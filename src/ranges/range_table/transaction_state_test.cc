@@ -50,5 +50,30 @@ TEST(TransactionState, TheTxnSafePointAndServiceSafePointsBoundEachOther) {
   EXPECT_EQ(state.service_safe_points.back().at, 95U) << "a full table still renews";
 }
 
+TEST(TransactionState, AnotherNodeWithTheSameIncarnationAndTimeGetsItsOwnWindow) {
+  TransactionState state;
+  run(state, ReserveWindow{NodeId(1), Incarnation(1), 5000, 1000});
+  run(state, ReserveWindow{NodeId(2), Incarnation(1), 5000, 1000});
+  EXPECT_EQ(state.timestamp_window, (TimestampWindow{NodeId(2), Incarnation(1), 6000, 7000, 6000}));
+}
+
+TEST(TransactionState, AServiceSafePointEndsAtItsExpiry) {
+  TransactionState state;
+  run(state, SetServiceSafePoint{{"backup", 50, 200}, 100});
+  EXPECT_NE(state.min_service_safe_point(199), nullptr);
+  EXPECT_EQ(state.min_service_safe_point(200), nullptr);
+  run(state, SetServiceSafePoint{{"backup", 50, 150}, 150});
+  EXPECT_TRUE(state.service_safe_points.empty());
+}
+
+TEST(TransactionState, OnlyAHigherRequestedSafePointCounts) {
+  TransactionState state;
+  for (const RequestSafePoint request : {RequestSafePoint{50, 100}, {50, 200}, {49, 300}}) {
+    run(state, request);
+    EXPECT_EQ(state.wanted, 50U);
+    EXPECT_EQ(state.wanted_ms, 100U);
+  }
+}
+
 }  // namespace
 }  // namespace quorate::ranges

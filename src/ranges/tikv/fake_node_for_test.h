@@ -3,6 +3,7 @@
 //
 // Nodes 1 to 3 are up; this one is 1. Range 1 has the keys below "g", range 2 those below "p", range 3 the rest.
 
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -50,6 +51,11 @@ struct FakeRanges final : Ranges {
     to(with);
     return number;
   }
+  Ticket change_safe_point(const std::string& which, mvcc::Timestamp at, TimestampTo to) {
+    last_change = which + " at " + std::to_string(at);
+    numbers[++last_ticket] = {at, to};
+    return last_ticket;
+  }
 
   Ticket submit(Request request, Instant /*deadline*/, ReplyCallback to, Duration wait) override {
     requested[++last_ticket] = {std::move(request), to};
@@ -68,15 +74,14 @@ struct FakeRanges final : Ranges {
     return last_ticket;
   }
   Ticket raise_safe_point(mvcc::Timestamp at, Instant /*deadline*/, TimestampTo to) override {
-    numbers[++last_ticket] = {at, to};
-    return last_ticket;
+    return change_safe_point("gc", at, to);
   }
-  Ticket raise_txn_safe_point(mvcc::Timestamp at, Instant deadline, TimestampTo to) override {
-    return raise_safe_point(at, deadline, to);
+  Ticket raise_txn_safe_point(mvcc::Timestamp at, Instant /*deadline*/, TimestampTo to) override {
+    return change_safe_point("txn", at, to);
   }
-  Ticket set_service_safe_point(std::string /*name*/, mvcc::Timestamp at, Duration /*ttl*/, Instant deadline,
+  Ticket set_service_safe_point(std::string name, mvcc::Timestamp at, Duration ttl, Instant /*deadline*/,
                                 TimestampTo to) override {
-    return raise_safe_point(at, deadline, to);
+    return change_safe_point(name + " for " + std::to_string(ttl / std::chrono::seconds(1)) + " s", at, to);
   }
   Ticket split(SplitCommand command, Instant /*deadline*/, Callback<const Status&> to) override {
     splits[++last_ticket] = {std::move(command), to};
@@ -107,7 +112,8 @@ struct FakeRanges final : Ranges {
   std::vector<NodeView> members;
   NodeId leader;
   TransactionState state;
-  Duration lock_wait{};  ///< of the newest request
+  Duration lock_wait{};     ///< of the newest request
+  std::string last_change;  ///< describes the newest call for a safe point
   Ticket last_ticket = 0;
   std::map<Ticket, std::pair<Request, ReplyCallback>> requested;
   std::map<Ticket, std::pair<SplitCommand, Callback<const Status&>>> splits;

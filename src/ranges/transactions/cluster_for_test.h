@@ -74,7 +74,7 @@ class Member final : public node::Service, private KeySpaceExtension {
   std::vector<RangeId> proposed;  ///< the range of each write that this node has proposed
   bool drops_messages = false;
   std::function<bool(const Request&)> refuses;  ///< selects routed requests that fail with `refusal`
-  ReplyCode refusal = ReplyCode::busy;
+  Reply refusal{.code = ReplyCode::busy, .reason = "refused by the test"};
 
  private:
   template <class Event, class... Arguments>
@@ -83,7 +83,7 @@ class Member final : public node::Service, private KeySpaceExtension {
       (inner_->*event)(arguments...);
     }
   }
-  void refuse(std::uint64_t index) { refused_.at(index)({.code = refusal, .reason = "refused by the test"}); }
+  void refuse(std::uint64_t index) { refused_.at(index)(refusal); }
 
   // KeySpaceExtension
   Ticket submit(Request request, Instant deadline, ReplyCallback to) override {
@@ -204,8 +204,15 @@ class ClusterTest : public ::testing::Test, public fakes::TestCluster<Machine> {
   }
   /// Makes node 1's range table refuse further calls, until it has served these reads.
   void overload_range_table() {
-    for (std::size_t count = 0; count < kMaxPending; ++count) {
+    for (std::size_t count = 0; count < 2 * kMaxPending; ++count) {  // ReadIndex has a reserve
       member().shared.range_table.read({}, Instant::max(), new_call<service::Response>().to());
+    }
+  }
+  /// Makes it refuse only writes, for some milliseconds.
+  void overload_range_table_writes() {
+    nodes[0].disk_delay = 10ms;
+    for (std::size_t count = 0; count < kMaxPending; ++count) {
+      member().shared.range_table.propose(TransactionCommand(RaiseSafePoint{}), new_call<service::Response>().to());
     }
   }
 

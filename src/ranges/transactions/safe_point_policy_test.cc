@@ -52,5 +52,45 @@ TEST(Retention, WritesNothingWhileAServiceSafePointBlocksGc) {
   EXPECT_EQ(test.txn_safe_point_at(70'000), 30'000U);
 }
 
+TEST(SafePointPolicy, TheStepIsHalfOfTheRetentionUnlessItIsSet) {
+  using std::chrono::minutes;
+  EXPECT_EQ(safe_point_step_of({.retention = minutes(4)}), minutes(2));
+  EXPECT_EQ(safe_point_step_of({.retention = minutes(4), .safe_point_step = minutes(3)}), minutes(3));
+  EXPECT_EQ(safe_point_step_of({.retention = minutes(0)}), minutes(10));
+}
+
+TEST(SafePointPolicy, PlansBothSafePoints) {
+  struct Row {
+    const char* description;
+    // The state and the plan, in seconds. It is second 200, so the retention allows 190, in steps of 5.
+    std::uint64_t txn = 0, gc = 0, wanted = 0, service = 999, next_txn = 0, next_gc = 0;
+    bool is_blocked = false;
+  };
+  const Row rows[] = {
+      {.description = "a whole step", .txn = 185, .gc = 185, .next_txn = 190},
+      {.description = "less than a step", .txn = 186, .gc = 186},
+      {.description = "a request that is already met", .txn = 186, .gc = 186, .wanted = 186},
+      {.description = "a request needs no whole step", .txn = 186, .gc = 186, .wanted = 187, .next_txn = 190},
+      {.description = "GC follows up to the retention", .txn = 190, .next_gc = 190},
+      {.description = "GC does not follow beyond it", .txn = 191},
+      {.description = "except as far as requested", .txn = 195, .wanted = 192, .next_gc = 192},
+      {.description = "a service safe point below the target", .service = 189, .next_txn = 189, .is_blocked = true},
+      {.description = "a service safe point at the target", .service = 190, .next_txn = 190},
+  };
+  const auto at = [](std::uint64_t second) { return mvcc::timestamp_at(1000 * second); };
+  for (const Row& row : rows) {
+    SCOPED_TRACE(row.description);
+    TestRetention test;
+    test.state.txn_safe_point = at(row.txn);
+    test.state.safe_point = at(row.gc);
+    test.state.wanted = at(row.wanted);
+    test.state.service_safe_points.push_back({"backup", at(row.service), 900'000});
+    const SafePointPlan plan = plan_safe_point(test.state, test.options, 200'000);
+    EXPECT_EQ(plan.txn_safe_point, at(row.next_txn));
+    EXPECT_EQ(plan.safe_point, at(row.next_gc));
+    EXPECT_EQ(plan.service_safe_point != nullptr, row.is_blocked);
+  }
+}
+
 }  // namespace
 }  // namespace quorate::ranges
