@@ -44,5 +44,20 @@ TEST(NewestCopies, OfOneRangeFollowTheLogAndNotTheVersion) {
   EXPECT_EQ(cover_text(copies, "", ""), "-:1");
 }
 
+TEST(NewestCopies, OfSeveralRangesFollowTheVersionAndNotTheId) {
+  const std::vector copies{copy_on(1, 1, "", "p", 3), copy_on(2, 2, "g", "t", 2), copy_on(3, 3, "p", "", 2)};
+  EXPECT_EQ(cover_text(copies, "", "p"), "-p:1");
+  EXPECT_EQ(cover_text(copies, "k", "x"), "k-p:1 p-t:2 t-x:3");
+}
+
+TEST(NewestCopies, OverlapAnIntervalOnlyIfTheyShareAKey) {
+  const Copy copy = copy_on(1, 1, "g", "p", 1);
+  EXPECT_TRUE(copy.overlaps("a", "h"));
+  EXPECT_TRUE(copy.overlaps("o", ""));
+  EXPECT_FALSE(copy.overlaps("a", "g"));
+  EXPECT_FALSE(copy.overlaps("p", ""));
+  EXPECT_TRUE(copy_on(1, 1, "g", "", 1).overlaps("x", "z"));
+}
+
 }  // namespace
 }  // namespace quorate::ranges

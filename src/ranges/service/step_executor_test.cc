@@ -1,0 +1,221 @@
+#include "ranges/service/step_executor.h"
+
+#include <gtest/gtest.h>
+
+#include "ranges/service/node_for_test.h"
+
+namespace quorate::ranges::service_test {
+namespace {
+
+/// Leads its only replica, and executes steps on it. Node 4 leads the neighbour.
+class Leader final : public ServiceNode {
+ public:
+  explicit Leader(const Disk& disk)
+      : ServiceNode(disk), range(*ranges.find(disk.replicas.at(0).id)), log(replica(range.id.value())) {
+    range.is_leader = true;
+    led = {range.id == kLeft.id ? 2U : 1U};
+  }
+
+  void move_to(ByteView voters) { steps.begin(range, {.voters = nodes_of(voters)}); }
+  void begin_merge() { steps.begin(range, {.kind = Step::Kind::merge, .source = kRight.id}); }
+  /// Advances the merge. Returns the requests since the last call: first those to the own log, then the routed ones.
+  std::string requests() {
+    std::ignore = steps.advance_merge(range);
+    pass(500ms);
+    std::string text;
+    for (std::vector<Buffer>* all : {&log.proposed, &routed_}) {
+      for (const Buffer& bytes : std::exchange(*all, {})) {
+        add_item(text, text_of(decode_request(bytes).value().operation));
+      }
+    }
+    return text;
+  }
+  /// Responds to the last routed request.
+  Leader& respond(ReplyCode code, ByteView next = "") {
+    const Reply reply{.code = code, .records = records::encode_exported({}), .next = Buffer::copy_of(next)};
+    router_.on_reply({context.incarnation, last_number_, encode_reply(reply)});
+    process.loop.end_iteration();
+    return *this;
+  }
+
+ private:
+  static std::string text_of(const Operation& operation) {
+    if (const auto* page = std::get_if<Export>(&operation)) {
+      return std::string("export ").append(page->from.view());
+    }
+    if (const auto* page = std::get_if<Absorb>(&operation)) {
+      return std::string("absorb ").append(page->from.view());
+    }
+    return std::holds_alternative<Reserve>(operation) ? "reserve"
+           : std::holds_alternative<Seal>(operation)  ? "seal"
+                                                      : "release";
+  }
+  void on_sent(NodeId, const Message& message) override {
+    if (const auto* call = std::get_if<RoutedRequest>(&message)) {
+      routed_.push_back(call->request);
+      last_number_ = call->number;
+    }
+  }
+  void on_command_applied(LocalRange&, const group::RequestOrigin& origin, Reply reply) override {
+    handler_.on_command_applied(origin, std::move(reply));
+  }
+  void on_command_applied(const group::RequestOrigin&, RangeId) override {}
+
+  RangeReader reader_{record_store(), context.clock, context.loop, context.options.page_bytes, context.self};
+  RequestHandler handler_{context, range_table.table(), ranges, cluster, reader_};
+  RequestRouter router_{context, range_table, cluster, handler_};
+  std::vector<Buffer> routed_;
+  std::uint64_t last_number_ = 0;
+
+ public:
+  LocalRange& range;
+  StubReplica& log;
+  StepExecutor steps{context, range_table, cluster, handler_, router_};
+};
+
+// ---- moves --------------------------------------------------------------------------------------------------
+
+TEST(StepExecutor, PromotesALearnerOnlyOnceTheRangeTableListsIt) {
+  const auto prepare = [](Leader& n) {
+    n.log.append().change_members("123+4").apply();
+    n.move_to("124");
+  };
+  const auto observe = [](Leader& n) {
+    std::ignore = n.steps.advance_move(n.range);
+    EXPECT_EQ(n.context.counts.moves, n.log.changes.size());
+    return yes_if(n.log.changes == std::vector{membership_of("124")});
+  };
+  const Table<Leader> table{{{kLeft}}, prepare, observe};
+  table.check({
+      {"it is listed", "yes", [](Leader& n) { n.list({n.range.descriptor()}); }},
+      {"the range is not listed", "no"},
+      {"it is listed from an earlier stay", "no", [](Leader& n) { n.list({with_members(kLeft, "123+4", 2)}); }},
+      {"its return is not applied yet", "no",
+       [](Leader& n) {
+         n.log.change_members("123").apply().change_members("123+4").commit();
+         n.list({n.range.descriptor()});
+       }},
+      {"the step has expired", "no",
+       [](Leader& n) {
+         n.list({n.range.descriptor()});
+         n.process.loop.stand_still(5s);
+       }},
+      {"the step is cancelled", "no",
+       [](Leader& n) {
+         n.list({n.range.descriptor()});
+         n.steps.cancel(n.range.id);
+       }},
+  });
+}
+
+TEST(StepExecutor, PollsAMoveUntilItIsDoneAndCountsOnlyItsLastChangeOfVoters) {
+  Leader n({{kLeft}});
+  for (const auto& [target, next] : {std::pair("4", "123+4"), {"123", "123"}, {"4", "123+4"}, {"4", "14"}}) {
+    n.move_to(target);
+    EXPECT_NE(n.steps.advance_move(n.range), Instant::max());
+    EXPECT_EQ(std::exchange(n.log.changes, {}), std::vector{membership_of(next)});
+    n.log.change_members(next).apply();
+    n.list({n.range.descriptor()});
+  }
+  n.move_to("14");
+  EXPECT_EQ(n.steps.advance_move(n.range), Instant::max());
+  EXPECT_EQ(n.context.counts.moves, 0U);
+  EXPECT_TRUE(n.log.transfers.empty());
+}
+
+TEST(StepExecutor, TransfersLeadershipOnlyToAnotherVoterThatIsReady) {
+  Leader n({{kLeft}});
+  n.log.change_members("123+4").apply().unlinked = {3};
+  for (const NodeId to : nodes_of("12345")) {
+    n.steps.begin(n.range, {.kind = Step::Kind::lead, .leader = to});
+  }
+  EXPECT_EQ(n.log.transfers, nodes_of("2"));
+}
+
+// ---- merges -------------------------------------------------------------------------------------------------
+
+std::string requested(Leader& n) { return n.requests(); }
+
+void send_seal(Leader& n) {
+  n.list({kLeft, kRight});
+  n.begin_merge();
+  EXPECT_EQ(n.requests(), "reserve");
+  n.log.apply();
+  EXPECT_EQ(n.requests(), "seal");
+}
+
+void send_export(Leader& n) {
+  send_seal(n);
+  EXPECT_EQ(n.respond(ReplyCode::done).requests(), "export g");
+}
+
+TEST(StepExecutor, ReservesOnlyForAListedSourceAndOnlyOnce) {
+  Leader n({{kLeft}});
+  n.begin_merge();
+  EXPECT_EQ(n.requests(), "");
+  send_seal(n);
+  n.begin_merge();
+  EXPECT_EQ(n.requests(), "");
+}
+
+TEST(Merger, ReleasesTheTargetOnlyIfTheSealCanNeverSucceed) {
+  const auto observe = [](Leader& n) {
+    std::string sent = n.requests();
+    n.log.apply();
+    n.requests();
+    EXPECT_EQ(n.context.counts.merges, 0U);
+    return sent;
+  };
+  const Table<Leader> table{{{kLeft}}, send_seal, observe};
+  table.check({
+      {"the source refuses", "release", [](Leader& n) { n.respond(ReplyCode::mismatch); }},
+      {"it has another version", "release", [](Leader& n) { n.respond(ReplyCode::version_mismatch); }},
+      {"it is busy", "seal", [](Leader& n) { n.respond(ReplyCode::busy); }},
+      {"it is gone", "release", [](Leader& n) { n.respond(ReplyCode::busy).commit(ReplaceRange{kRight, NodeId(4)}); }},
+  });
+}
+
+TEST(Merger, AbsorbsEachPageAndStartsOverAfterAFailure) {
+  const Table<Leader> table{{{kLeft}}, send_export, requested};
+  table.check({
+      {"a page", "absorb g, export k", [](Leader& n) { n.respond(ReplyCode::done, "k").log.apply(); }},
+      {"the last page", "absorb g", [](Leader& n) { n.respond(ReplyCode::done); }},
+      {"the export fails", "seal", [](Leader& n) { n.respond(ReplyCode::busy); }},
+      {"the target refuses the page", "absorb g, seal",
+       [](Leader& n) {
+         n.log.append(kLeft, Absorb{merge_of(kLeft, kRight), Buffer::copy_of("g"), records::encode_exported({}),
+                                    Buffer::copy_of("k")});
+         n.respond(ReplyCode::done).log.apply();
+       }},
+  });
+}
+
+TEST(Merger, EndsWhenTheTargetHasTheKeys) {
+  Leader n({{kLeft}});
+  send_export(n);
+  n.respond(ReplyCode::done).log.apply();
+  EXPECT_EQ(n.requests(), "absorb g");
+  EXPECT_EQ(n.range.descriptor(), make_range(1, "-", 3));
+  EXPECT_EQ(n.context.counts.merges, 1U);
+}
+
+TEST(StepExecutor, ReplacesASealedSourceOnlyIfItsTargetWasReplaced) {
+  const auto prepare = [](Leader& n) {
+    n.list({kLeft, kRight});
+    n.log.append(kRight, Seal{merge_of(kLeft, kRight)}).apply();
+  };
+  const auto observe = [](Leader& n) {
+    n.pass();
+    const std::string sent = n.requests();
+    return n.range_table.table().replaced.contains(kRight.id) ? "replace" : sent;
+  };
+  const Table<Leader> table{{{kRight}}, prepare, observe};
+  table.check({
+      {"the target is merging", "", [](Leader& n) { n.merging = {1}; }},
+      {"it has forgotten the merge", "reserve"},
+      {"it was replaced", "replace", [](Leader& n) { n.commit(ReplaceRange{kLeft, NodeId(4)}); }},
+  });
+}
+
+}  // namespace
+}  // namespace quorate::ranges::service_test
