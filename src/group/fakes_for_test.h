@@ -39,6 +39,7 @@ class FakeCore final : public consensus::Core {
     std::vector<consensus::Effect> next;  ///< taken with the next take_effects()
     std::function<void(const consensus::Input&, Script&)> on_input;
     consensus::CoreStatus status;
+    std::vector<consensus::MemberProgress> progress;
     WriteSeq last_write_seq;
 
     void emit(consensus::Effect effect) { next.push_back(std::move(effect)); }
@@ -57,6 +58,7 @@ class FakeCore final : public consensus::Core {
     }
   }
   [[nodiscard]] consensus::CoreStatus status() const override { return script_.status; }
+  [[nodiscard]] std::vector<consensus::MemberProgress> progress() const override { return script_.progress; }
   [[nodiscard]] std::unique_ptr<Core> clone() const override { return nullptr; }
   void hash_into(Hasher&) const override {}
 

@@ -5,6 +5,8 @@
 
 #include <gtest/gtest.h>
 
+#include "consensus/contract/membership_codec.h"
+
 namespace quorate::service {
 namespace {
 
@@ -397,12 +399,150 @@ TEST_F(MemberPlanTest, ARemovedLeaderLeavesTheNewMembersToOneThatStays) {
   EXPECT_TRUE(successor_of(NodeId(3), follow(), view_).is_none());
 }
 
+TEST_F(MemberPlanTest, OnlyAVoterOfAFollowingGroupSucceedsItsLeader) {
+  EXPECT_TRUE(successor_of(NodeId(3), {.kind = Kind::set, .voters = {NodeId(2)}}, view_).is_none());
+  EXPECT_TRUE(successor_of(NodeId(3), {.kind = Kind::follow, .voters = {NodeId(9)}}, view_).is_none());
+}
+
+TEST_F(MemberPlanTest, EachKindChecksItsMembersAndTheRemainingQuorum) {
+  const auto replace = [](std::uint64_t lost, std::uint64_t by) {
+    return MemberChange{.kind = Kind::replace, .node = NodeId(by), .urls = "http://e:1", .replaced = NodeId(lost)};
+  };
+  const NodeId two(2);
+  const NodeId three(3);
+  const NodeId learner(9);
+  const struct {
+    const char* description;
+    MemberChange change;
+    Outcome outcome;
+    std::set<NodeId> not_started{};
+    std::set<NodeId> cut_off{};
+  } rows[] = {
+      {"update a stranger", of(Kind::update, 7), Outcome::member_not_found},
+      {"demote a stranger", of(Kind::demote, 7), Outcome::member_not_found},
+      {"replace a stranger", replace(7, 5), Outcome::member_not_found},
+      {"repeat a replacement", replace(7, 9), Outcome::ok},
+      {"repeat a demotion", {.kind = Kind::demote, .node = learner, .successor = two}, Outcome::ok},
+      {"the successor votes already", {.kind = Kind::demote, .node = three, .successor = two}, Outcome::not_a_learner},
+      {"set too few started voters", {.kind = Kind::set, .voters = {two, three}}, Outcome::not_enough_started, {three}},
+      {"a started learner counts", of(Kind::promote, 9), Outcome::ok, {three}},
+      {"an unstarted learner does not", of(Kind::promote, 9), Outcome::not_enough_started, {three, learner}},
+      {"replacing a voter needs a quorum", replace(2, 5), Outcome::not_enough_started, {three}, {two}},
+      {"replacing a learner does not", replace(9, 5), Outcome::ok, {two, three}, {learner}},
+      {"nor does removing one", of(Kind::remove, 9), Outcome::ok, {two, three}},
+  };
+  for (const auto& row : rows) {
+    not_started_ = row.not_started;
+    cut_off_ = row.cut_off;
+    EXPECT_EQ(refusal(row.change), row.outcome) << row.description;
+  }
+}
+
+TEST_F(MemberPlanTest, AFormerMemberHasNeitherAUrlNorAFutureVote) {
+  const std::vector<consensus::MemberUrls> present = view_.member_urls;
+  view_.member_urls.push_back({NodeId(10), "http://j:1", true});
+  view_.quorum_sizes = {.phase_1 = 3, .phase_2 = 2};  // these fit four voters, but not five
+  EXPECT_EQ(refusal(add(5, "http://j:1")), Outcome::ok);
+  EXPECT_EQ(plan(of(Kind::promote, 9)).member_urls, present);
+}
+
+TEST_F(MemberPlanTest, TheOnlyVoterKeepsItsVoteAndStartsBeforeAnotherIsAdded) {
+  be_alone();
+  EXPECT_EQ(refusal(of(Kind::demote, 1)), Outcome::not_enough_started);
+  not_started_ = {NodeId(1)};
+  EXPECT_EQ(refusal(add(5, "http://e:1")), Outcome::not_enough_started);
+}
+
+TEST_F(MemberPlanTest, ALearnerWithUnknownProgressIsNotPromoted) {
+  view_.progress.pop_back();
+  EXPECT_EQ(refusal(of(Kind::promote, 9)), Outcome::learner_not_ready);
+}
+
+TEST_F(MemberPlanTest, TheLimitsHoldIfNoServiceNeedsLearners) {
+  view_.needs = [](NodeId) { return std::optional<std::string>(); };
+  EXPECT_EQ(refusal({.kind = Kind::add_learner, .node = NodeId(5), .max_learners = 1, .urls = "http://e:1"}),
+            Outcome::too_many_learners);
+  for (std::uint64_t members = 4; members < consensus::kMaxMembers; ++members) {
+    view_.membership.learners.emplace_back(10 + members);
+  }
+  EXPECT_EQ(refusal(add(5, "http://e:1")), Outcome::too_many_members);
+}
+
+TEST_F(MemberPlanTest, AFollowingGroupGivesVotesOnlyToConnectedMembers) {
+  view_.progress.push_back({NodeId(5), LogIndex(1000)});
+  cut_off_ = {NodeId(2), NodeId(3), NodeId(5)};
+  for (const bool has_weights : {false, true}) {
+    if (has_weights) {
+      view_.membership.weights = {{0, NodeId(1), 1}, {0, NodeId(2), 1}, {0, NodeId(3), 1}};
+    }
+    EXPECT_EQ(plan(follow()).target.voters, view_.membership.voters);
+    EXPECT_EQ(refusal(follow()), Outcome::ok) << "only the learners change";
+  }
+}
+
+TEST_F(MemberPlanTest, AFollowingGroupKeepsItsQuorumsIntersecting) {
+  view_.quorum_sizes = {.phase_1 = 3, .phase_2 = 1};
+  EXPECT_EQ(refusal({.kind = Kind::follow, .voters = view_.membership.all_nodes()}), Outcome::quorums_do_not_fit);
+}
+
+TEST_F(MemberPlanTest, DisconnectedMembersDoNotCountForAnotherGroup) {
+  cut_off_ = {NodeId(9)};
+  view_.following = {group_of({NodeId(1), NodeId(2), NodeId(9)})};
+  EXPECT_EQ(refusal(of(Kind::remove, 2)), Outcome::unhealthy_cluster) << "not for its remaining quorum";
+
+  view_.membership = group_of({NodeId(1), NodeId(2), NodeId(3), NodeId(9)}).status.membership;
+  view_.following = {group_of({NodeId(1), NodeId(2), NodeId(3)})};
+  view_.following.front().status.membership.weights = {{0, NodeId(1), 1}, {0, NodeId(2), 2}, {0, NodeId(3), 1}};
+  EXPECT_EQ(refusal(of(Kind::remove, 2)), Outcome::unhealthy_cluster) << "not as the successor to a weight";
+
+  view_.following = {group_of({NodeId(1), NodeId(9)})};
+  view_.membership = view_.following.front().status.membership;
+  EXPECT_EQ(refusal(of(Kind::remove, 9)), Outcome::unhealthy_cluster) << "not for committing the removal";
+}
+
+TEST_F(MemberPlanTest, OtherGroupsAndServicesOnlyBlockAValidRemoval) {
+  view_.following.emplace_back();  // it has no leader
+  view_.needs = [](NodeId) { return std::optional<std::string>("why"); };
+  EXPECT_EQ(refusal(of(Kind::promote, 9)), Outcome::ok);
+  not_started_ = {NodeId(3)};
+  EXPECT_EQ(refusal(of(Kind::remove, 2)), Outcome::not_enough_started);
+}
+
+TEST(following_group, is_in_step_only_with_the_same_final_membership) {
+  const consensus::Membership members{{NodeId(1)}, {}, {NodeId(2)}};
+  EXPECT_TRUE(is_in_step({.membership = members}, members));
+  EXPECT_FALSE(is_in_step({.membership = {{NodeId(3)}, {}, {NodeId(2)}}}, members)) << "other voters";
+  EXPECT_FALSE(is_in_step({.membership = {{NodeId(1)}, {}, {}}}, members)) << "other learners";
+  EXPECT_FALSE(is_in_step({.membership = {{NodeId(1)}, {NodeId(3)}, {NodeId(2)}}}, members)) << "joint";
+}
+
+TEST(following_group, needs_the_larger_quorum_in_both_halves_of_a_joint_membership) {
+  const std::vector all_up{NodeId(1), NodeId(2), NodeId(3)};
+  const std::vector one_down{NodeId(1), NodeId(2), NodeId(4)};
+  const auto is_available = [](const consensus::Membership& members) {
+    return has_quorum({{.membership = members}, {.phase_1 = 3, .phase_2 = 1}},
+                      [](NodeId node) { return node != NodeId(4); });
+  };
+  EXPECT_TRUE(is_available({all_up, {}, {}}));
+  EXPECT_TRUE(is_available({all_up, all_up, {}}));
+  EXPECT_FALSE(is_available({one_down, {}, {}}));
+  EXPECT_FALSE(is_available({all_up, one_down, {}}));
+}
+
+TEST(member_change, a_demotion_has_not_happened_to_a_stranger_or_an_outgoing_voter) {
+  const MemberChange demote{.kind = Kind::demote, .node = NodeId(2)};
+  EXPECT_FALSE(has_happened(demote, {{NodeId(1)}, {}, {}}));
+  EXPECT_FALSE(has_happened(demote, {{NodeId(1)}, {NodeId(2)}, {NodeId(2)}}));
+}
+
 TEST(member_change, reads_back_what_it_wrote) {
   for (const MemberChange& change :
        {MemberChange{
             .kind = Kind::add_learner, .node = NodeId(~0ULL), .max_learners = 3, .urls = "http://a:1,http://b:2"},
         MemberChange{.kind = Kind::set, .voters = {NodeId(1), NodeId(300)}},
         MemberChange{.kind = Kind::follow, .voters = {NodeId(1), NodeId(300)}, .learners = {NodeId(2)}},
+        MemberChange{.kind = Kind::add, .urls = "http://a:1"},
+        MemberChange{.kind = Kind::update, .node = NodeId(4), .urls = std::string(consensus::kMaxMemberUrlsBytes, 'a')},
         MemberChange{.kind = Kind::remove, .node = NodeId(4)}}) {
     const Buffer bytes = encode_member_change(change);
     EXPECT_EQ(decode_member_change(bytes.view()), change);
@@ -430,6 +570,14 @@ TEST(member_change, refuses_changes_that_encode_does_not_make) {
   EXPECT_FALSE(decode_member_change(encode_member_change({.kind = Kind::set}).view())) << "nobody votes";
   EXPECT_FALSE(
       decode_member_change(encode_member_change({.kind = Kind::set, .voters = {NodeId(2), NodeId(1)}}).view()));
+  for (const MemberChange& change :
+       {MemberChange{.kind = Kind{0}, .node = NodeId(1)}, MemberChange{.kind = Kind{200}, .node = NodeId(1)},
+        MemberChange{.urls = "\x7F"}, MemberChange{.urls = std::string(consensus::kMaxMemberUrlsBytes + 1, 'a')}}) {
+    EXPECT_FALSE(decode_member_change(encode_member_change(change).view()));
+  }
+  std::string other_layout(encode_member_change({.urls = "http://a:1"}).view());
+  other_layout.front() = 2;
+  EXPECT_FALSE(decode_member_change(other_layout));
 }
 
 }  // namespace

@@ -1,10 +1,11 @@
-// Tests KnownIncarnations on real files: the instances survive restarts of this node and damage to one copy.
+// Tests KnownIncarnations: the instances survive restarts of this node and damage to one copy.
 
 #include "net/peer/known_incarnations.h"
 
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
+#include <tuple>
 
 #include <gtest/gtest.h>
 
@@ -12,6 +13,7 @@
 #include "codec/crc32c.h"
 #include "env/posix/files.h"
 #include "env/posix/loop.h"
+#include "testing/fakes/files.h"
 
 namespace quorate::peer {
 namespace {
@@ -161,6 +163,145 @@ TEST_F(KnownIncarnationsTest, AFileFromAnInterruptedCreationIsEmpty) {
     EXPECT_EQ((*instances)->find(NodeId(1)), nullptr);
     EXPECT_TRUE(bytes() == whole) << size;
   }
+}
+
+/// A table on a disk in memory, whose writes complete when the test says so.
+class IncarnationsFile : public testing::Test {
+ protected:
+  IncarnationsFile() { EXPECT_TRUE(reopen()); }
+
+  Status reopen() {
+    finish_writes();
+    Result<std::unique_ptr<KnownIncarnations>> opened = KnownIncarnations::open(files_, "file");
+    QUORATE_TRY(opened);
+    table_ = std::move(*opened);
+    table_->set_events(Callback<NodeId>::to<&IncarnationsFile::on_recorded>(this),
+                       Callback<const Error&>::to<&IncarnationsFile::on_failed>(this));
+    return {};
+  }
+  void finish_writes() {
+    for (int writes = 0; files_.complete_one(); ++writes) {
+      ASSERT_LT(writes, 10);
+    }
+  }
+  void on_recorded(std::uint64_t, NodeId) { ++recorded_; }
+  void on_failed(std::uint64_t, const Error&) { ++failures_; }
+  std::string& content() { return disk_.files.at("file").durable; }
+
+  /// One copy with a valid checksum. It lists node 1 with the incarnation `sequence`.
+  static std::string copy_of(std::uint64_t sequence, std::uint32_t version = 1, ByteView magic = "quorlife",
+                             ByteView fields = {}) {
+    codec::Writer writer;
+    writer.bytes(magic);
+    writer.u32(version);
+    writer.u32(1);
+    for (const std::uint64_t value : std::vector<std::uint64_t>{sequence, 1, sequence, 0, 0}) {
+      writer.u64(value);
+    }
+    if (version == 2) {
+      writer.sized_bytes(fields);
+    }
+    writer.u32(codec::crc32c(writer.view()));
+    std::string copy = writer.take();
+    copy.resize(kFileBytes / 2, '\0');
+    return copy;
+  }
+
+  fakes::TestDisk disk_;
+  fakes::TestFiles files_{disk_};
+  std::unique_ptr<KnownIncarnations> table_;
+  int recorded_ = 0;
+  int failures_ = 0;
+};
+
+TEST_F(IncarnationsFile, TheNewestValidCopyCountsAndReplacesTheOther) {
+  codec::Writer truncated;
+  codec::write_added_field(truncated, 1, std::string(9, '\0'));
+  const std::pair<const char*, std::string> rows[] = {
+      {"the first is newer", copy_of(5) + copy_of(4)},
+      {"the second is newer", copy_of(4) + copy_of(5)},
+      {"another kind of file", copy_of(6, 1, "whatever") + copy_of(5)},
+      {"an unknown version", copy_of(6, 3) + copy_of(5)},
+      {"a truncated disk state", copy_of(6, 2, "quorlife", truncated.view()) + copy_of(5)},
+  };
+  for (const auto& [description, bytes] : rows) {
+    SCOPED_TRACE(description);
+    content() = bytes;
+    ASSERT_TRUE(reopen());
+    EXPECT_EQ(table_->find(NodeId(1))->incarnation, Incarnation(5));
+    EXPECT_TRUE(content().substr(0, kFileBytes / 2) == content().substr(kFileBytes / 2));
+  }
+}
+
+TEST_F(IncarnationsFile, AnUnreadableFileIsNotTakenForAMissingOne) {
+  files_.failure.at = files_.calls + 1;
+  const Status opened = reopen();
+  ASSERT_FALSE(opened);
+  EXPECT_EQ(opened.error().code, ErrorCode::io);
+}
+
+TEST_F(IncarnationsFile, AnInstanceIsRecordedOnlyWhenBothCopiesAreDurable) {
+  EXPECT_FALSE(table_->record(NodeId(1), kIncarnation));
+  files_.complete_one();
+  files_.fail_next_write = true;
+  finish_writes();
+  EXPECT_EQ(failures_, 1);
+  EXPECT_EQ(recorded_, 0);
+  EXPECT_FALSE(table_->record(NodeId(1), kIncarnation));
+  EXPECT_TRUE(KnownIncarnations().record(NodeId(1), kIncarnation)) << "without a file there is nothing to wait for";
+}
+
+TEST_F(IncarnationsFile, KeepsTheSeenStartsOfAPeer) {
+  EXPECT_TRUE(table_->seen_starts(NodeId(1)).empty());
+  (void)table_->record(NodeId(1), kIncarnation, DiskProgress{7, 1});
+  ASSERT_TRUE(reopen());
+  EXPECT_EQ(table_->seen_starts(NodeId(1)),
+            (std::vector<SeenStart>{{kIncarnation.incarnation, kIncarnation.start, {7, 1}}}));
+}
+
+TEST_F(IncarnationsFile, ProgressIsSavedOnlyIfItIsNewAndNoWriteRuns) {
+  (void)table_->record(NodeId(1), kIncarnation, DiskProgress{});
+  table_->note_progress(NodeId(1), {.position = 8});
+  for (const std::uint64_t written_copies : {2U, 4U, 4U}) {
+    table_->save_progress();
+    finish_writes();
+    EXPECT_EQ(files_.begun_writes, written_copies);
+  }
+}
+
+TEST_F(IncarnationsFile, KeepsTheDiskStateAndBarsOlderProgramsFromAnUntrustedDisk) {
+  const struct {
+    const char* description;
+    DiskState state;
+    bool is_critical;
+  } rows[] = {
+      {"lost frames", {.may_lack_groups = true}, false},
+      {"unique incarnations", {.has_unique_incarnations = true}, false},
+      {"rolled back", {.witnesses = {NodeId(2)}}, true},
+      {"quarantined", {.quarantine = Divergence{GroupId(1), LogIndex(7)}, .member_urls = "urls"}, true},
+  };
+  const auto fields_of = [](const DiskState& state) {
+    return std::tie(state.witnesses, state.quarantine, state.member_urls, state.may_lack_groups,
+                    state.has_unique_incarnations);
+  };
+  for (const auto& row : rows) {
+    SCOPED_TRACE(row.description);
+    table_->own() = row.state;
+    ASSERT_TRUE(table_->save_now() && reopen());
+    EXPECT_TRUE(fields_of(table_->own()) == fields_of(row.state));
+    codec::Reader after_header(ByteView(content()).substr(24));
+    EXPECT_EQ(codec::skip_sized_added_fields(after_header), !row.is_critical);
+  }
+}
+
+TEST_F(IncarnationsFile, UrlsAndSeenStartsAreLeftOutIfACopyWouldOverflow) {
+  table_->own().member_urls.assign(kFileBytes, 'u');
+  for (std::uint64_t node = 1; node <= KnownIncarnations::kMaxNodes; ++node) {
+    (void)table_->record(NodeId(node), kIncarnation, DiskProgress{UINT64_MAX, 0});
+  }
+  ASSERT_TRUE(reopen());
+  EXPECT_EQ(content().size(), kFileBytes);
+  EXPECT_NE(table_->find(NodeId(KnownIncarnations::kMaxNodes)), nullptr);
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 #include <gtest/gtest.h>
 
 #include "net/peer/fake_network_for_test.h"
+#include "node/discovery/other_server_for_test.h"
 
 namespace quorate::node {
 namespace {
@@ -20,28 +21,6 @@ const NodeId kNewId(11);
 const std::string kOwnUrls = "http://own:1";
 
 std::string address_of_server(std::uint64_t number) { return "other" + std::to_string(number) + ":1"; }
-
-/// Sends the same response to every query.
-class OtherServer final : public env::AcceptEvents, private peer::ConnectionOwner {
- public:
-  group::MembersReply response;
-
- private:
-  env::StreamEvents& on_accepted(std::unique_ptr<env::Stream> stream, std::string_view /*remote*/) override {
-    connections_.push_back(std::make_unique<peer::Connection>(static_cast<peer::ConnectionOwner&>(*this)));
-    connections_.back()->accept(std::move(stream));
-    return *connections_.back();
-  }
-  void on_connected(peer::Connection& /*connection*/) override {}
-  void on_bytes_received(peer::Connection& /*connection*/, std::size_t /*bytes*/) override {}
-  void on_frame(peer::Connection& connection, peer::Frame& /*frame*/) override {
-    connection.send(peer::FrameType::members, Incarnation(1),
-                    std::string(group::encode_members_reply(response).view()));
-  }
-  void on_lost(peer::Connection& /*connection*/, const peer::Loss& /*loss*/) override {}
-
-  std::vector<std::unique_ptr<peer::Connection>> connections_;
-};
 
 /// An empty server, and the four voters of a cluster with data. They are down until the test sets their response.
 class EmptyServer : public testing::Test {
