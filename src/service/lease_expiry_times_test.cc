@@ -76,5 +76,18 @@ TEST(LeaseExpiryTimes, HoldALongTimeWithoutOverflow) {
   EXPECT_GT(times.time_to_live(1, Instant(1h)).remaining, 1'000'000'000s);
 }
 
+TEST(LeaseExpiryTimes, ARemovedIdStaysRemoved) {
+  LeaseExpiryTimes times;
+  const Instant start(1h);
+  times.add({.id = 1, .ttl = 1s}, start);
+  times.remove(1);
+  times.shorten(1, 1s);
+  times.requeue(1);
+  EXPECT_EQ(times.renew(1, start).state, LeaseExpiryTimes::State::unknown);
+  std::vector<std::int64_t> expired;
+  times.take_expired(start + 2s, 10, expired);
+  EXPECT_TRUE(expired.empty());
+}
+
 }  // namespace
 }  // namespace quorate::service

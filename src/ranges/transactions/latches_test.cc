@@ -26,6 +26,7 @@ TEST(Latches, AReadWaitsOnlyForEarlierCommitsThatItMaySee) {
   EXPECT_EQ(get_waits("k", 49), second);
   EXPECT_EQ(get_waits("l", 50), 0U);
   EXPECT_EQ(scan_waits("l", "m", latches.last()), 0U);
+  EXPECT_EQ(scan_waits("l", "n", latches.last()), first);
   EXPECT_EQ(scan_waits("l", "", latches.last()), first);
   EXPECT_EQ(scan_waits("n", "", latches.last()), 0U);
 

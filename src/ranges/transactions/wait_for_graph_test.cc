@@ -51,5 +51,25 @@ TEST(WaitForGraph, ForgetsWaitsThatHaveEndedChangedOrExpired) {
   EXPECT_EQ(test.add(6, 6, 5), "");
 }
 
+TEST(WaitForGraph, ATransactionDoesNotDeadlockWithItself) { EXPECT_EQ(TestGraph().add(1, 1, 1), ""); }
+
+TEST(WaitForGraph, SearchesEachTransactionOnce) {
+  TestGraph test;
+  for (std::uint64_t ticket = 2; ticket < 40; ++ticket) {  // two waits from each of 1 to 19 for the next
+    EXPECT_EQ(test.add(ticket, ticket / 2, ticket / 2 + 1), "");
+  }
+  EXPECT_NE(test.add(40, 20, 1), "");
+}
+
+TEST(WaitForGraph, IgnoresNewWaitsWhileItIsFull) {
+  TestGraph test;
+  const mvcc::Wait large{8, 9, Buffer::adopt(std::string(1U << 20, 'k'))};
+  for (std::uint64_t ticket = 10; ticket < 42; ++ticket) {
+    EXPECT_TRUE(test.graph.add(TestGraph::id_of(ticket), large, test.now, Instant::max()).empty());
+  }
+  EXPECT_EQ(test.add(1, 1, 2), "");
+  EXPECT_EQ(test.add(2, 2, 1), "");
+}
+
 }  // namespace
 }  // namespace quorate::ranges

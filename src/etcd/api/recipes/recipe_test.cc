@@ -350,5 +350,135 @@ TEST_F(RecipeTest, AnObserverSeesEveryLeader) {
   EXPECT_EQ(api.waiting_calls(), 0U);
 }
 
+/// Leads a contender with a deadline through its stages.
+class ContenderTest : public RecipeTest {
+ protected:
+  enum class Stage : std::uint8_t { entering, changing, looking, waiting, leaving };
+  static constexpr std::chrono::milliseconds kTimeout{300};
+
+  /// The response to a contender whose key has existed since revision 3.
+  static pb::TxnResponse returned(const std::string& value) {
+    pb::TxnResponse txn;
+    mvccpb::KeyValue& own = *txn.add_responses()->mutable_response_range()->add_kvs();
+    own.set_value(value);
+    own.set_create_revision(3);
+    return txn;
+  }
+  std::int32_t reach(Stage stage, bool is_lock) {
+    v3lockpb::LockRequest request;  // a CampaignRequest begins with the same fields
+    request.set_name("l");
+    request.set_lease(0x1F);
+    const auto stream =
+        unary(is_lock ? "/v3lockpb.Lock/Lock" : "/v3electionpb.Election/Campaign", request, {{"grpc-timeout", "300m"}});
+    EXPECT_EQ(submitted<pb::TxnRequest>("txn").success_size(), is_lock ? 2 : 1);
+    if (stage >= Stage::changing) {
+      reply(5, stage == Stage::changing ? returned("before") : entered(3));
+    }
+    if (stage == Stage::waiting) {
+      reply(5, one("l/other"));
+    } else if (stage == Stage::leaving) {
+      refuse(service::Outcome::no_leader);
+    }
+    return stream;
+  }
+  bool has_deleted_key_since(std::size_t requests) {
+    return service.submitted.size() > requests && service.submitted.back().what == "txn" &&
+           submitted<pb::TxnRequest>("txn").success(0).has_request_delete_range();
+  }
+};
+
+TEST_F(ContenderTest, DeletesItsKeyOnceIfItGivesUpInTheQueue) {
+  enum class Event : std::uint8_t { failure, deadline, disconnect, drain };
+  const struct {
+    const char* description;
+    bool is_lock;
+    Stage stage;
+    Event event;
+    bool deletes;
+  } rows[] = {
+      {"a failure before it has a key", true, Stage::entering, Event::failure, false},
+      {"a failure in the queue", true, Stage::looking, Event::failure, true},
+      {"a candidate keeps its place, as in etcd", false, Stage::looking, Event::failure, false},
+      {"a failure of the deletion", true, Stage::leaving, Event::failure, false},
+      {"the deadline before it has a key", true, Stage::entering, Event::deadline, false},
+      {"the deadline in the queue", false, Stage::looking, Event::deadline, true},
+      {"the deadline during the deletion", true, Stage::leaving, Event::deadline, false},
+      {"a disconnect before it has a key", true, Stage::entering, Event::disconnect, false},
+      {"a disconnect in the queue", true, Stage::looking, Event::disconnect, true},
+      {"a disconnect during the deletion", true, Stage::leaving, Event::disconnect, false},
+      {"the node stops while a request is pending", true, Stage::looking, Event::drain, false},
+  };
+  for (const auto& row : rows) {
+    const auto stream = reach(row.stage, row.is_lock);
+    const std::size_t requests = service.submitted.size();
+    switch (row.event) {
+      case Event::failure: refuse(service::Outcome::no_leader); break;
+      case Event::deadline: time.pass(kTimeout); break;
+      case Event::disconnect: wire->client.reset(stream); break;
+      case Event::drain: api.drain(); break;
+    }
+    run();
+    EXPECT_EQ(has_deleted_key_since(requests), row.deletes) << row.description;
+  }
+}
+
+TEST_F(ContenderTest, AnAbandonedCallKeepsTheKeyOfAnEarlierOne) {
+  wire->client.reset(reach(Stage::entering, true));
+  run();
+  reply(5, returned(""));
+  EXPECT_EQ(service.submitted.size(), 1U) << "the client may hold the lock";
+}
+
+TEST_F(ContenderTest, AnAbandonedCallReleasesAFreeLock) {
+  wire->client.reset(reach(Stage::entering, true));
+  run();
+  reply(5, entered(5));
+  EXPECT_TRUE(has_deleted_key_since(1));
+}
+
+TEST_F(ContenderTest, ACandidateThatDisconnectsWhileItsValueChangesLeaves) {
+  wire->client.reset(reach(Stage::changing, false));
+  run();
+  reply(6, entered(3));
+  EXPECT_TRUE(has_deleted_key_since(2));
+}
+
+TEST_F(ContenderTest, ACandidateWhoseKeyVanishesIsNotElected) {
+  const auto stream = reach(Stage::changing, false);
+  reply(6, pb::TxnResponse());
+  EXPECT_EQ(response(stream).text(), "election: not leader");
+}
+
+TEST_F(ContenderTest, ACandidateThatReturnsUnchangedKeepsItsPlace) {
+  campaign();
+  reply(9, returned("me"));
+  EXPECT_EQ(submitted<pb::RangeRequest>("range").max_create_revision(), 2);
+}
+
+TEST_F(ContenderTest, ACandidateThatEntersAfterItsDeadlineLeaves) {
+  const auto stream = reach(Stage::entering, false);
+  time.pass(kTimeout);
+  reply(5, entered(3));
+  refuse(service::Outcome::timed_out);
+  ASSERT_TRUE(has_deleted_key_since(1));
+  reply(6, pb::TxnResponse());
+  EXPECT_EQ(response(stream).status(), "4");
+}
+
+TEST_F(ContenderTest, LeavesIfItsWatchIsCompacted) {
+  reach(Stage::waiting, true);
+  const auto watcher = service.hub.watchers.at(0);
+  watcher.sink->on_compacted(watcher.id, 9);
+  next();
+  EXPECT_TRUE(has_deleted_key_since(2));
+}
+
+TEST_F(ContenderTest, AnUnlockReportsItsDeadline) {
+  const auto stream = unary("/v3lockpb.Lock/Unlock", v3lockpb::UnlockRequest(), {{"grpc-timeout", "300m"}});
+  time.pass(kTimeout);
+  refuse(service::Outcome::timed_out);
+  EXPECT_EQ(response(stream).status(), "4");
+}
+
 }  // namespace
 }  // namespace quorate::etcd
