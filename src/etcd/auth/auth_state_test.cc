@@ -2,9 +2,12 @@
 
 #include <array>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include <gtest/gtest.h>
+
+#include "etcd/auth/status_record.h"
 
 namespace quorate::etcd::auth {
 namespace {
@@ -96,6 +99,8 @@ TEST_F(AuthStateTest, refuses_impossible_changes) {
   EXPECT_EQ(run(Operation::role_grant_permission, {.name = "r"}), AuthError::permission_not_given);
   EXPECT_EQ(grant("r", "", ""), AuthError::invalid_management);
   EXPECT_EQ(grant("r", "b", "a"), AuthError::invalid_management);
+  EXPECT_EQ(grant("r", "a", "a"), AuthError::invalid_management);
+  EXPECT_EQ(run(Operation::user_revoke_role, {.name = "x", .role = "r"}), AuthError::user_not_found);
   EXPECT_EQ(grant("x", "a", ""), AuthError::role_not_found);
   EXPECT_EQ(run(Operation::role_revoke_permission, {.name = "r", .permission = {.key = "a"}}),
             AuthError::permission_not_granted);
@@ -246,6 +251,109 @@ TEST_F(AuthStateTest, is_restored_from_its_records) {
   EXPECT_FALSE(restored.restore(ChangedRecord::Kind::role, "", ""));
 }
 
+TEST_F(AuthStateTest, reports_exactly_the_records_that_changed) {
+  make_root();
+  EXPECT_TRUE(read_status(changed.back().value->view())->is_enabled);
+  make_user("u", "r");
+  changed.clear();
+  run(Operation::enable);
+  EXPECT_TRUE(changed.empty());
+  run(Operation::role_delete, {.name = "r"});
+  ASSERT_EQ(changed.size(), 3U) << "the role, its only user, and the status";
+  EXPECT_EQ(changed[1].name, "u");
+  run(Operation::disable);
+  EXPECT_FALSE(read_status(changed.back().value->view())->is_enabled);
+}
+
+TEST_F(AuthStateTest, a_new_password_replaces_the_old_one) {
+  make_root();
+  EXPECT_EQ(state.find_user("root")->password, "hash");
+  run(Operation::user_change_password, {.name = "root", .password = "new"});
+  EXPECT_EQ(state.find_user("root")->password, "new");
+}
+
+TEST_F(AuthStateTest, each_type_of_permission_grants_only_its_access) {
+  make_root();
+  make_user("u", "r");
+  for (const std::int32_t type : {Permission::read, Permission::write, Permission::read_write}) {
+    grant("r", "a", "", type);
+    EXPECT_EQ(read("u", "a") == AuthError::none, type != Permission::write);
+    EXPECT_EQ(state.check_range(as("u"), "a", {}, Access::write) == AuthError::none, type != Permission::read);
+  }
+}
+
+TEST_F(AuthStateTest, only_a_node_with_the_current_revision_gets_a_token_for_a_user) {
+  make_root();
+  const auto login = [this](std::uint64_t revision, const char* name) {
+    return state.check_operation({.kind = Caller::Kind::node, .revision = revision}, Operation::authenticate,
+                                 {.name = name});
+  };
+  EXPECT_EQ(login(state.revision(), "root"), AuthError::none);
+  EXPECT_EQ(login(state.revision() - 1, "root"), AuthError::old_revision);
+  EXPECT_EQ(login(state.revision(), "gone"), AuthError::authentication_failed);
+}
+
+TEST_F(AuthStateTest, a_name_counts_only_for_an_existing_authenticated_user) {
+  make_root();
+  EXPECT_EQ(state.check_root(as("root")), AuthError::none);
+  EXPECT_EQ(state.check_user(as("root")), AuthError::none);
+  EXPECT_EQ(state.check_user(Caller::node()), AuthError::none);
+  EXPECT_EQ(state.check_root({.kind = Caller::Kind::anonymous, .user = "root"}), AuthError::user_name_empty);
+  EXPECT_EQ(state.check_operation(as("gone"), Operation::user_get, {.name = "gone"}), AuthError::user_not_found);
+}
+
+TEST_F(AuthStateTest, shows_only_existing_users_and_roles_and_root_with_all_keys) {
+  Buffer body;
+  EXPECT_EQ(state.read(Operation::user_get, {.name = "x"}, body), AuthError::user_not_found);
+  EXPECT_EQ(state.read(Operation::role_get, {.name = "root"}, body), AuthError::role_not_found);
+  run(Operation::role_add, {.name = "root"});
+  EXPECT_EQ(response(Operation::role_get, {.name = "root"}),
+            permissions_reply({{Permission::read_write, "", std::string(kOpenEnd)}}).view());
+}
+
+TEST_F(AuthStateTest, refuses_damaged_records) {
+  using Kind = ChangedRecord::Kind;
+  const std::string status(encode_status({}).view());
+  const struct {
+    const char* description;
+    Kind kind;
+    const char* name;
+    std::string value;
+  } rows[] = {
+      {"a user without a name", Kind::user, "", ""},
+      {"a user's truncated options", Kind::user, "u", "\x22\x01\x08"},
+      {"a truncated role", Kind::role, "r", "\x12"},
+      {"a truncated permission", Kind::role, "r", "\x12\x01\x12"},
+      {"a status with a name", Kind::status, "x", status},
+      {"a status that is neither on nor off", Kind::status, "", "\x02" + status.substr(1)},
+      {"revision 0", Kind::status, "", std::string(9, '\0')},
+  };
+  for (const auto& row : rows) {
+    EXPECT_FALSE(state.restore(row.kind, row.name, row.value)) << row.description;
+  }
+  EXPECT_EQ(decode_status("x").error().code, ErrorCode::corrupt);
+  EXPECT_EQ(decode_status(status + "\x03\x01\x63").error().code, ErrorCode::newer_format) << "a critical field";
+}
+
+TEST(AuthOperation, only_changes_and_logins_are_commands) {
+  EXPECT_FALSE(is_command(Operation()));
+  EXPECT_TRUE(is_command(Operation::enable));
+  EXPECT_TRUE(is_command(Operation::authenticate));
+  EXPECT_FALSE(is_command(Operation::status));
+}
+
+TEST(AuthMessages, a_request_keeps_its_fields_and_skips_unknown_ones) {
+  const auto fields = [](const Request& one) {
+    return std::tie(one.name, one.role, one.no_password, one.password, one.has_permission, one.permission, one.token);
+  };
+  for (const Request& sent : {Request(), Request{"u", "r", true, "hash", true, {Permission::write, "a", "b"}, "t"}}) {
+    const std::optional<Request> received = read_request(std::string(encode_request(sent).view()) + "\x3A\x01x");
+    EXPECT_TRUE(received && fields(*received) == fields(sent)) << sent.name;
+  }
+  EXPECT_FALSE(read_request("\x0A")) << "a truncated name";
+  EXPECT_FALSE(read_request("\x2A\x01\x12")) << "a truncated permission";
+}
+
 /// The encoding is that of etcd 3.7, so that snapshots can be exchanged in both directions.
 TEST(AuthMessages, users_and_roles_have_the_bytes_of_etcd) {
   EXPECT_EQ(encode_user("u", {.password = "p", .roles = {"r"}}).view(),
@@ -273,6 +381,14 @@ TEST(Caller, travels_with_its_request) {
                                  "\x01" + zero + "\x01\x01u", std::string("\x01\x07\x01\x05u")}) {
     EXPECT_FALSE(read_authenticated_request(bad)) << bad.size();
   }
+}
+
+TEST(Caller, is_a_node_only_if_its_bytes_are_intact) {
+  const std::string node = encode_caller(Caller::node());
+  EXPECT_EQ(read_caller(node).kind, Caller::Kind::node);
+  EXPECT_EQ(read_caller(node.substr(0, 1)).kind, Caller::Kind::anonymous);
+  EXPECT_EQ(read_caller("\x03" + node.substr(1)).kind, Caller::Kind::anonymous);
+  EXPECT_TRUE(read_authenticated_request(encode({.caller = Caller::node(), .kind = 7}).view()));
 }
 
 }  // namespace

@@ -101,6 +101,7 @@ TEST(KeyIntervals, an_empty_range_needs_its_first_key) {
   intervals.merge();
   EXPECT_TRUE(intervals.contains("b", "a"));
   EXPECT_FALSE(intervals.contains("c", "a"));
+  EXPECT_FALSE(intervals.contains("c", "c"));
 }
 
 }  // namespace

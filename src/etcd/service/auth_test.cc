@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "etcd/service/auth_fixture_for_test.h"
+#include "etcd/service/read_permissions.h"
 
 namespace quorate::etcd::test {
 namespace {
@@ -160,6 +161,18 @@ TEST_F(AuthTest, tokens_end_with_their_user_with_a_snapshot_and_with_authenticat
   EXPECT_FALSE(is_valid("root"));
 }
 
+TEST_F(AuthTest, a_read_of_another_node_needs_no_user) {
+  service::Request request;
+  request.operation = operation_of_node(ReadKind::hash_kv);
+  EXPECT_EQ(check_read(*cluster[1].store, read_of(request)), store::Failure::none);
+  request.operation = stored(ReadKind::hash_kv, {}, {}).operation;
+  EXPECT_EQ(check_read(*cluster[1].store, read_of(request)), store::failure_of(AuthError::user_name_empty));
+}
+
+TEST_F(AuthTest, a_malformed_range_is_left_to_the_store_to_refuse) {
+  EXPECT_EQ(check_read(*cluster[1].store, {.kind = ReadKind::range, .bytes = "\x0A"}), store::Failure::none);
+}
+
 TEST(SimpleTokens, get_neither_more_nor_less_than_their_time) {
   SimpleTokens tokens(seconds(10));
   const Instant now = Instant() + seconds(100);
@@ -195,6 +208,8 @@ TEST(SimpleTokens, live_as_long_as_they_are_used) {
   EXPECT_EQ(index_of_token("abc.17"), 17U);
   EXPECT_FALSE(index_of_token("abc.17x"));
   EXPECT_FALSE(index_of_token("abc"));
+  EXPECT_FALSE(index_of_token("abc."));
+  EXPECT_FALSE(index_of_token("17"));
 }
 
 }  // namespace

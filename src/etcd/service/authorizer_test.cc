@@ -7,6 +7,7 @@
 #include <gtest/gtest.h>
 
 #include "etcd/service/auth_fixture_for_test.h"
+#include "etcd/service/fake_service_for_test.h"
 #include "etcd/service/lease_messages.h"
 
 namespace quorate::etcd::test {
@@ -293,6 +294,131 @@ TEST_F(AuthorizerTest, the_newest_members_need_a_read_round) {
   cluster.settle();
   catch_up(3);
   EXPECT_EQ(result(), kNoUser);
+}
+
+/// The test responds in place of the service, so each step of a call can fail. Authentication is off at the start.
+class AuthorizerStepsTest : public ::testing::Test {
+ protected:
+  using Outcome = service::Outcome;
+
+  void enable() {
+    std::vector<auth::ChangedRecord> records;
+    for (const auto operation :
+         {auth::Operation::user_add, auth::Operation::user_grant_role, auth::Operation::enable}) {
+      EXPECT_EQ(fake.fake_store.auth_now.apply(operation, {.name = "root", .role = "root"}, records),
+                auth::AuthError::none);
+    }
+  }
+  service::ResponseCallback to() { return service::ResponseCallback::to<&AuthorizerStepsTest::on_response>(this); }
+  void on_response(std::uint64_t, const service::Response& response) {
+    outcome = response.outcome;
+    body = response.body;
+  }
+  void on_pinned(std::uint64_t, group::PinnedRecords) { outcome = Outcome::ok; }
+  Ticket back_up() {
+    return authorizer.back_up(anonymous, Callback<group::PinnedRecords>::to<&AuthorizerStepsTest::on_pinned>(this),
+                              to());
+  }
+  /// Responds to the last request, which must be `step`.
+  void complete(const std::string& step, const service::Response& response = {}) {
+    ASSERT_FALSE(fake.submitted.empty());
+    ASSERT_EQ(fake.submitted.back().what, step);
+    outcome.reset();
+    fake.respond(fake.submitted.size() - 1, response);
+  }
+
+  etcd::testing::FakeService fake;
+  Authorizer authorizer{fake};
+  const Client anonymous = Instant::max();
+  std::optional<Outcome> outcome;
+  Buffer body;
+};
+
+TEST_F(AuthorizerStepsTest, a_survivor_whose_log_restricts_access_gives_no_data) {
+  fake.catch_up = Outcome::waits_for_leader;
+  EXPECT_EQ(authorizer.check(Subject::maintenance, anonymous).outcome, Outcome::ok);
+  fake.fake_store.has_restriction_in_log = true;
+  EXPECT_EQ(authorizer.check(Subject::maintenance, anonymous).outcome, Outcome::waits_for_leader);
+}
+
+TEST_F(AuthorizerStepsTest, a_call_succeeds_only_if_its_wait_does) {
+  for (const Outcome waited : {Outcome::ok, Outcome::timed_out}) {
+    authorizer.authorize(Subject::linearizable_members, anonymous, to());
+    complete("barrier_read", {.outcome = waited});
+    EXPECT_EQ(outcome, waited);
+  }
+}
+
+TEST_F(AuthorizerStepsTest, a_backup_pins_nothing_before_the_member_has_tried_to_catch_up) {
+  fake.catch_up = Outcome::waits_for_leader;
+  back_up();
+  EXPECT_TRUE(fake.pins.empty());
+  complete("await_catch_up", {.outcome = Outcome::waits_for_leader});
+  EXPECT_EQ(fake.pins.size(), 1U);
+}
+
+TEST_F(AuthorizerStepsTest, a_forbidden_backup_pins_nothing) {
+  enable();
+  back_up();
+  complete("await_catch_up");
+  EXPECT_EQ(outcome, Outcome::failed);
+  EXPECT_TRUE(fake.pins.empty());
+}
+
+TEST_F(AuthorizerStepsTest, abandoning_cancels_only_the_pending_step) {
+  const Ticket backup = back_up();
+  authorizer.abandon(backup);
+  authorizer.abandon(backup);
+  fake.pins.at(0)({});
+  EXPECT_FALSE(outcome);
+  authorizer.abandon(authorizer.authorize(Subject::status, anonymous, to()));
+  authorizer.abandon(77);
+  EXPECT_EQ(fake.abandoned, (std::vector<Ticket>{1, 77}));
+}
+
+TEST_F(AuthorizerStepsTest, a_change_ends_if_its_read_index_fails) {
+  const struct {
+    NodeId leader;
+    Outcome round;
+    Outcome expected;
+  } rows[] = {{NodeId(1), Outcome::timed_out, Outcome::timed_out},
+              {NodeId(), Outcome::timed_out, Outcome::no_leader},
+              {NodeId(), Outcome::catching_up, Outcome::catching_up}};
+  for (const auto& row : rows) {
+    fake.core.leader = row.leader;
+    authorizer.move_leader(NodeId(2), anonymous, to());
+    complete("barrier_read", {.outcome = row.round});
+    EXPECT_EQ(outcome, row.expected);
+  }
+}
+
+TEST_F(AuthorizerStepsTest, the_keys_of_a_lease_are_withheld_if_the_read_index_fails) {
+  const Buffer with_key = Buffer::copy_of("\x2A\x01k");
+  const auto query = [&](Outcome round) {
+    authorizer.lease_time_to_live(encode_lease_query({.id = 5, .keys = true}), anonymous, to());
+    complete("lease_time_to_live", {.body = with_key});
+    complete("barrier_read", {.outcome = round});
+    return outcome;
+  };
+  EXPECT_EQ(query(Outcome::ok), Outcome::ok);
+  EXPECT_EQ(body.view(), with_key.view());
+  EXPECT_EQ(query(Outcome::timed_out), Outcome::timed_out);
+  EXPECT_TRUE(body.empty());
+  enable();
+  EXPECT_EQ(query(Outcome::timed_out), Outcome::timed_out) << "a stale state refuses nobody";
+}
+
+TEST_F(AuthorizerStepsTest, the_keys_of_a_large_lease_are_added_only_on_request) {
+  fake.fake_store.has_large_leases = true;
+  for (const Buffer& without_keys : {encode_lease_query({.id = 5}), Buffer::copy_of("\x08")}) {
+    authorizer.lease_time_to_live(without_keys, anonymous, to());
+    complete("lease_time_to_live");
+    EXPECT_EQ(outcome, Outcome::ok);
+  }
+  authorizer.lease_time_to_live(encode_lease_query({.id = 5, .keys = true}), anonymous, to());
+  complete("lease_time_to_live");
+  complete("lease_keys", {.outcome = Outcome::failed});
+  EXPECT_EQ(outcome, Outcome::failed);
 }
 
 class SmallQuotaTest : public AuthFixture {

@@ -25,6 +25,8 @@ class FakeStore final : public store::Store {
   std::map<NodeId, Buffer> members_now;
   std::map<NodeId, Buffer> member_urls_now;
   store::StoreStats stats_now;
+  bool has_large_leases = false;
+  bool has_restriction_in_log = false;
 
   Result<LogIndex> recover(Generation) override { return LogIndex(0); }
   void begin_restore(Generation) override {}
@@ -50,7 +52,8 @@ class FakeStore final : public store::Store {
   std::int64_t compact_revision() const override { return compact_now; }
   std::vector<store::LeaseInfo> leases() const override { return {}; }
   std::vector<Buffer> lease_keys(std::int64_t) const override { return {}; }
-  bool is_large_lease(std::int64_t) const override { return false; }
+  bool is_large_lease(std::int64_t) const override { return has_large_leases; }
+  bool has_unapplied_restriction() const override { return has_restriction_in_log; }
   std::shared_ptr<store::IncrementalScan> scan_lease(std::int64_t, Buffer, Callback<>) override { return nullptr; }
   std::vector<store::Alarm> alarms() const override { return alarms_now; }
   const store::StandbyState& standby() const override {

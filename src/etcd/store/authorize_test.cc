@@ -119,6 +119,7 @@ TEST_F(AuthorizeTest, reads_of_a_transaction_need_the_right_to_read_their_whole_
 TEST_F(AuthorizeTest, a_lease_without_keys_still_needs_a_user) {
   EXPECT_EQ(erase({.key = "a"}), Failure::none);
   EXPECT_EQ(world.revoke(7).failure, failure_of(AuthError::user_name_empty));
+  EXPECT_EQ(put({.key = "a", .lease = 7}), Failure::none);
 }
 
 TEST_F(AuthorizeTest, root_may_use_a_lease_with_an_older_token) {
@@ -250,6 +251,42 @@ TEST_F(AuthorizeTest, a_token_is_given_only_at_the_revision_of_the_password_chec
   EXPECT_EQ(reply.body.view(), auth::token_reply(token).view());
   EXPECT_EQ(manage(Operation::disable), Failure::none);
   EXPECT_TRUE(login(revision + 1, "u").body.empty()) << "no token while authentication is off";
+}
+
+TEST_F(AuthorizeTest, a_malformed_request_fails_as_such_whoever_sends_it) {
+  const struct {
+    CommandKind kind;
+    std::string forbidden;
+  } rows[] = {
+      {CommandKind::put, test::field(1, "secret")},
+      {CommandKind::delete_range, test::field(1, "secret")},
+      {CommandKind::txn, TxnBuilder().compare(0, 0, "secret", 1).bytes},
+      {CommandKind::lease_revoke, test::number_field(1, 8)},
+      {CommandKind::auth, {static_cast<char>(Operation::disable)}},
+  };
+  for (const auto& row : rows) {
+    SCOPED_TRACE(static_cast<int>(row.kind));
+    EXPECT_EQ(as("u", row.kind, row.forbidden), kDenied);
+    EXPECT_EQ(as("u", row.kind, row.forbidden + "\x12"), Failure::malformed);
+  }
+  EXPECT_EQ(world.store->check_permission({}, CommandKind::auth, ""), Failure::none);
+}
+
+TEST_F(AuthorizeTest, the_keys_of_a_lease_may_have_separate_permissions) {
+  EXPECT_EQ(put({.key = "w", .lease = 7}), Failure::none);
+  EXPECT_EQ(put({.key = "b", .lease = 7}), Failure::none);
+  EXPECT_EQ(put({.key = "b", .lease = 7, .prev_kv = true}), Failure::none);
+  EXPECT_EQ(put({.key = "w", .lease = 7, .prev_kv = true}), kDenied);
+  EXPECT_EQ(txn(TxnBuilder().put(true, {.key = "a", .lease = 7}).put(true, {.key = "b", .lease = 8})), kDenied);
+}
+
+TEST_F(AuthorizeTest, only_a_new_password_or_a_deletion_logs_a_user_out) {
+  world.observer.logged_out.clear();
+  manage(Operation::user_revoke_role, {.name = "u", .role = "role"});
+  manage(Operation::user_change_password, {.name = "root"});
+  manage(Operation::user_delete, {.name = "u"});
+  EXPECT_NE(manage(Operation::user_delete, {.name = "root"}), Failure::none);
+  EXPECT_EQ(world.observer.logged_out, (std::vector<std::string>{"", "root", "u"}));
 }
 
 }  // namespace

@@ -88,6 +88,7 @@ TEST_F(StandbyTest, OnlyAnOldEtcdRefusesRootsRevocationWithAnOldAuthRevision) {
   const auth::Caller root{auth::Caller::Kind::user, "root", world.store->auth().revision() - 1};
   const Buffer revocation = wire::encode_request(wire::LeaseRevokeRequest{5});
   apply_entry(root, CommandKind::lease_revoke, revocation.view(), RevokeRules::old_etcd);
+  apply_entry(root, CommandKind::put, wire::encode_request(wire::PutRequest{.key = "refused by any etcd"}).view());
   EXPECT_EQ(world.store->key_count(), 1U);
   apply_entry(root, CommandKind::lease_revoke, revocation.view(), RevokeRules::etcd);
   EXPECT_EQ(world.store->key_count(), 0U);

@@ -188,6 +188,7 @@ class Observer final : public StoreObserver {
   std::vector<std::int64_t> replaced;
   std::vector<std::int64_t> granted;
   std::vector<std::int64_t> revoked;
+  std::vector<std::string> logged_out;  ///< for each change of users or roles; empty: nobody
   int version_changes = 0;
 
   bool wants_reply(const RequestOrigin&) const override { return wants; }
@@ -209,6 +210,7 @@ class Observer final : public StoreObserver {
   void on_lease_revoked(std::int64_t lease) override { revoked.push_back(lease); }
   void on_compacted(std::int64_t revision) override { compactions.push_back(revision); }
   void on_versions_changed() override { ++version_changes; }
+  void on_auth_changed(ByteView user) override { logged_out.emplace_back(user); }
   void on_replaced(std::int64_t revision) override { replaced.push_back(revision); }
 };
 

@@ -139,6 +139,7 @@ class FakeClient final : public rpc::Output {
   FakeClient(FrontEnd& front_end, FakeClock& clock) : clock_(clock), connection(front_end.accept(*this)) {}
 
   [[nodiscard]] std::string_view remote() const override { return "10.0.0.7:4711"; }
+  [[nodiscard]] std::string_view peer_common_name() const override { return common_name; }
   void write(std::span<const Buffer> chunks) override {
     for (const Buffer& chunk : chunks) {
       (reads ? received : unread) += chunk.view();
@@ -189,6 +190,7 @@ class FakeClient final : public rpc::Output {
     return frame;
   }
 
+  std::string common_name;  ///< of the client's certificate
   std::string received;
   std::string unread;  ///< output that is stuck in the server because the client does not read
   std::string_view ended;

@@ -6,6 +6,7 @@
 
 #include <gtest/gtest.h>
 
+#include "zookeeper/api/auth/digest_md5_client_for_test.h"
 #include "zookeeper/api/fake_service_for_test.h"
 #include "zookeeper/tree/long_response.h"
 #include "zookeeper/tree/requests_for_test.h"
@@ -525,6 +526,10 @@ TEST_F(FrontEndTest, TheSchemeKeyTakesMultiplesOfTheKey) {
   EXPECT_TRUE(passes(true, "25"));
   EXPECT_FALSE(passes(true, "26"));
   EXPECT_FALSE(passes(true, "anything"));
+  service.data = "0";
+  EXPECT_TRUE(passes(true, "26"));
+  service.data = "no number";
+  EXPECT_FALSE(passes(true, "26"));
 }
 
 TEST_F(FrontEndTest, TheTimeToAskForASessionIsASetting) {
@@ -550,6 +555,89 @@ TEST_F(FrontEndTest, AClientThatFailsWithSaslIsDisconnected) {
   EXPECT_EQ(session().identities.size(), 1U);
 }
 
+TEST_F(FrontEndTest, AnAuthPacketGivesOnlyTheIdentityThatItProves) {
+  const auto truncated = [](const std::string& packet) { return packet.substr(0, packet.size() - 1); };
+  const struct {
+    const char* description;
+    std::string packet;
+    const char* certificate;
+    const char* added;  ///< how the new identity begins; empty: there is none; null: the client is refused
+  } rows[] = {
+      {"another address", auth_packet("ip", "10.0.0.8"), "", ""},
+      {"another subject", auth_packet("x509", "CN=root"), "CN=a", "x509:CN=a"},
+      {"no certificate", auth_packet("x509", "CN=root"), "", nullptr},
+      {"a scheme that no packet proves", auth_packet("super", ""), "CN=a", nullptr},
+      {"the longest credentials", auth_packet("digest", "a:" + std::string(4094, 'x')), "", "digest:a:"},
+      {"truncated credentials", truncated(auth_packet("digest", "a:b")), "", nullptr},
+      {"any ensemble", auth_packet("ensemble", "red"), "", ""},
+      {"a truncated ensemble", truncated(auth_packet("ensemble", "red")), "", nullptr},
+  };
+  for (const auto& row : rows) {
+    SCOPED_TRACE(row.description);
+    begin({.ensemble_names = std::vector<std::string>(), .knows_key_scheme = true});
+    connect();
+    client->common_name = row.certificate;
+    client->send_frame(row.packet);
+    EXPECT_EQ(client->next_frame(), header(-4, 0, row.added != nullptr ? ErrorCode::ok : ErrorCode::auth_failed));
+    const std::string added = row.added != nullptr ? row.added : "";
+    const std::vector<tree::Identity>& identities = session().identities;
+    EXPECT_EQ(identities.size(), added.empty() ? 1U : 2U);
+    EXPECT_TRUE((identities.back().scheme + ":" + identities.back().id).starts_with(added));
+  }
+  begin();
+  connect();
+  client->send_frame(auth_packet("ensemble", ""));
+  EXPECT_EQ(client->next_frame(), header(-4, 0, ErrorCode::auth_failed)) << "the scheme is not enabled";
+}
+
+class DigestLoginTest : public FrontEndTest {
+ protected:
+  void connect_with(FrontEndConfig config) {
+    config.sasl_users = SaslUsers{{"alice", "secret"}};
+    config.on_failed_login = [this](std::string_view, std::string_view) { ++failures; };
+    begin(std::move(config));
+    connect();
+  }
+  std::string send_token(std::string_view token) {
+    client->send_frame(FakeClient::request(1, kSasl, FakeClient::framed(token)));
+    return client->next_frame();
+  }
+  /// Returns the header of the last response.
+  std::string log_in(const char* password) {
+    std::string nonce = send_token("");
+    nonce = nonce.substr(nonce.find("nonce=")).substr(std::string_view("nonce=\"").size());
+    nonce.erase(nonce.find('"'));
+    return send_token(testing::DigestMd5Client{.nonce = nonce, .password = password}.response()).substr(0, 16);
+  }
+  int failures = 0;
+};
+
+TEST_F(DigestLoginTest, AClientThatIsKeptAfterAFailureHasNoIdentityUntilItSucceeds) {
+  connect_with({.keeps_failed_sasl_clients = true});
+  EXPECT_EQ(log_in("wrong"), header(1, 0));
+  EXPECT_EQ(session().identities.size(), 1U);
+  for (int login = 0; login < 2; ++login) {
+    EXPECT_EQ(log_in("secret"), header(1, 0));
+    EXPECT_EQ(session().identities, (std::vector<tree::Identity>{{"ip", "10.0.0.7"}, {"sasl", "alice"}}));
+  }
+  EXPECT_EQ(failures, 1);
+}
+
+TEST_F(DigestLoginTest, AFailureSaysThatSaslIsRequired) {
+  connect_with({.required_schemes = {"sasl"}});
+  EXPECT_EQ(log_in("wrong"), header(1, 0, ErrorCode::authentication_required));
+}
+
+TEST_F(DigestLoginTest, AClientHasAtMostAHundredIdentities) {
+  connect_with({});
+  for (int i = 1; i < 100; ++i) {
+    client->send_frame(auth_packet("digest", std::to_string(i)));
+  }
+  client->received.clear();
+  log_in("secret");
+  EXPECT_EQ(session().identities.size(), 100U);
+}
+
 /// A fake Kerberos: the test performs the worker thread's steps.
 struct FakeKerberos final : Kerberos {
   struct Login final : KerberosLogin {
@@ -572,10 +660,9 @@ struct FakeKerberos final : Kerberos {
 
 class KerberosTest : public FrontEndTest {
  protected:
-  KerberosTest() {
+  explicit KerberosTest(FrontEndConfig config = {}) {
     auto made = std::make_unique<FakeKerberos>();
     kerberos = made.get();
-    FrontEndConfig config;
     config.kerberos = std::move(made);
     begin(std::move(config));
     connect();
@@ -616,6 +703,24 @@ TEST_F(KerberosTest, ALoginThatMeetsAFullQueueMayTryAgain) {
   client->send_frame(FakeClient::request(3, kSasl, "\0\0\0\0"s));
   EXPECT_EQ(client->received, "") << "no error, after which clients would give up";
   EXPECT_FALSE(client->is_open);
+}
+
+TEST_F(KerberosTest, AllTokensGoToOneLogin) {
+  kerberos->done({.response = "challenge"});
+  client->send_frame(FakeClient::request(3, kSasl, FakeClient::framed("second")));
+  EXPECT_EQ(kerberos->tokens.back(), "second");
+  EXPECT_TRUE(kerberos->done);
+}
+
+class LenientKerberosTest : public KerberosTest {
+ protected:
+  LenientKerberosTest() : KerberosTest({.keeps_failed_sasl_clients = true}) {}
+};
+
+TEST_F(LenientKerberosTest, AFailedLoginCannotBeContinued) {
+  kerberos->done({.failure = "no key"});
+  EXPECT_FALSE(kerberos->done);
+  EXPECT_NE(session().client, nullptr);
 }
 
 TEST_F(FrontEndTest, IdentitiesOfOneClientStaySmallTogether) {

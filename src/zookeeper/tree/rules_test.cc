@@ -192,6 +192,7 @@ TEST_F(TreeRules, AHardLimitStopsOnlyGrowthOfWhatItLimits) {
   EXPECT_EQ(set("/bytes", "1234"), ErrorCode::ok);
   decided = 0;
   EXPECT_EQ(set("/bytes", "123456"), ErrorCode::ok) << "not enforced";
+  EXPECT_EQ(create({.path = "/count/b"}), ErrorCode::ok) << "not enforced";
 }
 
 TEST_F(TreeRules, AQuotaFollowsItsLimitsAndItsNodes) {
@@ -226,8 +227,9 @@ TEST_F(TreeRules, AMultiBeginsOneQuota) {
     operations.push_back(
         {Operation::create, test::create_body({.path = "/zookeeper/quota" + path + "/zookeeper_limits"})});
   }
+  operations.insert(operations.begin() + 1, {Operation::create, test::create_body({.path = "/no_quota"})});
   EXPECT_EQ(test::multi_errors(world.write(client, Operation::multi, test::multi_body(operations)).body.view()),
-            (std::vector{0, std::to_underlying(ErrorCode::bad_arguments)}));
+            (std::vector{0, 0, std::to_underlying(ErrorCode::bad_arguments)}));
 }
 
 TEST_F(TreeRules, ASoftLimitIsPassedByCountOrByBytes) {

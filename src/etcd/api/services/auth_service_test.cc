@@ -8,6 +8,7 @@
 #include "etcd/api/auth_interfaces.h"
 #include "etcd/api/protobuf_arena.h"
 #include "etcd/api/server/api_fixture_for_test.h"
+#include "service/clients/client_scheduler.h"
 
 namespace quorate::etcd {
 namespace {
@@ -43,6 +44,21 @@ class FakePasswordHasher final : public PasswordHasher {
 class FakeEntropy final : public env::Entropy {
  public:
   std::uint64_t next() override { return 0; }
+};
+
+/// The token of a user is its name and ".99", which looks like a simple token from a later log entry.
+class FakeTokenSigner final : public TokenSigner {
+ public:
+  Result<std::string> sign(std::string_view user, std::uint64_t) override {
+    if (!has_private_key) {
+      return fail(ErrorCode::invalid, "no private key");
+    }
+    return std::string(user) + ".99";
+  }
+  std::optional<Claims> verify(std::string_view token) override {
+    return token == "u.99" ? std::optional(Claims{Buffer::copy_of("u")}) : std::nullopt;
+  }
+  bool has_private_key = true;
 };
 
 class AuthApiTest : public ::testing::Test {
@@ -90,6 +106,25 @@ class AuthApiTest : public ::testing::Test {
            : response.header("grpc-status") == "0" ? "OK"
                                                    : response.header("grpc-message");
   }
+  /// Connects to a second Api over the same service.
+  void reconnect(const ApiConfig& config) {
+    other_api = std::make_unique<Api>(config, service, time, time);
+    wire = std::make_unique<rpc::testing::Wire>(*other_api, http);
+  }
+  /// Calls a method of the Auth service as root, and completes the ReadIndex that precedes it.
+  std::int32_t call_auth(const std::string& method, const std::string& request) {
+    const std::int32_t stream = wire->client.unary("/etcdserverpb.Auth/" + method, request, {{"token", "root.1"}});
+    run();
+    respond_to_last({});
+    return stream;
+  }
+  /// Runs a login of u until its correct password is being checked.
+  std::int32_t begin_login() {
+    pb::AuthenticateRequest request;
+    request.set_name("u");
+    request.set_password("pw");
+    return call_auth("Authenticate", request.SerializeAsString());
+  }
   void respond_to_last(const service::Response& response) {
     service.respond(service.submitted.size() - 1, response);
     run();
@@ -99,7 +134,10 @@ class AuthApiTest : public ::testing::Test {
   testing::FakeService service;
   FakePasswordHasher passwords;
   FakeEntropy entropy;
+  FakeTokenSigner signer;
+  service::ClientScheduler scheduler{time, time};
   Api api;
+  std::unique_ptr<Api> other_api;
   rpc::testing::TestHttp http;
   std::unique_ptr<rpc::testing::Wire> wire;
 };
@@ -110,7 +148,9 @@ constexpr std::string_view kLogin = "/etcdserverpb.Auth/Authenticate";
 
 TEST_F(AuthApiTest, a_token_says_who_a_client_is) {
   EXPECT_EQ(outcome(unary(kStatus, pb::StatusRequest())), "etcdserver: user name is empty");
-  EXPECT_EQ(outcome(unary(kStatus, pb::StatusRequest(), {{"token", "u.1"}})), "OK");
+  const std::int32_t allowed = unary(kStatus, pb::StatusRequest(), {{"token", "u.1"}});
+  EXPECT_EQ(outcome(allowed), "OK");
+  EXPECT_EQ(wire->client.response(allowed).messages.size(), 1U);
   EXPECT_EQ(outcome(unary(kStatus, pb::StatusRequest(), {{"authorization", "Bearer u.1"}})), "OK");
   EXPECT_EQ(outcome(unary(kStatus, pb::StatusRequest(), {{"token", "u.2"}})), "etcdserver: invalid auth token");
   EXPECT_EQ(outcome(unary(kDefragment, pb::DefragmentRequest(), {{"token", "u.1"}})), "etcdserver: permission denied");
@@ -210,11 +250,9 @@ TEST_F(AuthApiTest, a_member_that_catches_up_says_so_at_once) {
 }
 
 TEST_F(AuthApiTest, a_certificate_is_no_user_without_client_cert_auth) {
-  Api other({.cluster = ClusterId(0xC1), .self = NodeId(7)}, service, time, time);
-  wire = std::make_unique<rpc::testing::Wire>(other, http);
+  reconnect({});
   wire->output.common_name = "root";
   EXPECT_EQ(outcome(unary(kDefragment, pb::DefragmentRequest())), "etcdserver: user name is empty");
-  wire.reset();
 }
 
 /// CVE-2018-16886: requests through the gateway had the permissions of the gateway's own certificate.
@@ -300,6 +338,173 @@ TEST_F(AuthApiTest, a_client_may_leave_while_its_password_is_checked) {
   run();
   passwords.respond();
   EXPECT_EQ(api.waiting_calls(), 0U);
+}
+
+TEST_F(AuthApiTest, a_client_may_leave_while_its_password_is_hashed_or_replicated) {
+  wire->client.reset(call_auth("UserAdd", ""));
+  run();
+  passwords.respond();
+  EXPECT_EQ(service.submitted.back().what, "barrier_read");
+  const std::int32_t stream = call_auth("UserAdd", "");
+  passwords.respond();
+  wire->client.reset(stream);
+  run();
+  EXPECT_EQ(service.abandoned, std::vector{service.submitted.back().ticket});
+}
+
+TEST_F(AuthApiTest, a_login_fails_if_the_password_changes_during_its_check) {
+  const std::int32_t stream = begin_login();
+  change(Operation::user_change_password, {.name = "u", .password = "hash of new"});
+  passwords.respond();
+  passwords.respond();
+  EXPECT_EQ(outcome(stream), "etcdserver: authentication failed, invalid user ID or password");
+}
+
+TEST_F(AuthApiTest, no_token_is_given_while_authentication_is_off) {
+  const std::int32_t earlier = begin_login();
+  change(Operation::disable, {});
+  passwords.respond();
+  EXPECT_EQ(outcome(earlier), "etcdserver: authentication is not enabled");
+  EXPECT_EQ(outcome(begin_login()), "etcdserver: authentication is not enabled");
+}
+
+TEST_F(AuthApiTest, only_a_login_is_retried_and_only_after_a_change_of_users) {
+  const auto after = [this](std::int32_t stream, auth::AuthError error) {
+    passwords.respond();
+    respond_to_last({.outcome = service::Outcome::failed, .failure = store::failure_of(error)});
+    return outcome(stream);
+  };
+  EXPECT_EQ(after(begin_login(), auth::AuthError::not_enabled), "etcdserver: authentication is not enabled");
+  EXPECT_EQ(after(call_auth("UserAdd", ""), auth::AuthError::old_revision),
+            "etcdserver: revision of auth store is old");
+}
+
+TEST_F(AuthApiTest, a_shutdown_ends_logins) {
+  const std::int32_t stream = begin_login();
+  passwords.respond();
+  api.shut_down();
+  respond_to_last({});
+  EXPECT_EQ(outcome(stream), "etcdserver: server stopped");
+}
+
+TEST_F(AuthApiTest, signed_tokens_need_no_log_entry) {
+  reconnect({.passwords = &passwords, .token_signer = &signer});
+  for (const bool has_key : {true, false}) {
+    signer.has_private_key = has_key;
+    const std::int32_t stream = begin_login();
+    passwords.respond();
+    EXPECT_EQ(outcome(stream), has_key ? "OK" : "no private key");
+  }
+  EXPECT_EQ(outcome(unary(kStatus, pb::StatusRequest(), {{"token", "u.99"}})), "OK");
+  EXPECT_EQ(outcome(unary(kStatus, pb::StatusRequest(), {{"token", "forged.99"}})), "etcdserver: invalid auth token");
+}
+
+TEST_F(AuthApiTest, a_password_is_hashed_unless_the_client_sends_a_hash_or_wants_none) {
+  const auto replicated = [this](const char* method, const google::protobuf::Message& request) {
+    call_auth(method, request.SerializeAsString());
+    passwords.respond();
+    EXPECT_TRUE(service.submitted.back().what.starts_with("auth"));
+    return auth::read_request(service.submitted.back().request)->password;
+  };
+  pb::AuthUserChangePasswordRequest changed;
+  changed.set_hashedpassword("b3du");
+  EXPECT_EQ(replicated("UserChangePassword", changed), "own");
+  changed.set_password(std::string(kMaxPasswordBytes, 'x'));
+  EXPECT_EQ(replicated("UserChangePassword", changed), "hash of " + changed.password());
+  pb::AuthUserAddRequest added;
+  EXPECT_EQ(replicated("UserAdd", added), "hash of ");
+  added.mutable_options()->set_no_password(true);
+  EXPECT_EQ(replicated("UserAdd", added), "");
+  passwords.has_room = false;
+  EXPECT_EQ(outcome(call_auth("UserAdd", "")), "etcdserver: too many requests");
+}
+
+TEST_F(AuthApiTest, a_malformed_request_is_not_executed) {
+  call_auth("AuthDisable", "");
+  EXPECT_EQ(service.submitted.back().what, "auth 2");
+  call_auth("AuthDisable", "\x0A");
+  EXPECT_EQ(service.submitted.back().what, "auth 0");
+  EXPECT_NE(outcome(call_auth("UserAdd", "\x0A")), "waits");
+  EXPECT_TRUE(passwords.hashes.empty());
+}
+
+TEST_F(AuthApiTest, a_call_goes_on_after_a_failed_wait_only_if_it_needs_no_read_index) {
+  using service::Outcome;
+  service.catch_up = Outcome::catching_up;
+  const struct {
+    const char* method;
+    const char* wait;
+    Outcome waited;
+    bool goes_on;
+  } rows[] = {
+      {"Put", "await_catch_up", Outcome::catching_up, true},
+      {"Put", "await_catch_up", Outcome::waits_for_leader, true},
+      {"Put", "await_catch_up", Outcome::timed_out, false},
+      {"Compact", "barrier_read", Outcome::ok, true},
+      {"Compact", "barrier_read", Outcome::catching_up, false},
+  };
+  for (const auto& row : rows) {
+    SCOPED_TRACE(&row - rows);
+    const std::size_t before = service.submitted.size();
+    unary(std::string("/etcdserverpb.KV/") + row.method, pb::StatusRequest(), {{"token", "root.1"}});
+    EXPECT_EQ(service.submitted.at(before).what, row.wait);
+    respond_to_last({.outcome = row.waited});
+    EXPECT_EQ(service.submitted.size(), before + (row.goes_on ? 2U : 1U));
+  }
+}
+
+TEST_F(AuthApiTest, catching_up_does_not_replace_the_read_index_for_a_token) {
+  service.catch_up = service::Outcome::catching_up;
+  unary("/etcdserverpb.KV/Compact", pb::CompactionRequest(), {{"token", "late.1"}});
+  service.known_tokens.add("root", "late.1", {}, time.now());
+  respond_to_last({});
+  EXPECT_EQ(service.submitted.back().what, "barrier_read");
+}
+
+TEST_F(AuthApiTest, an_unknown_token_of_an_applied_entry_is_refused_at_once) {
+  service.fake_store.applied_now = LogIndex(5);
+  EXPECT_EQ(outcome(unary(kStatus, pb::StatusRequest(), {{"token", "u.5"}})), "etcdserver: invalid auth token");
+}
+
+TEST_F(AuthApiTest, only_a_linearizable_member_list_waits_for_a_read_index) {
+  constexpr std::string_view kList = "/etcdserverpb.Cluster/MemberList";
+  pb::MemberListRequest request;
+  EXPECT_EQ(outcome(unary(kList, request, {{"token", "u.1"}})), "OK");
+  request.set_linearizable(true);
+  EXPECT_NE(outcome(wire->client.unary(kList, request.SerializeAsString() + "\x12", {{"token", "u.1"}})), "waits")
+      << "malformed";
+  const std::int32_t stream = unary(kList, request, {{"token", "u.1"}});
+  change(Operation::user_delete, {.name = "u"});
+  respond_to_last({});
+  EXPECT_EQ(outcome(stream), "etcdserver: permission denied");
+}
+
+TEST_F(AuthApiTest, a_change_of_members_knows_its_certificate_before_authentication_is_on) {
+  change(Operation::disable, {});
+  wire->output.common_name = "root";
+  pb::MemberRemoveRequest request;
+  request.set_id(8);
+  unary("/etcdserverpb.Cluster/MemberRemove", request);
+  change(Operation::enable, {});
+  respond_to_last({});
+  EXPECT_EQ(service.submitted.back().what, "change_members");
+}
+
+TEST_F(AuthApiTest, a_queued_request_is_identified_again_when_it_is_admitted) {
+  reconnect({.scheduler = &scheduler});
+  pb::PutRequest request;
+  request.set_value(std::string(1U << 20, 'x'));
+  std::int32_t queued = 0;
+  for (int i = 0; i < 10 && scheduler.waiting() == 0; ++i) {
+    queued = unary("/etcdserverpb.KV/Put", request, {{"token", "u.1"}});
+  }
+  const std::size_t admitted = service.submitted.size();
+  service.known_tokens.invalidate_tokens_of("u");
+  for (std::size_t i = 0; i < admitted; ++i) {
+    service.respond(i, {});
+  }
+  time.pass(std::chrono::milliseconds(10));
+  EXPECT_EQ(outcome(queued), "etcdserver: invalid auth token");
 }
 
 }  // namespace

@@ -5,6 +5,8 @@
 
 #include <gtest/gtest.h>
 
+#include "zookeeper/api/auth/digest_md5_client_for_test.h"
+
 namespace quorate::zookeeper {
 namespace {
 
@@ -57,6 +59,41 @@ TEST(DigestMd5, AnythingElseFails) {
     EXPECT_FALSE(challenge_after(good.substr(0, size))) << size;
   }
   EXPECT_FALSE(DigestMd5().respond("early", kUsers));
+}
+
+TEST(DigestMd5, ACorrectProofCountsOnlyInAValidResponse) {
+  const std::string good = testing::DigestMd5Client().response();
+  const struct {
+    const char* description;
+    std::string text;
+    bool is_valid;
+  } rows[] = {
+      {"no quality of protection", good, true},
+      {"a security layer", good + ",qop=auth-conf", false},
+      {"another service", testing::DigestMd5Client{.uri = "imap/host"}.response(), false},
+      {"a replay of another login", testing::DigestMd5Client{.nonce = "old"}.response(), false},
+      {"a longer proof", good + "0", false},
+      {"a field without a value", good + ",x", false},
+      {"an escaped quote", good + R"(,x="a\"b")", true},
+      {"an unfinished escape", good + R"(,x="a\)", false},
+      {"the largest size", good + std::string(4096 - good.size(), ','), true},
+      {"one more byte", good + std::string(4097 - good.size(), ','), false},
+  };
+  for (const auto& row : rows) {
+    EXPECT_EQ(challenge_after(row.text).has_value(), row.is_valid) << row.description;
+  }
+}
+
+TEST(DigestMd5, APasswordIsConvertedOnlyIfAllOfItIsLatin1) {
+  const auto passes = [](const char* stored, const char* used) {
+    DigestMd5 server("nonce");
+    return server.respond("", {}) &&
+           server.respond(testing::DigestMd5Client{.password = used}.response(), {{"alice", stored}});
+  };
+  EXPECT_TRUE(passes("\xC2\xA7", "\xA7"));
+  EXPECT_TRUE(passes("x\xC3", "x\xC3"));
+  EXPECT_FALSE(passes("\xC5\xA1", "a"));
+  EXPECT_FALSE(passes("\x80\xC2\xA7", "\x80\xA7"));
 }
 
 }  // namespace

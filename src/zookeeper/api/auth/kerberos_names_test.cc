@@ -42,6 +42,26 @@ TEST(KerberosNames, TheFirstRuleThatFitsDecides) {
   EXPECT_EQ(user("bob@HERE", true, true, "RULE:[1:$1@$0]"), "bob@HERE") << "no short name";
 }
 
+TEST(KerberosNames, ARuleGivesAShortNameOrLeavesTheFullName) {
+  const struct {
+    const char* rule;
+    const char* client;
+    const char* expected;
+  } rows[] = {
+      {"RULE:[2:$2]", "a/b@HERE", "b"},
+      {"RULE:[2:$1$3$]", "a/b@HERE", "a$"},
+      {"RULE:[3:$1]", "a/b@HERE", "a/b@HERE"},
+      {"RULE:[1:$1]s/a/e/", "anna@HERE", "enna"},
+      {"RULE:[1:$1]s/a//", "a@HERE", "a@HERE"},
+      {"RULE:[1:$1@HERE]", "a@ELSEWHERE", "a@ELSEWHERE"},
+      {"RULE:[1:admin]", "a/b/c@HERE", "a/b/c@HERE"},
+  };
+  for (const auto& row : rows) {
+    EXPECT_EQ(user(row.client, true, true, row.rule), row.expected) << row.rule;
+  }
+  EXPECT_EQ(user("alice@HERE", false, true), "alice");
+}
+
 TEST(KerberosNames, MistakesInRulesAreNamed) {
   for (const std::string text :
        {"default", "DEFAULT RULE:", "RULE:[x:$1]", "RULE:[1:$1](a", "RULE:[1:$1](*)", "RULE:[1:$1]s/a"}) {
