@@ -390,16 +390,20 @@ bool MemberGroups::is_timeline_confirmed(GroupId id) const {
   if (is_table_current_) {
     return !table().groups().contains(successor_of(id));
   }
-  // An old table may not even know that the group is placed, so its voters are compared too.
+  // An old table may not even know that the group is placed, so its voters are compared too. But a removed member can
+  // never publish its start, and the group may need its vote to remove it too.
+  const consensus::Membership cluster = node_.member_sync().members().status().membership;
   return table().placement_of(id) == nullptr &&
-         node_.host().status(id).membership.voters == node_.member_sync().members().status().membership.voters;
+         (node_.host().status(id).membership.voters == cluster.voters || !cluster.contains(node_.context().self));
 }
 
 GroupService* MemberGroups::serving(v1::GroupNumber number) const {
   const GroupView group = view_of(number);
   const Replica& replica = replica_of(group.id);
-  const bool serves =
-      replica.machine == Replica::Machine::open && !group.is_recovering() && is_timeline_confirmed(group.id);
+  const bool may_be_removed =
+      !is_table_current_ && !node_.member_sync().members().status().membership.contains(node_.context().self);
+  const bool serves = replica.machine == Replica::Machine::open && !group.is_recovering() && !may_be_removed &&
+                      is_timeline_confirmed(group.id);
   return serves ? replica.service.get() : nullptr;
 }
 

@@ -111,6 +111,28 @@ class RestartedHost : public PlacedGroup, public testing::WithParamInterface<v1:
 INSTANTIATE_TEST_SUITE_P(, RestartedHost,
                          testing::Values(v1::Protocol::raft, v1::Protocol::multi_paxos, v1::Protocol::zab));
 
+struct TwoMembers : PlacedGroup {
+  TwoMembers() : PlacedGroup(2) {}
+};
+
+TEST_F(TwoMembers, ARemovedMemberThatRestartsVotesUntilEachGroupHasRemovedIt) {
+  restart(1);
+  restart(2);
+  EXPECT_TRUE(append(1, "a"));
+  Awaited<void> removed;
+  process(1).member->changes().remove("2", removed.done());
+  run_until([this] {
+    const consensus::CoreStatus cluster = process(1).member->node().member_sync().members().status();
+    return cluster.membership.voters.size() == 1 && !cluster.is_changing_members;
+  });
+  kill(2);
+  run_until_stable();
+  restart(2);
+  process(2).may_end = true;
+  run_until_stable();
+  EXPECT_EQ(append(1, "b").value(), "ab");
+}
+
 TEST_P(RestartedHost, GivesAReplacedTimelineNoQuorum) {
   start_on({{"3", "4", "5"}});
   kill(4);
