@@ -48,7 +48,7 @@ TEST_F(LearnerTest, AcknowledgesAndSpoolsOnlyCommittedEntries) {
   EXPECT_EQ(learner.read(10).value().size(), 2U);
 }
 
-TEST_F(LearnerTest, AnswersOnlyTheCurrentLeaderAndNeverVotes) {
+TEST_F(LearnerTest, RespondsOnlyToTheCurrentLeaderAndNeverVotes) {
   constexpr Type kVoteRequest{5};
   EXPECT_EQ(deliver({.type = Type::heartbeat, .to = kLearner + 1, .term = term}), "");
   EXPECT_EQ(deliver({.type = Type::heartbeat, .to = kLearner, .term = term - 1}), "");

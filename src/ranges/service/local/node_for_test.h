@@ -27,7 +27,7 @@ namespace quorate::ranges::service_test {
 
 using namespace std::chrono_literals;
 
-/// What the node finds when it opens. Numbers are range ids.
+/// The stored state of the node before it opens. Numbers are range ids.
 struct Disk {
   std::vector<Descriptor> replicas{};  ///< records at index 1
   std::uint64_t uninitialized = 0;
