@@ -133,6 +133,9 @@ Result<MembershipView> ClusterClient::fetch_view() {
   std::vector<NodeResponse> responses = query_all();
   const MembershipView* best = best_view(responses);
   if (best == nullptr) {
+    if (const Error* refusal = find_refusal(responses)) {
+      return std::unexpected(*refusal);
+    }
     std::string reason = responses.empty() ? "no endpoint given" : "no node is reachable";
     for (const NodeResponse& response : responses) {
       reason += "; " + response.view.error().text;

@@ -103,6 +103,10 @@ void HttpClient::Transfer::prepare_for_member(const client::Endpoint& member) {
     set(CURLOPT_SSL_VERIFYPEER, member.security->skip_verify ? 0L : 1L);
     if (set(CURLOPT_SSL_CTX_FUNCTION, &on_tls) && set(CURLOPT_SSL_CTX_DATA, this)) {
       set(CURLOPT_SSL_VERIFYHOST, 0L);  // configure_tls() checks the host
+    } else {                            // this libcurl does not use OpenSSL
+      set(CURLOPT_SSL_VERIFYHOST, member.security->skip_verify ? 0L : 2L);
+      set_text(CURLOPT_SSLCERT, member.security->cert_file);
+      set_text(CURLOPT_SSLKEY, member.security->key_file);
     }
   }
 }
