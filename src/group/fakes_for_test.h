@@ -161,7 +161,7 @@ class FakeLog final : public wal::Log {
   void end_fetches(GroupId) override {}
   void tail_settled() override { events_.push_back("settled"); }
   void damage_recorded() override { events_.push_back("damage noted"); }
-  [[nodiscard]] std::uint64_t added_frames() const override { return frames; }
+  [[nodiscard]] std::uint64_t added_frames() const override { return frames + unsynced_frames; }
   [[nodiscard]] std::uint64_t durable_frames() const override { return frames; }
   [[nodiscard]] std::size_t unsynced_bytes() const override { return unsynced; }
   [[nodiscard]] const wal::LogStats& stats() const override { return statistics; }
@@ -183,6 +183,7 @@ class FakeLog final : public wal::Log {
   std::deque<Callback<Status>> fetches;
   std::size_t unsynced = 0;
   std::uint64_t frames = 0;  ///< reported as both added and durable
+  std::uint64_t unsynced_frames = 0;
   wal::LogStats statistics;
   Buffer discard_blob;
 

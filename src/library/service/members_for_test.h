@@ -13,6 +13,7 @@
 #include <set>
 #include <stdexcept>
 #include <string>
+#include <vector>
 
 #include <gtest/gtest.h>
 
@@ -25,9 +26,9 @@ namespace quorate::library {
 struct MemberProcess final : fakes::TestProcess, MemberOwner, Workers {
   using TestProcess::TestProcess;
   Workers& workers_of(v1::GroupNumber) override { return *this; }
-  void on_log(v1::Severity, std::string, node::Notice::Topic) override {}
+  void on_log(v1::Severity, std::string line, node::Notice::Topic) override { log.push_back(std::move(line)); }
   void on_leader(v1::GroupNumber, std::string) override { ++leader_changes; }
-  void on_ended() override { ADD_FAILURE() << member->status().stopped->text; }
+  void on_ended() override { EXPECT_TRUE(may_end) << member->status().stopped->text; }
   void post(Worker worker, Job job) override { workers[worker].push_back(std::move(job)); }
 
   bool run_jobs() {
@@ -46,6 +47,8 @@ struct MemberProcess final : fakes::TestProcess, MemberOwner, Workers {
   std::map<Worker, std::deque<Job>> workers;
   std::set<Worker> held;
   std::size_t leader_changes = 0;
+  std::vector<std::string> log;
+  bool may_end = false;
   std::unique_ptr<Member> member;
   GroupService* group = nullptr;
 };

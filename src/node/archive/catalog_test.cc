@@ -129,5 +129,57 @@ TEST_F(Backups, ParentsAndBackupsInProgressAreKept) {
   EXPECT_EQ(expired({}, 90'000'000), std::set{backup_id(3000, 0)});
 }
 
+TEST_F(Backups, TheCountAndThePeriodAreBothKept) {
+  const Part first = add({.time_ms = 1000});
+  const Part second = add({.time_ms = 2000});
+  const Part third = add({.time_ms = 3000});
+  const std::set all_but_one{first.backup, second.backup};
+  EXPECT_EQ(expired({.count = 2}), std::set{first.backup});
+  EXPECT_EQ(expired({.period_ms = 7001}), std::set{first.backup});
+  EXPECT_EQ(expired({.period_ms = 7000}), all_but_one);
+  EXPECT_EQ(expired({.taken = third}), all_but_one);
+  EXPECT_EQ(expired({}, /*now_ms=*/0), all_but_one) << "without a period, the clock does not matter";
+  EXPECT_EQ(expired({}, /*now_ms=*/90'000'000), all_but_one) << "a complete backup is never abandoned";
+  EXPECT_EQ(expired({.count = 0, .period_ms = 1}).size(), 3U);
+  EXPECT_TRUE(expired({.taken = add_continuous(4000, 1)}).empty());
+}
+
+TEST_F(Backups, AParentExpiresWithItsChild) {
+  add({.time_ms = 2000, .parent = add({.time_ms = 1000}).backup});
+  add({.time_ms = 3000});
+  EXPECT_EQ(expired({}).size(), 2U);
+}
+
+TEST_F(Backups, ABackupWithADamagedParentDoesNotCount) {
+  add({.time_ms = 1000});
+  const Part parent = add({.time_ms = 2000});
+  add({.time_ms = 3000, .parent = parent.backup});
+  store_.objects["data/" + parent.backup + "/s-0"].back() = '?';
+  EXPECT_TRUE(expired({}).empty());
+}
+
+TEST_F(Backups, AnOlderBackupIsReadBackUntilARealRunHasVerifiedIt) {
+  const Part first = add({.time_ms = 1000});
+  const std::string chunk = "data/" + add({.time_ms = 2000}).backup + "/s-0";
+  add({.time_ms = 3000});
+  EXPECT_EQ(expired({.count = 2, .is_dry_run = true}), std::set{first.backup});
+  const char intact = std::exchange(store_.objects[chunk].back(), '?');
+  EXPECT_TRUE(expired({.count = 2}).empty());
+  EXPECT_TRUE(expired({.count = 2}).empty());
+  store_.objects[chunk].back() = intact;
+  EXPECT_EQ(expired({.count = 2}), std::set{first.backup});
+  store_.unreadable = {chunk};
+  EXPECT_EQ(expired({.count = 2}), std::set{first.backup});
+}
+
+TEST_F(Backups, NothingExpiresWhileAPartOfTheRepositoryIsUnreadable) {
+  add({.time_ms = 1000});
+  const Part last = add({.time_ms = 2000});
+  for (const std::string& name : {"manifests/" + last.backup, "data/" + last.backup + "/s-0", std::string("data")}) {
+    store_.unreadable = {name};
+    EXPECT_FALSE(expired_backups(store_, catalog(), {}, 10'000)) << name;
+  }
+}
+
 }  // namespace
 }  // namespace quorate::archive

@@ -17,10 +17,12 @@ class MemoryStore final : public ObjectStore {
     return fault();
   }
   Result<std::string> get(const std::string& name) override {
+    QUORATE_TRY(check_access(name));
     return objects.contains(name) ? Result<std::string>(objects[name])
                                   : fail(ErrorCode::not_found, name + " is missing");
   }
   Result<std::vector<std::string>> list(const std::string& folder) override {
+    QUORATE_TRY(check_access(folder));
     std::set<std::string> names;
     for (const auto& [name, bytes] : objects) {
       if (name.starts_with(folder + "/")) {
@@ -36,6 +38,12 @@ class MemoryStore final : public ObjectStore {
 
   std::map<std::string, std::string> objects;
   std::function<Status()> fault = [] { return Status(); };  ///< called before and after each write
+  std::set<std::string> unreadable;                         ///< objects and folders
+
+ private:
+  Status check_access(const std::string& name) const {
+    return unreadable.contains(name) ? fail(ErrorCode::io, name + " is unreadable") : Status();
+  }
 };
 
 }  // namespace quorate::archive

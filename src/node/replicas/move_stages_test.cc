@@ -67,5 +67,65 @@ TEST(Move, TheLeaderNeverRemovesItself) {
 
 TEST(Move, TheNewVotersHaveAMajorityThatRuns) { EXPECT_EQ(stage("12345", "", "45", "123"), "waits"); }
 
+TEST(Move, HalfOfTheNewVotersAreNoMajority) { EXPECT_EQ(stage("123", "", "3", "12"), "waits"); }
+
+TEST(Move, AVoterThatStaysNeedNotBeReady) { EXPECT_EQ(stage("123", "4", "4", "124"), "124+"); }
+
+TEST(Move, WaitsUntilAChangeOfMembersHasEnded) {
+  const consensus::Membership target{nodes_of("123"), {}, {}};
+  MoveFacts uncommitted, joint;
+  uncommitted.status.membership = target;
+  uncommitted.status.is_changing_members = true;
+  joint.status.membership = {target.voters, nodes_of("124"), {}};
+  EXPECT_TRUE(std::holds_alternative<MoveWaits>(next_stage(uncommitted, target)));
+  EXPECT_TRUE(std::holds_alternative<MoveWaits>(next_stage(joint, target)));
+}
+
+/// Node 1, as the leader of one other member.
+struct MoveLeader final : group::Replica {
+  bool propose(RequestId, Buffer, NodeId) override { return false; }
+  void read(RequestId) override {}
+  void transfer_leadership(NodeId) override {}
+  void reconfigure(RequestId, consensus::Membership, std::vector<consensus::MemberUrls>) override {}
+  bool send_service_message(NodeId, Buffer) override { return false; }
+  void pin_records(Callback<group::PinnedRecords>) override {}
+  consensus::CoreStatus status() const override { return own; }
+  std::vector<consensus::MemberProgress> progress() const override { return {member}; }
+  std::vector<consensus::MemberUrls> member_urls() const override { return {}; }
+  std::optional<Instant> linked_since(NodeId) const override {
+    return is_linked ? std::optional(Instant()) : std::nullopt;
+  }
+  LogIndex committed() const override { return own.commit; }
+  LogIndex applied() const override { return own.commit; }
+  NodeId self() const override { return NodeId(1); }
+
+  consensus::CoreStatus own;
+  consensus::MemberProgress member;
+  bool is_linked = true;
+};
+
+TEST(Move, AMemberIsReadyIfItIsConnectedAndHasCaughtUp) {
+  constexpr struct {
+    const char* description;
+    const char* ready;
+    std::uint64_t match = 10, commit = 10, min_match = 0;
+    bool is_in_repair = false, is_linked = true;
+  } kRows[] = {
+      {.description = "at both limits", .ready = "12", .commit = 266, .min_match = 10},
+      {.description = "too far behind", .ready = "1", .commit = 267},
+      {.description = "below the product's index", .ready = "1", .min_match = 11},
+      {.description = "without entries", .ready = "1", .match = 0},
+      {.description = "being repaired", .ready = "1", .is_in_repair = true},
+      {.description = "disconnected", .ready = "1", .is_linked = false},
+  };
+  for (const auto& row : kRows) {
+    MoveLeader leader;
+    leader.own.commit = LogIndex(row.commit);
+    leader.member = {NodeId(2), LogIndex(row.match), {}, row.is_in_repair};
+    leader.is_linked = row.is_linked;
+    EXPECT_EQ(digits_of(move_facts_of(leader, LogIndex(row.min_match)).ready), row.ready) << row.description;
+  }
+}
+
 }  // namespace
 }  // namespace quorate::node

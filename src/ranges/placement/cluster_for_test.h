@@ -2,6 +2,7 @@
 // A model of a cluster for the tests of placement. It executes steps at once, or keeps them in progress.
 
 #include <algorithm>
+#include <cctype>
 #include <cstdint>
 #include <initializer_list>
 #include <map>
@@ -35,6 +36,15 @@ struct ModelCluster {
   explicit ModelCluster(std::size_t size) {
     while (nodes.size() < size) {
       add_node();
+    }
+  }
+  /// One letter per node: `u` is up, `d` is down, `x` is dead. A node with a capital letter is also draining.
+  explicit ModelCluster(std::string_view letters) {
+    using enum NodeView::Health;
+    for (const char letter : letters) {
+      NodeView& added = add_node();
+      added.health = std::tolower(letter) == 'u' ? up : std::tolower(letter) == 'd' ? down : dead;
+      added.is_draining = std::isupper(letter) != 0;
     }
   }
 

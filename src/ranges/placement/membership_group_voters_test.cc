@@ -54,5 +54,13 @@ TEST(Votes, SpreadOverZones) {
   EXPECT_EQ(settled_voters(cluster, {1, 2, 3}), node_ids({2, 3, 4}));
 }
 
+TEST(Votes, LeaveADrainingVoterThatOnlyOthersReach) {
+  ModelCluster cluster("uuXu");
+  cluster.node(3).is_up_for_others = true;
+  EXPECT_EQ(settled_voters(cluster, {1, 2, 3}), node_ids({1, 2, 4}));
+}
+
+TEST(Votes, DoNotGrowWhileAVoterIsDown) { EXPECT_FALSE(plan_vote(ModelCluster("uuduuu").nodes, node_ids({1, 2, 3}))); }
+
 }  // namespace
 }  // namespace quorate::ranges

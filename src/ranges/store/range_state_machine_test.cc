@@ -162,6 +162,219 @@ TEST(RangeStateMachine, CollectsManyEntriesInSeveralCalls) {
   EXPECT_LT(sizeof(RangeStateMachine), 1024U) << "a node has thousands of idle ones";
 }
 
+/// One state machine that the test drives step by step. It is uninitialized until bootstrap().
+class LoneRange : public testing::Test, protected RangeObserver, protected RangeWatcher {
+ protected:
+  using Kind = records::Kind;
+  using enum group::WorkStatus;
+  static constexpr RangeId kTransactional = ids_of(KeySpaceKind::transactional).first;
+
+  LoneRange() {
+    EXPECT_TRUE(store_.open());
+    open(kLeft);
+  }
+  void open(RangeId id) {
+    range_.emplace(id, store_, static_cast<RangeObserver&>(*this));
+    range_->watch(*this);
+    EXPECT_TRUE(range_->recover(group::kFirstGeneration));
+  }
+  void bootstrap(RangeId id = kLeft, const RangeStateMachine::Inheritance* pairs = nullptr) {
+    env::RecordBatch batch;
+    RangeStateMachine::bootstrap({.id = id, .version = 1, .voters = members_}, pairs, batch);
+    EXPECT_TRUE(store_.write(std::move(batch)));
+    open(id);
+    events_.clear();
+  }
+  Buffer command(Operation operation, std::uint8_t kind = kRequestCommand) const {
+    return group::encode_command({kind}, encode_request({range_->range(), 1, std::move(operation)}).view());
+  }
+  group::WorkStatus apply(const Buffer& entry, std::uint64_t units = 100) {
+    group::Work work{units};
+    range_->look_ahead(entry);
+    return range_->apply({range_->applied().next(), Term(1)}, entry, work, Callback<>::to<&LoneRange::on_ready>(this));
+  }
+  void configure() { range_->configure(range_->applied().next(), {members_, members_, {}, false, {}}); }
+  /// Returns the number of changes to the record store.
+  std::size_t collect(std::uint64_t durable) {
+    env::RecordBatch batch;
+    EXPECT_EQ(range_->collect(LogIndex(durable), batch), LogIndex(durable));
+    const std::size_t changes = batch.ops.size();
+    EXPECT_TRUE(store_.write(std::move(batch)));
+    return changes;
+  }
+  static Buffer descriptor_record(RangeId id) {
+    RangeState state;
+    state.descriptor = {.id = id, .version = 1};
+    return records::encode_descriptor_record(state);
+  }
+  static std::string key_of(Kind kind, const std::string& rest = "") { return static_cast<char>(kind) + rest; }
+
+  void on_ready(std::uint64_t) {}
+  void on_command_applied(const group::RequestOrigin&, Reply reply) override { reply_ = std::move(reply); }
+  void on_changed() override { events_ += "changed "; }
+  bool on_split_child(const Descriptor&, LogIndex) override { return false; }
+  bool may_split(const Split&, Callback<>) override { return may_split_; }
+  void on_command_applied(const RangeStateMachine&, WallTime, const Request&, const Reply&) override {
+    events_ += "applied ";
+  }
+  void on_configured(const RangeStateMachine&) override { events_ += "configured "; }
+  void on_recovered(const RangeStateMachine&) override { events_ += "recovered "; }
+
+  const std::vector<NodeId> members_{NodeId(1)};
+  fakes::TestLoop loop_;
+  fakes::TestEntropy entropy_{1};
+  env::MemoryRecords memory_;
+  env::MemoryRecordStore engine_{memory_, loop_, loop_, entropy_};
+  env::RemappingStore store_{engine_};
+  std::optional<RangeStateMachine> range_;
+  Reply reply_;
+  std::string events_;
+  bool may_split_ = false;
+};
+
+TEST_F(LoneRange, AnUninitializedReplicaWritesNothing) {
+  configure();
+  EXPECT_EQ(collect(1), 0U);
+  range_->on_saved(LogIndex(1));
+  EXPECT_FALSE(range_->is_descriptor_saved());
+  EXPECT_EQ(events_, "recovered ");
+}
+
+TEST_F(LoneRange, OnlyANewDescriptorIsReportedAndAwaitsAFlush) {
+  bootstrap();
+  range_->on_saved(LogIndex(1));
+  apply(command(put_of("k", "v")));
+  EXPECT_TRUE(range_->is_descriptor_saved());
+  configure();
+  EXPECT_FALSE(range_->is_descriptor_saved());
+  EXPECT_EQ(events_, "applied configured changed ");
+}
+
+TEST_F(LoneRange, OnlyDurableEntriesAreCollected) {
+  bootstrap();
+  apply(command(put_of("a", "v")));
+  apply(command(put_of("b", "v")));
+  range_->skip(LogIndex(4));
+  EXPECT_EQ(collect(1), 0U);
+  EXPECT_EQ(collect(2), 2U) << "a pair, and the index";
+  EXPECT_EQ(collect(4), 2U);
+}
+
+TEST_F(LoneRange, SkipsMalformedCommands) {
+  bootstrap(kTransactional);
+  EXPECT_EQ(apply(command(mvcc::EraseRange{}).slice(0, 1)), done);
+  EXPECT_EQ(apply(group::encode_command({}, "\xff")), done);
+  EXPECT_EQ(apply(command(mvcc::EraseRange{}, kRequestCommand + 1)), done);
+  EXPECT_EQ(reply_.code, ReplyCode::invalid);
+  EXPECT_EQ(range_->applied(), LogIndex(4));
+  EXPECT_EQ(events_, "");
+}
+
+TEST_F(LoneRange, ASplitWaitsUntilTheNodeCanCreateItsChildren) {
+  bootstrap();
+  const Buffer split = command(Split{{bytes_of("m")}, kRight});
+  EXPECT_EQ(apply(split), pending);
+  may_split_ = true;
+  EXPECT_EQ(apply(split), done);
+  EXPECT_EQ(range_->state().descriptor.end, "m");
+}
+
+TEST_F(LoneRange, ACommandThatReadsPausesOnlyIfItHasMoreToReadAndNoBudget) {
+  const std::vector keys{bytes_of("a"), bytes_of("b")};
+  Measured expiry;
+  expiry.expired = keys;
+  const std::pair<RangeId, Operation> rows[] = {{kLeft, expiry}, {kTransactional, mvcc::Commit{keys, 5, 6}}};
+  for (const auto& [id, operation] : rows) {
+    bootstrap(id);
+    EXPECT_EQ(apply(command(operation)), done);
+    EXPECT_EQ(apply(command(operation), 1), paused);
+    EXPECT_EQ(apply(command(operation), 1), done);
+  }
+}
+
+TEST_F(LoneRange, ACommandWaitsForTheRecordsThatDecideIt) {
+  const Buffer key = bytes_of("k");
+  const Buffer value = bytes_of("longer than an expiry time");
+  const struct {
+    RangeId id;
+    Operation first, second;
+  } rows[] = {
+      {kLeft, Put{{{key, value}}}, CompareAndSwap{{key, key}, value}},
+      {kTransactional, mvcc::Prewrite{.mutations = {{.key = key, .value = value}}, .primary = key, .start_ts = 5},
+       mvcc::Commit{{key}, 5, 6}},
+  };
+  for (const auto& row : rows) {
+    engine_.behaviour = {};
+    bootstrap(row.id);
+    apply(command(row.first));
+    collect(2);
+    open(row.id);
+    engine_.behaviour = {.pending_per_million = 1'000'000, .lookup_delay = std::chrono::milliseconds(1)};
+    EXPECT_EQ(apply(command(row.second)), pending);
+    for (int attempt = 0; attempt < 9 && range_->is_applying(); ++attempt) {
+      loop_.pass(std::chrono::milliseconds(2));
+      apply(command(row.second));
+    }
+    EXPECT_EQ(range_->applied(), LogIndex(3));
+    EXPECT_EQ(reply_.code, ReplyCode::done);
+  }
+}
+
+TEST_F(LoneRange, InheritedLocksMayHaveAnyTimestamp) {
+  for (const std::uint64_t locks : {0U, 1U}) {
+    RangeStateMachine::Inheritance pairs{group::RecordSpace{group_of(kTransactional), Generation(1 + locks)}.first(),
+                                         {}};
+    pairs.estimates.gc_state.locks = locks;
+    bootstrap(RangeId(kTransactional.value() + 1 + locks), &pairs);
+    EXPECT_EQ(range_->state().gc_state.newest_lock == mvcc::kLatest, locks != 0);
+  }
+}
+
+TEST_F(LoneRange, DoesNotStartWithAPartOfItsState) {
+  for (const Kind missing : {Kind::descriptor, Kind::applied}) {
+    bootstrap();
+    env::RecordBatch batch;
+    batch.erase(Buffer::adopt(records::key_of(range_->records().space(), missing)));
+    EXPECT_TRUE(store_.write(std::move(batch)));
+    EXPECT_FALSE(range_->recover(group::kFirstGeneration));
+  }
+}
+
+TEST_F(LoneRange, AcceptsOnlyACompleteAndReadableSnapshotOfItself) {
+  using Record = std::pair<std::string, Buffer>;
+  const Record descriptor{key_of(Kind::descriptor), descriptor_record(kLeft)};
+  const Record applied{key_of(Kind::applied), records::encode_applied({LogIndex(7)})};
+  const struct {
+    const char* description;
+    std::vector<Record> snapshot;
+    bool is_accepted = false;
+  } rows[] = {
+      {"a pair", {descriptor, applied, {key_of(Kind::pair, "k"), bytes_of("\x01v")}}, true},
+      {"an optional record", {descriptor, applied, {key_of(Kind::first_optional), {}}}, true},
+      {"a malformed pair", {descriptor, applied, {key_of(Kind::pair, "k"), {}}}},
+      {"a lock in a raw range", {descriptor, applied, {key_of(Kind::lock, "k"), bytes_of("\x01v")}}},
+      {"another range", {{descriptor.first, descriptor_record(kRight)}, applied}},
+      {"no descriptor", {applied}},
+      {"no index", {descriptor}},
+  };
+  for (const auto& row : rows) {
+    range_->begin_restore(Generation(2));
+    const auto restore = [this](const Record& one) {
+      return range_->restore(one.first, one.second.view()).has_value();
+    };
+    EXPECT_EQ(std::ranges::all_of(row.snapshot, restore) && range_->finish_restore(), row.is_accepted)
+        << row.description;
+  }
+}
+
+TEST_F(LoneRange, ReplicasAreComparedOnlyByTheirKeys) {
+  const auto view = std::make_shared<group::StateView>();
+  range_->open_view(view);
+  ByteView value;
+  EXPECT_EQ(view->name_of(key_of(Kind::pair, "k"), value), "key k");
+  EXPECT_EQ(view->name_of(key_of(Kind::applied), value), "");
+}
+
 TEST(RangeReader, RefusesKeysThatTheRangeHasGivenAway) {
   RangeWorld world(1);
   split_in_two(world);

@@ -291,6 +291,7 @@ class ClusterTest : public ::testing::Test, public fakes::TestCluster<Machine> {
                            .cores = protocols::find("raft")->cores,
                            .placement = {.balances = false},
                            .split_load = 0};
+  std::function<void(node::NodeOptions&)> configure_node = [](node::NodeOptions&) {};
   Version version = kNewestVersion;
   bool has_transactions = true;  ///< false: the test constructs single components over Member::shared
 
@@ -314,6 +315,7 @@ class ClusterTest : public ::testing::Test, public fakes::TestCluster<Machine> {
     own.service.request_timeout = kRequestTimeout;
     own.service.max_pending_requests = kMaxPending;
     own.host.log.segment_bytes = 64U << 10;
+    configure_node(own);
     return own;
   }
   void open(std::uint64_t n, std::int64_t wall_ms) {

@@ -3,6 +3,7 @@
 
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -39,12 +40,16 @@ class Node final : public fakes::ScriptedReplica<Cluster> {
   group::GroupEvents& events() override { return service->events(); }
   group::WorkStatus apply(const EntryId& entry_id, const Buffer& command, Callback<> ready) override;
   [[nodiscard]] Version cluster_version() const override;
+  [[nodiscard]] std::optional<Instant> linked_since(NodeId peer) const override {
+    return unlinked.contains(peer) ? std::nullopt : ScriptedReplica::linked_since(peer);
+  }
 
   [[nodiscard]] ZnodeConfig with_entropy(ZnodeConfig config) {
     config.entropy = &entropy;
     return config;
   }
 
+  std::set<NodeId> unlinked;
   env::MemoryRecordStore records;
   std::unique_ptr<ZnodeService> service;
 };

@@ -1,0 +1,598 @@
+// The rules of MemberGroups and GroupMover, one at a time. The tests write the member table directly.
+
+#include <algorithm>
+#include <source_location>
+
+#include "group/fakes_for_test.h"
+#include "library/service/members_for_test.h"
+
+namespace quorate::library::hosted_groups_test {
+namespace {
+
+using namespace std::chrono_literals;
+using node::MemberTable;
+
+struct Counter {
+  explicit Counter(bool fails) {
+    if (fails) {
+      throw std::runtime_error("it cannot be constructed");
+    }
+  }
+  std::string apply(v1::Step, std::string_view command) {
+    return command == "throw" ? throw std::runtime_error("it cannot apply") : std::to_string(++count);
+  }
+  void save(std::ostream& out) const { out << count << ' '; }
+  void load(std::istream& in) { in >> count; }
+  int count = 0;
+};
+v1::detail::StateMachineType counter(bool fails = false) { return v1::detail::state_machine_type<Counter>(fails); }
+
+constexpr GroupId kFirstTimeline = group_of(1);
+constexpr GroupId kSecondTimeline = group_of(1, 1);
+
+/// Four members. Lists of members have one digit each.
+class NewMembers : public TestMembers {
+ protected:
+  NewMembers() : TestMembers(4) {
+    max_waiting_bytes = 10;
+    configure = [this](std::uint64_t member, MemberConfig& config) {
+      config.group.timeout = 300ms;
+      config.group.bootstraps_with_majority = member == impatient;
+      config.node.core.campaigns_at_once = starts == 1;
+    };
+  }
+
+  MemberGroups& groups(std::uint64_t member) { return process(member).member->groups(); }
+  const node::Node& server(std::uint64_t member) { return process(member).member->node(); }
+  const MemberTable& table(std::uint64_t member = 1) { return server(member).member_group()->table(); }
+  NodeId id_of(std::uint64_t member) const { return initial_member_identity(options_of(member)).self; }
+  std::vector<NodeId> ids_of(std::string_view members) const {
+    std::set<NodeId> ids;
+    for (const char digit : members) {
+      ids.insert(id_of(static_cast<std::uint64_t>(digit - '0')));
+    }
+    return {ids.begin(), ids.end()};
+  }
+  auto times_logged(std::uint64_t member, std::string_view words) {
+    return std::ranges::count_if(process(member).log,
+                                 [words](const std::string& line) { return line.contains(words); });
+  }
+  void until(const std::function<bool()>& done, std::source_location where = std::source_location::current()) {
+    if (!TestCluster::run_until(done, 500ms)) {
+      throw std::runtime_error("timed out in line " + std::to_string(where.line()));
+    }
+  }
+
+  v1::Result<void> open(std::uint64_t member, v1::GroupNumber number, bool fails = false) {
+    Awaited<void> opened;
+    groups(member).open_group(number, counter(fails), opened.done());
+    return await(opened);
+  }
+  Awaited<GroupService*> call(std::uint64_t member, v1::GroupNumber number = 1, std::size_t bytes = 0) {
+    Awaited<GroupService*> made;
+    groups(member).with_group(number, bytes, made.done());
+    return made;
+  }
+  static std::string state_of(const Awaited<GroupService*>& made) {
+    const auto& result = *made.result;
+    return !result                                          ? "waits"
+           : *result                                        ? "served"
+           : result->error().code == v1::ErrorCode::stopped ? "stopped"
+                                                            : "not done";
+  }
+  void close(std::uint64_t member) {
+    process(member).may_end = true;
+    process(member).member->close();
+  }
+
+  std::uint64_t impatient = 0;  ///< has Options::bootstrap_with_majority
+};
+
+TEST_F(NewMembers, OnlyTheFirstGroupWaitsForAllInitialMembers) {
+  for (const std::uint64_t member : kNumbers) {
+    start(member, counter());
+  }
+  EXPECT_TRUE(await(call(1)).error().text.ends_with("not known to have started: 4"));
+  start(impatient = 2, counter());
+  EXPECT_TRUE(open(1, 2));
+  until([this] { return table().groups().size() == 2; });
+}
+
+TEST_F(NewMembers, CallsWaitWithinALimitUntilTheMemberStops) {
+  start(1, counter());
+  run(1);
+  EXPECT_EQ(groups(1).backlog(1), 0U);
+  EXPECT_EQ(status(1).term, 0U);
+  call(1, 1, max_waiting_bytes);
+  const auto held = call(1, 1, 1);
+  EXPECT_EQ(state_of(call(1)), "not done");
+  EXPECT_EQ(open(1, 0).error().code, v1::ErrorCode::refused);
+  EXPECT_FALSE(open(1, 1));
+  close(1);
+  EXPECT_EQ(state_of(call(1)), "stopped");
+  EXPECT_EQ(state_of(held), "waits");
+  run(2);
+  EXPECT_EQ(state_of(held), "stopped");
+  EXPECT_EQ(open(1, 2).error().code, v1::ErrorCode::stopped);
+}
+
+/// All members run group 1. Member 1 leads the cluster, and member 4 leads the group.
+class HostedGroups : public NewMembers {
+ protected:
+  void SetUp() override {
+    for (std::uint64_t member = 1; member <= 4; ++member) {
+      start(member, counter());
+    }
+    until([this] { return leader() != 0 && process(4).group != nullptr; });
+    lead(node::MemberGroup::kGroup, 1);
+    lead(kFirstTimeline, 4);
+    ASSERT_TRUE(submit(4, "count"));
+  }
+  void lead(GroupId id, std::uint64_t member) {
+    const auto leads = [&](std::uint64_t one) { return server(one).host().status(id).role == consensus::Role::leader; };
+    for (std::uint64_t other = 1; other <= 4; ++other) {
+      if (other != member && server(other).host().has_group(id) && leads(other)) {
+        server(other).host().replica(id).transfer_leadership(id_of(member));
+      }
+    }
+    until([&] { return leads(member); });
+  }
+
+  GroupView view(std::uint64_t member = 1, v1::GroupNumber number = 1) { return groups(member).view_of(number); }
+  consensus::Membership members_of_group() { return groups(4).core_status(1).membership; }
+  bool has_replica(std::uint64_t member, GroupId id = kFirstTimeline) { return server(member).host().has_group(id); }
+  LogIndex end_of_table_log() { return server(1).member_sync().members().status().last; }
+  void write(Buffer command) {
+    server(1).member_group()->change_placement(std::move(command), Instant::max(), {});
+    run(1);
+  }
+  void begin_move(std::string_view voters, std::string_view learners = "", v1::GroupNumber number = 1) {
+    write(MemberTable::placing(view(1, number).id, view(1, number).epoch(), {ids_of(voters), {}, ids_of(learners)}));
+  }
+  void move(std::string_view voters, std::string_view learners = "") {
+    begin_move(voters, learners);
+    until([this] { return !view().is_moving() && view().placed->leaving.empty(); });
+    run(10);
+  }
+  /// Returns when the group's leader has applied the move, but has taken no step.
+  void announce_move(std::string_view voters, std::string_view learners) {
+    begin_move(voters, learners);
+    until([this] { return view(4).is_moving(); });
+  }
+  void replace(std::string_view voters, GroupId origin = {}, LogIndex origin_end = {}) {
+    write(MemberTable::replacing(view().id, view().epoch(), successor_of(view().id),
+                                 {.wanted = {ids_of(voters), {}, {}}, .origin = origin, .origin_end = origin_end}));
+  }
+  /// Member 4 begins to copy the group for a recovery, and cannot finish.
+  void begin_copy() {
+    process(4).held = {Worker::saving};
+    replace("4", kFirstTimeline);
+    run(10);
+  }
+  void finish_copy() {
+    process(4).held = {};
+    run(10);
+  }
+  void flush_table(std::uint64_t member) {
+    until([&] { return server(member).member_group()->stored_table()->save() == table().save(); });
+    server(member).environment().records.flush(Callback<Status>::to<&HostedGroups::on_flushed>(this));
+    run(2);
+  }
+  void on_flushed(std::uint64_t, Status flushed) { EXPECT_TRUE(flushed); }
+  /// Member 4 catches up with the table, but cannot commit its start.
+  void restart_unpublished() {
+    stall_commits();
+    start(4, counter());
+    until([this] { return view(4).id == view().id && view(4).epoch() == view().epoch(); });
+    run(10);
+  }
+  void stall_commits() { nodes[1].disk_delay = nodes[2].disk_delay = 1h; }
+  void allow_commits() { nodes[1].disk_delay = nodes[2].disk_delay = {}; }
+  std::string call_after_lonely_restart() {
+    network.cut = {4};
+    start(4, counter());
+    run(10);
+    EXPECT_TRUE(has_replica(4));
+    return state_of(call(4));
+  }
+  bool survives_restart(const std::string& directory) {
+    flush_table(4);
+    const std::string file = directory + "/state-1-999";
+    nodes[3].disk.files[file];
+    start(4, counter());
+    return nodes[3].disk.files.erase(file) == 1;
+  }
+};
+
+// ---- erasing
+
+TEST_F(HostedGroups, AFormerHostIsReleasedOnlyAfterItHasDeletedItsFiles) {
+  process(3).held = {Worker::saving};
+  begin_move("4");
+  until([this] { return !view().is_moving(); });
+  run(20);
+  EXPECT_EQ(view().placed->leaving, std::set{id_of(3)});
+  EXPECT_EQ(state_of(call(3)), "stopped");
+  EXPECT_TRUE(groups(2).has_all_groups());
+  EXPECT_FALSE(groups(2).has_pending_requests());
+  process(3).held = {};
+  until([this] { return view().placed->leaving.empty(); });
+  run(10);
+  const LogIndex last = end_of_table_log();
+  run(20);
+  EXPECT_EQ(end_of_table_log(), last) << "a settled group causes no more commands";
+}
+
+TEST_F(HostedGroups, AMemberThatNeverHadTheReplicaIsReleasedAfterItsStart) {
+  kill(4);
+  begin_move("1", "4", 2);
+  begin_move("1", "", 2);
+  until([this] { return !view(1, 2).is_moving(); });
+  const LogIndex last = end_of_table_log();
+  restart_unpublished();
+  until([this] { return view(4, 2).epoch() == 2; });
+  run(10);
+  EXPECT_EQ(end_of_table_log(), last.next()) << "only its start is proposed";
+  allow_commits();
+  until([this] { return view(1, 2).placed->leaving.empty(); });
+}
+
+TEST_F(HostedGroups, NothingIsErasedBeforeTheMemberHasPublishedItsStart) {
+  replace("4");
+  flush_table(4);
+  kill(4);
+  begin_move("");
+  restart_unpublished();
+  EXPECT_TRUE(has_replica(4, kSecondTimeline));
+  EXPECT_TRUE(survives_restart("group-1.1"));
+  EXPECT_TRUE(has_replica(4, kSecondTimeline));
+  allow_commits();
+  until([this] { return !has_replica(4, kSecondTimeline); });
+}
+
+TEST_F(HostedGroups, ARemovedMemberKeepsItsReplica) {
+  move("134");
+  run(100);
+  process(1).may_end = true;
+  process(2).member->changes().remove("1", [](const v1::Result<void>&) {});
+  until([this] { return table().members().size() == 3; });
+  run(20);
+  EXPECT_TRUE(has_replica(1));
+}
+
+TEST_F(HostedGroups, FilesWithoutALogAreDeletedOnlyIfTheyBelongToAnAbandonedRecovery) {
+  replace("1");
+  begin_move("", "", 2);
+  EXPECT_TRUE(survives_restart("group-1.1")) << "the timeline runs";
+  EXPECT_TRUE(survives_restart("group-2")) << "no recovery writes a first timeline";
+  replace("", kSecondTimeline);
+  EXPECT_TRUE(survives_restart("group-1.1")) << "a recovery may start from it";
+  EXPECT_FALSE(survives_restart("group-1.2"));
+}
+
+// ---- recovery
+
+TEST_F(HostedGroups, TheOldCopiesAreKeptUntilARecoveryHasSettled) {
+  move("4", "3");
+  begin_copy();
+  EXPECT_EQ(server(4).host().status(kFirstTimeline).membership.learners, ids_of("3"));
+  EXPECT_TRUE(has_replica(3));
+  EXPECT_FALSE(groups(4).has_all_groups());
+  finish_copy();
+  until([this] { return !has_replica(3); });
+  EXPECT_TRUE(groups(4).has_all_groups());
+  EXPECT_EQ(state_of(call(4)), "served");
+}
+
+TEST_F(HostedGroups, ARecoveryWaitsUntilItsSourceHasPublishedItsStart) {
+  const LogIndex end = groups(4).core_status(1).last;
+  kill(4);
+  replace("4", kFirstTimeline, end);
+  restart_unpublished();
+  EXPECT_FALSE(has_replica(4, kSecondTimeline));
+  allow_commits();
+  until([this] { return !view().is_recovering(); });
+}
+
+TEST_F(HostedGroups, ASourceThatHasLostEntriesStartsNoTimeline) {
+  replace("4", kFirstTimeline, groups(4).core_status(1).last.next());
+  run(20);
+  EXPECT_FALSE(has_replica(4, kSecondTimeline));
+  EXPECT_EQ(times_logged(4, "it has lost entries"), 1);
+}
+
+TEST_F(HostedGroups, ASourceWithoutACopyStartsNoTimeline) {
+  move("4");
+  replace("3", kFirstTimeline);
+  run(20);
+  EXPECT_EQ(times_logged(3, "it has lost entries"), 1);
+}
+
+TEST_F(HostedGroups, AFailedCopyIsRepeatedLater) {
+  begin_copy();
+  fakes::TestFiles& files = process(4).files;
+  files.on_step = [&] {
+    if (!files.failed && nodes[3].disk.files.contains("group-1.1/state-1-new")) {
+      files.failure.at = files.calls + 1;
+    }
+  };
+  finish_copy();
+  EXPECT_FALSE(has_replica(4, kSecondTimeline));
+  until([this] { return !view().is_recovering(); });
+}
+
+TEST_F(HostedGroups, ANewTimelineStartsOnlyWhenItsFirstStateIsDurable) {
+  begin_copy();
+  process(4).files.on_step = [this] {
+    nodes[3].disk_delay = nodes[3].disk.files.contains("group-1.1/state-1-1") ? 1h : 0h;
+  };
+  finish_copy();
+  EXPECT_FALSE(has_replica(4, kSecondTimeline));
+  process(4).files.on_step = nullptr;
+  nodes[3].disk_delay = {};
+  until([this] { return has_replica(4, kSecondTimeline); });
+}
+
+TEST_F(HostedGroups, AStoppedMemberStartsNoTimeline) {
+  begin_copy();
+  groups(4).close();
+  EXPECT_EQ(state_of(call(4)), "stopped");
+  finish_copy();
+  EXPECT_FALSE(has_replica(4, kSecondTimeline));
+}
+
+TEST_F(HostedGroups, AStoppedMemberErasesNothing) {
+  groups(3).close();
+  begin_move("");
+  run(10);
+  EXPECT_TRUE(has_replica(3));
+}
+
+TEST_F(HostedGroups, AMemberStopsIfItCannotStartAReplica) {
+  group::Events ignored;
+  group::FakeStateMachine machine(ignored);
+  group::FakeService events(ignored);
+  const auto occupy = [&](std::uint64_t member, GroupId id) {
+    const node::NodeOptions& options = server(member).options();
+    EXPECT_TRUE(server(member).host().add_group({id, options.cores, options.core}, machine, events));
+    process(member).may_end = true;
+  };
+  occupy(3, group_of(2));
+  occupy(4, kSecondTimeline);
+  begin_copy();
+  begin_move("3", "", 2);
+  finish_copy();
+  EXPECT_TRUE(process(3).member->failure());
+  EXPECT_TRUE(process(4).member->failure());
+  nodes.clear();
+}
+
+TEST_F(HostedGroups, ATimelineThatWasReplacedDuringItsCopyIsErased) {
+  begin_copy();
+  replace("3", kFirstTimeline);
+  until([this] { return !view().is_recovering(); });
+  finish_copy();
+  run(20);
+  EXPECT_FALSE(has_replica(4, kSecondTimeline));
+}
+
+// ---- serving without the cluster
+
+TEST_F(HostedGroups, AGroupOfAllMembersServesAtOnceAfterARestart) {
+  flush_table(4);
+  EXPECT_EQ(call_after_lonely_restart(), "served");
+}
+
+TEST_F(HostedGroups, APlacedGroupWaitsForTheClusterAfterARestart) {
+  move("1234");
+  flush_table(4);
+  EXPECT_EQ(call_after_lonely_restart(), "waits");
+}
+
+TEST_F(HostedGroups, AGroupWithOtherVotersWaitsEvenIfTheTableDoesNotSaySo) {
+  flush_table(4);
+  group(4).reconfigure({ids_of("34"), {}, {}});
+  run(1);
+  EXPECT_EQ(call_after_lonely_restart(), "waits");
+}
+
+// ---- removing members
+
+TEST_F(HostedGroups, NoMemberLeavesWhileAGroupMayBeStarting) {
+  run(10);
+  const NodeId member = id_of(3);
+  EXPECT_FALSE(groups(2).needs(member));
+  stall_commits();
+  server(1).member_group()->list_group(group_of(2), Instant::max(), {});
+  run(1);
+  EXPECT_TRUE(groups(2).needs(member)) << "the command is not applied";
+  allow_commits();
+  until([this] { return table(2).groups().size() == 2; });
+  EXPECT_TRUE(groups(2).needs(member)) << "the replica has not started";
+  run(1);
+  EXPECT_FALSE(groups(2).needs(member));
+}
+
+TEST_F(HostedGroups, APlacedGroupNeedsItsHostsForAMoveAndForItsMajority) {
+  const auto needed = [this] {
+    run(10);
+    std::string digits;
+    for (std::uint64_t member = 1; member <= 4; ++member) {
+      digits += groups(2).needs(id_of(member)) ? std::to_string(member) : "";
+    }
+    return digits;
+  };
+  move("134");
+  EXPECT_EQ(needed(), "");
+  kill(3);
+  EXPECT_EQ(needed(), "14");
+  begin_move("3", "1", 2);
+  EXPECT_EQ(needed(), "134");
+  write(MemberTable::placing(group_of(2), 1, {}));
+  begin_move("34");
+  EXPECT_EQ(needed(), "134");
+}
+
+TEST_F(HostedGroups, AGroupOfAllMembersFollowsARemoval) {
+  kill(3);
+  process(1).member->changes().remove("3", [](const v1::Result<void>&) {});
+  until([this] { return members_of_group().voters.size() == 3; });
+}
+
+TEST_F(HostedGroups, AMemberMayStopOnlyIfAMajorityRemains) {
+  const auto may_stop = [this] {
+    Awaited<void> checked;
+    process(1).member->changes().check_stop("2", checked.done());
+    return static_cast<bool>(await(checked));
+  };
+  until([this] { return !groups(1).needs(id_of(2)); });
+  EXPECT_TRUE(may_stop());
+  kill(3);
+  EXPECT_FALSE(may_stop());
+}
+
+// ---- moving
+
+TEST_F(HostedGroups, AMemberVotesOnlyWhileItsStateMachineRuns) {
+  begin_move("4", "", 2);
+  EXPECT_TRUE(open(4, 2));
+  begin_move("3", "", 2);
+  run(40);
+  EXPECT_EQ(groups(4).core_status(2).membership.voters, ids_of("4"));
+  EXPECT_TRUE(open(3, 2));
+  until([this] { return !view(1, 2).is_moving(); });
+}
+
+TEST_F(HostedGroups, AMemberVotesOnlyWhenItHasAppliedWhatTheLeaderHadAMomentAgo) {
+  move("4", "23");
+  process(2).held = {Worker::apply};
+  EXPECT_TRUE(submit(4, "count"));
+  begin_move("234");
+  run(10);
+  process(3).held = {Worker::apply};
+  EXPECT_TRUE(submit(4, "count"));
+  run(60);
+  process(2).held = {};
+  run(15);
+  EXPECT_EQ(members_of_group().voters, ids_of("4"));
+  process(3).held = {};
+  until([this] { return !view().is_moving(); });
+}
+
+TEST_F(HostedGroups, AMemberWithAFullDiskGetsNoVote) {
+  move("4", "3");
+  process(3).files.reported_space = {.free_bytes = 10U << 20, .total_bytes = 1ULL << 40};
+  run(120);
+  begin_move("34");
+  run(20);
+  EXPECT_EQ(members_of_group().voters, ids_of("4"));
+}
+
+TEST_F(HostedGroups, ALeaderTakesNoStepWithATableThatItCannotConfirm) {
+  move("4");
+  announce_move("4", "3");
+  kill(1);
+  kill(2);
+  run(400);
+  EXPECT_TRUE(members_of_group().learners.empty());
+}
+
+TEST_F(HostedGroups, AClosedMoverFinishesNoStep) {
+  move("4");
+  announce_move("4", "3");
+  stand_still(1);
+  run(2);
+  groups(4).mover().close();
+  go_on(1);
+  run(10);
+  EXPECT_TRUE(members_of_group().learners.empty());
+}
+
+TEST_F(HostedGroups, ALeaderConfirmsTheTableAgainInANewTerm) {
+  move("34");
+  announce_move("34", "2");
+  stand_still(1);
+  run(2);
+  lead(kFirstTimeline, 3);
+  lead(kFirstTimeline, 4);
+  run(2);
+  go_on(1);
+  run(1);
+  EXPECT_TRUE(members_of_group().learners.empty());
+  until([this] { return !view().is_moving(); });
+}
+
+TEST_F(HostedGroups, AStepForAnEarlierPlacementPromotesNobody) {
+  move("4", "3");
+  process(3).held = {Worker::apply};
+  EXPECT_TRUE(submit(4, "count"));
+  announce_move("4", "23");
+  stand_still(4);
+  begin_move("34");
+  go_on(4);
+  run(20);
+  EXPECT_EQ(members_of_group().voters, ids_of("4"));
+  process(3).held = {};
+  until([this] { return !view().is_moving(); });
+}
+
+TEST_F(HostedGroups, AMoveSettlesOnlyIfTheGroupConfirmsItsLeader) {
+  move("34");
+  network.cut = {3};
+  begin_move("34");
+  run(400);
+  EXPECT_TRUE(view().is_moving());
+}
+
+TEST_F(HostedGroups, ASettledGroupReturnsToItsPlacement) {
+  move("4");
+  group(4).reconfigure({ids_of("4"), {}, ids_of("3")});
+  run(20);
+  EXPECT_TRUE(members_of_group().learners.empty());
+}
+
+// ---- state machines
+
+TEST_F(HostedGroups, AStateMachineThatFailsIsReportedOnce) {
+  EXPECT_TRUE(open(1, 2, /*fails=*/true)) << "the group does not exist yet";
+  const auto held = call(1, 2);
+  run(20);
+  EXPECT_EQ(state_of(held), "stopped");
+  EXPECT_TRUE(groups(1).has_stopped_state_machine());
+  EXPECT_EQ(times_logged(1, "a group has stopped"), 1);
+  EXPECT_FALSE(open(2, 2, /*fails=*/true));
+  begin(4, "throw");
+  run(10);
+  lead(kFirstTimeline, 3);
+  EXPECT_TRUE(groups(3).has_stopped_state_machine());
+  EXPECT_EQ(times_logged(3, "a group has stopped"), 1);
+}
+
+TEST_F(HostedGroups, AGroupThatLeavesWhileItIsOpenedStaysOpen) {
+  begin_move("4", "3", 2);
+  run(10);
+  process(3).held = {Worker::apply};
+  Awaited<void> opened;
+  groups(3).open_group(2, counter(/*fails=*/true), opened.done());
+  begin_move("4", "", 2);
+  run(30);
+  process(3).held = {};
+  EXPECT_TRUE(await(opened));
+  run(5);
+}
+
+TEST_F(HostedGroups, ReportsPendingCommandsAndEachLeaderOnce) {
+  run(10);
+  EXPECT_FALSE(groups(4).has_pending_requests());
+  const std::size_t changes = process(4).leader_changes;
+  move("34");
+  EXPECT_GT(changes, 0U);
+  EXPECT_EQ(process(4).leader_changes, changes);
+  network.cut = {3};
+  begin(4, "count");
+  run(1);
+  EXPECT_TRUE(groups(4).has_pending_requests());
+}
+
+}  // namespace
+}  // namespace quorate::library::hosted_groups_test
