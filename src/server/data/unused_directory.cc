@@ -14,13 +14,13 @@ namespace quorate::server {
 namespace {
 
 /// True if anything was written after the segment's header. A new segment file has only zeros; a reused one keeps its
-/// old bytes until they are overwritten.
+/// old bytes until they are overwritten. An unreadable file may hold anything.
 bool holds_frame(const std::filesystem::path& segment) {
   std::array<char, 16> first{};
   std::ifstream file(segment, std::ios::binary);
   file.seekg(static_cast<std::streamoff>(wal::kSegmentHeaderBytes));
   file.read(first.data(), first.size());
-  return std::ranges::any_of(first, [](char byte) { return byte != 0; });
+  return !file.is_open() || file.bad() || std::ranges::any_of(first, [](char byte) { return byte != 0; });
 }
 
 }  // namespace
@@ -50,9 +50,9 @@ bool is_unused(const std::string& data_dir) {
   std::filesystem::directory_iterator at(log, error);
   bool is_empty = !error;
   for (; is_empty && at != std::filesystem::directory_iterator(); at.increment(error)) {
-    is_empty = !error && !holds_frame(at->path());
+    is_empty = at->is_directory(error) || !holds_frame(at->path());
   }
-  return is_empty;
+  return is_empty && !error;
 }
 
 }  // namespace quorate::server

@@ -75,5 +75,10 @@ TEST_F(UnusedDirectory, EachLaterFileShowsThatTheNodeHasRun) {
   }
 }
 
+TEST_F(UnusedDirectory, AnUnreadableSegmentCountsAsUsed) {
+  fs::create_symlink(data_ / "missing", data_ / "log/segment-2");
+  EXPECT_FALSE(is_unused(data_));
+}
+
 }  // namespace
 }  // namespace quorate::server::unused_directory_test
