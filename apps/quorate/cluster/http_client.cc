@@ -132,7 +132,7 @@ Result<HttpResult> HttpClient::send(const HttpCall& call) {
 }
 
 void HttpClient::stream(const HttpCall& call, const std::function<bool(std::string&)>& consume) {
-  using Clock = std::chrono::steady_clock;
+  using std::chrono::steady_clock;
   constexpr std::size_t kMaxBatchBytes = 4U << 20;
   constexpr int kPollMs = 250;
   transfer_->prepare(call);
@@ -140,7 +140,8 @@ void HttpClient::stream(const HttpCall& call, const std::function<bool(std::stri
   std::string& bytes = transfer_->body;
   CURLM* const multi = curl_multi_init();
   int running = curl_multi_add_handle(multi, transfer_->curl.get()) == CURLM_OK ? 1 : 0;
-  for (auto heard = Clock::now(); running != 0 && Clock::now() - heard < std::chrono::milliseconds(call.timeout_ms);) {
+  for (auto heard = steady_clock::now();
+       running != 0 && steady_clock::now() - heard < std::chrono::milliseconds(call.timeout_ms);) {
     curl_multi_poll(multi, nullptr, 0, kPollMs, nullptr);
     const std::size_t unused = bytes.size();
     for (bool has_more = true; has_more && bytes.size() - unused < kMaxBatchBytes;) {
@@ -151,7 +152,7 @@ void HttpClient::stream(const HttpCall& call, const std::function<bool(std::stri
       if (transfer_->status() != 200 || !consume(bytes)) {
         break;
       }
-      heard = Clock::now();
+      heard = steady_clock::now();
     }
   }
   curl_multi_remove_handle(multi, transfer_->curl.get());

@@ -37,7 +37,7 @@ class RegisterClient {
 
   /// Proposes `value` for `key` and returns the decided value, which may differ. A key has 1 to 4,096 bytes and must
   /// not begin with a zero byte. A value is limited by the nodes' --max-request-bytes (1.5 MiB).
-  /// Fails with ErrorCode::invalid if there is no endpoint or an address is invalid, and with ErrorCode::io if no node
+  /// Fails with ErrorCode::invalid if there is no endpoint or an address is invalid, and with Error::is_io() if no node
   /// responded or all rejected the request. The value may still be chosen later.
   [[nodiscard]] Result<Decision> propose(std::string_view key, std::string_view value);
 
