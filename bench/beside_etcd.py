@@ -23,6 +23,8 @@ import threading
 import time
 
 import old_reads
+import production
+from go_load import load, scheme_of
 from pairs import MEASURING_SECONDS, ROOT, Row, common_arguments, compare, counted, parse, print_heading
 
 sys.path.insert(0, str(ROOT / "tests" / "harness"))
@@ -40,6 +42,7 @@ class EtcdNode(Node):
 
     def arguments(self):
         return [
+            *self.prefix,
             self.cluster.binary,
             f"--name={self.name}",
             f"--data-dir={self.data_dir}",
@@ -62,11 +65,11 @@ def make_tls_flags(directory):
     return [f"--cert-file={authority.path('server')}", f"--key-file={authority.path('server-key')}", *authority.flags("server", "peer-")]
 
 
-def make_cluster(system, directory, has_tls, program=BINARY, flags=()):
+def make_cluster(system, directory, has_tls, program=BINARY, flags=(), size=3):
     tls_flags = make_tls_flags(directory.with_name("certificates")) if has_tls else []
     if system == "quorate":
-        return Cluster(directory, binary=program, extra_flags=["--quota-backend-bytes=-1", *flags], tls_flags=tls_flags)
-    return Cluster(directory, binary=os.environ["QUORATE_PEER_ETCD"], consensus="", node_type=EtcdNode, tls_flags=tls_flags)
+        return Cluster(directory, size, binary=program, extra_flags=["--quota-backend-bytes=-1", *flags], tls_flags=tls_flags)
+    return Cluster(directory, size, binary=os.environ["QUORATE_PEER_ETCD"], consensus="", node_type=EtcdNode, tls_flags=tls_flags)
 
 
 def key_bytes(number):
@@ -89,10 +92,6 @@ def grpc_frame(message):
     return b"\0" + len(message).to_bytes(4, "big") + message
 
 
-def scheme_of(cluster):
-    return "https" if cluster.tls_flags else "http"
-
-
 def h2load(node, path, body, operations, connections, streams, directory, threads=1):
     """Many requests with the same body, from a client that takes little CPU. So the rate is the server's."""
     data = directory / "body"
@@ -108,24 +107,9 @@ def h2load(node, path, body, operations, connections, streams, directory, thread
     return {"operations": operations, "rate": float(match.group(3))}
 
 
-def load(nodes, kind, operations, connections, clients, *flags):
-    """etcd's own Go client."""
-    result = subprocess.run(
-        [os.environ["QUORATE_PEER_LOAD"], "-endpoints",
-         ",".join(f"{scheme_of(node.cluster)}://{node.endpoint}" for node in nodes), "-kind", kind,
-         "-total", str(operations), "-connections", str(connections), "-clients", str(clients), *flags],
-        capture_output=True, text=True, timeout=900)
-    if result.returncode != 0:
-        raise RuntimeError(f"load: {result.stderr[-500:]}")
-    figures = {k: float(v) for k, v in (pair.split("=") for pair in result.stdout.split())}
-    if figures["errors"] > 0:
-        raise RuntimeError(f"load: {result.stdout}")
-    return figures
-
-
 GO_ROWS = ("put-1", "put-1000", "put-1000-tls", "range-1", "watch", "watch-raw", "put-long",
            "put-512", "put-512-tls", "put-512-few", "watch-lag", "watch-steady", "watch-tls",
-           "steady", "steady-spread", "steady-kill", "steady-stop")
+           "steady", "steady-spread", "steady-kill", "steady-stop", *(row.name for row in production.rows(1)))
 PUT = "/etcdserverpb.KV/Put"
 RANGE = "/etcdserverpb.KV/Range"
 TXN = "/etcdserverpb.KV/Txn"
@@ -282,6 +266,7 @@ def rows(scale):
         Row("steady-spread", "the same, over all members", steady(int(20_000 * scale), is_spread=True)),
         Row("steady-kill", "steady, with kill -9 of a follower", follower_lost(signal.SIGKILL)),
         Row("steady-stop", "steady, with SIGSTOP of a follower", follower_lost(signal.SIGSTOP)),
+        *production.rows(scale),
         Row("old-reads", "a serializable read at another member right after a put", count_old_reads(scale, False)),
         Row("old-reads-steady", "the same beside 1,000 puts a second at the leader", count_old_reads(scale, True)),
         Row("kill", "first write after kill -9 of the leader", failover(signal.SIGKILL)),
@@ -301,7 +286,9 @@ def run_once(program, row):
     system = "quorate" if program else "etcd"
     with tempfile.TemporaryDirectory(prefix="quorate-bench-", dir=os.environ.get("QUORATE_BENCH_DIR")) as directory:
         directory = pathlib.Path(directory)
-        cluster = make_cluster(system, directory / system, row.has_tls, program, row.flags)
+        cluster = make_cluster(system, directory / system, row.has_tls, program, row.flags, row.members)
+        for node in cluster.nodes:
+            node.prefix = row.prefix
         try:
             cluster.start()
             leader = cluster.leader()

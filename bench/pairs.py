@@ -33,13 +33,15 @@ def field_of(node, file, name):
 class Row:
     """One line of the table: what is measured, how often, and which figures come out."""
 
-    def __init__(self, name, what, measure, has_tls=False, most_pairs=100, flags=()):
+    def __init__(self, name, what, measure, has_tls=False, most_pairs=100, flags=(), members=3, prefix=()):
         self.name = name
         self.what = what
         self.measure = measure
         self.has_tls = has_tls
         self.most_pairs = most_pairs
         self.flags = list(flags)  # for `quorate serve`
+        self.members = members
+        self.prefix = list(prefix)  # words before each server's command
 
     def with_flags(self, flags):
         row = copy.copy(self)
@@ -97,7 +99,9 @@ def calibrate():
 
 
 def describe(name, ours, theirs):
-    """Median of each side, ratio per pair: median and range."""
+    """Median of each side, ratio per pair: median and range. Of a figure that is a list: the first run's."""
+    if isinstance(ours[0], list):
+        return f"{name} " + " / ".join(" ".join(f"{value:.0f}" for value in side[0]) for side in (ours, theirs) if side)
     if not theirs:
         return f"{name} {statistics.median(ours):.1f} ({min(ours):.1f}..{max(ours):.1f})"
     ratios = [a / b for a, b in zip(ours, theirs) if b]

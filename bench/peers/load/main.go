@@ -5,7 +5,8 @@
 // Kinds: put, range (linearizable), serializable, watch (one key, -clients watchers on -connections streams, events
 // per second), watch-raw (the same, received by a reader that decodes nothing), watch-lag (how late the events are for
 // -clients watchers of one stream that cannot keep up). Prints one line of key=value pairs: operations, seconds, rate,
-// p50, p99, p999 and worst in microseconds, errors.
+// p50, p99, p999 and worst in microseconds, errors. With -interval, such a line for each interval precedes it.
+// With -rate, a latency counts from the time when the operation was due, so that a stall counts for all that it delays.
 package main
 
 import (
@@ -17,7 +18,7 @@ import (
 	"math/rand"
 	"os"
 	"runtime"
-	"sort"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -39,6 +40,11 @@ var (
 	seed        = flag.Int64("seed", 1, "of keys and values")
 	certFile    = flag.String("cert", "", "the client's certificate, for TLS")
 	keyFile     = flag.String("key", "", "its key")
+
+	content      = flag.String("content", "constant", "of values: constant, random (incompressible) or kubernetes (compresses like a pod)")
+	compactEvery = flag.Duration("compact", 0, "time between compactions of the history; 0: none")
+	watchers     = flag.Int("watchers", 0, "watchers of all keys, beside -kind put")
+	interval     = flag.Duration("interval", 0, "also report the operations that ended in each interval of this length")
 )
 
 func main() {
@@ -92,13 +98,13 @@ func key(random *rand.Rand) string {
 	return string(bytes[:])
 }
 
-func one(client *clientv3.Client, random *rand.Rand, value string) error {
+func one(client *clientv3.Client, random *rand.Rand, value func() string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
 	var err error
 	switch *kind {
 	case "put":
-		_, err = client.Put(ctx, key(random), value)
+		_, err = client.Put(ctx, key(random), value())
 	case "range":
 		_, err = client.Get(ctx, key(random))
 	case "serializable":
@@ -110,21 +116,22 @@ func one(client *clientv3.Client, random *rand.Rand, value string) error {
 	return err
 }
 
-// pace returns a channel that yields -rate times a second, or nil without that flag.
-func pace() <-chan struct{} {
+// pace returns a channel that yields the time when each operation is due, or nil without -rate.
+func pace() <-chan time.Time {
 	if *rate == 0 {
 		return nil
 	}
-	turns := make(chan struct{})
+	turns := make(chan time.Time)
 	go func() {
 		began := time.Now()
 		for i := int64(0); i < *total; i++ {
+			due := began.Add(time.Duration(i) * time.Second / time.Duration(*rate))
 			// time.Sleep rounds up to a millisecond, which would send the operations in bursts.
-			if wait := time.Duration(i)*time.Second/time.Duration(*rate) - time.Since(began); wait > 0 {
+			for wait := time.Until(due); wait > 0; wait = time.Until(due) {
 				span := syscall.NsecToTimespec(int64(wait))
-				_ = syscall.Nanosleep(&span, nil) // after a signal, one operation begins early
+				_ = syscall.Nanosleep(&span, nil) // a signal ends it early
 			}
-			turns <- struct{}{}
+			turns <- due
 			runtime.Gosched()
 		}
 	}()
@@ -132,40 +139,66 @@ func pace() <-chan struct{} {
 }
 
 func operate(pool []*clientv3.Client) {
-	value := strings.Repeat("v", *valueSize)
 	var left, failed atomic.Int64
 	left.Store(*total)
-	took := make([][]time.Duration, *clients)
+	events := watchAllKeys(pool)
+	if *compactEvery > 0 {
+		go compactPeriodically(pool[0], &failed)
+	}
+	took := latencies{all: make([]time.Duration, 0, *total), intervalBegan: time.Now()}
 	var group sync.WaitGroup
 	turns := pace()
 	began := time.Now()
-	for worker := 0; worker < *clients; worker++ {
-		group.Add(1)
-		go func(worker int) {
-			defer group.Done()
+	for worker := range *clients {
+		group.Go(func() {
 			random := rand.New(rand.NewSource(*seed + int64(worker)))
+			value := valueSource(random)
 			for left.Add(-1) >= 0 {
-				if turns != nil {
-					<-turns
-				}
 				start := time.Now()
+				if turns != nil {
+					start = <-turns
+				}
 				if one(pool[worker%len(pool)], random, value) != nil {
 					failed.Add(1)
 				}
-				took[worker] = append(took[worker], time.Since(start))
+				took.add(time.Since(start), failed.Load())
 			}
-		}(worker)
+		})
 	}
 	group.Wait()
-	report(*total, took, time.Since(began), failed.Load())
+	elapsed := time.Since(began)
+	waitUntil(func() bool { return events.Load() >= int64(*watchers)*(*total-failed.Load()) })
+	last, lastLength := took.all[took.reported:], began.Add(elapsed).Sub(took.intervalBegan)
+	if *interval > 0 && len(last) > 0 && lastLength > *interval/2 {
+		report(int64(len(last)), last, lastLength, failed.Load())
+	}
+	report(*total, took.all, elapsed, failed.Load())
 }
 
-func report(operations int64, took [][]time.Duration, elapsed time.Duration, failed int64) {
-	var all []time.Duration
-	for _, some := range took {
-		all = append(all, some...)
+// latencies collects those of all clients, and reports each -interval.
+type latencies struct {
+	sync.Mutex
+	all           []time.Duration
+	reported      int // so many of them belong to earlier intervals
+	intervalBegan time.Time
+}
+
+func (l *latencies) add(took time.Duration, failed int64) {
+	l.Lock()
+	l.all = append(l.all, took)
+	latest, elapsed := l.all[l.reported:], time.Since(l.intervalBegan)
+	isOver := *interval > 0 && elapsed >= *interval
+	if isOver {
+		l.reported, l.intervalBegan = len(l.all), time.Now()
 	}
-	sort.Slice(all, func(i, j int) bool { return all[i] < all[j] })
+	l.Unlock()
+	if isOver { // without the lock, so that the other clients do not wait for the sorting
+		report(int64(len(latest)), latest, elapsed, failed)
+	}
+}
+
+func report(operations int64, took []time.Duration, elapsed time.Duration, failed int64) {
+	all := slices.Sorted(slices.Values(took))
 	at := func(per float64) int64 { return all[int(per*float64(len(all)-1))].Microseconds() }
 	fmt.Printf("operations=%d seconds=%.3f rate=%.0f p50=%d p99=%d p999=%d worst=%d errors=%d\n", operations,
 		elapsed.Seconds(), float64(operations)/elapsed.Seconds(), at(0.5), at(0.99), at(0.999), at(1), failed)

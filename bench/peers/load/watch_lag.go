@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand"
 	"os"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -50,12 +51,13 @@ func watchLag(client *clientv3.Client) {
 			random := rand.New(rand.NewSource(*seed + int64(writer)))
 			value := make([]byte, *valueSize)
 			for left.Add(-1) >= 0 {
+				due := time.Now()
 				if turns != nil {
-					<-turns
+					due = <-turns
 				}
 				prefix := random.Intn(lagPrefixes)
 				key := fmt.Sprintf("/%d/%d", prefix, random.Intn(lagKeys))
-				binary.BigEndian.PutUint64(value, uint64(time.Since(began)))
+				binary.BigEndian.PutUint64(value, uint64(due.Sub(began)))
 				if _, err := client.Put(context.Background(), key, string(value)); err != nil {
 					fmt.Fprintln(os.Stderr, err)
 					os.Exit(1)
@@ -71,5 +73,5 @@ func watchLag(client *clientv3.Client) {
 			time.Sleep(time.Millisecond)
 		}
 	}
-	report(*total, late, elapsed, 0)
+	report(*total, slices.Concat(late...), elapsed, 0)
 }
