@@ -202,7 +202,7 @@ def new_member(node, _keys):
         new.start()
         wait_until(new, lambda client: client.status().header.revision > revision, "it has everything")
 
-    figures = beside_small_puts(node, "new member", catch_up)
+    figures = beside_small_puts(node, "before the new member", lambda: time.sleep(5)) | beside_small_puts(node, "new member", catch_up)
     new.kill()
     with connect(node) as client:
         client.call("Cluster", "MemberRemove", pb.MemberRemoveRequest(ID=added.member.ID), pb.MemberRemoveResponse)

@@ -13,8 +13,10 @@ CATCH_UP_VALUE_BYTES = 8 << 10
 class Writers:
     """Clients that make sequential puts through one node, and record the time of each acknowledgement."""
 
-    def __init__(self, endpoint, clients):
+    def __init__(self, endpoint, clients, pause_seconds=0):
         self.acknowledged = []
+        self.latencies = []  # when each put began, and its seconds
+        self.pause_seconds = pause_seconds
         self.failed = 0
         self.running = True
         self.threads = [threading.Thread(target=self._put, args=(Client(endpoint), b"k%d" % n)) for n in range(clients)]
@@ -31,12 +33,20 @@ class Writers:
 
     def _put(self, client, key):
         while self.running:
+            time.sleep(self.pause_seconds)
+            began = time.monotonic()
             try:
                 client.put(key, b"x" * 100)
                 self.acknowledged.append(time.monotonic())
             except grpc.RpcError:
                 self.failed += 1
+            self.latencies.append((began, time.monotonic() - began))
         client.close()
+
+    def p99_ms(self, begin, end):
+        """Of the puts that overlap this interval."""
+        took = sorted(seconds for began, seconds in self.latencies if begin - seconds <= began <= end)
+        return 1000 * took[len(took) * 99 // 100]
 
     def summary(self, begin, end):
         """Puts per second in this interval, and the longest time without an acknowledgement in ms."""
@@ -44,9 +54,9 @@ class Writers:
         return len(within) / (end - begin), 1000 * max(b - a for a, b in zip([begin, *within], [*within, end]))
 
 
-def under_load(node, clients, work):
+def under_load(node, clients, work, pause_seconds=0):
     """Runs `work` while clients put, and compares them with the second before. They are observed for at least one second."""
-    with Writers(node.endpoint, clients) as writers:
+    with Writers(node.endpoint, clients, pause_seconds) as writers:
         time.sleep(1.5)
         begin = time.monotonic()
         work()
@@ -56,6 +66,7 @@ def under_load(node, clients, work):
     rate_before, stall_before = writers.summary(begin - 1, begin)
     rate, stall = writers.summary(begin, end)
     return {"took_ms": 1000 * took, "stall_ms": stall, "stall_before_ms": stall_before,
+            "p99_ms": writers.p99_ms(begin, end), "p99_before_ms": writers.p99_ms(begin - 1, begin),
             "rate_percent": 100 * rate / rate_before, "failed_puts": writers.failed}
 
 
@@ -72,6 +83,7 @@ def shutdown(cluster, leader, directory):
 
 def revision_of(node):
     """0 if it does not answer. Each call has a new connection, because gRPC would wait before it connects again."""
+    time.sleep(0.05)  # frequent connections would delay the writers
     client = Client(node.endpoint)
     try:
         return client.status().header.revision
@@ -93,7 +105,7 @@ def catch_up(megabytes):
             follower.start()
             wait_for(lambda: revision_of(follower) >= target, 600, "the follower has caught up")
 
-        return under_load(leader, 4, restart)
+        return under_load(leader, 4, restart, pause_seconds=0.005)
 
     return measure
 
