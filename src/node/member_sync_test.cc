@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "node/members_for_test.h"
+#include "service/change_safety_checks.h"
 
 namespace quorate::node::member_sync_test {
 namespace {
@@ -128,7 +129,8 @@ TEST(membership_mirror, either_leader_requests_a_confirmed_and_final_membership)
       {.description = "joint", .is_requested = false, .cluster = kJoint},
       {.description = "possibly stale", .is_requested = false, .confirmation = Outcome::timed_out},
   };
-  const service::MemberChange follow{.kind = service::MemberChange::Kind::follow, .voters = node_ids({1, 2, 3})};
+  const service::MemberChange follow{
+      .kind = service::MemberChange::Kind::follow, .voters = node_ids({1, 2, 3}), .expected = kLearner.membership};
   for (const auto& row : rows) {
     SCOPED_TRACE(row.description);
     ThreeMembers node;
@@ -144,6 +146,17 @@ TEST(membership_mirror, either_leader_requests_a_confirmed_and_final_membership)
     node.sync.close();
     EXPECT_FALSE(node.members.pending || node.follower.requests.pending);
   }
+}
+
+TEST(membership_mirror, a_lagging_node_does_not_remove_a_member_that_was_added_during_its_read_round) {
+  ThreeMembers node;
+  node.step_down();
+  node.add_follower() = {.role = Role::leader, .membership = kWithFormerVoter.membership};
+  node.run(1);
+  const consensus::Membership newer{node_ids({1, 2, 3}), {}, node_ids({5})};
+  node.follower.own.membership = newer;
+  node.members.respond(Outcome::ok);
+  EXPECT_EQ(service::plan_member_change(node.follower.requests.changes.at(0), {.membership = newer}).target, newer);
 }
 
 }  // namespace

@@ -68,6 +68,9 @@ void MembershipMirror::compare(std::uint64_t) {
     compare_when_idle();
     return;
   }
+  // Record this before the read round. During the round, the cluster may add a member and the other leader may mirror
+  // that. If this node lags in the membership group, its request would then remove the new member for good.
+  before_ = present.membership;
   confirming_ = members_.confirm(context_.clock.now() + kRequestElectionTimeouts * context_.election_timeout,
                                  service::ResponseCallback::to<&MembershipMirror::on_confirmed>(this));
 }
@@ -79,11 +82,11 @@ void MembershipMirror::on_confirmed(std::uint64_t, const service::Response& resp
     compare_later();
     return;
   }
-  before_ = follower_.replica.status().membership;
   changing_ =
       follower_.service.change_members({.kind = service::MemberChange::Kind::follow,
                                         .voters = wanted.membership.voters,
-                                        .learners = wanted.membership.learners},
+                                        .learners = wanted.membership.learners,
+                                        .expected = before_},
                                        context_.clock.now() + kRequestElectionTimeouts * context_.election_timeout,
                                        service::ResponseCallback::to<&MembershipMirror::on_changed>(this));
 }

@@ -9,8 +9,10 @@
 // leader may have been removed, and then cannot know the current members. The membership group's leader may not be in
 // the following group yet.
 //
-// Invariant: a member only requests a membership that a read round has confirmed. So a node that is behind never brings
-// back a former member.
+// Invariants:
+//   1. A member only requests a membership that a read round has confirmed.
+//   2. A request takes effect only on the membership that the following group had before that round. The round covers
+//      the addition of all those members. So neither a lagging node nor a delayed request removes a current member.
 // Owned by MemberSync, on the node's loop.
 
 #include <cstddef>
@@ -61,7 +63,7 @@ class MembershipMirror {
   env::Timer timer_{context_.loop, Callback<>::to<&MembershipMirror::compare>(this)};
   Ticket confirming_ = 0;
   Ticket changing_ = 0;
-  consensus::Membership before_;  ///< the members of `follower_`'s group when the change was requested
+  consensus::Membership before_;  ///< the members of `follower_`'s group before the read round
 };
 
 }  // namespace quorate::node

@@ -11,6 +11,7 @@ namespace {
 
 constexpr std::uint8_t kChangeLayout = 1;
 constexpr std::uint64_t kChangeCallerField = 1;
+constexpr std::uint64_t kChangeExpectedField = 2;
 
 bool is_sound(const MemberChange& change) {
   using Kind = MemberChange::Kind;
@@ -45,6 +46,9 @@ Buffer encode_member_change(const MemberChange& change) {
   if (!change.caller.empty()) {
     codec::write_added_field(writer, kChangeCallerField, change.caller);
   }
+  if (change.expected) {
+    codec::write_added_field(writer, kChangeExpectedField, consensus::encode_membership(*change.expected).view());
+  }
   return writer.take_buffer();
 }
 
@@ -68,6 +72,12 @@ std::optional<MemberChange> decode_member_change(ByteView bytes, codec::UnknownF
   }
   codec::AddedFields added;
   change.caller = std::string(added.find(reader, kChangeCallerField).value_or(ByteView()));
+  if (const std::optional<ByteView> expected = added.find(reader, kChangeExpectedField)) {
+    change.expected = consensus::decode_membership(*expected, unknown);
+    if (!change.expected) {
+      return std::nullopt;
+    }
+  }
   const bool is_read = added.finish(reader);
   if (unknown != nullptr) {
     *unknown = added.unknown();

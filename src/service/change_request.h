@@ -7,7 +7,8 @@
 // - varint length and `urls`
 // - varint count and varint ids of the voters, ascending; for `follow` also of the learners
 // - for `replace`: varint `replaced`; for `demote`: varint `successor`
-// - the fields that later versions added (codec/added_fields.h); field 1 is `caller`
+// - the fields that later versions added (codec/added_fields.h); field 1 is `caller`, and field 2 is `expected`
+//   (consensus/contract/membership_codec.h)
 // Pure.
 
 #include <cstdint>
@@ -18,6 +19,7 @@
 #include "base/bytes.h"
 #include "base/ids.h"
 #include "codec/added_fields.h"
+#include "consensus/contract/entry.h"
 
 namespace quorate::service {
 
@@ -51,6 +53,8 @@ struct MemberChange {
   std::string caller{};
   NodeId replaced{};   ///< only for `replace`
   NodeId successor{};  ///< only for `demote`; may be none
+  /// Only for `follow`: nothing changes unless the group still has this membership. Version 0.4 omits and ignores it.
+  std::optional<consensus::Membership> expected{};
 
   [[nodiscard]] bool adds_member() const {
     return kind == Kind::add || kind == Kind::add_learner || kind == Kind::replace;

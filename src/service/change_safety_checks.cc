@@ -301,6 +301,12 @@ Outcome plan_following(const MemberChange& change, const MemberView& view, Membe
              : check_linked(target.voters, view);
 }
 
+/// True if the group has changed since the sender of a `follow` request looked at it. The request could undo that
+/// change.
+bool is_overtaken(const MemberChange& change, const MemberView& view) {
+  return change.expected && *change.expected != view.membership;
+}
+
 Outcome plan_target(const MemberChange& change, const MemberView& view, Membership& target) {
   switch (change.kind) {
     case Kind::add:
@@ -309,7 +315,7 @@ Outcome plan_target(const MemberChange& change, const MemberView& view, Membersh
     case Kind::promote: return plan_promotion(change, view, target);
     case Kind::demote: return plan_demotion(change, view, target);
     case Kind::set: return plan_set(change, view, target);
-    case Kind::follow: return plan_following(change, view, target);
+    case Kind::follow: return is_overtaken(change, view) ? Outcome::ok : plan_following(change, view, target);
     case Kind::remove:
       if (!view.membership.contains(change.node)) {
         return Outcome::member_not_found;
@@ -412,8 +418,8 @@ bool has_happened(const MemberChange& change, const Membership& committed) {
 }
 
 NodeId successor_of(NodeId self, const MemberChange& change, const MemberView& view) {
-  if (change.kind != Kind::follow || std::ranges::binary_search(change.voters, self) ||
-      std::ranges::binary_search(change.learners, self)) {
+  if (change.kind != Kind::follow || is_overtaken(change, view) || has(change.voters, self) ||
+      has(change.learners, self)) {
     return {};
   }
   const auto next = std::ranges::find_if(change.voters, [&](NodeId node) {

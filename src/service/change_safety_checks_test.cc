@@ -552,15 +552,22 @@ TEST(member_change, reads_back_what_it_wrote) {
   }
 }
 
+TEST(member_change, refuses_an_unreadable_expected_membership) {
+  codec::Writer writer;
+  writer.bytes(encode_member_change(follow()).view());
+  codec::write_added_field(writer, 2, "damaged");
+  EXPECT_FALSE(decode_member_change(writer.view()));
+}
+
 TEST(member_change, names_an_unknown_critical_field) {
   codec::Writer writer;
   writer.bytes(encode_member_change({.kind = Kind::remove, .node = NodeId(4)}).view());
-  codec::write_added_field(writer, 2, "skipped");
+  codec::write_added_field(writer, 62, "skipped");
   EXPECT_TRUE(decode_member_change(writer.view()));
-  codec::write_critical_field(writer, 3, 9, "");
+  codec::write_critical_field(writer, 63, 9, "");
   codec::UnknownField unknown;
   EXPECT_FALSE(decode_member_change(writer.view(), &unknown));
-  EXPECT_EQ(unknown.number, 3U);
+  EXPECT_EQ(unknown.number, 63U);
 }
 
 TEST(member_change, refuses_changes_that_encode_does_not_make) {

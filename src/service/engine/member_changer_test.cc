@@ -599,6 +599,20 @@ TEST(member_changer, a_following_group_queues_no_change_that_could_become_stale)
   EXPECT_EQ(group.request(1, {.kind = Kind::follow, .voters = ids({1, 2})}).outcome, Outcome::no_leader);
 }
 
+TEST(member_changer, a_following_group_ignores_a_request_that_expects_another_membership) {
+  Group group({.follows_members = true});
+  const consensus::Membership present = group[1].status().membership;
+  for (const consensus::Membership& other : {consensus::Membership{.voters = ids({2, 3})}, consensus::Membership()}) {
+    for (const std::uint64_t sender : {1U, 2U}) {
+      group.request(sender, {.kind = Kind::follow, .voters = ids({2, 3}), .expected = other});
+    }
+  }
+  EXPECT_TRUE(group.proposals().empty());
+  EXPECT_TRUE(group[1].transfers.empty());
+  group.request(2, {.kind = Kind::follow, .voters = ids({2, 3}), .expected = present});
+  EXPECT_EQ(group.proposals().size(), 1U);
+}
+
 TEST(member_changer, a_removed_voter_leaves_before_its_successor_is_ready_only_if_it_is_long_gone) {
   for (const Duration absence : {0s, 29s, 31s}) {
     Group group({.follows_members = true});

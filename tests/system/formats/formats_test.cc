@@ -342,6 +342,9 @@ void add_services(std::vector<Format>& formats) {
   const MemberChange followed{
       .kind = MemberChange::Kind::follow, .voters = {NodeId(1), NodeId(300)}, .learners = {NodeId(9)}};
   formats.push_back({"service.members_followed", text(encode_member_change(followed)), change_again});
+  MemberChange conditional = followed;
+  conditional.expected = consensus::Membership{.voters = {NodeId(1)}};
+  formats.push_back({"service.members_followed_if", text(encode_member_change(conditional)), change_again});
 }
 
 // ---- storage --------------------------------------------------------------------------------------------
