@@ -10,18 +10,16 @@ namespace quorate::zookeeper::migration {
 namespace {
 
 using Clock = std::chrono::steady_clock;
-constexpr auto kTimeout = std::chrono::seconds(15);
 constexpr auto kPollInterval = std::chrono::milliseconds(5);
 constexpr int kCounts = 5;  // attempts to count connections, which may open and close during a count
-// How long to wait for the members to close their connections after they have responded.
-constexpr auto kConnectionsEnd = std::chrono::seconds(2);
 
 /// The operator's side of the cutover protocol in migrator.h.
 class Cutover {
  public:
-  Cutover(EnsembleClient& link, const std::vector<std::string>& servers)
+  Cutover(EnsembleClient& link, const std::vector<std::string>& servers, const CutoverTimeouts& timeouts)
       : link_(link),
         servers_(servers),
+        timeouts_(timeouts),
         number_(std::to_string(std::chrono::system_clock::now().time_since_epoch() / std::chrono::milliseconds(1))) {}
 
   /// Sends a command to the members, and waits until all of them have replied with `response`.
@@ -29,7 +27,7 @@ class Cutover {
     QUORATE_TRY(link_.put(kRoot, std::string(word) + " " + number_));
     const Clock::time_point begin = Clock::now();
     std::string silent;
-    while (Clock::now() - begin < kTimeout) {
+    while (Clock::now() - begin < timeouts_.reply) {
       const Result<std::vector<std::string>> names = link_.children(kRoot);
       QUORATE_TRY(names);
       silent.clear();
@@ -60,15 +58,14 @@ class Cutover {
       std::this_thread::sleep_for(kPollInterval);
     }
     return fail(ErrorCode::io, "no response from " + silent +
-                                   ". If a member no longer exists, delete its znode below " + std::string(kRoot) +
-                                   ": delete it");
+                                   ". If a member no longer exists, delete its znode below " + std::string(kRoot));
   }
 
   /// Fails with `busy` if clients are connected to an old ZooKeeper server directly instead of through a Quorate relay.
   Status check_clients() {
     const Clock::time_point begin = Clock::now();
     Status alone = look_for_clients();
-    while (!alone && Clock::now() - begin < kConnectionsEnd) {
+    while (!alone && Clock::now() - begin < timeouts_.disconnect) {
       std::this_thread::sleep_for(kPollInterval);
       alone = look_for_clients();
     }
@@ -80,7 +77,7 @@ class Cutover {
   [[nodiscard]] Status take() { return link_.replace(kRoot, "stop " + number_, "take " + number_); }
   /// Aborts the cutover. Opens a new connection, because the server used so far may be down.
   [[nodiscard]] Status resume(std::vector<std::string> servers) const {
-    Result<EnsembleClient> link = EnsembleClient::open(servers);
+    Result<EnsembleClient> link = EnsembleClient::open(servers, timeouts_.server_ms);
     return link ? link->put(kRoot, "go " + number_) : std::unexpected(link.error());
   }
 
@@ -88,7 +85,7 @@ class Cutover {
   Status look_for_clients() {
     for (const std::string& server : servers_) {
       const std::size_t known = counts_[server] + (server == link_.server() ? 1 : 0);
-      const Result<std::size_t> all = connections_of(server);
+      const Result<std::size_t> all = connections_of(server, timeouts_.server_ms);
       QUORATE_TRY(all);
       if (*all > known) {
         return fail(ErrorCode::busy, std::to_string(*all - known) + " clients are still connected to " + server +
@@ -100,14 +97,15 @@ class Cutover {
 
   EnsembleClient& link_;
   const std::vector<std::string>& servers_;
+  const CutoverTimeouts timeouts_;
   const std::string number_;
   std::map<std::string, std::size_t> counts_;  ///< for each old server, its connections from Quorate members
 };
 
 }  // namespace
 
-Result<std::string> take_over(std::vector<std::string> servers) {
-  Result<EnsembleClient> link = EnsembleClient::open(servers);
+Result<std::string> take_over(std::vector<std::string> servers, const CutoverTimeouts& timeouts) {
+  Result<EnsembleClient> link = EnsembleClient::open(servers, timeouts.server_ms);
   QUORATE_TRY(link);
   const Result<std::vector<std::string>> members = link->children(kRoot);
   QUORATE_TRY(members);
@@ -116,7 +114,7 @@ Result<std::string> take_over(std::vector<std::string> servers) {
                 "no member follows this ensemble: run `quorate migrate zookeeper start` on each "
                 "of them first");
   }
-  Cutover cutover(*link, servers);
+  Cutover cutover(*link, servers, timeouts);
   Status alone = fail(ErrorCode::busy, "");
   for (int i = 0; i < kCounts && !alone && alone.error().code == ErrorCode::busy; ++i) {
     QUORATE_TRY(cutover.order("count", "counted"));

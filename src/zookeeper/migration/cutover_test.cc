@@ -12,6 +12,9 @@
 namespace quorate::zookeeper::migration {
 namespace {
 
+/// A timeout that no stall of the machine reaches.
+constexpr std::chrono::milliseconds kNever = std::chrono::hours(1);
+
 /// How the ensemble and the two new members behave.
 struct Script {
   int members = 2;  ///< how many follow the ensemble
@@ -21,6 +24,7 @@ struct Script {
   bool client_leaves = false;      ///< after it was counted once
   bool member_aborts = false;      ///< just before `take`
   int max_sessions = 2;
+  Duration disconnect_timeout = kNever;
 };
 
 /// Two ZooKeeper servers. Until `stop`, each member has one connection to the first.
@@ -32,7 +36,8 @@ class FakeEnsemble {
   Result<std::string> run_cutover() {
     Result<std::string> result;
     std::thread command([&] {
-      result = take_over({first_.address, second_.address});
+      result = take_over({first_.address, second_.address},
+                         {.reply = kNever, .disconnect = script_.disconnect_timeout, .server_ms = kNever.count()});
       loop_->post([this] { loop_->stop(); });
     });
     loop_->run();
@@ -106,7 +111,7 @@ class FakeEnsemble {
       transcript_ += " alone";
       return 0;
     }
-    transcript_ += transcript_.ends_with(" client") ? "" : " client";
+    transcript_ += " client";
     if (script_.client_leaves) {
       script_.client_during.clear();
     }
@@ -180,6 +185,14 @@ TEST(Cutover, CommitsOnlyOnceAllMembersHaveStoppedAndNoClientIsLeft) {
       {"a direct client leaves",
        {.client_during = "count", .client_leaves = true},
        "list, count poll client alone, stop poll alone, take"},
+      {"a client connects directly after the count",
+       {.client_during = "stop", .disconnect_timeout = {}},
+       "list, count poll alone, stop poll client, go",
+       "still connected"},
+      {"a direct client stays",
+       {.client_during = "count", .disconnect_timeout = {}},
+       "list, count poll client, count poll client, count poll client, count poll client, count poll client",
+       "still connected"},
       {"a member disappears", {.members_at_stop = 1}, "list, count poll alone, stop poll, go", "Clients continue"},
       {"the abort fails too",
        {.members_at_stop = 1, .max_sessions = 1},
@@ -195,13 +208,6 @@ TEST(Cutover, CommitsOnlyOnceAllMembersHaveStoppedAndNoClientIsLeft) {
     ASSERT_EQ(result.has_value(), row.error == nullptr);
     EXPECT_TRUE(result || result.error().text.contains(row.error)) << result.error().text;
   }
-}
-
-// The cutover waits two seconds for the client to leave.
-TEST(Cutover, AbortsIfAClientConnectsDirectlyAfterTheCount) {
-  FakeEnsemble ensemble({.client_during = "stop"});
-  EXPECT_FALSE(ensemble.run_cutover());
-  EXPECT_EQ(ensemble.transcript(), "list, count poll alone, stop poll client, go");
 }
 
 }  // namespace

@@ -14,13 +14,12 @@
 namespace quorate::zookeeper::migration {
 namespace {
 
-constexpr int kConnectTimeoutMs = 2000;  // short, because the relay's clients may be blocked during the connect
 constexpr std::int32_t kSessionTimeoutMs = 10'000;
 
-Result<client::Socket> connect(const std::string& server) {
+Result<client::Socket> connect(const std::string& server, int timeout_ms) {
   const Result<client::Endpoint> endpoint = client::Endpoint::parse(server);
   QUORATE_TRY(endpoint);
-  return client::connect_to(*endpoint, kConnectTimeoutMs);
+  return client::connect_to(*endpoint, timeout_ms);
 }
 
 std::string receive_all(const client::Socket& socket) {
@@ -34,10 +33,10 @@ std::string receive_all(const client::Socket& socket) {
 
 }  // namespace
 
-Result<EnsembleClient> EnsembleClient::open(std::vector<std::string>& servers) {
+Result<EnsembleClient> EnsembleClient::open(std::vector<std::string>& servers, int timeout_ms) {
   Error reason{ErrorCode::io, "no server specified"};
   for (auto server = servers.begin(); server != servers.end(); ++server) {
-    Result<client::Socket> socket = connect(*server);
+    Result<client::Socket> socket = connect(*server, timeout_ms);
     if (!socket) {
       reason = socket.error();
       continue;
@@ -194,8 +193,8 @@ Status EnsembleClient::replace(std::string_view path, std::string_view before, s
   return changed->error == 0 ? Status() : fail(ErrorCode::busy, std::string(path) + " has changed");
 }
 
-Result<std::size_t> connections_of(const std::string& server) {
-  const Result<client::Socket> socket = connect(server);
+Result<std::size_t> connections_of(const std::string& server, int timeout_ms) {
+  const Result<client::Socket> socket = connect(server, timeout_ms);
   if (!socket && socket.error().code != ErrorCode::connection_refused) {
     return fail(ErrorCode::io, socket.error().text + ": if it is permanently down, remove it from --from");
   }

@@ -15,11 +15,15 @@
 
 namespace quorate::zookeeper::migration {
 
+/// The limit for a connect and for each response. It is short, because the relay's clients may be blocked meanwhile.
+inline constexpr int kServerTimeoutMs = 2000;
+
 class EnsembleClient {
  public:
   /// Opens a session with the first of `servers` ("HOST:PORT") that responds, and moves that server to the front of the
   /// list.
-  [[nodiscard]] static Result<EnsembleClient> open(std::vector<std::string>& servers);
+  [[nodiscard]] static Result<EnsembleClient> open(std::vector<std::string>& servers,
+                                                   int timeout_ms = kServerTimeoutMs);
   /// Ends the session.
   ~EnsembleClient();
   EnsembleClient(EnsembleClient&&) = default;
@@ -51,7 +55,7 @@ class EnsembleClient {
 
 /// The number of connections that a server reports (`srvr`), excluding the one used for this query; 0 if it is not
 /// serving. Fails if the server cannot be reached.
-[[nodiscard]] Result<std::size_t> connections_of(const std::string& server);
+[[nodiscard]] Result<std::size_t> connections_of(const std::string& server, int timeout_ms);
 
 /// The quorum addresses ("HOST:PORT") of the ensemble's servers, from /zookeeper/config. Empty for a standalone server.
 [[nodiscard]] std::vector<std::string> quorum_addresses(std::string_view config);

@@ -25,6 +25,7 @@
 #include "env/posix/loop.h"
 #include "env/transport.h"
 #include "zookeeper/files/format/learner.h"
+#include "zookeeper/migration/ensemble_client.h"
 #include "zookeeper/migration/relay.h"
 
 namespace quorate::zookeeper::migration {
@@ -83,8 +84,14 @@ class Migrator final : private files::LearnerEvents {
   Status outcome_;
 };
 
+struct CutoverTimeouts {
+  Duration reply = std::chrono::seconds(15);      ///< for all members to reply to a command
+  Duration disconnect = std::chrono::seconds(2);  ///< for their connections to close after that
+  int server_ms = kServerTimeoutMs;
+};
+
 /// Performs the cutover, using the protocol above. Returns a message for the operator. Fails with `busy`, and changes
 /// nothing, if clients are still connected directly to an old server.
-[[nodiscard]] Result<std::string> take_over(std::vector<std::string> servers);
+[[nodiscard]] Result<std::string> take_over(std::vector<std::string> servers, const CutoverTimeouts& timeouts = {});
 
 }  // namespace quorate::zookeeper::migration
