@@ -129,7 +129,7 @@ TEST(auto_join, responds_to_a_server_without_data) {
     EXPECT_EQ(node.ask(), row.status) << row.description;
     EXPECT_EQ(node.members.changes, row.changes) << row.description;
     node.auto_join.reset();
-    EXPECT_FALSE(node.members.pending);
+    EXPECT_TRUE(node.members.pending.empty());
   }
 }
 

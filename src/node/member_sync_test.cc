@@ -138,13 +138,13 @@ TEST(membership_mirror, either_leader_requests_a_confirmed_and_final_membership)
     node.members.own.role = row.in_cluster;
     node.add_follower() = {.role = row.in_group, .membership = kLearner.membership};
     node.run(1);
-    if (node.members.pending) {
+    if (!node.members.pending.empty()) {
       node.members.respond(row.confirmation);
     }
     node.run(1);
     EXPECT_EQ(node.follower.requests.changes, std::vector(row.is_requested ? 1 : 0, follow));
     node.sync.close();
-    EXPECT_FALSE(node.members.pending || node.follower.requests.pending);
+    EXPECT_TRUE(node.members.pending.empty() && node.follower.requests.pending.empty());
   }
 }
 

@@ -2,7 +2,6 @@
 // For the tests of this folder: a node's view of its cluster, as the test sets it. Requests are only recorded.
 
 #include <map>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -11,6 +10,7 @@
 #include "node/discovery/other_server_for_test.h"
 #include "node/discovery/server_list.h"
 #include "node/member_sync.h"
+#include "service/cluster_members_for_test.h"
 #include "testing/fakes/scripted_cluster_for_test.h"
 
 namespace quorate::node {
@@ -19,58 +19,14 @@ inline std::vector<NodeId> node_ids(std::initializer_list<std::uint64_t> numbers
   return {numbers.begin(), numbers.end()};
 }
 
-/// The requests that a fake has received.
-struct RecordedRequests {
-  Ticket start(service::ResponseCallback to) {
-    pending = to;
-    return ++tickets;
-  }
-  Ticket start(service::MemberChange change, service::ResponseCallback to) {
-    changes.push_back(std::move(change));
-    return start(to);
-  }
-  void respond(service::Outcome outcome) {
-    QUORATE_ASSERT(static_cast<bool>(pending), "a request waits");
-    std::exchange(pending, {})({.outcome = outcome});
-  }
-  void cancel(Ticket ticket) {
-    QUORATE_ASSERT(pending && ticket == tickets, "only a pending request is abandoned", ticket);
-    pending = {};
-  }
-
-  std::vector<service::MemberChange> changes;
-  service::ResponseCallback pending;
-  Ticket tickets = 0;
-};
-
-struct FakeMembers final : service::ClusterMembers, RecordedRequests {
-  Ticket change(service::MemberChange wanted, Instant, service::ResponseCallback to) override {
-    return start(std::move(wanted), to);
-  }
-  Ticket confirm(Instant, service::ResponseCallback to) override { return start(to); }
-  Ticket publish(const service::PublishedMember&, Instant, service::ResponseCallback to) override { return start(to); }
-  void abandon(Ticket ticket) override { cancel(ticket); }
-  consensus::CoreStatus status() const override { return own; }
-  std::vector<consensus::MemberUrls> urls() const override { return addresses; }
-  const service::StoredUrls& stored_urls() const override { return stored; }
-  service::PublishedMembers published() const override { return names; }
-  bool is_linked(NodeId member) const override { return !down.contains(member); }
-
-  consensus::CoreStatus own;
-  std::vector<consensus::MemberUrls> addresses;
-  service::StoredUrls stored;
-  service::PublishedMembers names;
-  std::set<NodeId> down;
-};
-
 /// The service and the replica of a group that follows the cluster's membership.
 struct FakeFollower final : service::ReplicatedService, fakes::ScriptedReplica<fakes::ScriptedCluster<FakeFollower>> {
   using ScriptedReplica::ScriptedReplica;
 
-  Ticket change_members(service::MemberChange change, Instant, service::ResponseCallback to) override {
-    return requests.start(std::move(change), to);
+  Ticket change_members(service::MemberChange change, Instant deadline, service::ResponseCallback to) override {
+    return requests.change(std::move(change), deadline, to);
   }
-  void abandon(Ticket ticket) override { requests.cancel(ticket); }
+  void abandon(Ticket ticket) override { requests.abandon(ticket); }
   group::StateMachine& state_machine() override { QUORATE_UNREACHABLE("the group does not run", id); }
   group::GroupEvents& events() override { QUORATE_UNREACHABLE("the group does not run", id); }
   group::WorkStatus apply(const EntryId&, const Buffer&, Callback<>) override { return group::WorkStatus::done; }
@@ -78,7 +34,7 @@ struct FakeFollower final : service::ReplicatedService, fakes::ScriptedReplica<f
   std::size_t pending() const override { return 0; }
   void shut_down() override {}
 
-  RecordedRequests requests;
+  service::ScriptedMembers requests;  ///< holds the requested changes
 };
 
 /// This node is "a", and leads the voters a, b and c (ids 1 to 3). All have started, are connected and are listed.
@@ -119,7 +75,7 @@ struct ThreeMembers {
   NodeContext context{NodeId(1), kElectionTimeout, loop, loop,
                       [this](const Notice& notice) { notices.push_back(notice.severity); }};
   ServerList list;
-  FakeMembers members;
+  service::ScriptedMembers members;
   fakes::ScriptedCluster<FakeFollower> group_of_follower;
   FakeFollower follower{group_of_follower, NodeId(1)};
   MemberSync sync{context};

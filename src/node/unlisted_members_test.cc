@@ -77,7 +77,7 @@ TEST(unlisted_members, the_leader_removes_a_member_if_all_listed_servers_vote_an
     node.run(5);
     EXPECT_EQ(node.removed(), row.is_removed ? node_ids({3}) : node_ids({})) << row.description;
     node.unlisted.reset();
-    EXPECT_FALSE(node.members.pending);
+    EXPECT_TRUE(node.members.pending.empty());
   }
 }
 
