@@ -313,11 +313,12 @@ Etcd::Process EtcdClient::probe(const std::string& peer_url) {
   if (http_get(*endpoint, "/version", kConnectTimeoutMs)) {
     return Process::running;
   }
-  const Result<client::Socket> socket = connect_without_tls(*endpoint);
-  // A member that accepts connections but does not respond may be paused.
-  return socket                                                 ? Process::silent
-         : socket.error().code == ErrorCode::connection_refused ? Process::stopped
-                                                                : Process::unknown;
+  if (const Result<client::Socket> socket = connect_without_tls(*endpoint); !socket) {
+    return socket.error().code == ErrorCode::connection_refused ? Process::stopped : Process::unknown;
+  }
+  // A member that accepts connections may be busy or paused. Only it gets the long timeout, because waiting for a
+  // machine that is off would delay the switch.
+  return http_get(*endpoint, "/version", kProbeTimeoutMs) ? Process::running : Process::silent;
 }
 
 // ---- the standby
