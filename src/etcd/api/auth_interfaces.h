@@ -34,7 +34,7 @@ class TokenSigner {
     std::uint64_t revision = 0;  ///< the auth revision at which the token was issued
   };
   virtual ~TokenSigner() = default;
-  /// Returns a signed token for `user`. Fails if this node has only the public key.
+  /// Returns a signed token for `user`. Fails if this node has no private key that can sign it.
   [[nodiscard]] virtual Result<std::string> sign(std::string_view user, std::uint64_t revision) = 0;
   /// Returns the token's claims, or nullopt if the signature is invalid or the token has expired.
   [[nodiscard]] virtual std::optional<Claims> verify(std::string_view token) = 0;

@@ -56,21 +56,21 @@ void ZnodeUiAccess::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::Ht
   page_.on_request(std::move(request), std::move(responder));
 }
 
-std::optional<server::Url> avoid_server_certificate(const server::ServiceContext& context,
+std::optional<server::Url> avoid_server_certificate(const tls::Settings& clients, const tls::Settings& peer,
+                                                    const std::string& data_dir, server::EventLog& log,
                                                     server::WebUiContext& place) {
-  if (!context.clients.tls.settings.needs_client_certificate() || !is_only_for_servers(place.security.cert_file)) {
+  if (!clients.needs_client_certificate() || !is_only_for_servers(place.security.cert_file)) {
     return std::nullopt;
   }
-  const tls::Settings& peer = context.peers.tls.settings;
   if (peer.has_certificate()) {
     const bool has_own = !peer.client_cert_file.empty();
     place.security.cert_file = has_own ? peer.client_cert_file : peer.cert_file;
     place.security.key_file = has_own ? peer.client_key_file : peer.key_file;
   }
-  const server::Url socket{"unix", context.member.data_dir + "/page.sock"};
+  const server::Url socket{"unix", data_dir + "/page.sock"};
   if (socket.host.size() > posix::kMaxSocketPathBytes) {
-    context.log.warn("the web UI may show no data: the certificate in --cert-file is valid only for servers",
-                     {{"next", "use a certificate that is valid for clients too, or a shorter --data-dir"}});
+    log.warn("the web UI may show no data: the certificate in --cert-file is valid only for servers",
+             {{"next", "use a certificate that is valid for clients too, or a shorter --data-dir"}});
     return std::nullopt;
   }
   place.endpoint = socket.address();

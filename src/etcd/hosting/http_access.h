@@ -5,12 +5,14 @@
 
 #include <memory>
 #include <optional>
+#include <string>
 
 #include "env/clock.h"
 #include "etcd/api/auth_interfaces.h"
 #include "etcd/service/authorizer.h"
 #include "net/rpc/server.h"
-#include "server/hosted_service.h"
+#include "net/tls/settings.h"
+#include "server/logging/event_log.h"
 #include "server/web_ui_context.h"
 
 namespace quorate::etcd {
@@ -46,7 +48,9 @@ class ZnodeUiAccess final : public rpc::HttpHandler {
 /// Handles the case that the members require client certificates, but the web UI's certificate is valid only for
 /// servers. It then changes `place` so that the web UI uses the peer certificate for other members, and a unix socket
 /// in the data directory for the local member. Returns that socket, on which the member must listen.
-[[nodiscard]] std::optional<server::Url> avoid_server_certificate(const server::ServiceContext& context,
+[[nodiscard]] std::optional<server::Url> avoid_server_certificate(const tls::Settings& clients,
+                                                                  const tls::Settings& peer,
+                                                                  const std::string& data_dir, server::EventLog& log,
                                                                   server::WebUiContext& place);
 /// Makes the socket accessible only to the process's owner, because connections to it need no certificate.
 [[nodiscard]] Status keep_private(const server::Url& socket);

@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include "env/posix/unix_socket.h"
 #include "etcd/service/fake_service_for_test.h"
 #include "net/tls/certificates_for_test.h"
 
@@ -74,6 +75,47 @@ TEST_F(HttpAccessTest, a_private_socket_is_only_for_its_owner) {
   folder.write("page.sock", "");
   EXPECT_TRUE(keep_private({"unix", path}));
   EXPECT_EQ(std::filesystem::status(path).permissions(), std::filesystem::perms(0600));
+}
+
+TEST_F(HttpAccessTest, the_web_ui_gets_a_private_socket_only_if_the_members_would_refuse_its_certificate) {
+  const tls::CertificateFolder folder;
+  folder.issue("only-server", {.usage = "serverAuth"});
+  const tls::Settings strict = folder.strict_server();
+  const tls::Settings peer{.cert_file = "peer.pem", .key_file = "peer.key"};
+  tls::Settings peer_client = peer;
+  peer_client.client_cert_file = "peer-client.pem";
+  peer_client.client_key_file = "peer-client.key";
+  const std::size_t longest = posix::kMaxSocketPathBytes - std::string_view("/page.sock").size();
+  const struct {
+    const char* description;
+    std::string certificate;
+    tls::Settings clients, peers;
+    std::string presented;
+    bool has_socket;
+    std::size_t data_dir_bytes = 1;
+  } rows[] = {
+      {"no certificate is needed", "only-server", folder.server(), peer, "only-server", false},
+      {"it is valid for clients too", "server", strict, peer, "server", false},
+      {"it is unreadable", "missing", strict, peer, "missing", false},
+      {"the peers have none", "only-server", strict, {}, "only-server", true},
+      {"the peers have one", "only-server", strict, peer, "peer", true},
+      {"the peers have a client certificate", "only-server", strict, peer_client, "peer-client", true},
+      {"the longest path", "only-server", strict, peer, "peer", true, longest},
+      {"the path is too long", "only-server", strict, peer, "peer", false, longest + 1},
+  };
+  const auto loop = posix::EventLoop::make().value();
+  server::EventLog log({}, "error", {});
+  for (const auto& row : rows) {
+    SCOPED_TRACE(row.description);
+    const client::Security own{.cert_file = folder.path(row.certificate + ".pem"),
+                               .key_file = row.certificate + ".key"};
+    server::WebUiContext place{*loop, "host:1", own, {}, page, {}};
+    const std::string data_dir(row.data_dir_bytes, 'd');
+    EXPECT_EQ(avoid_server_certificate(row.clients, row.peers, data_dir, log, place).has_value(), row.has_socket);
+    EXPECT_EQ(place.endpoint, row.has_socket ? "unix:" + data_dir + "/page.sock" : "host:1");
+    EXPECT_EQ(std::filesystem::path(place.security.cert_file).stem().string(), row.presented);
+    EXPECT_EQ(place.security.key_file, row.presented + ".key");
+  }
 }
 
 }  // namespace

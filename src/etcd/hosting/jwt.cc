@@ -292,7 +292,11 @@ Result<std::string> Jwt::sign(std::string_view user, std::uint64_t revision) {
   const std::string text = to_base64url(R"({"alg":)" + json::text(name_) + R"(,"typ":"JWT"})") + "." +
                            to_base64url(R"({"exp":)" + std::to_string(expires) + R"(,"revision":)" +
                                         std::to_string(revision) + R"(,"username":)" + json::text(user) + "}");
-  return text + "." + to_base64url(signature_of(text));
+  const std::string signature = signature_of(text);
+  if (signature.empty()) {
+    return fail(ErrorCode::invalid, "auth: cannot sign a token: priv-key may be too short for sign-method");
+  }
+  return text + "." + to_base64url(signature);
 }
 
 /// Parses the token's header and payload with the YAML parser, since JSON is valid YAML. The signature over both has

@@ -239,5 +239,10 @@ TEST_F(JwtTest, names_what_is_wrong_with_the_options) {
   EXPECT_TRUE(parse_auth_token("simple"));
 }
 
+TEST_F(JwtTest, a_key_that_is_too_short_for_its_digest_issues_no_token) {
+  write("short", EVP_RSA_gen(512));
+  EXPECT_FALSE(signer("RS512", "short")->sign("u", 1));
+}
+
 }  // namespace
 }  // namespace quorate::etcd

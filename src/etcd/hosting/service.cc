@@ -220,7 +220,8 @@ Status EtcdService::listen() {
   if (options_.has_page && make_page_) {
     server::WebUiContext ui_context =
         server::make_web_ui_context(reachable, loop, *http, {context_.ui_handlers(), options_.page_writes});
-    page_socket = avoid_server_certificate(context_, ui_context);
+    page_socket = avoid_server_certificate(context_.clients.tls.settings, context_.peers.tls.settings,
+                                           context_.member.data_dir, context_.log, ui_context);
     front_end_->operator_page = make_page_(std::move(ui_context));
     front_end_->tree_page =
         std::make_unique<ZnodeUiAccess>(*front_end_->operator_page, *service_, front_end_->token_signer.get(), loop);
