@@ -296,9 +296,7 @@ Outcome plan_following(const MemberChange& change, const MemberView& view, Membe
   if (target.voters == view.membership.voters) {
     return Outcome::ok;  // only the learners change
   }
-  return target.voters.empty() || check_fit(target.voters.size(), view) != Outcome::ok
-             ? Outcome::quorums_do_not_fit
-             : check_linked(target.voters, view);
+  return both(check_fit(target.voters.size(), view), check_linked(target.voters, view));
 }
 
 /// True if the group has changed since the sender of a `follow` request looked at it. The request could undo that

@@ -20,10 +20,9 @@ constexpr const char* kLeavingFolder = "removed-member.moving";
 /// Returns the names of the files and folders in `data` that belong to the Quorate node. The file "identity" is first.
 Result<std::vector<std::string>> node_data_in(const fs::path& data) {
   Result<std::vector<std::string>> names = movable_names(data);
-  if (names) {
-    std::erase_if(*names, [](const std::string& name) { return !posix::is_node_data_name(name); });
-    std::ranges::stable_partition(*names, [](const std::string& name) { return name == "identity"; });
-  }
+  QUORATE_TRY(names);
+  std::erase_if(*names, [](const std::string& name) { return !posix::is_node_data_name(name); });
+  std::ranges::stable_partition(*names, [](const std::string& name) { return name == "identity"; });
   return names;
 }
 

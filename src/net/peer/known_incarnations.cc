@@ -61,7 +61,6 @@ Result<std::unique_ptr<KnownIncarnations>> KnownIncarnations::open(env::FileSyst
 /// Loads the newer of the file's two copies. If one copy is incomplete or damaged, it is rewritten from the other.
 Status KnownIncarnations::read() {
   std::optional<Contents> newest;
-  bool is_damaged = false;
   bool is_unwritten = false;
   std::optional<std::uint64_t> sequences[2];
   for (std::uint64_t copy = 0; copy < 2; ++copy) {
@@ -72,7 +71,7 @@ Status KnownIncarnations::read() {
       return std::unexpected(kept.error());
     }
     if (!kept) {
-      (was_never_written(*bytes) ? is_unwritten : is_damaged) = true;
+      is_unwritten |= was_never_written(*bytes);
       continue;
     }
     sequences[copy] = kept->sequence;
@@ -80,7 +79,7 @@ Status KnownIncarnations::read() {
       newest = std::move(*kept);
     }
   }
-  if (!newest && is_damaged && !is_unwritten) {
+  if (!newest && !is_unwritten) {
     return fail(ErrorCode::corrupt,
                 "both copies are damaged. If no other member's data directory was lost or restored from a copy, "
                 "remove the file and start again; if one was, replace this member with a new one");
@@ -231,7 +230,7 @@ bool KnownIncarnations::decode_disks(ByteView bytes, Contents& kept) {
     own.quarantine = read_divergence(reader);
   }
   own.member_urls = reader.sized_bytes();
-  while (reader.ok() && !reader.at_end()) {
+  while (!reader.at_end()) {
     const NodeId node(reader.u64());
     kept.seen[node] = read_seen_starts(reader);
   }

@@ -51,8 +51,8 @@ struct Scan {
   /// Only for forward scans; backups use it.
   bool is_paged = false;
 };
-/// Returns the interval's locks of all kinds in Reply::locks, in key order. The bounds work as in a Scan. Reads nothing
-/// if GcState shows that there are no locks.
+/// Returns the interval's locks of all kinds in Reply::locks, in key order. Both bounds are clamped to the range, so
+/// `from` may be outside it. Reads nothing if GcState shows that there are no locks.
 struct ScanLocks {
   Buffer from{};
   Buffer to{};

@@ -110,6 +110,21 @@ TEST_F(LockResolution, APessimisticLockGoesOnlyIfItsTransactionIsNotAlive) {
   EXPECT_EQ(reply_to(send(both_)), "ok") << "the transaction is not rolled back";
 }
 
+TEST_F(LockResolution, AKeyInAGapOfTheRangeTableIsNotResolved) {
+  prepare({pessimistic("z")});
+  const std::vector<mvcc::Lock> locks = locks_from("x");
+  Descriptor parent = range_at("x").descriptor();  // of a split whose child is not listed yet
+  parent.end = mvcc::encode_key("y");
+  ++parent.version;
+  member().shared.range_table.propose(ReportDescriptors{{parent}}, new_call<service::Response>().to());
+  until([this] { return !member().key_space.locate(mvcc::encode_key("z")); });
+
+  Call<Result<bool>>& call = new_call<Result<bool>>();
+  call.ticket = resolver->resolve(locks, LockResolver::Ends::all, process(1).now() + 10ms, call.to());
+  EXPECT_FALSE(await(call).has_value());
+  EXPECT_TRUE(member().routed.empty());
+}
+
 TEST_F(LockResolution, AnAsyncCommitIsDecidedByAllOfItsKeys) {
   check({
       {"live", {async_}, kLive, "a! b!", 1, false},

@@ -47,12 +47,12 @@ bool is_unused(const std::string& data_dir) {
   if (std::filesystem::exists(data_dir + "/" + std::string(kQuarantinedDataPrefix) + "1", error)) {
     return false;  // a member that rejoins keeps its identity, although its log is empty
   }
-  std::filesystem::directory_iterator at(log, error);
-  bool is_empty = !error;
-  for (; is_empty && at != std::filesystem::directory_iterator(); at.increment(error)) {
-    is_empty = at->is_directory(error) || !holds_frame(at->path());
+  for (std::filesystem::directory_iterator at(log, error), end; at != end; at.increment(error)) {
+    if (!at->is_directory(error) && holds_frame(at->path())) {
+      return false;
+    }
   }
-  return is_empty && !error;
+  return !error;
 }
 
 }  // namespace quorate::server

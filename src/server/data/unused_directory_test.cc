@@ -76,8 +76,17 @@ TEST_F(UnusedDirectory, EachLaterFileShowsThatTheNodeHasRun) {
 }
 
 TEST_F(UnusedDirectory, AnUnreadableSegmentCountsAsUsed) {
-  fs::create_symlink(data_ / "missing", data_ / "log/segment-2");
-  EXPECT_FALSE(is_unused(data_));
+  // The first cannot be opened. Reading the start of the second fails with EIO.
+  for (const char* const target : {"missing", "/proc/self/mem"}) {
+    fs::create_symlink(target, data_ / "log/segment-2");
+    EXPECT_FALSE(is_unused(data_)) << target;
+    fs::remove(data_ / "log/segment-2");
+  }
+}
+
+TEST_F(UnusedDirectory, AFolderInTheLogIsNoSegment) {
+  fs::create_directory(data_ / "log/lost+found");
+  EXPECT_TRUE(is_unused(data_));
 }
 
 }  // namespace
