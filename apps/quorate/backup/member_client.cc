@@ -98,7 +98,7 @@ Result<archive::Response> MemberClient::call(std::size_t member, const std::stri
                                      ", or runs 0.4, which needs its own `quorate backup`");
   }
   if (!bytes) {
-    return fail(bytes.error().code, endpoints()[member] + ": " + bytes.error().text);
+    return std::unexpected(bytes.error().with_context(endpoints()[member]));
   }
   auto response = codec::decode_message<archive::Response>(*bytes, archive::kResponseFields);
   return response ? Result<archive::Response>(std::move(*response))

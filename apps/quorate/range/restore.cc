@@ -160,7 +160,7 @@ Status restore(RangeClient& client, const Options& options) {
     return {};
   }
   if (const Status connected = client.connect(totals->kind()); !connected) {
-    return fail(connected.error().code, what + ": " + connected.error().text);
+    return std::unexpected(connected.error().with_context(what));
   }
   catch_interruptions();
   QUORATE_TRY(options.overwrites ? Status() : check_empty(client));

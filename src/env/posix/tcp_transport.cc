@@ -196,7 +196,7 @@ Status TcpTransport::listen(std::string_view address, env::AcceptEvents& events)
   const Result<env::Address> host = env::Address::parse(address);
   const Result<std::vector<SocketAddress>> found = host ? look_up(*host, Lookup::full) : std::unexpected(host.error());
   if (!found) {
-    return fail(found.error().code, "cannot listen on " + std::string(address) + ": " + found.error().text);
+    return std::unexpected(found.error().with_context("cannot listen on " + std::string(address)));
   }
   auto chosen = found->begin();
   Descriptor descriptor = open_listener_for(*chosen);

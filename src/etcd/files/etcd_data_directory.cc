@@ -97,7 +97,7 @@ Result<backup::EtcdWal> read_log(const fs::path& directory, std::uint64_t applie
       return fail(ErrorCode::io, "'" + path.string() + "' cannot be read");
     }
     if (const Status added = log.add_file(bytes.view(), path == files->back()); !added) {
-      return fail(added.error().code, "'" + path.string() + "': " + added.error().text);
+      return std::unexpected(added.error().with_context("'" + path.string() + "'"));
     }
   }
   return log;

@@ -67,8 +67,8 @@ void announce_host(SSL& ssl, std::string host) {
 }  // namespace
 
 bool Security::applies_to(std::string_view endpoint) const {
-  if (endpoint.find("://") != std::string_view::npos) {
-    return endpoint.starts_with("https://");
+  if (const std::string_view scheme = env::scheme_of(endpoint); !scheme.empty()) {
+    return scheme == "https";
   }
   return !ca_file.empty() || !cert_file.empty() || !insecure_transport;
 }

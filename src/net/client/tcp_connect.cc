@@ -52,7 +52,7 @@ Result<Socket> with_tls(Socket socket, const Endpoint& endpoint) {
   }
   Result<std::shared_ptr<SSL>> tls = secure_socket(socket.get(), *endpoint.security, endpoint.host);
   if (!tls) {
-    return fail(tls.error().code, "no TLS connection to " + endpoint.text() + ": " + tls.error().text);
+    return std::unexpected(tls.error().with_context("no TLS connection to " + endpoint.text()));
   }
   socket.use_tls(std::move(*tls));
   return socket;

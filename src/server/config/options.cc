@@ -86,7 +86,7 @@ Status check_cluster(const MemberOptions& options) {
                            " but --initial-advertise-peer-urls=" + urls_text(options.advertise_peer_urls);
   const Result<bool> agree = are_same_addresses(self->peer_urls, options.advertise_peer_urls);
   if (!agree) {
-    return fail(agree.error().code, both + ": " + agree.error().text);
+    return std::unexpected(agree.error().with_context(both));
   }
   if (!*agree) {
     return fail(ErrorCode::invalid,

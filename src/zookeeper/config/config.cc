@@ -460,7 +460,7 @@ Result<std::vector<std::string>> apply_zookeeper_config(const std::string& file,
   }
   ZookeeperConfig config(std::move(settings), options);
   if (const Status applied = config.apply(); !applied) {
-    return fail(applied.error().code, "--zookeeper-config=" + file + ": " + applied.error().text);
+    return std::unexpected(applied.error().with_context("--zookeeper-config=" + file));
   }
   const ZookeeperSettings& zookeeper = options.zookeeper;
   options.zookeeper.config_file = file;

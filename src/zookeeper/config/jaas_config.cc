@@ -158,7 +158,7 @@ Result<std::optional<JaasSection>> read_jaas_config(const std::string& path, std
   }
   Result<std::optional<JaasSection>> jaas = parse_jaas_config(text, section);
   if (!jaas) {
-    return fail(jaas.error().code, "'" + path + "': " + jaas.error().text);
+    return std::unexpected(jaas.error().with_context("'" + path + "'"));
   }
   return jaas;
 }

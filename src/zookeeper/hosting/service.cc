@@ -265,11 +265,11 @@ Status ZookeeperService::read_sasl_config(FrontEndConfig& config) {
   if (const std::optional<KerberosKey>& key = (*jaas)->kerberos) {
     Result<std::shared_ptr<const kerberos::ServiceKey>> opened = kerberos::ServiceKey::open(key->principal, key->file);
     if (!opened) {
-      return fail(opened.error().code, "'" + file + "': " + opened.error().text);
+      return std::unexpected(opened.error().with_context("'" + file + "'"));
     }
     Result<std::vector<KerberosRule>> rules = parse_kerberos_rules(settings_.kerberos_rules);
     if (!rules) {
-      return fail(rules.error().code, "security.auth_to_local: " + rules.error().text);
+      return std::unexpected(rules.error().with_context("security.auth_to_local"));
     }
     KerberosNames names{.removes_host = settings_.removes_kerberos_host,
                         .removes_realm = settings_.removes_kerberos_realm,
