@@ -154,7 +154,7 @@ class TestClient {
   void reset(std::int32_t stream, std::uint32_t error = NGHTTP2_CANCEL) {
     nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, stream, error);
   }
-  void ping() { nghttp2_submit_ping(session_, NGHTTP2_FLAG_NONE, nullptr); }
+  void ping(const std::uint8_t* payload = nullptr) { nghttp2_submit_ping(session_, NGHTTP2_FLAG_NONE, payload); }
 
   /// The bytes that the client wants to send now.
   std::string take_bytes() {

@@ -7,6 +7,7 @@
 #include <gtest/gtest.h>
 
 #include "net/rpc/h2_client_for_test.h"
+#include "net/rpc/http2/bandwidth_probes.h"
 #include "net/rpc/server.h"
 #include "net/rpc/service_for_test.h"
 
@@ -395,6 +396,29 @@ TEST_F(LimitsTest, PingsAfterResponsesAreAllowed) {
     wire->run();
   }
   EXPECT_TRUE(wire->is_open);
+}
+
+TEST_F(LimitsTest, ABandwidthProbeIsAcknowledgedAfterEnoughOutputOrTime) {
+  connect();
+  const auto echo = [&](std::size_t bytes) {
+    client().unary("/test.Service/Echo", std::string(bytes, 'x'));
+    wire->run();
+    return client().ping_acks;
+  };
+  const auto probe = [&] {
+    client().ping(BandwidthProbes::kPayload.data());
+    return echo(1);
+  };
+  EXPECT_EQ(probe(), 1);
+  EXPECT_EQ(probe(), 1) << "too soon after the first";
+  EXPECT_EQ(echo(BandwidthProbes::kOutputBytes), 2);
+  EXPECT_EQ(probe(), 2);
+  client().ping();
+  EXPECT_EQ(echo(1), 3) << "a keepalive does not wait";
+  EXPECT_EQ(probe(), 4) << "only one probe is held";
+  wire->pass(kSecond);
+  wire->run();
+  EXPECT_EQ(client().ping_acks, 5) << "on an idle connection";
 }
 
 TEST_F(LimitsTest, ResponsesForgiveStrikes) {

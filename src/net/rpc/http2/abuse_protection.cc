@@ -69,6 +69,7 @@ bool Http2Session::check_timeouts(Instant now) {
   for (std::size_t i = 0; i < calls_.size(); ++i) {
     check_call(*calls_[i], now);
   }
+  acknowledge_due_probe();
   check_drain(now);
   return true;
 }

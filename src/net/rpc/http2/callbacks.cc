@@ -102,6 +102,7 @@ nghttp2_option* make_options() {
   nghttp2_option_set_no_closed_streams(options, 1);
   nghttp2_option_set_no_http_messaging(options, 1);      // FieldCheck checks the headers
   nghttp2_option_set_no_auto_window_update(options, 1);  // the window of a paused call must stay closed
+  nghttp2_option_set_no_auto_ping_ack(options, 1);       // see BandwidthProbes
   nghttp2_option_set_max_deflate_dynamic_table_size(options, kHeaderTableBytes);
   nghttp2_option_set_max_outbound_ack(options, kMaxQueuedAcks);
   // Disable nghttp2's reset limit, which reads the system clock. FrameRateLimits limits resets using the injected

@@ -259,10 +259,7 @@ void Http2Session::frame_received(const nghttp2_frame& frame) {
       break;
     case NGHTTP2_PING:
       if (!is_ack) {
-        count_control_frame();
-        if (!guard_.allows_ping(now_, !calls_.empty())) {
-          enhance_your_calm("too_many_pings");
-        }
+        on_ping(frame.ping.opaque_data);
       } else if (is_draining_ && !last_stream_) {
         go_away(NGHTTP2_NO_ERROR, {});
       }

@@ -1,5 +1,6 @@
 #include "net/rpc/http2/session.h"
 
+#include <algorithm>
 #include <array>
 #include <memory>
 #include <utility>
@@ -86,6 +87,7 @@ bool Http2Session::flush() {
   continue_decompressing();
   begin_waiting_calls();
   deliver_held();
+  acknowledge_due_probe();
   do {
     is_flush_full_ = output_.unsent_bytes() >= kFlushBytes;
     if (!is_flush_full_) {
@@ -195,6 +197,33 @@ void Http2Session::check_drain(Instant now) {
   } else if (calls_.empty()) {
     is_closing_ = true;
     request_flush();
+  }
+}
+
+// ---- pings
+
+void Http2Session::on_ping(std::span<const std::uint8_t, 8> payload) {
+  if (std::ranges::equal(payload, BandwidthProbes::kPayload) && probes_.hold()) {
+    acknowledge_due_probe();
+  } else {
+    acknowledge_ping(payload);
+  }
+  count_control_frame();
+  if (!guard_.allows_ping(now_, !calls_.empty())) {
+    enhance_your_calm("too_many_pings");
+  }
+}
+
+void Http2Session::acknowledge_ping(std::span<const std::uint8_t, 8> payload) {
+  if (nghttp2_submit_ping(session_, NGHTTP2_FLAG_ACK, payload.data()) != 0) {
+    enhance_your_calm("too_many_pings");  // the client does not read the acknowledgements
+  }
+  request_flush();
+}
+
+void Http2Session::acknowledge_due_probe() {
+  if (probes_.take_due(now_, written_bytes_ + queued_total_)) {
+    acknowledge_ping(BandwidthProbes::kPayload);
   }
 }
 

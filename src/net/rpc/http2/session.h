@@ -24,6 +24,7 @@
 
 #include "base/bytes.h"
 #include "base/time.h"
+#include "net/rpc/http2/bandwidth_probes.h"
 #include "net/rpc/http2/exchange.h"
 #include "net/rpc/http2/frame_rate_limits.h"
 #include "net/rpc/http2/output_blocks.h"
@@ -138,6 +139,11 @@ class Http2Session {
   /// True if a waiting or paused call can make progress in the next flush.
   [[nodiscard]] bool can_continue() const;
 
+  // ---- pings
+  void on_ping(std::span<const std::uint8_t, 8> payload);
+  void acknowledge_ping(std::span<const std::uint8_t, 8> payload);
+  void acknowledge_due_probe();
+
   // ---- connection shutdown
   // Sends GOAWAY with the last stream that was dispatched. Later streams are refused, so that the client can retry them
   // on another server.
@@ -163,6 +169,7 @@ class Http2Session {
   Output& output_;
   nghttp2_session* session_ = nullptr;
   FrameRateLimits guard_;
+  BandwidthProbes probes_;
   Instant now_;
   std::vector<std::unique_ptr<ServerCall>> calls_;
   std::size_t queued_total_ = 0;  ///< response bytes queued in the calls
