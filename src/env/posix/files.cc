@@ -259,6 +259,7 @@ class PosixFiles::OpenFile final : public env::File {
       Written written = write_and_sync(*stats, descriptor->get(), path, offset, std::move(list), delay);
       task_runner->post([this, alive, done, written = std::move(written)]() mutable {
         if (*alive) {
+          owner_.time_on_sync_thread_ += written.write + written.sync;
           finish(std::move(written), done);
         }
       });
@@ -270,6 +271,7 @@ class PosixFiles::OpenFile final : public env::File {
     owner_.write_times_.writes.add(written.write);
     owner_.write_times_.syncs.add(written.sync);
     owner_.sync_policy_.on_written(written.write + written.sync);
+    owner_.sync_policy_.on_load(owner_.loop_.now(), owner_.loop_.busy_time() + owner_.time_on_sync_thread_);
     done(std::move(written.status));
   }
 

@@ -80,6 +80,7 @@ class PosixFiles final : public env::FileSystem {
   const std::shared_ptr<FileStats> stats_ = std::make_shared<FileStats>();
   WriteTimes write_times_;
   SyncPolicy sync_policy_;
+  Duration time_on_sync_thread_{};
   Duration write_delay_{};
   WorkerThread syncing_{"log-sync"};
   WorkerThread reading_{"file-read"};

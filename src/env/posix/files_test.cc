@@ -126,7 +126,7 @@ TEST_F(FilesTest, SmallWritesInARowRunOnTheLoopAfterItsSends) {
   }
   EXPECT_EQ(*(*file)->read(0, 100), std::string(SyncPolicy::kMinFastWrites, 'x') + "yz");
   // A large write runs on the thread, and so do the next small ones.
-  write(0, std::string(SyncPolicy::kSmallBytes + 1, 'w'));
+  write(0, std::string(SyncPolicy::kSmallBytesAtLightLoad + 1, 'w'));
   write(0, "v");
   EXPECT_EQ(files_->stats().syncs_on_loop, 1U);
 }

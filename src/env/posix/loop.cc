@@ -98,6 +98,7 @@ struct EventLoop::State {
   const std::shared_ptr<TaskQueue> task_queue;
   std::atomic<bool> stopping{false};
   Watchdog watchdog;
+  Duration busy_time{};
   TimerHeap timers;
   std::vector<Slot> slots;
   std::uint32_t free_slot = kNoSlot;
@@ -168,6 +169,7 @@ void EventLoop::run_once(Duration longest) {
   }
   state.end_iteration();
   state.watchdog.end_iteration();
+  state.busy_time += now() - began;
 }
 
 void EventLoop::stop() noexcept {
@@ -332,6 +334,7 @@ void EventLoop::request_flush(SourceId source) { state_->flushes.push_back(sourc
 void EventLoop::request_last_flush(SourceId source) { state_->last_flushes.push_back(source); }
 
 Watchdog& EventLoop::watchdog() { return state_->watchdog; }
+Duration EventLoop::busy_time() const { return state_->busy_time; }
 std::uint64_t EventLoop::wakeups() const { return state_->task_queue->wakeups(); }
 
 }  // namespace quorate::posix

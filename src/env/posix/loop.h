@@ -103,6 +103,8 @@ class EventLoop final : public env::Loop, public env::Clock, public TaskRunner {
   void request_last_flush(SourceId source);
 
   [[nodiscard]] Watchdog& watchdog();
+  /// The total duration of the finished loop iterations, without their waits for events.
+  [[nodiscard]] Duration busy_time() const;
   /// How often post() had to wake the loop.
   [[nodiscard]] std::uint64_t wakeups() const;
 

@@ -26,6 +26,20 @@ TEST(SyncPolicy, ALargeWriteSendsTheNextOnesToTheThread) {
   EXPECT_FALSE(policy.is_loop_for(100));
 }
 
+TEST(SyncPolicy, TheLoopAlsoWritesLargerValuesWhileItHasTheTime) {
+  SyncPolicy policy;
+  for (unsigned i = 0; i < SyncPolicy::kMinFastWrites; ++i) {
+    policy.on_written(microseconds(200));
+  }
+  policy.on_load(Instant() + milliseconds(100), milliseconds(70));
+  EXPECT_TRUE(policy.is_loop_for(SyncPolicy::kSmallBytesAtLightLoad));
+  policy.on_load(Instant() + milliseconds(110), milliseconds(80));
+  EXPECT_TRUE(policy.is_loop_for(SyncPolicy::kSmallBytesAtLightLoad)) << "a short burst";
+  policy.on_load(Instant() + milliseconds(200), milliseconds(150));
+  EXPECT_TRUE(policy.is_loop_for(SyncPolicy::kSmallBytes));
+  EXPECT_FALSE(policy.is_loop_for(SyncPolicy::kSmallBytes + 1));
+}
+
 TEST(SyncPolicy, ASlowDiskIsWrittenByTheThreadUntilItIsQuickAgain) {
   SyncPolicy policy;
   for (unsigned i = 0; i < SyncPolicy::kMinFastWrites; ++i) {

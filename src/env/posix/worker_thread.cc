@@ -28,11 +28,11 @@ WorkerThread::~WorkerThread() {
 }
 
 void WorkerThread::add(std::function<void()> job) {
-  const std::lock_guard lock(mutex_);
-  jobs_.push_back(std::move(job));
-  if (jobs_.size() == 1) {
-    wake_.notify_one();
+  {
+    const std::lock_guard lock(mutex_);
+    jobs_.push_back(std::move(job));
   }
+  wake_.notify_one();  // without the mutex, or the thread would wake up only to wait for it
 }
 
 void WorkerThread::drain() {
