@@ -112,6 +112,7 @@ def test_without_a_majority_the_background_check_blames_nobody(stopped):
 
 
 def test_etcds_periodic_check_raises_the_alarm(stopped):
+    """K-10: the altered member is found and named."""
     assert change_records(stopped.nodes[0].data_dir, spoil(b"etcd"))
     stopped.extra_flags.append("--corrupt-check-time=200ms")
     for node in stopped.nodes:
