@@ -1,5 +1,4 @@
-# Micro benchmarks: the CPU time and allocations of one part alone. Run them by hand. docs/start/benchmarks.md has figures with
-# their commands. One line each.
+# Micro benchmarks: the CPU time and allocations of one part alone. Run them by hand.
 function(quorate_bench name)
   cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "DEPS;LIBS")
   add_executable(${name} ${name}.cc)

@@ -2,7 +2,7 @@
 
 The most reliable figure is server CPU per operation, added up over the three nodes. Rates are printed beside it. The order of
 the pairs alternates (ABBA), and each run has new data directories. Each pair gives a ratio; median and range are printed.
-Nothing is asserted. docs/start/benchmarks.md explains the rows.
+Nothing is asserted.
 
     bench/run etcd [--pairs N] [--scale PART] [--row NAME] [--json FILE]
 """
@@ -109,7 +109,7 @@ def h2load(node, path, body, operations, connections, streams, directory, thread
 
 GO_ROWS = ("put-1", "put-1000", "put-1000-tls", "range-1", "watch", "watch-raw", "put-long",
            "put-512", "put-512-tls", "put-512-few", "watch-lag", "watch-steady", "watch-tls",
-           "steady", "steady-spread", "steady-kill", "steady-stop", *(row.name for row in production.rows(1)))
+           "steady", "steady-spread", "steady-kill", "steady-stop", "flush", *(row.name for row in production.rows(1)))
 PUT = "/etcdserverpb.KV/Put"
 RANGE = "/etcdserverpb.KV/Range"
 TXN = "/etcdserverpb.KV/Txn"
@@ -275,6 +275,8 @@ def rows(scale):
         Row("transfer", "8 writers at a follower during MoveLeader", write_stalls.transfer),
         Row("shutdown", "the same during SIGTERM of the leader", write_stalls.shutdown),
         Row("catch-up", "4 writers while a follower that is 1 GB behind catches up", write_stalls.catch_up(int(1024 * scale)), most_pairs=1),
+        Row("flush", "2 writers beside 1,000 puts/s of 4 KB, during RocksDB's flushes and compactions and between them",
+            write_stalls.flushes(max(10, int(40 * scale))), most_pairs=1),
         Row("large-requests", "requests over 500,000 keys beside 200 small puts a second",
             write_stalls.large_requests(int(500_000 * scale), int(300 * scale)), most_pairs=1),
         Row("put-long", "put, 100 x 10, to 2 million revisions", puts_go(int(2_000_000 * min(scale, 1)), 100, 1000),

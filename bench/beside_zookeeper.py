@@ -1,7 +1,6 @@
 """Compares Quorate with ZooKeeper: three servers each on loopback, on the same disk, both durable, in pairs of runs.
 
-Each run has new data directories. Each pair gives a ratio; median and range are printed. Nothing is asserted.
-docs/start/benchmarks.md explains the rows.
+Each run has new data directories, except with --warm. Each pair gives a ratio; median and range are printed. Nothing is asserted.
 
     bench/run zookeeper [--pairs N] [--scale PART] [--row NAME] [--json FILE]
 """
@@ -31,6 +30,7 @@ from zookeeper_wire import OPEN_ACL, Link, acl, data, text  # noqa: E402
 
 LOAD = ROOT / "build" / "release" / "bench" / "znode_load"
 BARE = LOAD.with_name("bare_server")
+WARM_ROWS = ("set-1", "set-1500", "set-1000", "get-1500")
 SESSIONS = 45_000
 REST_SECONDS = 15  # the engine is flushed every 5 s, and then the log is discarded
 LOADERS = 3  # processes of clients for the sessions
@@ -140,7 +140,6 @@ def single_writes(operations):
     """One client at the leader. Then the same with bare processes, which shows what the kernel and the disk take."""
     def measure(cluster, leader):
         result = requests("set", operations, at_leader=True, connections=1, in_flight=1)(cluster, leader)
-        cluster.kill_all()
         with Cluster(cluster.directory / "bare", size=1, node_type=BareLogServer) as bare:
             return {**result, "mean_us": 1e6 / result["rate"], "bare_mean_us": 1e6 / run(bare.start().nodes, "set", operations, 1, 1)["rate"]}
     return measure
@@ -300,14 +299,37 @@ def run_once(program, row):
         return row.measure(cluster, leader)
 
 
+def compare_warm(chosen, arguments):
+    """ZooKeeper gets faster for a long time, as the JVM compiles its code. So each cluster starts once, and first runs all rows."""
+    @functools.cache
+    def warm_cluster(program, flags):
+        cluster = clusters.enter_context(started_cluster(program, flags=flags))
+        for row in reversed(chosen):
+            row.measure(cluster, cluster.leader())
+        return cluster
+
+    def run_warm(program, row):
+        cluster = warm_cluster(program, tuple(row.flags))
+        return row.measure(cluster, cluster.leader())
+
+    with contextlib.ExitStack() as clusters:
+        compare(chosen, "zookeeper", arguments, run_warm)
+
+
 def peer_version():
     return next(pathlib.Path(os.environ["QUORATE_PEER_ZOOKEEPER"]).glob("zookeeper-3*.jar")).stem.removeprefix("zookeeper-")
 
 
 def main():
-    arguments = parse(argparse.ArgumentParser(parents=[common_arguments()]))
+    parser = argparse.ArgumentParser(parents=[common_arguments()])
+    parser.add_argument("--warm", action="store_true", help=f"only {', '.join(WARM_ROWS)}, on clusters that start once and are warmed up")
+    arguments = parse(parser)
     print_heading("zab", f"zookeeper-{peer_version()}")
-    compare(rows(arguments.scale, arguments.alone), "zookeeper", arguments, run_once)
+    chosen = rows(arguments.scale, arguments.alone)
+    if arguments.warm:
+        compare_warm([row for row in chosen if row.name in WARM_ROWS], arguments)
+    else:
+        compare(chosen, "zookeeper", arguments, run_once)
 
 
 if __name__ == "__main__":

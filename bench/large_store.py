@@ -1,9 +1,10 @@
 """Measures one member with a large store, beside etcd: a start, its memory, a list, a backup, a compaction, a new member.
 
 The keys look like those of Kubernetes and are written in no order. Their values have 4 KB and cannot be compressed. It needs
-2.5 times the store's size on the disk, and twice that for etcd. Nothing is asserted about times.
+2.5 times the store's size on the disk, and twice that for etcd. `--row start` only fills and restarts, and makes no second copy.
+Nothing is asserted about times.
 
-    bench/run large [--gigabytes N] [--pairs N] [--alone] [--before PROGRAM] [--row NAME]
+    bench/run large [--gigabytes N] [--memory-gib N] [--pairs N] [--alone] [--before PROGRAM] [--row NAME]
 """
 
 import argparse
@@ -13,18 +14,18 @@ import math
 import os
 import pathlib
 import random
+import re
 import select
-import statistics
 import subprocess
 import sys
 import tempfile
 import time
 
 from beside_etcd import EtcdNode, field
-from pairs import alternate, field_of
+from pairs import alternate, field_of, print_table, save
 
 from etcd_client import Client, grpc, pb
-from processes import BINARY, Cluster, Node, free_ports, wait_for
+from processes import BINARY, Cluster, Node, disk_bytes, free_ports, wait_for
 
 VALUE_BYTES = 4096
 KEYS_PER_GIGABYTE = 250_000
@@ -62,7 +63,8 @@ def write(node, numbers, transactions_per_second=math.inf):
     def send(first):
         time.sleep(max(0, began + first / PUTS_PER_TRANSACTION / transactions_per_second - time.monotonic()))
         request = b"".join(map(put_of, numbers[first:first + PUTS_PER_TRANSACTION]))
-        wait_for(lambda: succeeds(lambda: txn(request, timeout=60)), 300, "a transaction succeeds")
+        wait_for(lambda: not node.alive or succeeds(lambda: txn(request, timeout=60)), 300, "a transaction succeeds")
+        assert node.alive, f"exit code {node.process.returncode} after {first} keys: {node.log()[-2000:]}"
 
     with connect(node) as client, concurrent.futures.ThreadPoolExecutor(4) as pool:
         txn = client.channel.unary_unary("/etcdserverpb.KV/Txn")
@@ -213,14 +215,37 @@ ROWS = {"start": start, "calm": calm, "list": list_all, "backup": backup, "compa
         "member": new_member, "writes": steady_writes}
 
 
-def measure(system, binary, keys, rows):
-    with tempfile.TemporaryDirectory(dir=".") as directory, Cluster(
+@contextlib.contextmanager
+def memory_limit(gib):
+    """Yields the words before a command that limit its memory, including the page cache. With cgroup v1, this needs root."""
+    limit = int(gib * 2**30)
+    own_v1 = re.search(r"^\d+:memory:/(.*)", pathlib.Path("/proc/self/cgroup").read_text(), re.M)
+    if not limit:
+        yield []
+    elif not own_v1:
+        yield ["systemd-run", "--user" if os.getuid() else "--system", "--scope", "--quiet", "-p", f"MemoryMax={limit}", "-p", "MemorySwapMax=0"]
+    else:
+        group = pathlib.Path("/sys/fs/cgroup/memory", own_v1[1], f"quorate-bench-{os.getpid()}")  # nested, so outer limits still apply
+        group.mkdir()
+        try:
+            (group / "memory.limit_in_bytes").write_text(str(limit))
+            (group / "memory.swappiness").write_text("0")
+            yield ["sh", "-c", 'echo $$ >"$0" && exec "$@"', group / "cgroup.procs"]
+        finally:
+            group.rmdir()
+
+
+def measure(system, binary, keys, rows, memory_gib):
+    with memory_limit(memory_gib) as prefix, tempfile.TemporaryDirectory(dir=os.environ.get("QUORATE_BENCH_DIR", ".")) as directory, Cluster(
             pathlib.Path(directory) / system, size=1, binary=binary, node_type=LargeEtcdNode if system == "etcd" else Node,
             extra_flags=[f"--quota-backend-bytes={4 * (keys + KEYS_PER_GIGABYTE) * VALUE_BYTES}"]) as cluster:
-        node = cluster.start().nodes[0]
+        node = cluster.nodes[0]
+        node.prefix = prefix
+        cluster.start()
         began = time.monotonic()
         write(node, range(keys))
-        figures = {"fill, s": time.monotonic() - began, "fill: server's CPU, s": node.cpu_seconds()}
+        figures = {"fill, s": time.monotonic() - began, "fill: server's CPU, s": node.cpu_seconds(),
+                   "fill: peak memory, MB": 1024 * field_of(node, "status", "VmHWM") / 1e6, "fill: disk, GB": disk_bytes(node.data_dir) / 1e9}
         for row in rows:
             measured = ROWS[row](node, keys)
             print(f"{system}:", "; ".join(f"{name}: {figure:.1f}" for name, figure in measured.items()), flush=True)
@@ -235,17 +260,16 @@ def main():
     parser.add_argument("--alone", action="store_true", help="without etcd")
     parser.add_argument("--before", metavar="PROGRAM", help="also measure this other build of quorate")
     parser.add_argument("--row", action="append", choices=ROWS, help="only this row; may be repeated")
+    parser.add_argument("--memory-gib", type=float, default=0, help="run the first member in a cgroup with this memory limit")
+    parser.add_argument("--json", help="write every figure to this file")
     options = parser.parse_args()
     keys = int(options.gigabytes * KEYS_PER_GIGABYTE)
     rows = [row for row in ROWS if row in (options.row or ROWS)]
     programs = {"quorate": BINARY, "before": options.before, "etcd": None if options.alone else os.environ["QUORATE_PEER_ETCD"]}
     runs = alternate({system: system for system, binary in programs.items() if binary}, options.pairs,
-                     lambda system: measure(system, programs[system], keys, rows))
-    others = {system: {name: statistics.median(run[name] for run in own) for name in own[0]} for system, own in runs.items()}
-    ours = others.pop("quorate")
-    print(f"\n{f'{keys} keys':40}{'quorate':>10}" + "".join(f"{system:>10}{'ratio':>7}" for system in others))
-    for name, figure in ours.items():
-        print(f"{name:40}{figure:10.1f}" + "".join(f"{other[name]:10.1f}{figure / other[name]:7.2f}" for other in others.values()))
+                     lambda system: measure(system, programs[system], keys, rows, options.memory_gib))
+    print_table(f"{keys} keys", runs)
+    save({"store": runs}, options.json)
 
 
 if __name__ == "__main__":

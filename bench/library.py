@@ -8,7 +8,6 @@ groups also prints how many it leads. No peer takes snapshots.
 import argparse
 import os
 import pathlib
-import statistics
 import subprocess
 import sys
 import tempfile
@@ -16,13 +15,15 @@ import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "tests" / "harness"))
 
-from pairs import ROOT, print_heading  # noqa: E402
+from pairs import ROOT, alternate, print_heading, print_table, save  # noqa: E402
 from processes import free_ports, wait_for  # noqa: E402
 
 PEERS = ROOT / "bench" / "peers"
 BUILT = ROOT / "build" / "peers"
+PROGRAM = ROOT / "build" / "release" / "bench" / "library_node"
 OURS = ("quorate", "quorate on the loop")
 WITH_MANY_GROUPS = (*OURS, "dragonboat")
+VERSIONS = "dragonboat v4, hashicorp/raft 1.7.2, libraft 0.15"
 
 
 def programs():
@@ -31,8 +32,7 @@ def programs():
     for name, folder in ("dragonboat", "dragonboat/commits"), ("hashicorp", "hashicorp"):
         subprocess.run(["go", "build", "-buildvcs=false", "-o", BUILT / f"{name}-node"], cwd=PEERS / folder, check=True)
     subprocess.run(["cc", "-O2", "-o", BUILT / "libraft-node", PEERS / "libraft" / "main.c", "-lraft", "-luv"], check=True)
-    ours = ROOT / "build" / "release" / "bench" / "library_node"
-    return {OURS[0]: [ours], OURS[1]: [ours, "loop"], "dragonboat": [BUILT / "dragonboat-node"],
+    return {OURS[0]: [PROGRAM], OURS[1]: [PROGRAM, "loop"], "dragonboat": [BUILT / "dragonboat-node"],
             "hashicorp/raft": [BUILT / "hashicorp-node"], "libraft": [BUILT / "libraft-node"]}
 
 
@@ -54,8 +54,8 @@ def measure_idle(nodes, seconds):
     time.sleep(2)
     before = [cpu_seconds([node]) for node in nodes]
     time.sleep(seconds)
-    return (max(100 * (cpu_seconds([node]) - earlier) / seconds for node, earlier in zip(nodes, before)),
-            max(len(os.listdir(f"/proc/{node.pid}/task")) for node in nodes))
+    return {"idle_core_percent": max(100 * (cpu_seconds([node]) - earlier) / seconds for node, earlier in zip(nodes, before)),
+            "idle_threads": max(len(os.listdir(f"/proc/{node.pid}/task")) for node in nodes)}
 
 
 def measure(program, directory, groups, loads, options):
@@ -71,11 +71,12 @@ def measure(program, directory, groups, loads, options):
         figures = {}
         for in_flight in loads:
             if in_flight == 0:
-                figures[0] = measure_idle(nodes, options.idle_seconds)
+                figures |= measure_idle(nodes, options.idle_seconds)
                 continue
             before, began = cpu_seconds(nodes), time.monotonic()
             commits, _ = load(nodes, in_flight, options.milliseconds)
-            figures[in_flight] = (1e6 * (cpu_seconds(nodes) - before) / commits, commits / (time.monotonic() - began))
+            figures[f"cpu_us_{in_flight}_in_flight"] = 1e6 * (cpu_seconds(nodes) - before) / commits
+            figures[f"rate_{in_flight}_in_flight"] = commits / (time.monotonic() - began)
         return figures
     finally:
         for node in nodes:
@@ -83,46 +84,30 @@ def measure(program, directory, groups, loads, options):
             node.communicate()
 
 
-def measure_rounds(order, groups, loads, options):
-    rounds = [{} for _ in range(options.rounds)]
-    for figures in rounds:
-        for name, program in order:
-            with tempfile.TemporaryDirectory(prefix="quorate-bench-", dir=os.environ.get("QUORATE_BENCH_DIR")) as directory:
-                figures[name] = measure(program, pathlib.Path(directory), groups, loads, options)
-        order = order[::-1]
-    return rounds
+def measure_rounds(systems, groups, loads, options):
+    def run(program):
+        with tempfile.TemporaryDirectory(prefix="quorate-bench-", dir=os.environ.get("QUORATE_BENCH_DIR")) as directory:
+            return measure(program, pathlib.Path(directory), groups, loads, options)
 
-
-def medians(rounds, name, in_flight):
-    return [statistics.median(one[name][in_flight][column] for one in rounds) for column in (0, 1)]
-
-
-def print_table(title, in_flight, rounds):
-    print(f"\n{title:21} us of CPU   commits/s   ratio of CPU:", " / ".join(OURS))
-    for name in rounds[0]:
-        cpu, rate = medians(rounds, name, in_flight)
-        ratios = [statistics.median(one[ours][in_flight][0] / one[name][in_flight][0] for one in rounds) for ours in OURS]
-        print(f"{name:20} {cpu:10.1f} {rate:11,.0f}   {ratios[0]:.2f} / {ratios[1]:.2f}")
+    return alternate(systems, options.rounds, run)
 
 
 def main():
     parser = argparse.ArgumentParser(prog="./dev bench library", description=__doc__.splitlines()[0])
     parser.add_argument("--rounds", type=int, default=5, help="each measures all systems, in the opposite order of the last")
     parser.add_argument("--milliseconds", type=int, default=3000, help="of each measurement")
-    parser.add_argument("--groups", type=int, default=1000, help="in the last two tables; each busy group has one command in flight")
+    parser.add_argument("--groups", type=int, default=1000, help="of the row many-groups; each busy group has one command in flight")
     parser.add_argument("--idle-seconds", type=int, default=10, help="of each measurement of idle groups")
+    parser.add_argument("--row", action="append", choices=("one-group", "many-groups"), help="only these rows")
+    parser.add_argument("--json", help="write every figure to this file")
     options = parser.parse_args()
-    systems = programs()
-    print_heading("library", "dragonboat v4, hashicorp/raft 1.7.2, libraft 0.15")
-    loads = (1, 1000)
-    rounds = measure_rounds(list(systems.items()), 1, loads, options)
-    for in_flight in loads:
-        print_table(f"{in_flight} in flight", in_flight, rounds)
-    rounds = measure_rounds([(name, systems[name]) for name in WITH_MANY_GROUPS], options.groups, (1, 0), options)
-    print_table(f"{options.groups} busy groups", 1, rounds)
-    print(f"\n{options.groups} idle groups".ljust(20), "% of a core     threads")
-    for name in OURS:
-        print("{:20} {:10.1f} {:11.0f}".format(name, *medians(rounds, name, 0)))
+    systems, results = programs(), {}
+    print_heading("library", VERSIONS)
+    rows = {"one-group": (systems, 1, (1, 1000)), "many-groups": ({name: systems[name] for name in WITH_MANY_GROUPS}, options.groups, (1, 0))}
+    for name in options.row or rows:
+        results[name] = measure_rounds(*rows[name], options)
+        print_table(name, results[name])
+        save(results, options.json)
 
 
 if __name__ == "__main__":

@@ -1,9 +1,13 @@
-"""Runs a benchmark on two systems in pairs, and prints ratios. The order of the pairs alternates (ABBA)."""
+"""Runs a benchmark on two systems in pairs, and prints ratios. The order of the pairs alternates (ABBA).
+
+All benchmarks save their results in one format: {row: {system: [{figure: value} for each run]}}.
+"""
 
 import argparse
 import contextlib
 import copy
 import json
+import math
 import os
 import pathlib
 import platform
@@ -60,13 +64,13 @@ def loop_seconds(cluster):
     return [int(pathlib.Path(f"/proc/{node.process.pid}/schedstat").read_text().split()[0]) / 1e9 for node in cluster.nodes]
 
 
-def client_thread_seconds(cluster):
-    """CPU time of each client thread of Quorate's nodes, by its folder in /proc."""
+def thread_seconds(cluster, prefix):
+    """CPU time of each thread of the nodes whose name has this prefix, by its folder in /proc."""
     threads = (thread for node in cluster.nodes for thread in pathlib.Path(f"/proc/{node.process.pid}/task").iterdir())
     seconds = {}
     for thread in threads:
         with contextlib.suppress(OSError):  # the thread has ended
-            if (thread / "comm").read_text() == "clients\n":
+            if (thread / "comm").read_text().startswith(prefix):
                 seconds[thread] = int((thread / "schedstat").read_text().split()[0]) / 1e9
     return seconds
 
@@ -74,10 +78,10 @@ def client_thread_seconds(cluster):
 def counted(cluster, work):
     """Runs `work` and adds the CPU per operation in microseconds: of the servers, the client, the busiest loop and client thread."""
     before, client_before, loops_before = cpu_seconds(cluster), client_cpu_seconds(), loop_seconds(cluster)
-    threads_before = client_thread_seconds(cluster)
+    threads_before = thread_seconds(cluster, "clients")
     figures = work()
     figures["loop_us"] = 1e6 * max(b - a for a, b in zip(loops_before, loop_seconds(cluster))) / figures["operations"]
-    threads = [seconds - threads_before[thread] for thread, seconds in client_thread_seconds(cluster).items()]
+    threads = [seconds - threads_before[thread] for thread, seconds in thread_seconds(cluster, "clients").items()]
     figures["thread_us"] = 1e6 * max(threads, default=0) / figures["operations"]
     figures["cpu_us"] = 1e6 * (cpu_seconds(cluster) - before) / figures["operations"]
     figures["client_us"] = 1e6 * (client_cpu_seconds() - client_before) / figures["operations"]
@@ -150,8 +154,22 @@ def alternate(systems, pairs, run):
     return results
 
 
+def save(results, path):
+    """Writes the results for `--json`, if that is given."""
+    if path:
+        pathlib.Path(path).write_text(json.dumps(results, indent=1))
+
+
+def print_table(title, runs):
+    """Prints the median of each figure for each system, and in parentheses the ratio of the first system to it."""
+    print(f"\n{title:48}" + "".join(f"{system:>22}" for system in runs))
+    for figure in runs["quorate"][0]:
+        ours, *others = (statistics.median(run[figure] for run in own) for own in runs.values())
+        print(f"{figure:48}{ours:22.1f}" + "".join(f"{other:14.1f} ({ours / other if other else math.nan:5.2f})" for other in others), flush=True)
+
+
 def compare(rows, peer, arguments, run_once):
-    """Measures each row with run_once(program, row), and prints its figures. `program` is a build of quorate, or None for `peer`."""
+    """Measures each row with run_once(program, row), and prints and returns the results. `program` is a build of quorate, or None for `peer`."""
     systems = {"quorate": (BINARY, arguments.flag)}
     if arguments.before or arguments.before_flag:
         systems["before"] = (arguments.before or BINARY, arguments.before_flag)
@@ -166,8 +184,8 @@ def compare(rows, peer, arguments, run_once):
         print(f"{row.name}: {row.what}", flush=True)
         for figure in sides["quorate"][0]:
             if figure != "operations" and (figure != "thread_us" or sides["quorate"][0][figure]):
-                ours, earlier, theirs = ([figures[figure] for figures in side] for side in sides.values())
+                ours, earlier, theirs = ([figures[figure] for figures in side if figure in figures] for side in sides.values())
                 line = describe(figure, ours, [] if figure in ("loop_us", "thread_us") else theirs)
                 print("   " + line + (describe("   beside before:", ours, earlier) if earlier else ""), flush=True)
-    if arguments.json:
-        pathlib.Path(arguments.json).write_text(json.dumps(results, indent=1))
+        save(results, arguments.json)
+    return results

@@ -8,7 +8,9 @@ from go_load import load, reports
 from pairs import Row, counted, cpu_seconds, field_of
 
 RATE = 1000  # puts a second
+SECONDS = 360
 INTERVALS = 6
+LARGE_PUTS = 120_000
 QUIET_SECONDS = 6  # longer than the time between two flushes
 
 #: Delays each sync by 4 ms. With the seccomp filter, other system calls do not stop. strace relies on the filter only after a
@@ -33,7 +35,7 @@ def steady(seconds, *flags):
 
 
 def device_bytes(directory):
-    """What all processes have written to the directory's block device, after a sync. 0 if it has none, as in an overlay."""
+    """The bytes that all processes have written to the directory's block device, after a sync. 0 if it has none, as in an overlay."""
     os.sync()
     device = directory.stat().st_dev
     counters = pathlib.Path(f"/sys/dev/block/{os.major(device)}:{os.minor(device)}/stat")
@@ -70,11 +72,11 @@ def small_values(operations, clients, *flags):
 
 def rows(scale):
     return [
-        Row("production", "1,000 puts/s of 4 KB on 100,000 keys through all members, a compaction every 10 s", steady(360 * scale), most_pairs=1),
+        Row("production", "1,000 puts/s of 4 KB on 100,000 keys through all members, a compaction every 10 s", steady(SECONDS * scale), most_pairs=1),
         Row("production-compressible", "production with values that compress like Kubernetes' objects",
-            steady(360 * scale, "-content=kubernetes"), most_pairs=1),
-        Row("production-watched", "production with a watcher of all keys at each member", steady(360 * scale, "-watchers=3"), most_pairs=1),
-        Row("put-16k", "one member, puts of 16 KB to new keys at full speed", large_values(int(120_000 * scale)), members=1, most_pairs=1),
+            steady(SECONDS * scale, "-content=kubernetes"), most_pairs=1),
+        Row("production-watched", "production with a watcher of all keys at each member", steady(SECONDS * scale, "-watchers=3"), most_pairs=1),
+        Row("put-16k", "one member, puts of 16 KB to new keys at full speed", large_values(int(LARGE_PUTS * scale)), members=1, most_pairs=1),
         Row("slow-sync", "each sync delayed by 4 ms, 1,000 puts/s", small_values(int(10_000 * scale), 600, f"-rate={RATE}"), prefix=SLOW_SYNCS),
         Row("slow-sync-full", "each sync delayed by 4 ms, 1,000 clients", small_values(int(60_000 * scale), 1000), prefix=SLOW_SYNCS),
     ]

@@ -14,7 +14,7 @@ import sys
 import tempfile
 import time
 
-from pairs import ROOT, counted, cpu_seconds, field_of, print_heading
+from pairs import ROOT, counted, cpu_seconds, field_of, print_heading, save
 
 sys.path.insert(0, str(ROOT / "tests" / "harness"))  # first, because its module has the name of this file
 
@@ -27,8 +27,11 @@ from ranges import GoClient, Load, RangeCluster, RangeNode, RawAndTxnNode, TxnNo
 CLIENTS = 300
 FIXED_RANGES = ["--range-split-load=0", "--range-merge-after=1h"]
 
+shown = {}  # the figures of the current row
+
 
 def show(name, value, note=""):
+    shown[name] = value
     print(f"   {name:44} {value:10.2f}   {note}".rstrip(), flush=True)
 
 
@@ -314,6 +317,7 @@ def parse():
     parser.add_argument("--seconds", type=int, default=8, help="for which idle nodes are watched")
     parser.add_argument("--rounds", type=int, default=3, help="of the rows put, transaction, versions and mdtest")
     parser.add_argument("--scale", type=float, default=1, help="of the number of puts")
+    parser.add_argument("--json", help="write the figures to this file")
     parser.add_argument("--quick", action="store_true", help="small sizes, which only show that the rows run")
     if parser.parse_args().quick:
         parser.set_defaults(ranges=300, peer_groups=50, load_ranges=50, gigabytes=0.2, seconds=2, rounds=1, scale=0.05)
@@ -321,12 +325,15 @@ def parse():
 
 
 def main():
-    options = parse()
+    options, results = parse(), {}
     print_heading("ranges", "dragonboat v4, etcd 3.7.3")
     for name in options.row or [name for name in ROWS if name != "mdtest"]:
         print(f"{name}: {ROWS[name].__doc__}", flush=True)
         with tempfile.TemporaryDirectory(prefix="quorate-bench-", dir=os.environ.get("QUORATE_BENCH_DIR")) as directory:
             ROWS[name](pathlib.Path(directory) / name, options)
+        results[name] = {"quorate": [shown.copy()]}
+        shown.clear()
+        save(results, options.json)
 
 
 if __name__ == "__main__":

@@ -1,10 +1,12 @@
-"""Rows of beside_etcd.py that measure how long puts stall during a leadership transfer, a follower's catch-up and large requests."""
+"""Rows of beside_etcd.py that measure how long puts stall during a leadership transfer, a follower's catch-up, flushes and large requests."""
 
 import threading
 import time
 
 from etcd_client import Client, grpc, pb
+from go_load import reports
 from large_work import STEPS, Scene, beside_small_puts, put_many
+from pairs import thread_seconds
 from processes import wait_for
 
 CATCH_UP_VALUE_BYTES = 8 << 10
@@ -106,6 +108,24 @@ def catch_up(megabytes):
             wait_for(lambda: revision_of(follower) >= target, 600, "the follower has caught up")
 
         return under_load(leader, 4, restart, pause_seconds=0.005)
+
+    return measure
+
+
+def flushes(seconds):
+    """Separates the puts by whether RocksDB's threads ran for over 1 ms, on any member, in that tenth of a second."""
+    def measure(cluster, leader, directory):
+        samples = []
+        with Writers(leader.endpoint, 2, pause_seconds=0.005) as writers:
+            for _ in reports([leader], "put", 1000 * seconds, 1, 100, "-rate=1000", "-value=4096", "-content=random", "-interval=100ms"):
+                samples.append((time.monotonic(), sum(thread_seconds(cluster, "rocksdb:").values())))
+        busy = [(begin, end) for (begin, before), (end, after) in zip(samples, samples[1:]) if after - before > 0.001]
+        sides = {"p99_ms": [], "p99_without_ms": []}
+        for began, took in writers.latencies:
+            if began >= samples[0][0]:
+                sides["p99_ms" if any(begin - took <= began <= end for begin, end in busy) else "p99_without_ms"].append(1000 * took)
+        figures = {name: sorted(side)[len(side) * 99 // 100] for name, side in sides.items() if side}
+        return figures | {"busy_percent": 100 * len(busy) / len(samples), "failed_puts": writers.failed}
 
     return measure
 
