@@ -140,6 +140,14 @@ struct MemberProgress {
   bool is_in_repair = false;
 };
 
+/// Consecutive slots whose values were first proposed in one term, and were last accepted in one term.
+struct AcceptedRun {
+  LogIndex first;
+  LogIndex last;
+  Term term;      ///< as in the ids of the entries
+  Term accepted;  ///< higher than `term` if a later leader has proposed the values again
+};
+
 class Core {
  public:
   virtual ~Core() = default;
@@ -151,6 +159,9 @@ class Core {
   /// On the leader, returns the progress of every other member, sorted by node. Returns an empty list on other nodes,
   /// and in protocols that do not track progress.
   [[nodiscard]] virtual std::vector<MemberProgress> progress() const { return {}; }
+  /// Returns the uncommitted slots in ascending order, including those after a gap. Returns an empty list in protocols
+  /// with CoreFactory::ids_identify_prefix.
+  [[nodiscard]] virtual std::vector<AcceptedRun> uncommitted_slots() const { return {}; }
   /// For the model checker: a copy of the core, and a hash of its state. The hash omits times and pointers, and uses
   /// relative write sequence numbers.
   [[nodiscard]] virtual std::unique_ptr<Core> clone() const = 0;

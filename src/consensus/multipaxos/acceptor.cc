@@ -184,6 +184,14 @@ void MultiPaxosCore::put(const Entry& entry) {
   }
 }
 
+std::vector<AcceptedRun> MultiPaxosCore::uncommitted_slots() const {
+  std::vector<AcceptedRun> runs;
+  for (auto run = log_.segment_from(commit_.next()); run; run = log_.segment_from(run->last.next())) {
+    runs.push_back(*run);
+  }
+  return runs;
+}
+
 /// Promises a ballot above all lost promises, as a restart with an uncertain tail does.
 void MultiPaxosCore::handle(const RolledBack& input) {
   uncertain_tail_ = !input.is_withdrawn;

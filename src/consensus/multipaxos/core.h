@@ -42,6 +42,7 @@ class MultiPaxosCore final : public consensus::LeaderBasedCore<MultiPaxosCore, T
   void step(Instant now, const consensus::Input& input) override;
   [[nodiscard]] consensus::CoreStatus status() const override;
   [[nodiscard]] std::vector<consensus::MemberProgress> progress() const override;
+  [[nodiscard]] std::vector<consensus::AcceptedRun> uncommitted_slots() const override;
   [[nodiscard]] std::unique_ptr<consensus::Core> clone() const override;
   void hash_into(Hasher& hasher) const override;
 

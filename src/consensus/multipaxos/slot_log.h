@@ -12,6 +12,7 @@
 
 #include "base/hash.h"
 #include "base/ids.h"
+#include "consensus/contract/core.h"
 #include "consensus/multipaxos/term_runs.h"
 
 namespace quorate::multipaxos {
@@ -35,13 +36,7 @@ class SlotLog {
   /// The last index of the contiguous run of slots that starts at `from`.
   [[nodiscard]] LogIndex end_from(LogIndex from) const { return slots_.end_from(from); }
 
-  /// Consecutive slots whose values have one term and were accepted in one ballot.
-  struct Segment {
-    LogIndex first;
-    LogIndex last;
-    Term term;
-    Term accepted;
-  };
+  using Segment = consensus::AcceptedRun;
   /// The first Segment that has slots at or after `from`, trimmed so that it does not start before `from`.
   [[nodiscard]] std::optional<Segment> segment_from(LogIndex from) const;
 

@@ -16,6 +16,7 @@ namespace quorate::group {
 struct SlotTerms {
   Lineage lineage{};     ///< includes the uncommitted entries, up to the first gap
   LogIndex committed{};  ///< as far as the replica knows
+  std::vector<consensus::AcceptedRun> uncommitted{};
 };
 
 class LogReader {

@@ -400,7 +400,7 @@ SlotTerms ReplicaImpl::slot_terms() {
   if (terms_rise_ || !started_ || stopped_) {
     return {};
   }
-  return {lineage_.summarize(core_->status().last).lineage, lineage_.committed()};
+  return {lineage_.summarize(core_->status().last).lineage, lineage_.committed(), core_->uncommitted_slots()};
 }
 
 bool ReplicaImpl::read_entries(LogIndex first, LogIndex last, std::vector<Entry>& out, Callback<Status> ready) {

@@ -28,6 +28,9 @@ class RecordingCore final : public Core {
   }
   [[nodiscard]] consensus::CoreStatus status() const override { return core_->status(); }
   [[nodiscard]] std::vector<consensus::MemberProgress> progress() const override { return core_->progress(); }
+  [[nodiscard]] std::vector<consensus::AcceptedRun> uncommitted_slots() const override {
+    return core_->uncommitted_slots();
+  }
   [[nodiscard]] std::unique_ptr<Core> clone() const override {
     return std::make_unique<RecordingCore>(core_->clone(), messages_);
   }

@@ -34,6 +34,9 @@ class ObservedCore : public Kind {
   }
   [[nodiscard]] consensus::CoreStatus status() const override { return core_->status(); }
   [[nodiscard]] std::vector<consensus::MemberProgress> progress() const override { return core_->progress(); }
+  [[nodiscard]] std::vector<consensus::AcceptedRun> uncommitted_slots() const override {
+    return core_->uncommitted_slots();
+  }
   void hash_into(Hasher& hasher) const override { core_->hash_into(hasher); }
 
  protected:

@@ -1,6 +1,7 @@
 #include "library/service/member/member_groups.h"
 
 #include <memory>
+#include <set>
 #include <string>
 
 #include "library/service/members_for_test.h"
@@ -59,11 +60,14 @@ class PlacedGroup : public TestMembers {
     });
     return await(call);
   }
-  Awaited<void> begin_recovery_on(std::uint64_t source) {
+  v1::RecoveryPlan plan_recovery() {
     run_until_stable();
     Awaited<v1::RecoveryPlan> planned;
     groups(1).admin().plan_recovery(1, planned.done());
-    const v1::RecoveryPlan plan = await(planned).value();
+    return await(planned).value();
+  }
+  Awaited<void> begin_recovery_on(std::uint64_t source) {
+    const v1::RecoveryPlan plan = plan_recovery();
     EXPECT_EQ(plan.source, std::to_string(source));
     const auto timeline = status(1).timeline;
     Awaited<void> call;
@@ -238,6 +242,7 @@ TEST_F(PlacedGroup, ALogWithAGapCountsOnlyUpToTheGap) {
   run_until([this] { return network.cut.contains(5); });
   network.on_send = nullptr;
   network.cut = {5};
+  EXPECT_TRUE(plan_recovery().description.contains("3 has entries that do not fit"));
   EXPECT_TRUE(await(begin_recovery_on(4)));
   EXPECT_EQ(append(4, "d").value(), "abd");
 }
@@ -264,6 +269,44 @@ TEST_F(PlacedGroup, AStaleLastSlotDoesNotHideCommittedCommands) {
   ASSERT_LT(last_term(5), last_term(2));
   EXPECT_TRUE(await(begin_recovery_on(5)));
   EXPECT_EQ(append(5, "d").value(), "abzd");
+}
+
+struct SevenMembers : PlacedGroup {
+  SevenMembers() : PlacedGroup(7) {}
+
+  /// Cuts off all hosts at the moment at which one of `hosts` has `slot`, and returns that host.
+  std::uint64_t cut_when_one_has(LogIndex slot, const std::set<std::uint64_t>& hosts) {
+    std::uint64_t first = 0;
+    network.on_send = [&] {
+      for (const std::uint64_t host : hosts) {
+        if (first == 0 && groups(host).core_status(1).last >= slot) {
+          first = host;
+          network.cut = {2, 3, 4, 5, 6};
+        }
+      }
+    };
+    run_until([&] { return first != 0; });
+    network.on_send = nullptr;
+    run_until_stable();
+    return first;
+  }
+};
+
+TEST_F(SevenMembers, AProposalThatWasAcceptedAgainOutranksALaterOne) {
+  protocol = v1::Protocol::multi_paxos;
+  start_on({{"2", "3", "4", "5", "6"}});
+  const LogIndex slot = groups(5).core_status(1).last.next();
+  network.cut = {5};
+  begin(5, "b");
+  std::set<std::uint64_t> lost{2, 3, 4, 6};
+  const std::uint64_t second_leader = cut_when_one_has(slot, lost);
+  lost.erase(second_leader);
+  network.cut = {second_leader, *lost.begin()};  // so the third leader finds "b"
+  cut_when_one_has(slot.next(), {5});
+  ASSERT_LT(groups(5).core_status(1).commit, slot);
+  network.cut = lost;
+  EXPECT_TRUE(await(begin_recovery_on(5)));
+  EXPECT_EQ(append(5, "c").value(), "abc");
 }
 
 TEST_F(PlacedGroup, AMoveSkipsASuccessorWithAHungDisk) {

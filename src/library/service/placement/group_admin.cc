@@ -203,9 +203,12 @@ v1::Result<void> GroupAdmin::advance_recovery(Call& call, const GroupView& group
   if (plan->id != call.plan) {
     return v1::Error{v1::ErrorCode::refused, "the plan is out of date; call Node::plan_recovery again"};
   }
-  const consensus::Membership source = *group.resolve({{plan->source}});
-  const ReplicaReport& copy = reports->at(source.voters.front());
-  return replace(call, group, {.wanted = source, .origin = copy.group, .origin_end = copy.last.index});
+  const v1::Result<consensus::Membership> source = group.resolve({{plan->source}});
+  if (!source) {
+    return waiting_for("its source was removed during the survey");
+  }
+  const ReplicaReport& copy = reports->at(source->voters.front());
+  return replace(call, group, {.wanted = *source, .origin = copy.group, .origin_end = copy.last.index});
 }
 
 /// Repeats the survey until all connected members have responded, because any of them may have the most recent copy.

@@ -35,15 +35,39 @@ LogIndex committed_prefix(const ReplicaReport& copy, const ReplicaReports& repor
   return prefix;
 }
 
+/// The highest term in which any replica has accepted `entry`. One replica's own term would not give a total order.
+Term highest_acceptance(GroupId group, EntryId entry, const ReplicaReports& reports) {
+  Term highest = entry.term;
+  for (const auto& [member, copy] : reports) {
+    for (const consensus::AcceptedRun& run : copy.slots.uncommitted) {
+      if (copy.group == group && run.term == entry.term && run.first <= entry.index && entry.index <= run.last) {
+        highest = std::max(highest, run.accepted);
+      }
+    }
+  }
+  return highest;
+}
+
 /// The term that tells whether `copy` is more recent than `other`. If slots can be stale, the last one proves nothing.
-/// It is then the term of the first slot in which the logs differ; none if one log is a prefix of the other.
-Term deciding_term(const ReplicaReport& copy, const ReplicaReport& other) {
+/// The first slot in which the logs differ decides then, as in phase 1 of Paxos. None if there is no such slot.
+Term deciding_term(const ReplicaReport& copy, const ReplicaReport& other, const ReplicaReports& reports) {
   const group::Lineage& own = copy.slots.lineage;
   if (own.runs.empty() || other.slots.lineage.runs.empty()) {
     return copy.last.term;
   }
   const LogIndex slot = group::find_fork(own, other.slots.lineage, copy.last.index, /*terms_rise=*/false);
-  return slot.is_none() ? Term() : std::ranges::lower_bound(own.runs, slot, {}, &group::Lineage::Run::last)->term;
+  const Term proposed = std::ranges::lower_bound(own.runs, slot, {}, &group::Lineage::Run::last)->term;
+  return slot.is_none() ? Term() : highest_acceptance(copy.group, {slot, proposed}, reports);
+}
+
+/// True if `other` has a slot that `source` lacks, and that may have been chosen.
+bool has_other_slots(const ReplicaReport& other, const ReplicaReport& source) {
+  return other.group == source.group && std::ranges::any_of(other.slots.uncommitted, [&](const auto& run) {
+           const group::Lineage open{{{std::max(run.first, source.slots.committed.next()), run.last, run.term}}};
+           return run.last > source.last.index ||
+                  (run.last > source.slots.committed &&
+                   !group::find_fork(open, source.slots.lineage, run.last, /*terms_rise=*/false).is_none());
+         });
 }
 
 std::string line_of(const v1::ReplicaStatus& replica) {
@@ -136,7 +160,7 @@ v1::Result<v1::RecoveryPlan> GroupView::plan(const ReplicaReports& reports) cons
   const auto rank = [&](const auto& one, const auto& other) {
     const ReplicaReport& copy = one.second;
     const bool is_kept = copy.group != id || is_host(one.first);  // a former host may be erasing its copy
-    return std::tuple(is_kept, copy.group, committed_prefix(copy, reports), deciding_term(copy, other.second),
+    return std::tuple(is_kept, copy.group, committed_prefix(copy, reports), deciding_term(copy, other.second, reports),
                       copy.last.index, copy.is_running);
   };
   const auto& [source, best] = *std::ranges::max_element(
@@ -161,6 +185,11 @@ v1::Result<v1::RecoveryPlan> GroupView::plan(const ReplicaReports& reports) cons
                      std::to_string(best.last.index.value()) +
                      ", including unacknowledged ones. Commands that only the lost hosts have are lost, even if they "
                      "were acknowledged. All other copies will be deleted.";
+  for (const auto& [member, copy] : reports) {
+    if (has_other_slots(copy, best)) {
+      text += " " + name_of(member) + " has entries that do not fit this log. They are lost too.";
+    }
+  }
   if (!best.is_sound || !best.members.is_voter(source) || is_deleted()) {
     text += " The copy on " + name + " may be far behind: it was catching up, or did not vote.";
   }

@@ -34,12 +34,16 @@ class GroupRecoveryPlan : public testing::Test {
                .group = kOld, .last = {LogIndex(index), Term(term)}, .is_sound = true, .members = all};
   }
   /// `log` has the term of each slot as a digit, and a bar after those that the member knows to be committed.
-  void report_slots(std::uint64_t member, std::string log) {
+  /// The member has accepted the others again in the term `accepted`, if that is higher.
+  void report_slots(std::uint64_t member, std::string log, Term accepted = {}) {
     group::SlotTerms slots{.committed = LogIndex(log.find('|'))};
     std::erase(log, '|');
     for (const char digit : log) {
       const LogIndex slot = slots.lineage.last().index.next();
       slots.lineage.runs.push_back({slot, slot, Term(static_cast<std::uint64_t>(digit - '0'))});
+      if (const Term term = slots.lineage.last().term; slot > slots.committed) {
+        slots.uncommitted.push_back({slot, slot, term, std::max(term, accepted)});
+      }
     }
     report(member, log.size(), slots.lineage.last().term.value()).slots = slots;
   }
@@ -75,6 +79,28 @@ TEST_F(GroupRecoveryPlan, StaleSlotsDoNotCount) {
       report_slots(3 - member, worse);
       EXPECT_EQ(plan().value().source, std::to_string(member)) << better << " and " << worse;
     }
+  }
+}
+
+TEST_F(GroupRecoveryPlan, TheValueThatWasAcceptedLastWins) {
+  std::vector<std::uint64_t> members{1, 2, 3};
+  do {
+    reports.clear();
+    report_slots(members[0], "1|1", Term(3));
+    report_slots(members[1], "1|222");
+    EXPECT_EQ(plan().value().source, std::to_string(members[0]));
+    report_slots(members[2], "1|13");
+    reports.at(NodeId(members[2])).is_sound = false;
+    EXPECT_EQ(plan().value().source, std::to_string(members[2])) << "it has the same value, and one more";
+  } while (std::ranges::next_permutation(members).found);
+}
+
+TEST_F(GroupRecoveryPlan, NamesASurvivorWhoseEntriesAreLost) {
+  report_slots(1, "13|31");
+  for (const auto& [log, is_lost] :
+       {std::pair("1|33", false), std::pair("1|23", false), std::pair("1|233", true), std::pair("1|2313", true)}) {
+    report_slots(2, log);
+    EXPECT_EQ(plan().value().description.contains("2 has entries"), is_lost) << log;
   }
 }
 

@@ -8,6 +8,30 @@
 #include "service/change_safety_checks.h"
 
 namespace quorate::library {
+namespace {
+
+void write_slots(codec::Writer& out, const group::SlotTerms& slots) {
+  group::write_lineage(out, slots.lineage);
+  out.u64(slots.committed.value());
+  if (!slots.uncommitted.empty()) {
+    out.varint(slots.uncommitted.size());
+  }
+  for (const consensus::AcceptedRun& run : slots.uncommitted) {
+    for (const std::uint64_t field : {run.first.value(), run.last.value(), run.term.value(), run.accepted.value()}) {
+      out.varint(field);
+    }
+  }
+}
+
+group::SlotTerms read_slots(codec::Reader& in) {
+  group::SlotTerms slots{group::read_lineage(in).value_or(group::Lineage()), LogIndex(in.u64())};
+  for (std::uint64_t left = in.at_end() ? 0 : in.varint(); left > 0 && in.ok(); --left) {
+    slots.uncommitted.push_back({LogIndex(in.varint()), LogIndex(in.varint()), Term(in.varint()), Term(in.varint())});
+  }
+  return slots;
+}
+
+}  // namespace
 
 void ReplicaSurvey::ask(GroupId group, const std::vector<NodeId>& members, std::function<void(ReplicaReports)> done) {
   const node::GroupPlacement* const placed = node_.member_group()->table().placement_of(group);
@@ -46,9 +70,7 @@ Buffer ReplicaSurvey::respond(ByteView query) const {
       out.u8(state_machine.is_open && !state_machine.stopped && state_machine.pending_loads == 0);
       out.u64(state_machine.applied);
       out.sized_bytes(consensus::encode_membership(core.membership).view());
-      const group::SlotTerms slots = group::LogReader::of(replica).slot_terms();
-      group::write_lineage(out, slots.lineage);
-      out.u64(slots.committed.value());
+      write_slots(out, group::LogReader::of(replica).slot_terms());
       break;
     }
   }
@@ -64,7 +86,7 @@ void ReplicaSurvey::on_response(std::uint64_t number, const service::Response& r
     report = {GroupId(in.u64()), {LogIndex(in.u64()), Term(in.u64())}, in.u8() != 0, in.u8() != 0, in.u8() != 0,
               in.u64()};
     report.members = consensus::decode_membership(in.sized_bytes()).value_or(consensus::Membership());
-    report.slots = {group::read_lineage(in).value_or(group::Lineage()), LogIndex(in.u64())};
+    report.slots = read_slots(in);
   }
   if (response.outcome == service::Outcome::ok && in.ok()) {
     round.reports[member] = std::move(report);
