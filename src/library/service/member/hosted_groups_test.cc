@@ -433,6 +433,19 @@ TEST_F(HostedGroups, APlacedGroupNeedsItsHostsForAMoveAndForItsMajority) {
   EXPECT_EQ(needed(), "134");
 }
 
+TEST_F(HostedGroups, AVoterIsDemotedOnlyIfThatLowersTheQuorum) {
+  move("134");
+  EXPECT_FALSE(groups(1).mover().demote(id_of(3)));
+  move("1234");
+  EXPECT_TRUE(groups(1).mover().demote(id_of(3)));
+  until([this] { return members_of_group().learners == ids_of("3"); });
+  move("1234");
+  kill(3);
+  run(10);
+  EXPECT_FALSE(groups(1).mover().demote(id_of(3))) << "it has no vote to lose";
+  EXPECT_FALSE(groups(1).mover().demote(id_of(2))) << "its removal will be refused";
+}
+
 TEST_F(HostedGroups, AGroupOfAllMembersFollowsARemoval) {
   kill(3);
   process(1).member->changes().remove("3", [](const v1::Result<void>&) {});

@@ -31,7 +31,7 @@ Member::Member(MemberConfig config, const group::Environment& environment, Membe
             {environment.clock, environment.loop, environment.entropy, environment.files, addresses_,
              environment.records, environment.traces},
             *this),
-      changes_(node_, group_config_.timeout) {}
+      changes_(node_, group_config_.timeout, [this](NodeId member) { return groups_->mover().demote(member); }) {}
 
 Status Member::start() {
   QUORATE_TRY(check_markers());

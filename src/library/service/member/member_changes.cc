@@ -31,8 +31,9 @@ v1::Error conflict_with(const v1::Member& member) {
 
 }  // namespace
 
-MemberChanges::MemberChanges(node::Node& node, Duration timeout)
+MemberChanges::MemberChanges(node::Node& node, Duration timeout, std::function<bool(NodeId)> demote)
     : node_(node),
+      demote_(std::move(demote)),
       changes_({.clock = node.context().clock,
                 .loop = node.context().loop,
                 .timeout = timeout,
@@ -169,6 +170,9 @@ void MemberChanges::try_to_remove(Change& change) {
     changes_.pass(change.ticket, {});
   } else if (members.size() == 1) {
     changes_.pass(change.ticket, v1::Error{v1::ErrorCode::refused, "'" + change.member.name + "' is the last member"});
+  } else if (demote_(change.leaving)) {
+    change.may_have_happened = true;
+    try_again(change, "it still votes in a placed group");
   } else {
     send_to_leader(change, {.kind = Kind::remove, .node = change.leaving});
   }

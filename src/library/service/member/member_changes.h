@@ -13,6 +13,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <string>
 
@@ -27,7 +28,8 @@ class MemberChanges {
  public:
   static constexpr std::size_t kMaxAtOnce = 256;
 
-  MemberChanges(node::Node& node, Duration timeout);
+  /// `demote`: see GroupMover::demote().
+  MemberChanges(node::Node& node, Duration timeout, std::function<bool(NodeId)> demote);
 
   /// Adds a member. If `id` is none, the cluster chooses the new member's id.
   void add(v1::Member member, Done<void> done, NodeId id = {});
@@ -49,7 +51,7 @@ class MemberChanges {
     NodeId leaving{};
     bool is_paused = false;  ///< the change waits to be retried by the next periodic sweep
     bool is_with_leader = false;
-    bool may_have_happened = false;  ///< an earlier attempt got no response
+    bool may_have_happened = false;  ///< an earlier attempt got no response, or has done a part of the change
   };
   using Table = service::PendingCalls<State, v1::Result<void>, Done<void>>;
   using Change = Table::Call;
@@ -69,6 +71,7 @@ class MemberChanges {
   [[nodiscard]] bool do_groups_need_former_members() const;
 
   node::Node& node_;
+  const std::function<bool(NodeId)> demote_;
   Table changes_;
   std::map<std::uint64_t, Done<void>> stop_checks_;
   std::uint64_t last_id_ = 0;

@@ -21,7 +21,7 @@ struct Caller : node::ScriptedNode {
     }
     members.names[NodeId(1)].name = "1";
     following_group().membership = members.own.membership;
-    changes.emplace(server(), 1s);
+    changes.emplace(server(), 1s, [](NodeId) { return false; });
   }
 
   // ---- the cluster

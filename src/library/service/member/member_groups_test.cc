@@ -137,6 +137,17 @@ TEST_F(TwoMembers, ARemovedMemberThatRestartsVotesUntilEachGroupHasRemovedIt) {
   EXPECT_EQ(append(1, "b").value(), "ab");
 }
 
+TEST_P(RestartedHost, IsNotNeededAfterItsRemoval) {
+  start_on({{"2", "3", "4", "5"}});
+  process(2).may_end = true;
+  process(1).member->changes().remove("2", [](const v1::Result<void>&) {});
+  run_until([this] { return process(5).member->status().members.size() == 6; });
+  kill(5);
+  kill(2);  // after a restart it would be fenced, and then be told to stop
+  run_until_stable();
+  EXPECT_TRUE(append(3, "b"));
+}
+
 TEST_P(RestartedHost, GivesAReplacedTimelineNoQuorum) {
   start_on({{"3", "4", "5"}});
   kill(4);
@@ -317,6 +328,15 @@ TEST_F(PlacedGroup, AMoveSkipsASuccessorWithAHungDisk) {
   EXPECT_TRUE(append(5, "b"));
   run_until_stable();
   EXPECT_TRUE(place(1, {{"2", "3", "4"}}));
+}
+
+TEST_F(PlacedGroup, ADemotionWaitsForNoStateMachine) {
+  start_on({{"2", "3", "4", "5"}});
+  EXPECT_TRUE(place(2, {{"2", "3", "4", "5"}}));
+  process(5).may_end = true;
+  Awaited<void> removed;
+  process(1).member->changes().remove("5", removed.done());
+  EXPECT_TRUE(await(removed));
 }
 
 TEST_F(PlacedGroup, AGroupThatNobodyHasOpenedFollowsARemoval) {

@@ -13,6 +13,19 @@ namespace quorate::library {
 
 using service::ResponseCallback;
 
+namespace {
+
+/// Returns `members` with `voter` as a learner, if that lowers the quorum and the other voters are a quorum already.
+std::optional<consensus::Membership> demoted(consensus::Membership members, NodeId voter) {
+  if (members.voters.size() % 2 != 0 || members.voters.size() == 2 || std::erase(members.voters, voter) == 0) {
+    return std::nullopt;
+  }
+  members.learners.insert(std::ranges::upper_bound(members.learners, voter), voter);
+  return members;
+}
+
+}  // namespace
+
 void GroupMover::close() {
   is_closed_ = true;
   timer_.cancel();
@@ -30,6 +43,24 @@ std::optional<std::string> GroupMover::needs(NodeId member) const {
     }
   }
   return std::nullopt;
+}
+
+/// A group cannot count on a removed member. The members that share no group with it tell it to stop, and after a
+/// restart it cannot confirm the group's timeline.
+bool GroupMover::demote(NodeId member) {
+  if (members().table().version() < node::MemberGroup::kReplacementVersion ||
+      !node_.member_sync().members().is_linked(member) || needs(member)) {
+    return false;
+  }
+  bool has_proposed = false;
+  for (const auto& [group, placed] : members().table().placements()) {
+    if (const std::optional<consensus::Membership> target = demoted(placed.wanted, member)) {
+      members().change_placement(node::MemberTable::placing(group, placed.epoch, *target, placed.wanted),
+                                 step_deadline(context_), {});
+      has_proposed = true;
+    }
+  }
+  return has_proposed;
 }
 
 void GroupMover::schedule_tick(Duration delay) {
@@ -77,15 +108,22 @@ void GroupMover::begin_step(GroupId group, Move& move) {
     node_.member_sync().members().confirm(step_deadline(context_),
                                           ResponseCallback::to<&GroupMover::on_table_confirmed>(this, group.value()));
   };
-  // Dropping the voters that have left the cluster makes nothing worse, so that waits for no state machine.
-  std::vector<NodeId> remaining;
-  std::ranges::set_intersection(node_.host().status(group).membership.voters, members().table().members(),
-                                std::back_inserter(remaining));
-  if (remaining == placed.wanted.voters || members().table().version() < node::MemberGroup::kReplacementVersion) {
+  if (is_part_of_removal(group) || members().table().version() < node::MemberGroup::kReplacementVersion) {
     confirm_table(std::nullopt);
   } else {
     survey_.ask(group, placed.wanted.voters, confirm_table);
   }
+}
+
+/// True if the move only demotes a voter, or drops those that have left the cluster. That makes nothing worse, so it
+/// waits for no state machine.
+bool GroupMover::is_part_of_removal(GroupId group) const {
+  const consensus::Membership present = node_.host().status(group).membership;
+  const consensus::Membership& wanted = placement_of(group).wanted;
+  std::vector<NodeId> remaining;
+  std::ranges::set_intersection(present.voters, members().table().members(), std::back_inserter(remaining));
+  return remaining == wanted.voters ||
+         std::ranges::any_of(wanted.learners, [&](NodeId learner) { return demoted(present, learner) == wanted; });
 }
 
 bool GroupMover::can_serve(NodeId member, const Move& move) const {

@@ -36,6 +36,9 @@ class GroupMover {
   void on_changed() { schedule_tick(Duration()); }
   /// The reason why a placed group cannot do without `member` now, if any.
   [[nodiscard]] std::optional<std::string> needs(NodeId member) const;
+  /// Prepares the removal of `member`: proposes to make it a learner in each group that would otherwise tolerate one
+  /// failure less until it has followed the removal. Returns false if it has proposed nothing.
+  [[nodiscard]] bool demote(NodeId member);
   /// Takes no further steps.
   void close();
 
@@ -58,6 +61,7 @@ class GroupMover {
   void on_tick(std::uint64_t);
   [[nodiscard]] bool must_lead_move(GroupId group) const;
   void begin_step(GroupId group, Move& move);
+  [[nodiscard]] bool is_part_of_removal(GroupId group) const;
   [[nodiscard]] bool can_serve(NodeId member, const Move& move) const;
   [[nodiscard]] bool may_continue(GroupId group, const service::Response& response) const;
   void on_table_confirmed(std::uint64_t group, const service::Response& response);
