@@ -156,6 +156,7 @@ quorate_code quorate_node_open(const quorate_options* options, quorate_node** no
 /// `backups[i]` is the backup file of `groups[i]`.
 quorate_code quorate_node_restore(const quorate_options* options, const uint32_t* groups, const char* const* backups,
                                   size_t count, quorate_result* error);
+quorate_code quorate_node_plan_cluster_recovery(const quorate_options* options, quorate_result* result);
 quorate_code quorate_node_recover(const quorate_options* options, quorate_result* error);
 /// The handles stay valid, and their calls fail with QUORATE_STOPPED. If this function fails, or is called from a
 /// callback, state machines and callbacks may still be running.

@@ -41,6 +41,9 @@ class Node {
   /// A former member that returns stops as soon as it reaches this one. The call blocks, and can be repeated.
   /// Errors: `refused` if the directory is empty or another member responds; `io` if it is in use or damaged.
   static Result<void> recover(const Options& options);
+  /// Describes what `recover` would keep and lose, with one line for each group. Changes no data: it recovers a
+  /// temporary copy inside the directory, and needs the disk space for that. Blocks. Errors: those of `recover`.
+  static Result<std::string> plan_cluster_recovery(const Options& options);
 
   /// After the move, `other` may only be closed, assigned to or destroyed.
   Node(Node&& other) noexcept;

@@ -39,8 +39,9 @@ namespace quorate::library::c {
 /// Fills the caller's result, which may be null. Returns `code`, or `on_no_memory` if the data cannot be copied.
 quorate_code give(quorate_result* result, quorate_code code, std::string_view data, quorate_code on_no_memory) noexcept;
 quorate_code give(quorate_result* result, const v1::Result<void>& outcome) noexcept;
+quorate_code give(quorate_result* result, const v1::Result<std::string>& outcome) noexcept;
 
-/// Runs `function`, which returns a v1::Result<void>. An exception becomes QUORATE_IO.
+/// Runs `function`, which returns a v1::Result. An exception becomes QUORATE_IO.
 template <class Function>
 quorate_code guarded(quorate_result* error, const Function& function) noexcept {
   try {

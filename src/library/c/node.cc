@@ -75,7 +75,7 @@ v1::Options options_of(const quorate_options& given) {
 
 template <class Function>
 quorate_code with_options(const quorate_options* options, quorate_result* error, const Function& function) {
-  return guarded(error, [&]() -> v1::Result<void> {
+  return guarded(error, [&]() -> decltype(function(v1::Options())) {
     const auto given = copy_sized(options, "quorate_options");
     if (!given) return given.error();
     if (given->protocol > QUORATE_ZAB) return v1::Error{v1::ErrorCode::refused, "quorate_options.protocol is unknown"};
@@ -104,6 +104,10 @@ quorate_code quorate_node_restore(const quorate_options* options, const uint32_t
     for (std::size_t i = 0; i < count; ++i) files[groups[i]] = backups[i];
     return v1::Node::restore(converted, files);
   });
+}
+
+quorate_code quorate_node_plan_cluster_recovery(const quorate_options* options, quorate_result* result) {
+  return with_options(options, result, v1::Node::plan_cluster_recovery);
 }
 
 quorate_code quorate_node_recover(const quorate_options* options, quorate_result* error) {

@@ -75,6 +75,10 @@ quorate_code give(quorate_result* result, const v1::Result<void>& outcome) noexc
   return give_view(result, view_of(outcome), QUORATE_IO);
 }
 
+quorate_code give(quorate_result* result, const v1::Result<std::string>& outcome) noexcept {
+  return give_view(result, view_of(outcome), QUORATE_IO);
+}
+
 extern "C" {
 
 void quorate_result_free(quorate_result* result) {

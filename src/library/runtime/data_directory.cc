@@ -104,7 +104,24 @@ Result<std::optional<node::ClusterIdentity>> stored_identity(const v1::Options& 
 }
 
 Result<DataDirectory> open_directory(const v1::Options& options, const node::ClusterIdentity& identity) {
-  return open_as(options, identity, cores_of(options).protocol, 0);
+  Result<DataDirectory> directory = open_as(options, identity, cores_of(options).protocol, 0);
+  if (std::error_code ignored; directory) {
+    std::filesystem::remove_all(options.directory / kTemporaryCopy, ignored);
+  }
+  return directory;
+}
+
+Status make_temporary_copy(const v1::Path& directory) {
+  const std::vector<v1::Path> paths = content_of(directory);
+  const v1::Path copy = directory / kTemporaryCopy;
+  std::error_code error;
+  std::filesystem::create_directory(copy, directory, error);
+  for (auto path = paths.begin(); path != paths.end() && !error; ++path) {
+    // This follows symbolic links, so the copy shares no file with the original.
+    std::filesystem::copy(*path, copy / path->filename(), std::filesystem::copy_options::recursive, error);
+  }
+  return error ? fail(ErrorCode::io, "cannot copy Options::directory to '" + copy.string() + "': " + error.message())
+               : Status();
 }
 
 Status restore_directory(const v1::Options& options, const std::map<v1::GroupNumber, v1::Path>& backups) {

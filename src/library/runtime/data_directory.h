@@ -5,6 +5,7 @@
 
 #include <map>
 #include <optional>
+#include <string_view>
 
 #include "base/result.h"
 #include "env/posix/data_directory.h"
@@ -24,5 +25,10 @@ namespace quorate::library {
 /// See v1::Node::restore(). After an error the directory is empty again. If the process crashes during the restore, the
 /// directory cannot be opened.
 [[nodiscard]] Status restore_directory(const v1::Options& options, const std::map<v1::GroupNumber, v1::Path>& backups);
+
+/// A subdirectory of the data directory. open_directory() deletes it, because a crash may have left it behind.
+inline constexpr std::string_view kTemporaryCopy = "recovery-plan";
+/// Copies the content of `directory`, which the caller has opened, to kTemporaryCopy.
+[[nodiscard]] Status make_temporary_copy(const v1::Path& directory);
 
 }  // namespace quorate::library

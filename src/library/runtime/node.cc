@@ -69,8 +69,17 @@ Result<void> Node::recover(const Options& options) {
   if (!checked) {
     return checked.error();
   }
-  const quorate::Status recovered = library::recover_directory(*checked);
+  const quorate::Result<std::string> recovered = library::recover_directory(*checked);
   return recovered ? Result<void>() : library::public_error(recovered.error());
+}
+
+Result<std::string> Node::plan_cluster_recovery(const Options& options) {
+  const Result<Options> checked = checked_with_absolute_paths(options);
+  if (!checked) {
+    return checked.error();
+  }
+  const quorate::Result<std::string> plan = library::recover_copy(*checked);
+  return plan ? Result<std::string>(*plan) : library::public_error(plan.error());
 }
 
 Node::Node(std::unique_ptr<Runtime> runtime) : runtime_(std::move(runtime)) {}

@@ -506,6 +506,27 @@ TEST_F(NodeThreads, ACertificateForAnotherHostIsRefused) {
   EXPECT_EQ(std::ranges::count(stranger.status().members, true, &MemberStatus::is_linked), 1);
 }
 
+TEST_F(NodeThreads, ThePlanOfAClusterRecoveryNamesEachGroupAndChangesNothing) {
+  EXPECT_EQ(code_of(Node::plan_cluster_recovery(options_of("a"))), ErrorCode::refused);
+  std::vector<Group<Counter>> groups = open_all();
+  patiently([&] { return groups[0].submit("0"); });
+  patiently([&] { return nodes_.at("a").place_group(2, {{"b"}}); });
+  EXPECT_EQ(code_of(Node::plan_cluster_recovery(options_of("a"))), ErrorCode::io) << "it is in use";
+  nodes_.erase("c");
+  patiently([&] { return nodes_.at("a").place_group(3, {{"b"}}); });  // needs the disk of a
+  nodes_.clear();
+
+  const Path copy = root_ + "/a/recovery-plan";
+  std::filesystem::create_directories(copy / "identity");  // left by a crash
+  const std::string plan = Node::plan_cluster_recovery(options_of("a")).value();
+  EXPECT_TRUE(plan.contains("group 1 will continue") && plan.contains("group 2 will be deleted")) << plan;
+  EXPECT_FALSE(std::filesystem::exists(copy));
+
+  groups = open_all();
+  patiently([&] { return groups[0].submit("0"); });
+  EXPECT_EQ(nodes_.at("a").status().members.size(), 3U);
+}
+
 TEST_F(NodeThreads, AWrongOptionIsNamed) {
   const auto refusal = [&](const std::function<void(Options&)>& change) {
     Options options = options_of("a");

@@ -1,9 +1,11 @@
 #include "library/runtime/recovery.h"
 
 #include <chrono>
+#include <filesystem>
 #include <memory>
 #include <set>
 #include <string>
+#include <system_error>
 #include <tuple>
 #include <utility>
 #include <vector>
@@ -85,15 +87,40 @@ Status RecoveryOwner::check_recovery(const std::vector<consensus::MemberUrls>& m
   return {};
 }
 
-}  // namespace
+std::string describe_recovery(const Member& member) {
+  std::string text = member.status().name +
+                     " will be the only member. Commands that only the others have are lost, even if they were "
+                     "acknowledged. Unacknowledged commands in its own logs are applied.";
+  for (const auto& [id, first_members] : member.node().member_group()->listed_groups()) {
+    if (timeline_of(id) == 0) {
+      const GroupView group = member.groups().view_of(number_of(id));
+      const LogIndex last = member.groups().core_status(number_of(id)).last;
+      text += "\n";
+      text += group.is_deleted() && group.is_recovering() ? group.whereabouts()
+              : group.is_deleted() ? group_text(id) + " will be deleted, if it is not yet: this member has no copy"
+              : group.is_recovering()
+                  ? group_text(id) + " will finish its own recovery"
+                  : group_text(id) + " will continue after log entry " + std::to_string(last.value());
+    }
+  }
+  return text;
+}
 
-Status recover_directory(const v1::Options& options) {
+Result<node::ClusterIdentity> identity_to_recover(const v1::Options& options) {
   Result<std::optional<node::ClusterIdentity>> stored = stored_identity(options);
   QUORATE_TRY(stored);
   if (!*stored) {
     return fail(ErrorCode::invalid, "Options::directory '" + options.directory.string() + "' has no data to recover");
   }
-  node::ClusterIdentity& identity = **stored;
+  return std::move(**stored);
+}
+
+}  // namespace
+
+Result<std::string> recover_directory(const v1::Options& options) {
+  Result<node::ClusterIdentity> stored = identity_to_recover(options);
+  QUORATE_TRY(stored);
+  node::ClusterIdentity& identity = *stored;
   Result<posix::DataDirectory> directory = open_directory(options, identity);
   QUORATE_TRY(directory);
   identity.cluster = directory->cluster();
@@ -117,8 +144,23 @@ Status recover_directory(const v1::Options& options) {
   owner.run(loop);
   const std::optional<v1::Error> stopped = member.status().stopped;
   return member.has_recovered()
-             ? Status()
+             ? Result<std::string>(describe_recovery(member))
              : fail(ErrorCode::io, "the recovery has not finished: " + (stopped ? stopped->text : "it has timed out"));
+}
+
+Result<std::string> recover_copy(const v1::Options& options) {
+  const Result<node::ClusterIdentity> identity = identity_to_recover(options);
+  QUORATE_TRY(identity);
+  const Result<posix::DataDirectory> locked = open_directory(options, *identity);
+  QUORATE_TRY(locked);
+  v1::Options trial = options;
+  trial.directory /= kTemporaryCopy;
+  trial.on_log = nullptr;
+  const Status copied = make_temporary_copy(options.directory);
+  Result<std::string> plan = copied ? recover_directory(trial) : std::unexpected(copied.error());
+  std::error_code ignored;
+  std::filesystem::remove_all(trial.directory, ignored);
+  return plan;
 }
 
 }  // namespace quorate::library

@@ -304,6 +304,9 @@ int main(int count, char** words) {
   a_group_without_a_majority_is_recovered(a);
   stop(a);
 
+  assert(quorate_node_plan_cluster_recovery(&original, &result) == QUORATE_OK);
+  assert(strstr(result.data, "group 1 will continue") != NULL);
+  quorate_result_free(&result);
   EXPECT(quorate_node_recover(&original, &result), QUORATE_OK, "");
   the_state_survives(original);
   a_command_does_not_overtake_one_that_was_refused(original);
