@@ -14,7 +14,8 @@ constexpr std::uint64_t kManyExpiredKeys = 1024;
 }  // namespace
 
 void RangeScanner::add(const LocalRange& range) {
-  const SplitBySize split(context_.options.placement.range_max_bytes, context_.options.measure_after);
+  const SplitBySize split(context_.options.placement.range_max_bytes, context_.options.placement.merge_max_bytes,
+                          context_.options.measure_after);
   ranges_.emplace(range.id, Tracked{.range = &range, .split = split});
 }
 

@@ -22,10 +22,26 @@ Instant SplitBySize::next_scan(const RangeState& state, Instant now, Instant not
   if (state.size_bytes > max_bytes_ && !(is_one_key_ && state.changed_bytes == 0)) {
     due = std::min(due, std::max(after_pause, not_before));
   }
+  if (could_prevent_merge(state)) {
+    constexpr int kMaxScansPerPause = 5;
+    due = std::min(due, std::max(now, scanned_at_ + write_pause_ / kMaxScansPerPause));
+  }
+  if (due <= now) {
+    scanned_at_ = now;
+  }
   return due;
 }
 
+/// A merge is refused if the estimates exceed its limit (see Seal), and overwrites inflate them. So a range that may be
+/// small enough is scanned well before that.
+bool SplitBySize::could_prevent_merge(const RangeState& state) const {
+  constexpr std::uint64_t kBytesWorthAScan = 64U << 10;
+  const bool may_be_small = state.size_bytes <= merge_max_bytes_ + (was_large_ ? 0 : state.changed_bytes);
+  return may_be_small && state.changed_bytes > std::max(merge_max_bytes_ / 2, kBytesWorthAScan);
+}
+
 bool SplitBySize::should_split(RangeId range, const Measurement& measurement) {
+  was_large_ = measurement.measured.size_bytes > merge_max_bytes_;
   is_one_key_ = kind_of(range) == KeySpaceKind::transactional && measurement.split_keys.empty();
   return measurement.measured.size_bytes > max_bytes_ && !measurement.split_keys.empty();
 }

@@ -15,15 +15,17 @@ namespace quorate::ranges {
 
 class SplitBySize {
  public:
+  /// `merge_max_bytes`: the size up to which a range may be merged.
   /// `write_pause`: how long a range that has changed only a little must go without writes before it is scanned.
-  SplitBySize(std::uint64_t max_bytes, Duration write_pause) : max_bytes_(max_bytes), write_pause_(write_pause) {}
+  SplitBySize(std::uint64_t max_bytes, std::uint64_t merge_max_bytes, Duration write_pause)
+      : max_bytes_(max_bytes), merge_max_bytes_(merge_max_bytes), write_pause_(write_pause) {}
 
   /// True if the range is probably too large, and must be scanned at once.
   [[nodiscard]] static bool has_outgrown(const RangeState& state, std::uint64_t max_bytes) {
     return state.size_bytes > max_bytes && state.changed_bytes > max_bytes / 8;
   }
   /// The time of the next scan; Instant::max() if none is needed. A scan is due before `not_before` only if the range
-  /// has outgrown its size limit, or if writes to it have paused.
+  /// has outgrown its size limit, if its estimate could prevent a merge, or if writes to it have paused.
   [[nodiscard]] Instant next_scan(const RangeState& state, Instant now, Instant not_before);
   /// The size that the parts of a split should have.
   [[nodiscard]] std::uint64_t part_bytes() const { return max_bytes_ / 2; }
@@ -31,10 +33,15 @@ class SplitBySize {
   [[nodiscard]] bool should_split(RangeId range, const Measurement& measurement);
 
  private:
+  [[nodiscard]] bool could_prevent_merge(const RangeState& state) const;
+
   std::uint64_t max_bytes_;
+  std::uint64_t merge_max_bytes_;
   Duration write_pause_;
   std::uint64_t changed_bytes_ = 0;
   Instant changed_at_{};     ///< when RangeState::changed_bytes was last seen to change
+  Instant scanned_at_{};     ///< when a scan was last due
+  bool was_large_ = false;   ///< the last scan found the range too large for a merge
   bool is_one_key_ = false;  ///< the last scan found no split key: one key has nearly all versions
 };
 
