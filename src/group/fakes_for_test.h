@@ -16,6 +16,7 @@
 #include "group/host_context.h"
 #include "group/message.h"
 #include "group/state_machine/state_machine.h"
+#include "group/transfer_pacer.h"
 #include "net/peer/mesh.h"
 #include "testing/fakes/loop.h"
 #include "testing/fakes/traces.h"
@@ -366,8 +367,8 @@ class FakeHost : public ReplicaOwner {
   FakeLog log_{events_};
   FakeMesh mesh_{events_};
   FakeRecords records_{events_};
-  RateLimiter rate_limiter_{0};
-  HostContext node_{loop_, loop_, entropy_, traces_, log_, records_, rate_limiter_, *this};
+  TransferPacer pacer_{loop_, 0};
+  HostContext node_{loop_, loop_, entropy_, traces_, log_, records_, pacer_, *this};
   std::string fatal_;
   bool pushes_back_ = false;
   int applies_ = 0;

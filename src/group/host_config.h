@@ -50,7 +50,7 @@ struct HostConfig {
   bool commits_forced_change = false;
   Duration scrub_interval{};  ///< interval at which log and records are scrubbed; 0: never
   SnapshotLimits snapshots;
-  std::uint64_t snapshot_bytes_per_second = 0;  ///< rate limit for all snapshots that the node sends; 0: no limit
+  std::uint64_t snapshot_bytes_per_second = 0;  ///< rate limit for all snapshots that the node sends; 0: by load
   /// The disk space that the node keeps free (conditions/disk_reserve.h); 0: none. If unset, it is a quarter of the
   /// disk, and at most 2 GiB.
   std::optional<std::uint64_t> disk_reserve_bytes{};

@@ -19,7 +19,6 @@
 #include "env/entropy.h"
 #include "env/loop.h"
 #include "env/record_store.h"
-#include "group/rate_limiter.h"
 #include "net/peer/mesh.h"
 #include "wal/log.h"
 
@@ -30,6 +29,7 @@ class EngineWriter;
 class ReplicaImpl;
 class ApplyTimeBudget;
 class SnapshotSlots;
+class TransferPacer;
 
 /// The interface through which replicas notify and query their host.
 class ReplicaOwner {
@@ -89,7 +89,7 @@ struct HostContext {
   TraceSink& traces;
   wal::Log& log;
   env::RecordStore& records;
-  RateLimiter& rate_limiter;  ///< limits the rate at which this node sends snapshots
+  TransferPacer& pacer;
   ReplicaOwner& owner;
   Version version = kNewestVersion;  ///< the version that this node runs
   Version cluster_version = 0;

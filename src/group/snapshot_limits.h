@@ -1,5 +1,5 @@
 #pragma once
-// The host's configurable limits for snapshot transfers. The bandwidth limit is in rate_limiter.h.
+// The host's configurable limits for snapshot transfers. The bandwidth limit is in transfer_pacer.h.
 
 #include <cstddef>
 #include <cstdint>

@@ -24,6 +24,7 @@
 #include "group/host/message_router.h"
 #include "group/range_groups.h"
 #include "group/repair/scrubber.h"
+#include "group/transfer_pacer.h"
 
 namespace quorate::group {
 namespace {
@@ -172,7 +173,7 @@ class HostImpl final : public Host, private ReplicaOwner, private wal::LogEvents
   ReplicaLimits range_limits_;
   std::size_t ranges_ = 0;
   std::uint64_t groups_with_entries_ = 0;  ///< the value of LogStats::groups_with_entries at the last share_limits()
-  RateLimiter rate_limiter_;
+  TransferPacer pacer_;
   ApplyTimeBudget slices_;
   SnapshotSlots sending_slots_;
   SnapshotSlots receiving_slots_;
@@ -203,7 +204,7 @@ HostImpl::HostImpl(HostConfig config, Environment environment, HostEvents& event
       log_(std::move(log)),
       limits_(limits_of(config_)),
       range_limits_(limits_),
-      rate_limiter_(config_.snapshot_bytes_per_second),
+      pacer_(environment.clock, config_.snapshot_bytes_per_second),
       slices_(limits_.slice_time, environment.clock, environment.loop),
       sending_slots_(config_.snapshots.at_once, environment.clock, environment.loop),
       receiving_slots_(config_.snapshots.at_once, environment.clock, environment.loop),
@@ -213,7 +214,7 @@ HostImpl::HostImpl(HostConfig config, Environment environment, HostEvents& event
             .traces = environment.traces,
             .log = *log_,
             .records = environment.records,
-            .rate_limiter = rate_limiter_,
+            .pacer = pacer_,
             .owner = *this,
             .version = config_.mesh.version,
             .engine = &engine_,

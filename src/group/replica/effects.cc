@@ -71,6 +71,9 @@ LogOp ReplicaImpl::to_log_op(PersistOp& op, LogIndex& lowest) {
                 exchange_.on_changed();
               }
               throttle_.on_appended(one.entry.id.index, one.entry.payload.size());
+              if (one.entry.kind == EntryKind::command) {
+                node_.pacer.note_request(one.entry.payload.size());
+              }
               return LogOp{
                   .kind = LogOp::Kind::put,
                   .entry = {one.entry.id, static_cast<std::uint8_t>(one.entry.kind), std::move(one.entry.payload)}};

@@ -15,15 +15,19 @@ void Outbox::send(Send message) {
     return;
   }
   if (const auto queue = std::ranges::find(queues_, message.to, &PeerQueue::to);
-      queue != queues_.end() && queue->fetching) {
+      queue != queues_.end() && !queue->parked.empty()) {
     park(*queue, std::move(message));
     return;
   }
   LogIndex missing;
-  if (attempt(message, missing) == Attempt::needs_disk) {
+  const Attempt outcome = attempt(message, missing);
+  if (outcome == Attempt::finished) {
+    return;
+  }
+  PeerQueue& queue = queue_of(message.to);
+  park(queue, std::move(message));
+  if (outcome == Attempt::needs_disk) {
     node_.traces.trace({"group.send_fetches", group_.value(), missing.value()});
-    PeerQueue& queue = queue_of(message.to);
-    park(queue, std::move(message));
     fetch(queue, missing);
   }
 }
@@ -48,8 +52,15 @@ Outbox::Attempt Outbox::attempt(const Send& message, LogIndex& missing) {
       drop(message.to, attach.first, attach.last);
       return Attempt::finished;
     }
-    if (collect(attach, missing) == Attempt::needs_disk) {
-      return Attempt::needs_disk;
+    if (extend_dropped(message.to, attach)) {
+      return Attempt::finished;
+    }
+    const bool is_paced =
+        owner_.is_catch_up(attach.first) && node_.pacer.is_pacing() && !owner_.is_urgent(message.to, attach.first);
+    const Attempt outcome = is_paced ? collect_paced(queue_of(message.to), attach, missing)
+                                     : collect(attach, limits_.max_attached_bytes, missing);
+    if (outcome != Attempt::finished) {
+      return outcome;
     }
   }
   pass_to_links(message);
@@ -57,12 +68,41 @@ Outbox::Attempt Outbox::attempt(const Send& message, LogIndex& missing) {
   return Attempt::finished;
 }
 
-Outbox::Attempt Outbox::collect(const Attach& attach, LogIndex& missing) {
+/// A core knows no sizes, and sends a whole window of messages to a member that catches up. If one is shortened, the
+/// member would reject the following ones because of the gap. Returns true for those, and reports them as dropped too.
+bool Outbox::extend_dropped(NodeId to, const Attach& attach) {
+  for (consensus::SendDropped& gap : dropped_) {
+    if (gap.to == to && gap.last.next() == attach.first && owner_.is_catch_up(gap.first)) {
+      gap.last = attach.last;
+      return true;
+    }
+  }
+  return false;
+}
+
+Outbox::Attempt Outbox::collect_paced(PeerQueue& queue, const Attach& attach, LogIndex& missing) {
+  if (queue.resume_at > node_.clock.now()) {
+    pause_timer_.arm_no_later_than(queue.resume_at);
+    return Attempt::paused;
+  }
+  const std::size_t max_bytes = std::min(node_.pacer.slice_bytes(queue.resume_at), limits_.max_attached_bytes);
+  if (collect(attach, max_bytes, missing) == Attempt::needs_disk) {
+    return Attempt::needs_disk;
+  }
+  std::size_t bytes = 0;
+  for (const wal::LogEntry& entry : node_.message.entries) {
+    bytes += entry.payload.size();
+  }
+  queue.resume_at = node_.pacer.on_slice_sent(bytes);
+  return Attempt::finished;
+}
+
+Outbox::Attempt Outbox::collect(const Attach& attach, std::size_t max_bytes, LogIndex& missing) {
   std::vector<wal::LogEntry>& entries = node_.message.entries;
   std::size_t bytes = 0;
   for (LogIndex next = attach.first; next <= attach.last;) {
     const std::size_t before = entries.size();
-    if (!node_.log.cached(group_, next, attach.last, limits_.max_attached_bytes - bytes, entries)) {
+    if (!node_.log.cached(group_, next, attach.last, max_bytes - bytes, entries)) {
       missing = next;
       // If some entries are in memory, send just those. Fetching the rest first could evict them from the cache, and
       // the two parts could keep evicting each other forever.
@@ -70,12 +110,12 @@ Outbox::Attempt Outbox::collect(const Attach& attach, LogIndex& missing) {
     }
     for (std::size_t i = before; i < entries.size(); ++i) {
       bytes += entries[i].payload.size();
-      if (bytes > limits_.max_attached_bytes && i > 0) {
+      if (bytes > max_bytes && i > 0) {
         entries.resize(i);
         return Attempt::finished;
       }
     }
-    if (entries.size() == before || bytes >= limits_.max_attached_bytes) {
+    if (entries.size() == before || bytes >= max_bytes) {
       return Attempt::finished;
     }
     next = entries.back().id.index.next();
@@ -129,13 +169,23 @@ void Outbox::on_fetched(std::uint64_t index, Status fetched) {
   }
   PeerQueue& queue = queues_[static_cast<std::size_t>(index)];
   queue.fetching = false;
-  while (!queue.parked.empty()) {
+  send_parked(queue);
+}
+
+void Outbox::on_pause_ended(std::uint64_t) {
+  for (PeerQueue& queue : queues_) {
+    send_parked(queue);
+  }
+}
+
+void Outbox::send_parked(PeerQueue& queue) {
+  while (!queue.fetching && !queue.parked.empty()) {
     LogIndex missing;
-    if (attempt(queue.parked.front(), missing) == Attempt::needs_disk) {
-      fetch(queue, missing);
-      return;
+    switch (attempt(queue.parked.front(), missing)) {
+      case Attempt::finished: queue.parked.pop_front(); break;
+      case Attempt::needs_disk: fetch(queue, missing); return;
+      case Attempt::paused: return;
     }
-    queue.parked.pop_front();
   }
 }
 
@@ -153,7 +203,7 @@ void Outbox::take_dropped(std::vector<consensus::SendDropped>& out) {
 }
 
 void Outbox::release_buffers() {
-  if (std::ranges::none_of(queues_, &PeerQueue::fetching)) {
+  if (std::ranges::all_of(queues_, [](const PeerQueue& queue) { return queue.parked.empty(); })) {
     queues_ = std::vector<PeerQueue>();
   }
 }
@@ -164,6 +214,7 @@ void Outbox::stop() {
     queue.parked.clear();
   }
   next_iteration_.cancel();
+  pause_timer_.cancel();
 }
 
 }  // namespace quorate::group

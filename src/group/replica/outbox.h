@@ -2,7 +2,7 @@
 // Sends a replica's messages: attaches the log entries that each message names, and passes it to the peer links.
 //
 // Invariants:
-// 1. Messages to one node keep their order. A message that waits for entries from the disk delays later ones to the
+// 1. Messages to one node keep their order. A message that waits for the disk or the pacer delays later ones to the
 //    same node, but none to other nodes.
 // 2. A message carries exactly the entries that the core named, or a prefix of them if they are too large. If they are
 //    missing, nothing is sent.
@@ -20,13 +20,20 @@
 #include "group/host_context.h"
 #include "group/lineage/lineage_exchange.h"
 #include "group/replica/replica_limits.h"
+#include "group/transfer_pacer.h"
 
 namespace quorate::group {
 
 class Outbox {
  public:
-  Outbox(GroupId group, HostContext& node, const ReplicaLimits& limits, LineageExchange& lineage, Callback<> wake)
-      : group_(group), node_(node), limits_(limits), lineage_(lineage), next_iteration_(node.loop, wake) {}
+  Outbox(GroupId group, HostContext& node, const ReplicaLimits& limits, const TransferOwner& owner,
+         LineageExchange& lineage, Callback<> wake)
+      : group_(group),
+        node_(node),
+        limits_(limits),
+        owner_(owner),
+        lineage_(lineage),
+        next_iteration_(node.loop, wake) {}
 
   void send(consensus::Send message);
   /// Appends to `out` the entry ranges that could not be sent since the last call.
@@ -37,21 +44,26 @@ class Outbox {
   void stop();
 
  private:
-  /// The messages to one node that wait for entries from the disk.
+  /// The messages to one node that wait for entries from the disk, or for the end of a pause.
   struct PeerQueue {
     NodeId to;
     bool fetching = false;
+    Instant resume_at{};  ///< the end of the pause after the last paced message
     Fifo<consensus::Send> parked;
   };
-  enum class Attempt : std::uint8_t { finished, needs_disk };
+  enum class Attempt : std::uint8_t { finished, needs_disk, paused };
 
   /// Finds or creates the queue for `node`. The reference is valid until the next call.
   [[nodiscard]] PeerQueue& queue_of(NodeId node);
   [[nodiscard]] Attempt attempt(const consensus::Send& message, LogIndex& missing);
-  /// Collects the attached entries into the node's buffer, up to the size limit of a message.
-  [[nodiscard]] Attempt collect(const consensus::Attach& attach, LogIndex& missing);
+  [[nodiscard]] bool extend_dropped(NodeId to, const consensus::Attach& attach);
+  [[nodiscard]] Attempt collect_paced(PeerQueue& queue, const consensus::Attach& attach, LogIndex& missing);
+  /// Collects the attached entries into the node's buffer: up to `max_bytes`, but at least one.
+  [[nodiscard]] Attempt collect(const consensus::Attach& attach, std::size_t max_bytes, LogIndex& missing);
   void pass_to_links(const consensus::Send& message);
   void park(PeerQueue& queue, consensus::Send message);
+  void send_parked(PeerQueue& queue);
+  void on_pause_ended(std::uint64_t);
   void fetch(PeerQueue& queue, LogIndex missing);
   void drop(NodeId to, LogIndex first, LogIndex last);
   void on_fetched(std::uint64_t queue, Status fetched);
@@ -59,10 +71,12 @@ class Outbox {
   GroupId group_;
   HostContext& node_;
   const ReplicaLimits& limits_;
+  const TransferOwner& owner_;
   LineageExchange& lineage_;
   std::vector<PeerQueue> queues_;  ///< one per node whose messages ever had to wait
   std::vector<consensus::SendDropped> dropped_;
   env::Timer next_iteration_;
+  env::Timer pause_timer_{node_.loop, Callback<>::to<&Outbox::on_pause_ended>(this)};
   bool stopped_ = false;
 };
 

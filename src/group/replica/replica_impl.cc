@@ -38,10 +38,10 @@ ReplicaImpl::ReplicaImpl(ReplicaStart start, HostContext& node, const ReplicaLim
       exchange_(start.group, start.self, node, core_, lineage_, start.has_restarted,
                 Callback<>::to<&ReplicaImpl::campaign_now>(this),
                 Callback<NodeId, LogIndex>::to<&ReplicaImpl::offer_snapshot_as_witness>(this)),
-      outbox_(start.group, node, limits, exchange_, Callback<>::to<&ReplicaImpl::report_unsent>(this)),
+      outbox_(start.group, node, limits, *this, exchange_, Callback<>::to<&ReplicaImpl::report_unsent>(this)),
       applier_(start.group, node, limits, state_machine, proposals_, start.applied,
                Callback<>::to<&ReplicaImpl::resume_apply>(this)),
-      sender_(start.group, start.incarnation, node, limits.snapshots,
+      sender_(start.group, start.incarnation, node, limits.snapshots, *this,
               Callback<const SnapshotSent&>::to<&ReplicaImpl::on_snapshot_sent>(this),
               Callback<const SnapshotEvent&>::to<&ReplicaImpl::on_snapshot_event>(this)),
       receiver_(start.group, start.generation, start.last_generation, node, limits.snapshots, state_machine, *this,
@@ -303,11 +303,13 @@ bool ReplicaImpl::propose(RequestId request_id, Buffer command, NodeId origin) {
 
 void ReplicaImpl::read(RequestId request_id) {
   QUORATE_ASSERT(!request_id.is_none(), "a read has a request id", group_);
+  node_.pacer.note_request();
   reads_.add(request_id);
   schedule_iteration_end();
 }
 
 void ReplicaImpl::note_local_read() {
+  node_.pacer.note_request();
   was_read_ = true;
   if (!readers_timer_.is_armed() && notifies_readers_ && !stopped_) {
     on_readers_timer(0);

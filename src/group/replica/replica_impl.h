@@ -44,6 +44,7 @@ namespace quorate::group {
 class ReplicaImpl final : public CoreDriver,
                           public Replica,
                           public LogReader,
+                          private TransferOwner,
                           public EngineClient,
                           private SnapshotReceiverOwner,
                           private FileStateMachineOwner {
@@ -175,6 +176,8 @@ class ReplicaImpl final : public CoreDriver,
   [[nodiscard]] bool must_throttle();
   [[nodiscard]] bool could_be_elected(NodeId node) const;
   void on_throttle_timer(std::uint64_t);
+  [[nodiscard]] bool is_catch_up(LogIndex first) const override;
+  [[nodiscard]] bool is_urgent(NodeId node, LogIndex first) const override;
   void on_readers_timer(std::uint64_t);
   void resume_apply(std::uint64_t);
   void report_unsent(std::uint64_t);

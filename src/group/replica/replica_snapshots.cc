@@ -1,5 +1,5 @@
 // The replica's part in snapshots: it connects the core to the snapshot sender and receiver, and switches to a received
-// state. Also decides how much of the log may be discarded.
+// state. Also decides how much of the log may be discarded, and which transfers are paced.
 
 #include <algorithm>
 #include <limits>
@@ -9,6 +9,7 @@
 
 #include "base/assert.h"
 #include "base/match.h"
+#include "consensus/quorum/quorum.h"
 #include "group/range_groups.h"
 #include "group/replica/replica_impl.h"
 #include "group/state_machine/record_space.h"
@@ -83,6 +84,37 @@ ReplicaImpl::LogNeeds ReplicaImpl::log_needs(const CoreStatus& status) const {
     }
   }
   return needs;
+}
+
+// ---- pacing -------------------------------------------------------------------------------------------------
+
+bool ReplicaImpl::is_catch_up(LogIndex first) const {
+  constexpr std::uint64_t kUsualLagBytes = 1U << 20;
+  if (first > applier_.applied()) {
+    return false;
+  }
+  const LogIndex end = node_.log.tail_begin(group_, 0, 0);
+  return first < end && node_.log.tail_begin(group_, end.value() - first.value(), kUsualLagBytes) > first;
+}
+
+/// Pacing must not cause a worse delay than it prevents. So it ends long before the entries that are kept for `node`
+/// throttle writes or fill the log, and whenever commits need `node`.
+bool ReplicaImpl::is_urgent(NodeId node, LogIndex first) const {
+  constexpr std::uint64_t kPacedPart = 4;
+  const CoreStatus status = core_->status();
+  if (throttle_.bytes_after(first) > limits_.throttle.snapshot_bytes / kPacedPart ||
+      status.last.value() > first.value() + limits_.catch_up_entries / kPacedPart || node_.owner.is_log_full() ||
+      has_disk_pressure()) {
+    return true;
+  }
+  const std::vector<MemberProgress> followers = core_->progress();
+  const auto is_up_to_date = [&](NodeId voter) {
+    const auto follower = std::ranges::find(followers, voter, &MemberProgress::node);
+    return voter == self_ || (voter != node && follower != followers.end() && follower->match >= status.commit &&
+                              !follower->is_in_repair && linked_since(voter));
+  };
+  const Membership& members = status.membership;
+  return !quorum::has_quorum({members.voters, members.outgoing_voters, members.weights}, is_up_to_date);
 }
 
 // ---- sending ------------------------------------------------------------------------------------------------

@@ -47,6 +47,8 @@ class WriteThrottle {
   /// Called when the log is discarded up to `index`. The discarded entries are not needed to compute the lag.
   void on_discarded(LogIndex index);
 
+  /// The approximate bytes that were appended after `index`, since the replica started.
+  [[nodiscard]] std::uint64_t bytes_after(LogIndex index) const { return total_ - total_at(index); }
   /// False if no follower can be far behind, so there is no need to call must_wait().
   [[nodiscard]] bool may_have_to_wait() const { return total_ - lowest_ > limits_.near_bytes; }
   /// True if new writes must wait now. Call it again after each batch, and at short intervals while writes are waiting.

@@ -148,10 +148,14 @@ void SnapshotSender::on_end(NodeId from, const SnapshotEnd& message) {
   }
 }
 
+bool SnapshotSender::is_paced(const Session& session) const {
+  return !node_.pacer.has_snapshot_rate() && node_.pacer.is_pacing() &&
+         !owner_.is_urgent(session.to, session.id.index.next());
+}
+
 void SnapshotSender::pump(Session& session) {
   while (session.next < session.wanted_end && session.next - session.first_held < session.held.size()) {
-    const Instant now = node_.clock.now();
-    if (const Instant due = node_.rate_limiter.due(now); due > now) {
+    if (const Instant due = std::max(session.resume_at, node_.pacer.next_chunk_at()); due > node_.clock.now()) {
       session.timer.arm(due);
       break;
     }
@@ -159,7 +163,10 @@ void SnapshotSender::pump(Session& session) {
     if (node_.mesh == nullptr || !node_.mesh->send(session.to, peer::Channel::snapshot, group_, chunk.parts)) {
       break;  // the link is down or its queue is full; the receiver will request the chunk again
     }
-    node_.rate_limiter.take(chunk.bytes, now);
+    node_.pacer.on_chunk_sent(chunk.bytes);
+    if (is_paced(session)) {
+      session.resume_at = node_.pacer.on_slice_sent(chunk.bytes);
+    }
     ++session.next;
   }
   read_ahead(session);
@@ -170,12 +177,13 @@ void SnapshotSender::read_ahead(Session& session) {
     return;
   }
   session.is_reading = true;
+  const std::size_t bytes =
+      is_paced(session) ? std::min(limits_.chunk_bytes, TransferPacer::kSliceBytes) : limits_.chunk_bytes;
   const auto done = Callback<Result<env::RecordPage>>::to<&SnapshotSender::on_page>(this, session.number);
   if (is_file(session.records)) {
-    std::get<std::shared_ptr<SnapshotFile>>(session.records)->read_page(limits_.chunk_bytes, done);
+    std::get<std::shared_ptr<SnapshotFile>>(session.records)->read_page(bytes, done);
   } else {
-    node_.records.read_page_async(std::get<std::shared_ptr<env::RecordCursor>>(session.records), limits_.chunk_bytes,
-                                  done);
+    node_.records.read_page_async(std::get<std::shared_ptr<env::RecordCursor>>(session.records), bytes, done);
   }
 }
 

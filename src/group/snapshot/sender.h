@@ -29,6 +29,7 @@
 #include "group/snapshot_limits.h"
 #include "group/state_machine/file_state_machine.h"
 #include "group/state_machine/state_machine.h"
+#include "group/transfer_pacer.h"
 
 namespace quorate::group {
 
@@ -38,10 +39,12 @@ class SnapshotSender {
 
   /// `ended` tells the core how a session ended. `on_event` reports its beginning, its progress and its end.
   SnapshotSender(GroupId group, Incarnation incarnation, HostContext& node, const SnapshotLimits& limits,
-                 Callback<const consensus::SnapshotSent&> ended, Callback<const SnapshotEvent&> on_event)
+                 const TransferOwner& owner, Callback<const consensus::SnapshotSent&> ended,
+                 Callback<const SnapshotEvent&> on_event)
       : group_(group),
         node_(node),
         limits_(limits),
+        owner_(owner),
         ended_(ended),
         on_event_(on_event),
         first_session_(incarnation.value() << 24) {}
@@ -96,6 +99,7 @@ class SnapshotSender {
     Instant began;
     Instant progressed;  ///< when the receiver last asked for a further chunk
     Instant offered;
+    Instant resume_at;    ///< the end of the pause after the last paced chunk
     Instant reported_at;  ///< when the last progress report was made
     env::Timer timer;
   };
@@ -103,6 +107,7 @@ class SnapshotSender {
   [[nodiscard]] Session* find(SnapshotSession number);
   void replace_session(NodeId to);
   void offer(Session& session);
+  [[nodiscard]] bool is_paced(const Session& session) const;
   void pump(Session& session);
   void read_ahead(Session& session);
   void on_page(std::uint64_t number, Result<env::RecordPage> page);
@@ -116,6 +121,7 @@ class SnapshotSender {
   GroupId group_;
   HostContext& node_;
   const SnapshotLimits& limits_;
+  const TransferOwner& owner_;
   Callback<const consensus::SnapshotSent&> ended_;
   Callback<const SnapshotEvent&> on_event_;
   const SnapshotSession first_session_;

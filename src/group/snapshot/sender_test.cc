@@ -8,7 +8,7 @@
 namespace quorate::group {
 namespace {
 
-class SnapshotSenderTest : public testing::Test, public FakeHost {
+class SnapshotSenderTest : public testing::Test, public FakeHost, public TransferOwner {
  protected:
   static constexpr NodeId kFollower{2};
 
@@ -18,6 +18,8 @@ class SnapshotSenderTest : public testing::Test, public FakeHost {
     sender_.begin(kFollower, {.id = {LogIndex(5), Term(1)}, .replaces_payloads = replaces_payloads},
                   std::shared_ptr<env::RecordCursor>());
   }
+  bool is_catch_up(LogIndex) const override { return false; }
+  bool is_urgent(NodeId, LogIndex) const override { return false; }
   void on_ended(std::uint64_t, const consensus::SnapshotSent& sent) { delivered_.push_back(sent.delivered); }
   void on_event(std::uint64_t, const SnapshotEvent&) {}
 
@@ -28,6 +30,7 @@ class SnapshotSenderTest : public testing::Test, public FakeHost {
                          Incarnation(1),
                          node_,
                          limits_,
+                         *this,
                          Callback<const consensus::SnapshotSent&>::to<&SnapshotSenderTest::on_ended>(this),
                          Callback<const SnapshotEvent&>::to<&SnapshotSenderTest::on_event>(this)};
 };

@@ -119,7 +119,7 @@ struct ReplicationOptions {
   std::uint64_t log_catch_up_bytes = 2ULL << 30;     ///< see group::HostConfig
   std::chrono::nanoseconds scrub_interval = std::chrono::hours(24);   ///< time between checksum scans; 0: never
   std::chrono::nanoseconds compare_interval = std::chrono::hours(6);  ///< between comparisons of replicas; 0: never
-  std::uint64_t snapshot_bytes_per_second = 0;  ///< total rate limit for outgoing snapshots; 0: no limit
+  std::uint64_t snapshot_bytes_per_second = 0;  ///< total rate limit for outgoing snapshots; 0: by load
   std::uint64_t log_segment_bytes = 64U << 20;
   std::optional<std::uint64_t> disk_reserve_bytes;  ///< see group::HostConfig
   std::uint32_t leader_priority = 1;

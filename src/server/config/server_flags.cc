@@ -212,7 +212,7 @@ Flags replication_flags(ReplicationOptions& options) {
            "interval between background comparisons of all replicas; 0 disables them; Quorate only",
            options.compare_interval),
       flag("snapshot-bytes-per-second", "0",
-           "rate limit for sending snapshots to other members; 0 means no limit; Quorate only",
+           "rate limit for sending snapshots to other members; 0 adapts to the load; Quorate only",
            options.snapshot_bytes_per_second),
       flag("log-segment-bytes", "67108864", "size of a WAL segment file, from 8 MiB to 1 GiB; Quorate only",
            options.log_segment_bytes)
