@@ -11,6 +11,7 @@
 #include "group/conditions/disk_reserve.h"
 #include "node/consistency/consistency_check.h"
 #include "node/discovery/bootstrap.h"
+#include "node/member_group.h"
 #include "node/second_cluster_check.h"
 #include "server/config/consensus_protocol.h"
 #include "server/config/members_file.h"
@@ -274,6 +275,13 @@ Status Daemon::open_records() {
   hooks.failed = [this](const Error& reason) {
     read_damaged_records_ = reason.code == ErrorCode::corrupt;
     on_failed(reason);
+  };
+  hooks.cluster_version = [this]() -> Version {
+    if (!was_ready_ || node_ == nullptr) {
+      return 0;
+    }
+    const GroupId membership = node_->member_group() != nullptr ? node::MemberGroup::kGroup : node::kFirstGroup;
+    return node_->host().has_group(membership) ? node_->host().replica(membership).cluster_version() : 0;
   };
   Result<std::unique_ptr<env::RecordStore>> records =
       env::open_rocksdb_store(options_.member.data_dir + "/" + kEngineDirectory, engine, std::move(hooks));

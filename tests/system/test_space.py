@@ -7,10 +7,11 @@ import os
 import shutil
 from concurrent.futures import ThreadPoolExecutor
 
+import grpc
 import pytest
 
 from etcd_client import Client, pb
-from processes import wait_for
+from processes import Cluster, wait_for
 from ranges import RangeCluster, RawAndTxnNode, TxnNode
 from raw_client import DiskFull, RawClient, TxnClient, encode
 from small_disks import small_disks
@@ -21,13 +22,14 @@ from zookeeper_wire import OPEN_ACL, acl, data, text
 
 FOR_EVERY_PROTOCOL = False  # ranges always use Raft
 FULL_SIZE = bool(os.environ.get("QUORATE_FULL_SIZE"))
-FLAGS = ["--range-max-bytes=1000000000", "--range-split-load=0", *([] if FULL_SIZE else ["--election-timeout=500", "--heartbeat-interval=50"])]
+TIMING = [] if FULL_SIZE else ["--election-timeout=500", "--heartbeat-interval=50"]
+FLAGS = ["--range-max-bytes=1000000000", "--range-split-load=0", *TIMING]
 PUT, DELETE, LOCK = 0, 1, 5
 
 
 def engine_bytes(node):
     total = 0
-    for path in (node.data_dir / "engine").glob("*.sst"):
+    for path in (*node.data_dir.glob("engine/*.sst"), *node.data_dir.glob("engine/*.blob")):
         with contextlib.suppress(FileNotFoundError):
             total += path.stat().st_size
     return total
@@ -85,6 +87,40 @@ def test_defragment_frees_the_space_of_all_services(tmp_path):
         etcd.compact(etcd.delete(b"k").header.revision)
         link.ask(2, text("/k") + bytes(4), "")
         wait_for(lambda: defragment(node) or engine_bytes(node) < 500_000, 60, "the space")
+
+
+def test_large_values_go_to_blob_files_and_their_space_returns(tmp_path):
+    with Cluster(tmp_path / "c", 1) as cluster:
+        cluster.start()
+        node = cluster.nodes[0]
+        etcd, kept = Client(node.endpoint), os.urandom(10_000)
+
+        def has_blob_files():  # they need the cluster version, which rises soon after the start
+            etcd.put(b"deleted", os.urandom(900_000))
+            etcd.put(b"kept", kept)
+            defragment(node)
+            return any(node.data_dir.glob("engine/*.blob"))
+
+        wait_for(has_blob_files, 60, "a blob file")
+        etcd.compact(etcd.delete(b"deleted").header.revision)
+        wait_for(lambda: defragment(node) or engine_bytes(node) < 100_000, 60, "the space")
+        node.kill()
+        cluster.start()
+        assert Client(node.endpoint).range(b"kept").kvs[0].value == kept
+
+
+@needs_root
+def test_blob_files_are_reclaimed_on_a_full_disk(tmp_path):
+    with small_disks(tmp_path, [64]) as disks, Cluster(tmp_path / "c", 1, TIMING, data_dirs=disks) as cluster:
+        cluster.start()
+        node = cluster.nodes[0]
+        etcd = Client(node.endpoint)
+        with pytest.raises(grpc.RpcError, match="space"):
+            for written in itertools.count():
+                etcd.put(b"%d.%d" % (written % 4, written), os.urandom(50_000))
+        etcd.compact(etcd.delete(b"1", range_end=b"4").header.revision)  # each file keeps some values
+        wait_for(lambda: engine_bytes(node) < written * 50_000 * 0.7, 120, "the space")
+        assert node.alive
 
 
 def test_a_backlog_of_expired_keys_is_visible_and_is_erased_without_pauses(tmp_path):

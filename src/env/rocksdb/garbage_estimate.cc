@@ -3,10 +3,14 @@
 #include <cstdlib>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include <rocksdb/table_properties.h>
+#include <rocksdb/utilities/debug.h>
 
 #include "base/hash.h"
+#include "codec/reader.h"
+#include "env/rocksdb/blob_files.h"
 
 namespace quorate::env {
 namespace {
@@ -14,6 +18,8 @@ namespace {
 /// The name of a sample's property is this prefix and the record's key. Its value is a hash of the record's value, a
 /// space, and the uncompressed bytes that the sample stands for.
 constexpr std::string_view kSamplePrefix = "quorate.sample.";
+/// The same for a value in a blob file, but with a hash of the reference to it, and with bytes on disk.
+constexpr std::string_view kBlobSamplePrefix = "quorate.blob-sample.";
 constexpr std::size_t kMaxSampledKeyBytes = 16U << 10;  // properties stay in memory
 constexpr std::uint64_t kMaxProbes = 128;
 
@@ -23,14 +29,43 @@ std::string fingerprint_of(const rocksdb::Slice& value) {
   return std::to_string(hasher.value()) + " ";
 }
 
+/// A reference to a blob is a type, a file number, an offset and the size (RocksDB's db/blob/blob_index.h).
+std::uint64_t blob_size_of(const rocksdb::Slice& reference) {
+  codec::Reader reader(reference.ToStringView());
+  static_cast<void>(reader.u8());
+  static_cast<void>(reader.varint());
+  static_cast<void>(reader.varint());
+  return reader.varint();
+}
+
+/// True if the record of the sample with this name and value has been erased or replaced.
+bool is_garbage(rocksdb::DB& db, std::string_view name, std::string_view sample) {
+  const bool is_blob = name.starts_with(kBlobSamplePrefix);
+  const rocksdb::Slice key = name.substr((is_blob ? kBlobSamplePrefix : kSamplePrefix).size());
+  rocksdb::ReadOptions options;
+  options.fill_cache = false;
+  std::string value;
+  if (const rocksdb::Status found = db.Get(options, key, &value); !found.ok()) {
+    return found.IsNotFound();
+  }
+  // This call returns the reference instead of the value. It cannot replace Get(), as it may miss an erased range.
+  std::vector<rocksdb::KeyVersion> newest;
+  if (is_blob && rocksdb::GetAllKeyVersions(&db, key, key, 1, &newest).ok() && !newest.empty()) {
+    value = newest.front().value;
+  }
+  return !sample.starts_with(fingerprint_of(value));
+}
+
 struct RecordSampler final : rocksdb::TablePropertiesCollector {
-  explicit RecordSampler(std::uint64_t stride) : stride_bytes(stride), bytes(stride / 2) {}
+  explicit RecordSampler(std::uint64_t stride) : stride_bytes(stride) {}
 
   rocksdb::Status AddUserKey(const rocksdb::Slice& key, const rocksdb::Slice& value, rocksdb::EntryType type,
                              rocksdb::SequenceNumber, std::uint64_t) override {
-    bytes += key.size() + value.size();
-    if (bytes >= stride_bytes && type == rocksdb::kEntryPut && key.size() <= kMaxSampledKeyBytes) {
-      samples[std::string(kSamplePrefix) + key.ToString()] =
+    const bool is_blob = type == rocksdb::kEntryBlobIndex;
+    std::uint64_t& bytes = is_blob ? blob_bytes : table_bytes;
+    bytes += key.size() + (is_blob ? blob_size_of(value) : value.size());
+    if (bytes >= stride_bytes && (is_blob || type == rocksdb::kEntryPut) && key.size() <= kMaxSampledKeyBytes) {
+      samples[std::string(is_blob ? kBlobSamplePrefix : kSamplePrefix) + key.ToString()] =
           fingerprint_of(value) + std::to_string(bytes - bytes % stride_bytes);
       bytes %= stride_bytes;
     }
@@ -44,7 +79,8 @@ struct RecordSampler final : rocksdb::TablePropertiesCollector {
   const char* Name() const override { return "RecordSampler"; }
 
   const std::uint64_t stride_bytes;
-  std::uint64_t bytes;
+  std::uint64_t table_bytes = stride_bytes / 2;
+  std::uint64_t blob_bytes = stride_bytes / 2;
   rocksdb::UserCollectedProperties samples;
 };
 
@@ -67,25 +103,21 @@ void sample_records(rocksdb::Options& options, std::uint64_t stride_bytes) {
 
 std::uint64_t estimate_garbage_bytes(rocksdb::DB& db, std::uint64_t before_unix_s) {
   rocksdb::TablePropertiesCollection files;
-  std::uint64_t all_bytes = 0;
-  if (!db.GetPropertiesOfAllTables(&files).ok() || !db.GetIntProperty("rocksdb.live-sst-files-size", &all_bytes)) {
+  if (!db.GetPropertiesOfAllTables(&files).ok()) {
     return 0;
   }
-  rocksdb::ReadOptions options;
-  options.fill_cache = false;
-  const std::uint64_t probe_bytes = all_bytes / kMaxProbes + 1;
+  const std::uint64_t probe_bytes = live_file_bytes(db) / kMaxProbes + 1;
   std::uint64_t garbage_bytes = 0;
   std::uint64_t bytes = 0;  // on disk, since the last probe
   for (const auto& [path, file] : files) {
     for (const auto& [name, sample] : file->user_collected_properties) {
-      if (name.starts_with(kSamplePrefix) && file->file_creation_time < before_unix_s) {
-        const std::uint64_t raw_bytes = std::strtoull(sample.c_str() + (sample.find(' ') + 1), nullptr, 10);
-        bytes += raw_bytes * file->data_size / (file->raw_key_size + file->raw_value_size + 1);
+      const bool is_blob = name.starts_with(kBlobSamplePrefix);
+      if ((is_blob || name.starts_with(kSamplePrefix)) && file->file_creation_time < before_unix_s) {
+        const std::uint64_t weight = std::strtoull(sample.c_str() + (sample.find(' ') + 1), nullptr, 10);
+        bytes += is_blob ? weight : weight * file->data_size / (file->raw_key_size + file->raw_value_size + 1);
       }
       if (bytes >= probe_bytes) {
-        std::string value;
-        const rocksdb::Status found = db.Get(options, name.substr(kSamplePrefix.size()), &value);
-        garbage_bytes += found.IsNotFound() || (found.ok() && !sample.starts_with(fingerprint_of(value))) ? bytes : 0;
+        garbage_bytes += is_garbage(db, name, sample) ? bytes : 0;
         bytes = 0;
       }
     }

@@ -2,7 +2,8 @@
 // Estimates the disk space of erased and replaced records (docs/internals/decisions/space-returns.md).
 //
 // Each table file has a sample of its records among its properties. A sampled record is garbage if a lookup of its key
-// no longer returns its value. Used in this folder only.
+// no longer returns its value. A record that refers to a blob file counts with the size of its blob. Used in this
+// folder only.
 
 #include <cstdint>
 

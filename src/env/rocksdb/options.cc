@@ -10,6 +10,7 @@
 #include <rocksdb/table.h>
 #include <rocksdb/version.h>
 
+#include "env/rocksdb/blob_files.h"
 #include "env/rocksdb/cursors.h"
 #include "env/rocksdb/garbage_estimate.h"
 
@@ -66,8 +67,16 @@ rocksdb::Options make_rocksdb_options(const EngineOptions& options) {
   out.bytes_per_sync = 1U << 20;  // write-back in small steps, because WAL syncs use the same disk
   out.compression = light_compression();
   out.optimize_filters_for_hits = true;  // nearly all lookups are for existing keys
-  out.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table_options(options)));
+  const rocksdb::BlockBasedTableOptions table = table_options(options);
+  out.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
   sample_records(out, options.memtable_bytes / 64 + 1);
+
+  // The store enables blob files once the cluster version allows them, and collects their garbage itself.
+  out.min_blob_size = 2U << 10;  // smaller values compress much better together with their neighbors
+  out.blob_file_size = options.memtable_bytes;
+  out.blob_compression_type = out.compression;
+  out.blob_cache = table.block_cache;
+  out.advise_random_on_open = options.has_scattered_writes;  // scans of blob files need the kernel's readahead
 
   out.info_log_level = rocksdb::WARN_LEVEL;
   out.keep_log_file_num = 2;
@@ -92,13 +101,14 @@ Result<std::unique_ptr<rocksdb::DB>> open_database(const rocksdb::Options& optio
 #else
   rocksdb::DB* db = nullptr;
 #endif
-  const rocksdb::Status status = access == DatabaseAccess::read_only
+  const rocksdb::Status opened = access == DatabaseAccess::read_only
                                      ? rocksdb::DB::OpenForReadOnly(options, directory, &db)
                                      : rocksdb::DB::Open(options, directory, &db);
-  if (!status.ok()) {
+  std::unique_ptr<rocksdb::DB> owned(std::move(db));
+  if (const rocksdb::Status status = opened.ok() ? check_blob_file_sizes(*owned) : opened; !status.ok()) {
     return std::unexpected(engine_error("open", status));
   }
-  return std::unique_ptr<rocksdb::DB>(std::move(db));
+  return owned;
 }
 
 }  // namespace quorate::env

@@ -39,7 +39,7 @@ class GuardedFileSystem final : public rocksdb::FileSystemWrapper {
                                     std::unique_ptr<rocksdb::FSWritableFile>* file,
                                     rocksdb::IODebugContext* debug) override {
     rocksdb::IOStatus status = FileSystemWrapper::NewWritableFile(path, options, file, debug);
-    if (status.ok() && path.ends_with(".sst")) {
+    if (status.ok() && (path.ends_with(".sst") || path.ends_with(".blob"))) {
       *file = std::make_unique<GuardedFile>(std::move(*file), path, min_free_bytes_);
     }
     return status;

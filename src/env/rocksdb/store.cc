@@ -27,6 +27,7 @@
 #include "base/assert.h"
 #include "env/merge_erasures.h"
 #include "env/posix/worker_thread.h"
+#include "env/rocksdb/blob_files.h"
 #include "env/rocksdb/compaction_rate_limit.h"
 #include "env/rocksdb/cursors.h"
 #include "env/rocksdb/garbage_estimate.h"
@@ -47,7 +48,11 @@ constexpr std::size_t kKeysOfAPrefetch = 16;
 /// After each range deletion, the next read re-sorts all range tombstones of the memtable. To bound that cost, the
 /// memtable is flushed after this many range deletions.
 constexpr std::size_t kMaxErasedRanges = 256;
-constexpr std::size_t kMaxKeptBatchBytes = 4U << 20;
+constexpr std::size_t kMaxKeptBatchBytes = 8U << 20;
+/// Earlier versions can read blob files, but would not count, verify or reclaim them.
+constexpr Version kFirstVersionWithBlobFiles = 4;
+/// With ample space, this share of the store may be garbage in blob files. So freeing a byte rewrites at most one.
+constexpr double kMaxBlobGarbageShare = 0.5;
 /// reclaim_space() may rewrite the whole store, so it runs for at most one part in this many of the time.
 constexpr int kReclaimPeriod = 5;
 constexpr std::size_t kMaxDefragmentations = 16;
@@ -83,9 +88,7 @@ class Watcher final : public rocksdb::EventListener {
     if (db->GetProperty("rocksdb.num-files-at-level0", &text)) {
       level0_files_ = std::atoi(text.c_str());
     }
-    if (db->GetIntProperty("rocksdb.live-sst-files-size", &value)) {
-      file_bytes_ = value;
-    }
+    file_bytes_ = live_file_bytes(*db);
   }
   [[nodiscard]] bool stalled(int max_files) const {
     return sealed_ >= kBackpressureMemtables || level0_files_ >= max_files;
@@ -118,10 +121,24 @@ Status make_directory(const std::string& directory) {
   return {};
 }
 
+/// The names of the live table files and blob files. Each begins with a slash.
+std::vector<std::string> live_file_names(rocksdb::DB& db) {
+  const rocksdb::ColumnFamilyMetaData files = live_files(db);
+  std::vector<std::string> names;
+  for (const rocksdb::LevelMetaData& level : files.levels) {
+    std::ranges::transform(level.files, std::back_inserter(names), &rocksdb::SstFileMetaData::name);
+  }
+  std::ranges::transform(files.blob_files, std::back_inserter(names), &rocksdb::BlobMetaData::blob_file_name);
+  return names;
+}
+
 /// Reads the whole file and verifies its checksums.
-rocksdb::Status verify_file(const rocksdb::DB& db, const rocksdb::LiveFileMetaData& file) {
+rocksdb::Status verify_file(const rocksdb::DB& db, const std::string& name) {
+  if (name.ends_with(".blob")) {
+    return verify_blob_file(*db.GetEnv(), db.GetName() + name);
+  }
   rocksdb::SstFileReader reader(db.GetOptions());
-  const rocksdb::Status opened = reader.Open(file.db_path + file.name);
+  const rocksdb::Status opened = reader.Open(db.GetName() + name);
   return opened.ok() ? reader.VerifyChecksum(rocksdb::ReadOptions()) : opened;
 }
 
@@ -210,6 +227,10 @@ class RocksDbStore final : public RecordStore {
     verifier_ = std::make_unique<posix::WorkerThread>("engine-verify");
     compactor_ = std::make_unique<posix::WorkerThread>("engine-compact");
     min_garbage_bytes_ = options.memtable_bytes / 8;
+    wants_blob_files_ = !options.has_scattered_writes;
+    if (wants_blob_files_ && !live_files(*db_).blob_files.empty()) {
+      enable_blob_files();  // the cluster version never decreases
+    }
     return {};
   }
 
@@ -251,7 +272,9 @@ class RocksDbStore final : public RecordStore {
   [[nodiscard]] Result<RecordPage> read_records(std::span<const Buffer> keys) const;
   [[nodiscard]] posix::WorkerThread& next_client_reader();
   [[nodiscard]] Status verify_files() const;
+  void enable_blob_files();
   [[nodiscard]] Status compact_all();
+  [[nodiscard]] Status compact_blob_files(std::uint64_t max_garbage_bytes, double max_garbage_share = 0);
 
   const EngineHooks hooks_;
   rocksdb::WriteOptions write_options_;
@@ -275,10 +298,12 @@ class RocksDbStore final : public RecordStore {
   std::unique_ptr<posix::WorkerThread> verifier_;
   std::unique_ptr<posix::WorkerThread> compactor_;
   std::deque<std::function<void(const Status&)>> defragmentations_;
+  bool wants_blob_files_ = false;  ///< true until they are enabled
   std::uint64_t min_garbage_bytes_ = 0;
-  std::uint64_t checked_unix_s_ = 0;     ///< when reclaim_space() last looked for garbage
-  int idle_checks_ = 0;                  ///< how often it has done so since the last write
-  std::atomic<bool> has_erased_ = true;  ///< records may have been erased since the last compact_all()
+  FreeSpace free_space_ = FreeSpace::ample;  ///< at the last call of reclaim_space()
+  std::uint64_t checked_unix_s_ = 0;         ///< when reclaim_space() last looked for garbage
+  int idle_checks_ = 0;                      ///< how often it has done so since the last write
+  std::atomic<bool> has_erased_ = true;      ///< records may have been erased since the last compact_all()
   std::atomic<bool> is_compacting_ = false;
   std::atomic<std::chrono::steady_clock::time_point> next_compaction_{};
   std::atomic<bool> is_closing_ = false;  ///< tells the verifier and the compactor to stop
@@ -484,8 +509,17 @@ Result<RecordPage> RocksDbStore::read_records(std::span<const Buffer> keys) cons
   return page;
 }
 
+void RocksDbStore::enable_blob_files() {
+  wants_blob_files_ = false;
+  // After a failure, large values just stay in table files.
+  flusher_->add([this] { static_cast<void>(db_->SetOptions({{"enable_blob_files", "true"}})); });
+}
+
 Status RocksDbStore::write(RecordBatch batch) {
   using Kind = RecordBatch::Op::Kind;
+  if (wants_blob_files_ && hooks_.cluster_version() >= kFirstVersionWithBlobFiles) {
+    enable_blob_files();
+  }
   batch = merge_erasures(std::move(batch));
   rocksdb::WriteBatch& out = write_batch_;
   out.Clear();
@@ -572,8 +606,20 @@ Status RocksDbStore::compact_all() {
   return result;
 }
 
+Status RocksDbStore::compact_blob_files(std::uint64_t max_garbage_bytes, double max_garbage_share) {
+  const rocksdb::Status status = collect_blob_garbage(*db_, max_garbage_bytes, max_garbage_share, is_closing_);
+  if (!status.ok()) {
+    has_erased_ = true;
+    return std::unexpected(engine_error("compact", status));
+  }
+  return {};
+}
+
 void RocksDbStore::reclaim_space(FreeSpace free) {
   constexpr int kMaxIdleChecks = 8;  // by then the last write is in a file that is old enough
+  if (std::exchange(free_space_, free) < free) {
+    idle_checks_ = 0;  // garbage that was tolerated so far may be worth freeing now
+  }
   const bool is_due = free != FreeSpace::ample && has_erased_;
   if (is_compacting_ || (free != FreeSpace::critical && std::chrono::steady_clock::now() < next_compaction_.load()) ||
       (!is_due && idle_checks_ >= kMaxIdleChecks)) {
@@ -583,13 +629,21 @@ void RocksDbStore::reclaim_space(FreeSpace free) {
   is_compacting_ = true;
   // Files that are newer than the last check do not count: under load, RocksDB soon compacts them by itself.
   const std::uint64_t before = std::exchange(checked_unix_s_, static_cast<std::uint64_t>(std::time(nullptr)));
-  const std::uint64_t limit = min_garbage_bytes_ + (free == FreeSpace::ample ? watcher_->file_bytes() / 4 : 0);
-  compactor_->add([this, is_due, before, limit] {
+  compactor_->add([this, free, is_due, before] {
     const auto began = std::chrono::steady_clock::now();
+    // Blob files weigh less, because compact_all() does not rewrite them. It only reveals their garbage.
+    const rocksdb::ColumnFamilyMetaData files = live_files(*db_);
+    const std::uint64_t limit =
+        min_garbage_bytes_ + (free == FreeSpace::ample ? files.size / 4 + files.blob_file_size / 8 : 0);
     if (is_due || estimate_garbage_bytes(*db_, before) > limit) {
       static_cast<void>(compact_all());  // a later call tries again
     }
+    if (free != FreeSpace::ample) {
+      static_cast<void>(compact_blob_files(min_garbage_bytes_));
+    }
     next_compaction_ = began + kReclaimPeriod * (std::chrono::steady_clock::now() - began);
+    // No pause follows this work, because it must keep up with the writes.
+    static_cast<void>(compact_blob_files(min_garbage_bytes_, kMaxBlobGarbageShare));
     is_compacting_ = false;
   });
 }
@@ -606,7 +660,9 @@ void RocksDbStore::defragment(std::function<void(const Status&)> done) {
     for (int i = 0; i < 10 && has_erased_.exchange(false); ++i) {
       std::this_thread::sleep_for(std::chrono::milliseconds(200));
     }
-    hooks_.post([this, alive, status = compact_all()] {
+    const Status tables = compact_all();
+    const Status blobs = compact_blob_files(0);
+    hooks_.post([this, alive, status = tables ? blobs : tables] {
       if (*alive) {
         defragmentations_.front()(status);
         defragmentations_.pop_front();
@@ -647,12 +703,10 @@ void RocksDbStore::verify(Callback<Status> done) {
 /// Verifies the files one at a time, with pauses to limit the disk load. Errors in a file that no longer exists are
 /// ignored: a compaction made the file obsolete in the meantime, and its gradual truncation looks like corruption.
 Status RocksDbStore::verify_files() const {
-  std::vector<rocksdb::LiveFileMetaData> files;
-  db_->GetLiveFilesMetaData(&files);
-  for (const rocksdb::LiveFileMetaData& file : files) {
-    const rocksdb::Status status = verify_file(*db_, file);
-    if (status.IsCorruption() && !db_->GetEnv()->FileExists(file.db_path + file.name).IsNotFound()) {
-      return std::unexpected(engine_error(("verify its file " + file.name).c_str(), status));
+  for (const std::string& name : live_file_names(*db_)) {
+    const rocksdb::Status status = verify_file(*db_, name);
+    if (status.IsCorruption() && !db_->GetEnv()->FileExists(db_->GetName() + name).IsNotFound()) {
+      return std::unexpected(engine_error(("verify its file " + name).c_str(), status));
     }
     for (auto waited = kPauseSlice; waited <= kPauseBetweenFiles && !is_closing_; waited += kPauseSlice) {
       std::this_thread::sleep_for(kPauseSlice);
@@ -681,12 +735,9 @@ Status check_rocksdb_files(const std::string& directory) {
   settings.info_log = std::make_shared<NoLog>();
   const Result<std::unique_ptr<rocksdb::DB>> opened = open_database(settings, directory, DatabaseAccess::read_only);
   QUORATE_TRY(opened);
-  rocksdb::DB* const db = opened->get();
-  std::vector<rocksdb::LiveFileMetaData> files;
-  db->GetLiveFilesMetaData(&files);
-  for (const rocksdb::LiveFileMetaData& file : files) {
-    if (const rocksdb::Status status = verify_file(*db, file); !status.ok()) {
-      return std::unexpected(engine_error(("verify its file " + file.name).c_str(), status));
+  for (const std::string& name : live_file_names(**opened)) {
+    if (const rocksdb::Status status = verify_file(**opened, name); !status.ok()) {
+      return std::unexpected(engine_error(("verify its file " + name).c_str(), status));
     }
   }
   return {};

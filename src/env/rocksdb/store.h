@@ -15,6 +15,7 @@
 #include <string>
 
 #include "base/result.h"
+#include "base/version.h"
 #include "env/record_store.h"
 
 namespace quorate::env {
@@ -24,7 +25,7 @@ struct EngineOptions {
   std::size_t block_cache_bytes = 256U << 20;
   int background_jobs = 2;
   /// Set if many writes arrive in random key order. Compactions are then larger, which increases write amplification
-  /// under light load.
+  /// under light load. Large values stay in the table files, which keep them in key order for scans.
   bool has_scattered_writes = false;
   bool guards_space = false;  ///< compactions leave room for flushes; see space_guard.h
   /// For tests: closing the store loses everything that was not flushed, like a crash.
@@ -37,6 +38,9 @@ struct EngineHooks {
   std::function<void(std::function<void()>)> post;
   /// Called on the loop when the engine cannot continue: it found damage, or a background write failed.
   std::function<void(const Error&)> failed;
+  /// Returns the cluster version, or 0 while it is unknown. It decides whether blob files may be written. Called on the
+  /// loop.
+  std::function<Version()> cluster_version = [] { return Version{0}; };
 };
 
 /// Opens or creates the engine in `directory`, whose parent must exist. Blocking.

@@ -2,6 +2,7 @@
 
 #include "env/rocksdb/store.h"
 
+#include <algorithm>
 #include <condition_variable>
 #include <cstdlib>
 #include <deque>
@@ -9,6 +10,8 @@
 #include <fstream>
 #include <iterator>
 #include <mutex>
+#include <random>
+#include <set>
 
 #include <gtest/gtest.h>
 
@@ -27,7 +30,8 @@ class Posted {
                   work_.push_back(std::move(work));
                   arrived_.notify_one();
                 },
-            .failed = [this](const Error& error) { failure = error; }};
+            .failed = [this](const Error& error) { failure = error; },
+            .cluster_version = [this] { return cluster_version; }};
   }
   void run_one() {
     std::unique_lock lock(mutex_);
@@ -44,6 +48,7 @@ class Posted {
     work_.clear();
   }
   std::optional<Error> failure;
+  Version cluster_version = kNewestVersion;
 
  private:
   std::mutex mutex_;
@@ -123,7 +128,8 @@ class RocksDbSelection : public ::testing::Test {
 
   TemporaryDirectory directory_;
   Posted posted_;
-  std::unique_ptr<RecordStore> store_ = open_rocksdb_store(directory_.path + "/engine", {}, posted_.hooks()).value();
+  std::unique_ptr<RecordStore> store_ =
+      open_rocksdb_store(directory_.path + "/engine", {.has_scattered_writes = true}, posted_.hooks()).value();
 };
 
 TEST_F(RocksDbSelection, StopsOnTheLoopWhereTheCacheEnds) {
@@ -317,6 +323,189 @@ TEST(RocksDbStore, AnOrderlyCloseKeepsEverything) {
     }
     EXPECT_FALSE((*store)->stalled());
   }
+}
+
+/// Incompressible values of 4 KiB under ascending keys, and a meta record in each batch, as in etcd's store.
+class RocksDbLargeValues : public ::testing::Test {
+ protected:
+  static constexpr std::uint64_t kValueBytes = 4096;
+
+  static std::string key_of(unsigned number) { return "revision" + std::to_string(10000 + number); }
+  static std::string value_of(unsigned number) {
+    std::minstd_rand random(number + 1);
+    std::string value(kValueBytes, '\0');
+    std::ranges::generate(value, [&] { return static_cast<char>(random() >> 8); });
+    return value;
+  }
+  Result<std::unique_ptr<RecordStore>> open() {
+    return open_rocksdb_store(directory_.path, {.memtable_bytes = 256U << 10}, posted_.hooks());
+  }
+  bool run_until(const std::function<bool()>& is_done) {
+    for (int waits = 0; waits < 1200 && !is_done(); ++waits) {
+      posted_.run_one();
+    }
+    return is_done();
+  }
+  void write_and_flush(RecordBatch batch) {
+    batch.put(Buffer::copy_of("meta"), {});
+    ASSERT_TRUE(store_->write(std::move(batch)).has_value());
+    Verified flushed;
+    store_->flush(Callback<Status>::to<&Verified::on_done>(&flushed));
+    ASSERT_TRUE(run_until([&] { return flushed.status.has_value(); }));
+  }
+  void append(unsigned flushes, unsigned values_per_flush) {
+    for (unsigned flush = 0; flush < flushes; ++flush) {
+      RecordBatch batch;
+      for (unsigned i = 0; i < values_per_flush; ++i, ++count_) {
+        batch.put(Buffer::adopt(key_of(count_)), Buffer::adopt(value_of(count_)));
+      }
+      write_and_flush(std::move(batch));
+    }
+  }
+  /// Calls `change` for each key whose number ends in a digit below `tenths`.
+  void change_tenths(unsigned tenths, const std::function<void(RecordBatch&, Buffer)>& change) {
+    RecordBatch batch;
+    for (unsigned number = 0; number < count_; ++number) {
+      if (number % 10 < tenths) {
+        change(batch, Buffer::adopt(key_of(number)));
+      }
+    }
+    write_and_flush(std::move(batch));
+  }
+  void expect_values_beyond_tenths(unsigned tenths) {
+    for (unsigned number = 0; number < count_; ++number) {
+      const std::optional<Buffer> value = store_->get_blocking(key_of(number)).value();
+      ASSERT_EQ(value && value->view() == value_of(number), number % 10 >= tenths) << number;
+    }
+  }
+  void defragment() {
+    std::optional<Status> result;
+    store_->defragment([&](const Status& status) { result = status; });
+    ASSERT_TRUE(run_until([&] { return result.has_value(); }));
+    EXPECT_TRUE(result->has_value()) << result->error().text;
+  }
+  bool reclaims_until(FreeSpace free, const std::function<bool()>& is_done) {
+    return run_until([&] {
+      EXPECT_TRUE(store_->write({}).has_value());  // an idle store soon stops looking for garbage
+      store_->reclaim_space(free);
+      return is_done();
+    });
+  }
+  [[nodiscard]] std::set<std::filesystem::path> blob_files() const {
+    std::set<std::filesystem::path> paths;
+    for (const auto& entry : std::filesystem::directory_iterator(directory_.path)) {
+      if (entry.path().extension() == ".blob") {
+        paths.insert(entry.path());
+      }
+    }
+    return paths;
+  }
+  [[nodiscard]] std::uint64_t percent_stored() const { return 100 * store_->size_bytes() / (count_ * kValueBytes); }
+
+  TemporaryDirectory directory_;
+  Posted posted_;
+  std::unique_ptr<RecordStore> store_ = open().value();
+  unsigned count_ = 0;
+};
+
+TEST_F(RocksDbLargeValues, AreWrittenOnceAndCounted) {
+  append(3, 40);
+  const std::set<std::filesystem::path> first_files = blob_files();
+  append(9, 40);
+  defragment();
+  EXPECT_EQ(blob_files().size(), 12U);
+  EXPECT_TRUE(std::ranges::includes(blob_files(), first_files));
+  EXPECT_GE(percent_stored(), 100U);
+  EXPECT_LE(percent_stored(), 105U);
+}
+
+TEST_F(RocksDbLargeValues, StayInTablesWhileADowngradeIsPossible) {
+  posted_.cluster_version = 3;
+  append(1, 10);
+  EXPECT_EQ(blob_files().size(), 0U);
+  posted_.cluster_version = 4;
+  append(1, 10);
+  EXPECT_EQ(blob_files().size(), 1U);
+
+  store_.reset();
+  posted_.cluster_version = 0;  // unknown after a restart
+  store_ = open().value();
+  append(1, 10);
+  EXPECT_EQ(blob_files().size(), 2U);
+  expect_values_beyond_tenths(0);
+}
+
+TEST_F(RocksDbLargeValues, AreNotReadFromTheDiskOnTheLoop) {
+  append(1, 3);
+  ASSERT_TRUE(store_->get_blocking(key_of(0)).has_value());  // caches this value, and the references to the others
+  const auto cursor = store_->select({{{key_of(0), "z"}}});
+  ASSERT_TRUE(cursor->is_cached());
+  cursor->next();
+  EXPECT_FALSE(cursor->is_cached());
+  ASSERT_TRUE(cursor->valid());
+  EXPECT_EQ(cursor->value(), value_of(1));
+
+  CompletionRecorder reported;
+  const auto ready = Callback<>::to<&CompletionRecorder::on_ready>(&reported);
+  ASSERT_EQ(store_->get(key_of(2), ready).state, Lookup::State::pending);
+  ASSERT_TRUE(run_until([&] { return reported.ready == 1; }));
+  EXPECT_EQ(store_->get(key_of(2), ready).value.view(), value_of(2));
+}
+
+TEST_F(RocksDbLargeValues, ReturnTheirSpaceWhenReplacedOrInAnErasedRange) {
+  append(12, 40);
+  defragment();
+  change_tenths(9, [](RecordBatch& batch, Buffer key) { batch.put(std::move(key), Buffer::copy_of("short")); });
+  EXPECT_TRUE(reclaims_until(FreeSpace::ample, [&] { return percent_stored() <= 30; }));
+  expect_values_beyond_tenths(9);
+
+  RecordBatch batch;
+  batch.erase_range(Buffer::copy_of("r"), Buffer::copy_of("s"));
+  write_and_flush(std::move(batch));
+  EXPECT_TRUE(reclaims_until(FreeSpace::ample, [&] { return blob_files().empty(); }));
+}
+
+TEST_F(RocksDbLargeValues, ALittleGarbageIsFreedOnRequestOrWhenSpaceIsLow) {
+  append(12, 40);
+  change_tenths(1, &RecordBatch::erase);
+  defragment();
+  EXPECT_LE(percent_stored(), 95U);
+  change_tenths(2, &RecordBatch::erase);
+  EXPECT_TRUE(reclaims_until(FreeSpace::low, [&] { return percent_stored() <= 85; }));
+  expect_values_beyond_tenths(2);
+}
+
+TEST_F(RocksDbLargeValues, ManySmallFilesAreMerged) {
+  append(80, 1);
+  EXPECT_TRUE(reclaims_until(FreeSpace::ample, [&] { return blob_files().size() <= 72; }));
+  expect_values_beyond_tenths(0);
+}
+
+TEST_F(RocksDbLargeValues, DamageIsFound) {
+  append(1, 3);
+  const std::filesystem::path path = *blob_files().begin();
+  const auto flip = [&](std::streamoff offset) {
+    std::fstream file(path, std::ios::in | std::ios::out | std::ios::binary);
+    const int byte = file.seekg(offset).get();
+    file.seekp(offset).put(static_cast<char>(byte ^ 1));
+  };
+  const auto is_corrupt = [](const auto& result) { return !result && result.error().code == ErrorCode::corrupt; };
+  flip(6000);
+  EXPECT_TRUE(is_corrupt(store_->get_blocking(key_of(1))));
+  EXPECT_TRUE(is_corrupt(read_page(*store_->scan("a", "z"), SIZE_MAX)));
+  flip(6000);
+
+  store_.reset();
+  for (const int offset : {0, 36, 6000, static_cast<int>(std::filesystem::file_size(path)) - 9}) {
+    EXPECT_TRUE(check_rocksdb_files(directory_.path).has_value());
+    flip(offset);
+    EXPECT_TRUE(is_corrupt(check_rocksdb_files(directory_.path))) << offset;
+    flip(offset);
+  }
+  std::filesystem::resize_file(path, 6000);
+  EXPECT_TRUE(is_corrupt(open()));
+  std::filesystem::remove(path);
+  EXPECT_TRUE(is_corrupt(open()));
 }
 
 }  // namespace
