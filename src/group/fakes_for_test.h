@@ -367,7 +367,7 @@ class FakeHost : public ReplicaOwner {
   FakeLog log_{events_};
   FakeMesh mesh_{events_};
   FakeRecords records_{events_};
-  TransferPacer pacer_{loop_, 0};
+  TransferPacer pacer_{loop_, {}, 0};
   HostContext node_{loop_, loop_, entropy_, traces_, log_, records_, pacer_, *this};
   std::string fatal_;
   bool pushes_back_ = false;

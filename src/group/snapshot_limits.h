@@ -1,5 +1,5 @@
 #pragma once
-// The host's configurable limits for snapshot transfers. The bandwidth limit is in transfer_pacer.h.
+// The host's configurable limits for snapshot transfers, and for their pacing.
 
 #include <cstddef>
 #include <cstdint>
@@ -7,6 +7,13 @@
 #include "base/time.h"
 
 namespace quorate::group {
+
+/// See transfer_pacer.h.
+struct PacingLimits {
+  std::size_t slice_bytes = 64U << 10;
+  std::uint32_t min_bytes_per_second = 32U << 20;
+  std::uint32_t usual_lag_bytes = 1U << 20;  ///< entries this close to the end of the log are never paced
+};
 
 struct SnapshotLimits {
   std::size_t chunk_bytes = 256U << 10;                    ///< record bytes per chunk; a chunk has at least one record
@@ -16,6 +23,7 @@ struct SnapshotLimits {
   Duration report_interval = std::chrono::seconds(10);     ///< interval of progress reports in the log
   /// Maximum number of concurrent range snapshots per node, in each direction. Further ones wait.
   std::uint32_t at_once = 4;
+  PacingLimits pacing{};
 };
 
 }  // namespace quorate::group

@@ -38,7 +38,7 @@ void TransferPacer::measure_load() {
   const double write_rate = static_cast<double>(std::exchange(written_bytes_, 0)) / period.count();
   const bool was_idle = period > 3 * kLoadPeriod;  // steady requests would have ended the period sooner
   is_pacing_ = !was_idle && request_rate >= kMinPacedRequestsPerSecond && write_rate <= kMaxPacedWrittenBytesPerSecond;
-  bytes_per_second_ = kMinBytesPerSecond + kSentBytesPerWrittenByte * write_rate;
+  bytes_per_second_ = limits_.min_bytes_per_second + kSentBytesPerWrittenByte * write_rate;
 }
 
 bool TransferPacer::is_pacing() {
@@ -48,7 +48,7 @@ bool TransferPacer::is_pacing() {
 
 std::size_t TransferPacer::slice_bytes(Instant resume_at) const {
   const std::chrono::duration<double> late = std::clamp(clock_.now() - resume_at, Duration(), kLoadPeriod);
-  return kSliceBytes + static_cast<std::size_t>(late.count() * bytes_per_second_);
+  return limits_.slice_bytes + static_cast<std::size_t>(late.count() * bytes_per_second_);
 }
 
 Instant TransferPacer::on_slice_sent(std::size_t bytes) {

@@ -14,6 +14,7 @@
 #include "base/ids.h"
 #include "base/time.h"
 #include "env/clock.h"
+#include "group/snapshot_limits.h"
 
 namespace quorate::group {
 
@@ -29,13 +30,14 @@ class TransferOwner {
 
 class TransferPacer {
  public:
-  static constexpr std::size_t kSliceBytes = 64U << 10;
-  static constexpr double kMinBytesPerSecond = 32U << 20;
   static constexpr Duration kMaxPause = std::chrono::milliseconds(20);
 
   /// `snapshot_bytes_per_second`: the configured rate of snapshots; 0 if there is none.
-  TransferPacer(const env::Clock& clock, std::uint64_t snapshot_bytes_per_second)
-      : clock_(clock), snapshot_bytes_per_second_(snapshot_bytes_per_second), period_began_(clock.now()) {}
+  TransferPacer(const env::Clock& clock, PacingLimits limits, std::uint64_t snapshot_bytes_per_second)
+      : clock_(clock),
+        limits_(limits),
+        snapshot_bytes_per_second_(snapshot_bytes_per_second),
+        period_began_(clock.now()) {}
 
   /// Counts a read, or a command that adds `written_bytes` to the log.
   void note_request(std::size_t written_bytes = 0);
@@ -59,6 +61,7 @@ class TransferPacer {
   void measure_load();
 
   const env::Clock& clock_;
+  const PacingLimits limits_;
   const std::uint64_t snapshot_bytes_per_second_;
   Instant next_chunk_at_{};
 
@@ -66,7 +69,7 @@ class TransferPacer {
   std::uint64_t requests_ = 0;       ///< in this period
   std::uint64_t written_bytes_ = 0;  ///< in this period
   bool is_pacing_ = false;
-  double bytes_per_second_ = kMinBytesPerSecond;
+  double bytes_per_second_ = limits_.min_bytes_per_second;
   Instant next_slice_at_{};
 };
 

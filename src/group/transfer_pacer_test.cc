@@ -37,7 +37,7 @@ class PacedTransferTest : public testing::TestWithParam<const consensus::Protoco
   Duration catch_up(bool other_follower_fails = false) {
     const LogIndex target = cluster_.state_machine(leader_, 1).applied();
     cluster_.network.cut.clear();
-    for (int i = 0; i < 10'000 && sent_bytes() < TransferPacer::kSliceBytes; ++i) {
+    for (int i = 0; i < 10'000 && sent_bytes() < PacingLimits().slice_bytes; ++i) {
       run(1ms);
     }
     if (other_follower_fails) {

@@ -204,7 +204,7 @@ HostImpl::HostImpl(HostConfig config, Environment environment, HostEvents& event
       log_(std::move(log)),
       limits_(limits_of(config_)),
       range_limits_(limits_),
-      pacer_(environment.clock, config_.snapshot_bytes_per_second),
+      pacer_(environment.clock, config_.snapshots.pacing, config_.snapshot_bytes_per_second),
       slices_(limits_.slice_time, environment.clock, environment.loop),
       sending_slots_(config_.snapshots.at_once, environment.clock, environment.loop),
       receiving_slots_(config_.snapshots.at_once, environment.clock, environment.loop),

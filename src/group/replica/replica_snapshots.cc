@@ -89,12 +89,12 @@ ReplicaImpl::LogNeeds ReplicaImpl::log_needs(const CoreStatus& status) const {
 // ---- pacing -------------------------------------------------------------------------------------------------
 
 bool ReplicaImpl::is_catch_up(LogIndex first) const {
-  constexpr std::uint64_t kUsualLagBytes = 1U << 20;
   if (first > applier_.applied()) {
     return false;
   }
   const LogIndex end = node_.log.tail_begin(group_, 0, 0);
-  return first < end && node_.log.tail_begin(group_, end.value() - first.value(), kUsualLagBytes) > first;
+  return first < end &&
+         node_.log.tail_begin(group_, end.value() - first.value(), limits_.snapshots.pacing.usual_lag_bytes) > first;
 }
 
 /// Pacing must not cause a worse delay than it prevents. So it ends long before the entries that are kept for `node`

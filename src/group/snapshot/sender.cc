@@ -178,7 +178,7 @@ void SnapshotSender::read_ahead(Session& session) {
   }
   session.is_reading = true;
   const std::size_t bytes =
-      is_paced(session) ? std::min(limits_.chunk_bytes, TransferPacer::kSliceBytes) : limits_.chunk_bytes;
+      is_paced(session) ? std::min(limits_.chunk_bytes, limits_.pacing.slice_bytes) : limits_.chunk_bytes;
   const auto done = Callback<Result<env::RecordPage>>::to<&SnapshotSender::on_page>(this, session.number);
   if (is_file(session.records)) {
     std::get<std::shared_ptr<SnapshotFile>>(session.records)->read_page(bytes, done);

@@ -54,6 +54,9 @@ NodeSettings draw_nodes(const consensus::CoreFactory& factory, Random random) {
   // stage of them.
   nodes.log_tail_entries = random.between(0, 60);
   nodes.snapshots.chunk_bytes = random.between(100, 4000);
+  if (nodes.snapshots.chunk_bytes < 500) {  // a run has too little data to be paced with the default limits
+    nodes.snapshots.pacing = {.slice_bytes = 200, .min_bytes_per_second = 100'000, .usual_lag_bytes = 500};
+  }
   nodes.snapshots.window_chunks = static_cast<std::uint32_t>(random.between(1, 6));
   nodes.snapshots.repeat_after = milliseconds(10, 60);
   nodes.snapshots.stall_timeout = milliseconds(100, 400);
