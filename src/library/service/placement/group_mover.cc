@@ -127,13 +127,15 @@ bool GroupMover::is_part_of_removal(GroupId group) const {
 }
 
 bool GroupMover::can_serve(NodeId member, const Move& move) const {
+  const group::NodeCondition* const condition = node_.host().conditions().find(member);
+  if (condition != nullptr && condition->cannot_lead()) {
+    return false;
+  }
   if (!move.reports) {
     return true;
   }
-  const group::NodeCondition* const condition = node_.host().conditions().find(member);
   const auto report = move.reports->find(member);
-  return report != move.reports->end() && report->second.is_running && report->second.applied >= move.min_applied &&
-         (condition == nullptr || !condition->cannot_lead());
+  return report != move.reports->end() && report->second.is_running && report->second.applied >= move.min_applied;
 }
 
 bool GroupMover::may_continue(GroupId group, const service::Response& response) const {
