@@ -56,7 +56,7 @@ Outbox::Attempt Outbox::attempt(const Send& message, LogIndex& missing) {
       return Attempt::finished;
     }
     const bool is_paced =
-        owner_.is_catch_up(attach.first) && node_.pacer.is_pacing() && !owner_.is_urgent(message.to, attach.first);
+        node_.pacer.is_pacing() && owner_.is_catch_up(attach.first) && !owner_.is_urgent(message.to, attach.first);
     const Attempt outcome = is_paced ? collect_paced(queue_of(message.to), attach, missing)
                                      : collect(attach, limits_.max_attached_bytes, missing);
     if (outcome != Attempt::finished) {

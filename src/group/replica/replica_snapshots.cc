@@ -10,6 +10,7 @@
 #include "base/assert.h"
 #include "base/match.h"
 #include "consensus/quorum/quorum.h"
+#include "group/conditions/condition_monitor.h"
 #include "group/range_groups.h"
 #include "group/replica/replica_impl.h"
 #include "group/state_machine/record_space.h"
@@ -110,6 +111,10 @@ bool ReplicaImpl::is_urgent(NodeId node, LogIndex first) const {
   const std::vector<MemberProgress> followers = core_->progress();
   const auto is_up_to_date = [&](NodeId voter) {
     const auto follower = std::ranges::find(followers, voter, &MemberProgress::node);
+    const NodeCondition* const condition = node_.conditions == nullptr ? nullptr : node_.conditions->find(voter);
+    if (condition != nullptr && condition->cannot_lead()) {
+      return false;  // its disk hangs or is full, so the commit index may have stopped at its match index
+    }
     return voter == self_ || (voter != node && follower != followers.end() && follower->match >= status.commit &&
                               !follower->is_in_repair && linked_since(voter));
   };

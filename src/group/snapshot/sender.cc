@@ -131,6 +131,11 @@ void SnapshotSender::on_chunk_request(NodeId from, const SnapshotChunkRequest& w
   if (session->is_read && session->held.empty()) {
     session->slot.reset();  // all chunks have arrived, and the receiver is only waiting for its disk
   }
+  if (!session->has_response) {
+    const std::chrono::duration<double> round_trip = node_.clock.now() - session->offered;
+    session->is_far = round_trip.count() * limits_.pacing.min_bytes_per_second >
+                      static_cast<double>(limits_.window_chunks * limits_.pacing.slice_bytes);
+  }
   session->has_response = true;
   session->progressed = node_.clock.now();
   session->wanted_end = std::max(session->wanted_end, want.end);
@@ -177,8 +182,9 @@ void SnapshotSender::read_ahead(Session& session) {
     return;
   }
   session.is_reading = true;
-  const std::size_t bytes =
-      is_paced(session) ? std::min(limits_.chunk_bytes, limits_.pacing.slice_bytes) : limits_.chunk_bytes;
+  const std::size_t bytes = is_paced(session) && !session.is_far
+                                ? std::min(limits_.chunk_bytes, limits_.pacing.slice_bytes)
+                                : limits_.chunk_bytes;
   const auto done = Callback<Result<env::RecordPage>>::to<&SnapshotSender::on_page>(this, session.number);
   if (is_file(session.records)) {
     std::get<std::shared_ptr<SnapshotFile>>(session.records)->read_page(bytes, done);

@@ -91,6 +91,7 @@ class SnapshotSender {
     std::uint64_t wanted_end = 0;
     std::unique_ptr<SnapshotSlots::Claim> slot;
     bool has_response = false;
+    bool is_far = false;  ///< one window of slices per round trip would be less than the paced rate
     bool is_reading = false;
     bool is_read = false;  ///< all records were read
     std::uint32_t sum = 0;
