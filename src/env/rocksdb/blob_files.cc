@@ -47,6 +47,26 @@ const rocksdb::SstFileMetaData* table_with_oldest_blob(const rocksdb::ColumnFami
   return found;
 }
 
+/// The size of the obsolete blob files that open scans still keep on disk.
+std::uint64_t pinned_blob_bytes(rocksdb::DB& db) {
+  std::uint64_t all_bytes = 0;
+  std::uint64_t live_bytes = 0;
+  db.GetIntProperty("rocksdb.total-blob-file-size", &all_bytes);
+  db.GetIntProperty("rocksdb.live-blob-file-size", &live_bytes);
+  return all_bytes - std::min(all_bytes, live_bytes);
+}
+
+/// The header has no checksum: a magic number, a version, the column family, flags, the compression and two expiries.
+bool is_blob_file_header(codec::Reader header) {
+  constexpr std::uint32_t kMagic = 0x248F37;
+  if (header.u32() != kMagic || header.u32() != 1 || header.u32() != 0 || header.u8() != 0) {
+    return false;
+  }
+  const std::uint8_t compression = header.u8();
+  return (compression == rocksdb::kNoCompression || compression == rocksdb::kLZ4Compression) && header.u64() == 0 &&
+         header.u64() == 0;
+}
+
 /// A checksum as RocksDB stores it.
 std::uint32_t masked_crc(ByteView bytes) { return std::rotr(codec::crc32c(bytes), 15) + 0xA282EAD8U; }
 
@@ -98,6 +118,9 @@ rocksdb::Status collect_blob_garbage(rocksdb::DB& db, std::uint64_t max_garbage_
     if (std::exchange(last_table, table->file_number) == table->file_number) {
       return rocksdb::Status::Busy("a table file was not rewritten", table->name);
     }
+    if (pinned_blob_bytes(db) > 2 * kBlobFilesOfAStep * full_file_bytes) {
+      return rocksdb::Status::Busy("a backup or a snapshot still reads the old files");  // more steps only take space
+    }
     options.blob_garbage_collection_age_cutoff = age_cutoff(files, kBlobFilesOfAStep * full_file_bytes);
     const rocksdb::Slice key = table->smallestkey;  // its whole range could select all files of the other levels
     status = db.CompactRange(options, &key, &key);
@@ -123,7 +146,6 @@ rocksdb::Status check_blob_file_sizes(rocksdb::DB& db) {
 
 /// The format is described in RocksDB's db/blob/blob_log_format.h.
 rocksdb::Status verify_blob_file(rocksdb::Env& env, const std::string& path) {
-  constexpr std::uint32_t kMagic = 0x248F37;
   constexpr std::uint64_t kFileHeaderBytes = 30;
   constexpr std::uint64_t kRecordHeaderBytes = 32;  // key size, value size, expiry, their checksum, the data's checksum
   constexpr std::uint64_t kFooterBytes = 32;        // ends with its checksum
@@ -143,7 +165,7 @@ rocksdb::Status verify_blob_file(rocksdb::Env& env, const std::string& path) {
     }
     return codec::Reader(bytes.ToStringView());
   };
-  bool is_intact = read(kFileHeaderBytes).u32() == kMagic;
+  bool is_intact = is_blob_file_header(read(kFileHeaderBytes));
   while (is_intact && left > kFooterBytes) {
     codec::Reader header = read(kRecordHeaderBytes);
     const ByteView fields = header.bytes(3 * sizeof(std::uint64_t));

@@ -20,6 +20,7 @@
 #include <rocksdb/db.h>
 #include <rocksdb/listener.h>
 #include <rocksdb/sst_file_reader.h>
+#include <rocksdb/version.h>
 #include <rocksdb/write_batch.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -51,8 +52,12 @@ constexpr std::size_t kMaxErasedRanges = 256;
 constexpr std::size_t kMaxKeptBatchBytes = 8U << 20;
 /// Earlier versions can read blob files, but would not count, verify or reclaim them.
 constexpr Version kFirstVersionWithBlobFiles = 4;
+/// RocksDB 9.4 to 9.7 can keep deleted blob files open, so that their space is never freed.
+constexpr bool kLeaksBlobFiles = ROCKSDB_MAJOR == 9 && ROCKSDB_MINOR >= 4 && ROCKSDB_MINOR <= 7;
 /// With ample space, this share of the store may be garbage in blob files. So freeing a byte rewrites at most one.
 constexpr double kMaxBlobGarbageShare = 0.5;
+/// Freeing garbage may rewrite all blob files. Less than this share is worth that only if writes are refused.
+constexpr double kMinBlobGarbageShare = 0.02;
 /// reclaim_space() may rewrite the whole store, so it runs for at most one part in this many of the time.
 constexpr int kReclaimPeriod = 5;
 constexpr std::size_t kMaxDefragmentations = 16;
@@ -227,7 +232,7 @@ class RocksDbStore final : public RecordStore {
     verifier_ = std::make_unique<posix::WorkerThread>("engine-verify");
     compactor_ = std::make_unique<posix::WorkerThread>("engine-compact");
     min_garbage_bytes_ = options.memtable_bytes / 8;
-    wants_blob_files_ = !options.has_scattered_writes;
+    wants_blob_files_ = !options.has_scattered_writes && !kLeaksBlobFiles;
     if (wants_blob_files_ && !live_files(*db_).blob_files.empty()) {
       enable_blob_files();  // the cluster version never decreases
     }
@@ -639,10 +644,10 @@ void RocksDbStore::reclaim_space(FreeSpace free) {
       static_cast<void>(compact_all());  // a later call tries again
     }
     if (free != FreeSpace::ample) {
-      static_cast<void>(compact_blob_files(min_garbage_bytes_));
+      static_cast<void>(compact_blob_files(min_garbage_bytes_, free == FreeSpace::low ? kMinBlobGarbageShare : 0));
     }
     next_compaction_ = began + kReclaimPeriod * (std::chrono::steady_clock::now() - began);
-    // No pause follows this work, because it must keep up with the writes.
+    // This work does not lengthen the pause, because it must keep up with the writes.
     static_cast<void>(compact_blob_files(min_garbage_bytes_, kMaxBlobGarbageShare));
     is_compacting_ = false;
   });

@@ -475,6 +475,18 @@ TEST_F(RocksDbLargeValues, ALittleGarbageIsFreedOnRequestOrWhenSpaceIsLow) {
   expect_values_beyond_tenths(2);
 }
 
+TEST_F(RocksDbLargeValues, AreNotAllCopiedWhileAScanPinsTheirFiles) {
+  append(40, 40);
+  change_tenths(1, &RecordBatch::erase);
+  auto scan = store_->scan("a", "z");
+  std::optional<Status> result;
+  store_->defragment([&](const Status& status) { result = status; });
+  ASSERT_TRUE(run_until([&] { return result.has_value(); }));
+  EXPECT_TRUE(!*result && result->error().code == ErrorCode::busy);
+  scan.reset();
+  EXPECT_TRUE(reclaims_until(FreeSpace::low, [&] { return percent_stored() <= 96; }));
+}
+
 TEST_F(RocksDbLargeValues, ManySmallFilesAreMerged) {
   append(80, 1);
   EXPECT_TRUE(reclaims_until(FreeSpace::ample, [&] { return blob_files().size() <= 72; }));
@@ -496,7 +508,7 @@ TEST_F(RocksDbLargeValues, DamageIsFound) {
   flip(6000);
 
   store_.reset();
-  for (const int offset : {0, 36, 6000, static_cast<int>(std::filesystem::file_size(path)) - 9}) {
+  for (const int offset : {0, 4, 8, 12, 13, 14, 29, 36, 6000, static_cast<int>(std::filesystem::file_size(path)) - 9}) {
     EXPECT_TRUE(check_rocksdb_files(directory_.path).has_value());
     flip(offset);
     EXPECT_TRUE(is_corrupt(check_rocksdb_files(directory_.path))) << offset;
