@@ -16,7 +16,7 @@ namespace {
 
 constexpr int kBacklogFiles = kBackpressureFiles / 3;  ///< with more files in level 0, compactions are not throttled
 constexpr std::int64_t kCompactedBytesPerSecond = 128 << 20;
-constexpr std::int64_t kFlushedBytesPerSecond = 256 << 20;
+constexpr std::int64_t kFlushedBytesPerSecond = 64 << 20;
 constexpr std::int64_t kBytesBetweenPauses = 1 << 20;
 constexpr std::int64_t kDeletedBytesPerSecond = 256 << 20;
 constexpr std::uint64_t kDeletedBytesAtOnce = 4 << 20;

@@ -54,7 +54,7 @@ class RocksDbBackground : public ::testing::Test {
 };
 
 TEST_F(RocksDbBackground, FlushesAndCompactionsPause) {
-  EXPECT_NEAR(env_.paused_us.exchange(0), 2e6 / 256, 100) << "2 MiB at 256 MiB a second";
+  EXPECT_NEAR(env_.paused_us.exchange(0), 2e6 / 64, 400) << "2 MiB at 64 MiB a second";
   ASSERT_TRUE(db_->CompactRange({}, nullptr, nullptr).ok());
   EXPECT_NEAR(env_.paused_us, 1e6 / 128, 100) << "1 MiB at 128 MiB a second";
 }

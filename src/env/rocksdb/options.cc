@@ -64,7 +64,8 @@ rocksdb::Options make_rocksdb_options(const EngineOptions& options) {
   // Keep the base level small, because each compaction from level 0 rewrites all of it: every flushed file also holds
   // the meta record, so its key range spans the whole level.
   out.max_bytes_for_level_base = (options.has_scattered_writes ? 4 : 1) * options.memtable_bytes;
-  out.bytes_per_sync = 1U << 20;  // write-back in small steps, because WAL syncs use the same disk
+  out.bytes_per_sync = 128U << 10;  // write-back in small steps, because WAL syncs use the same disk
+  out.writable_file_max_buffer_size = out.bytes_per_sync;
   out.compression = light_compression();
   out.optimize_filters_for_hits = true;  // nearly all lookups are for existing keys
   const rocksdb::BlockBasedTableOptions table = table_options(options);
