@@ -399,6 +399,17 @@ TEST_F(MemberPlanTest, ARemovedLeaderLeavesTheNewMembersToOneThatStays) {
   EXPECT_TRUE(successor_of(NodeId(3), follow(), view_).is_none());
 }
 
+TEST_F(MemberPlanTest, AFollowingGroupActsOnlyIfItHasTheExpectedMembership) {
+  MemberChange change = follow();
+  change.expected = view_.membership;
+  EXPECT_EQ(decode_member_change(encode_member_change(change).view()), change);
+  EXPECT_NE(plan(change).target, view_.membership);
+  EXPECT_EQ(successor_of(NodeId(3), change, view_), NodeId(2));
+  view_.membership.learners.emplace_back(10);
+  EXPECT_EQ(plan(change).target, view_.membership);
+  EXPECT_TRUE(successor_of(NodeId(3), change, view_).is_none());
+}
+
 TEST_F(MemberPlanTest, OnlyAVoterOfAFollowingGroupSucceedsItsLeader) {
   EXPECT_TRUE(successor_of(NodeId(3), {.kind = Kind::set, .voters = {NodeId(2)}}, view_).is_none());
   EXPECT_TRUE(successor_of(NodeId(3), {.kind = Kind::follow, .voters = {NodeId(9)}}, view_).is_none());

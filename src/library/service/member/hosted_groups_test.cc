@@ -39,6 +39,8 @@ class NewMembers : public TestMembers {
       config.group.timeout = 300ms;
       config.group.bootstraps_with_majority = member == impatient;
       config.node.core.campaigns_at_once = starts == 1;
+      config.node.core.version = config.node.service.version = config.node.host.mesh.version = version;
+      config.node.host.mesh.gossips = gossips;
     };
   }
 
@@ -86,6 +88,8 @@ class NewMembers : public TestMembers {
   }
 
   std::uint64_t impatient = 0;  ///< has Options::bootstrap_with_majority
+  Version version = kNewestVersion;
+  bool gossips = true;
 };
 
 TEST_F(NewMembers, OnlyTheFirstGroupWaitsForAllInitialMembers) {
@@ -173,6 +177,15 @@ class HostedGroups : public NewMembers {
     process(4).held = {};
     run(10);
   }
+  /// Member 4 copies the group for a recovery, and then its disk hangs.
+  void copy_without_flush() {
+    begin_copy();
+    process(4).files.on_step = [this] {
+      nodes[3].disk_delay = nodes[3].disk.files.contains("group-1.1/state-1-1") ? 1h : 0h;
+    };
+    finish_copy();
+    process(4).files.on_step = nullptr;
+  }
   void flush_table(std::uint64_t member) {
     until([&] { return server(member).member_group()->stored_table()->save() == table().save(); });
     server(member).environment().records.flush(Callback<Status>::to<&HostedGroups::on_flushed>(this));
@@ -204,6 +217,14 @@ class HostedGroups : public NewMembers {
   }
 };
 
+struct GroupsOfVersion3 : HostedGroups {
+  GroupsOfVersion3() { version = 3; }
+};
+
+struct GroupsWithoutGossip : HostedGroups {
+  GroupsWithoutGossip() { gossips = false; }
+};
+
 // ---- erasing
 
 TEST_F(HostedGroups, AFormerHostIsReleasedOnlyAfterItHasDeletedItsFiles) {
@@ -221,6 +242,14 @@ TEST_F(HostedGroups, AFormerHostIsReleasedOnlyAfterItHasDeletedItsFiles) {
   const LogIndex last = end_of_table_log();
   run(20);
   EXPECT_EQ(end_of_table_log(), last) << "a settled group causes no more commands";
+}
+
+TEST_F(HostedGroups, AClosedMoverDoesNotReleaseItsMember) {
+  groups(3).mover().close();
+  begin_move("4");
+  until([this] { return !has_replica(3); });
+  run(20);
+  EXPECT_EQ(view().placed->leaving, std::set{id_of(3)});
 }
 
 TEST_F(HostedGroups, AMemberThatNeverHadTheReplicaIsReleasedAfterItsStart) {
@@ -322,13 +351,8 @@ TEST_F(HostedGroups, AFailedCopyIsRepeatedLater) {
 }
 
 TEST_F(HostedGroups, ANewTimelineStartsOnlyWhenItsFirstStateIsDurable) {
-  begin_copy();
-  process(4).files.on_step = [this] {
-    nodes[3].disk_delay = nodes[3].disk.files.contains("group-1.1/state-1-1") ? 1h : 0h;
-  };
-  finish_copy();
+  copy_without_flush();
   EXPECT_FALSE(has_replica(4, kSecondTimeline));
-  process(4).files.on_step = nullptr;
   nodes[3].disk_delay = {};
   until([this] { return has_replica(4, kSecondTimeline); });
 }
@@ -376,6 +400,16 @@ TEST_F(HostedGroups, ATimelineThatWasReplacedDuringItsCopyIsErased) {
   EXPECT_FALSE(has_replica(4, kSecondTimeline));
 }
 
+TEST_F(HostedGroups, ATimelineThatWasReplacedDuringItsFlushIsErased) {
+  copy_without_flush();
+  replace("3", kFirstTimeline);
+  until([this] { return !has_replica(4); });
+  nodes[3].disk_delay = {};
+  run(20);
+  EXPECT_EQ(times_logged(4, "continues from this member's copy"), 1);
+  EXPECT_FALSE(has_replica(4, kSecondTimeline));
+}
+
 // ---- serving without the cluster
 
 TEST_F(HostedGroups, AGroupOfAllMembersServesAtOnceAfterARestart) {
@@ -393,6 +427,14 @@ TEST_F(HostedGroups, AGroupWithOtherVotersWaitsEvenIfTheTableDoesNotSaySo) {
   flush_table(4);
   group(4).reconfigure({ids_of("34"), {}, {}});
   run(1);
+  EXPECT_EQ(call_after_lonely_restart(), "waits");
+}
+
+TEST_F(HostedGroups, AMemberThatMayBeRemovedServesOnlyUntilItRestarts) {
+  flush_table(4);
+  process(1).member->changes().remove("4", [](const v1::Result<void>&) {});
+  until([this] { return !server(4).member_sync().members().status().membership.contains(id_of(4)); });
+  EXPECT_EQ(state_of(call(4)), "served");
   EXPECT_EQ(call_after_lonely_restart(), "waits");
 }
 
@@ -446,6 +488,11 @@ TEST_F(HostedGroups, AVoterIsDemotedOnlyIfThatLowersTheQuorum) {
   EXPECT_FALSE(groups(1).mover().demote(id_of(2))) << "its removal will be refused";
 }
 
+TEST_F(GroupsOfVersion3, NoVoterIsDemoted) {
+  move("1234");
+  EXPECT_FALSE(groups(1).mover().demote(id_of(3)));
+}
+
 TEST_F(HostedGroups, AGroupOfAllMembersFollowsARemoval) {
   kill(3);
   process(1).member->changes().remove("3", [](const v1::Result<void>&) {});
@@ -474,6 +521,28 @@ TEST_F(HostedGroups, AMemberVotesOnlyWhileItsStateMachineRuns) {
   EXPECT_EQ(groups(4).core_status(2).membership.voters, ids_of("4"));
   EXPECT_TRUE(open(3, 2));
   until([this] { return !view(1, 2).is_moving(); });
+}
+
+TEST_F(HostedGroups, AMemberBecomesTheOnlyVoterOnlyWhileItsStateMachineRuns) {
+  begin_move("34", "", 2);
+  until([this] { return !view(1, 2).is_moving() && !groups(4).core_status(2).leader.is_none(); });
+  begin_move("4", "3", 2);
+  run(40);
+  EXPECT_EQ(groups(4).core_status(2).membership.voters, ids_of("34"));
+  EXPECT_TRUE(open(4, 2));
+  until([this] { return !view(1, 2).is_moving(); });
+}
+
+TEST_F(GroupsOfVersion3, AMoveWaitsForNoStateMachine) {
+  begin_move("4", "", 2);
+  begin_move("34", "", 2);
+  until([this] { return groups(4).core_status(2).membership.voters == ids_of("34"); });
+}
+
+TEST_F(GroupsWithoutGossip, AMemberWhoseConditionIsUnknownGetsAVote) {
+  move("4", "3");
+  move("34");
+  EXPECT_EQ(members_of_group().voters, ids_of("34"));
 }
 
 TEST_F(HostedGroups, AMemberVotesOnlyWhenItHasAppliedWhatTheLeaderHadAMomentAgo) {
@@ -519,6 +588,25 @@ TEST_F(HostedGroups, AClosedMoverFinishesNoStep) {
   go_on(1);
   run(10);
   EXPECT_TRUE(members_of_group().learners.empty());
+}
+
+TEST_F(HostedGroups, AFollowerSettlesNoMove) {
+  move("34");
+  groups(4).mover().close();
+  begin_move("34");
+  run(40);
+  EXPECT_TRUE(view().is_moving());
+}
+
+TEST_F(HostedGroups, AStepEndsIfItsReplicaWasErasedMeanwhile) {
+  move("34");
+  stand_still(3);
+  announce_move("3", "");
+  run(2);
+  write(MemberTable::settling(kFirstTimeline, view().epoch()));  // as a later leader would
+  until([this] { return !has_replica(4); });
+  go_on(3);
+  until([this] { return view().placed->leaving.empty(); });
 }
 
 TEST_F(HostedGroups, ALeaderConfirmsTheTableAgainInANewTerm) {
@@ -592,6 +680,27 @@ TEST_F(HostedGroups, AGroupThatLeavesWhileItIsOpenedStaysOpen) {
   process(3).held = {};
   EXPECT_TRUE(await(opened));
   run(5);
+}
+
+TEST_F(HostedGroups, AGroupThatHasLeftCanBeOpenedBeforeItsReplicaIsErased) {
+  begin_move("3", "4", 2);
+  flush_table(4);
+  kill(4);
+  begin_move("3", "", 2);
+  until([this] { return !view(1, 2).is_moving(); });
+  restart_unpublished();
+  until([this] { return !view(4, 2).is_host(id_of(4)); });
+  EXPECT_TRUE(has_replica(4, group_of(2)));
+  EXPECT_TRUE(open(4, 2, /*fails=*/true));
+}
+
+TEST_F(HostedGroups, OnlyTheSourceOfARecoveryOpensTheReplacedTimeline) {
+  begin_copy();
+  flush_table(3);
+  start(3, counter(/*fails=*/true));
+  run(20);
+  EXPECT_TRUE(has_replica(3));
+  EXPECT_EQ(times_logged(3, "a group has stopped"), 0);
 }
 
 TEST_F(HostedGroups, ReportsPendingCommandsAndEachLeaderOnce) {

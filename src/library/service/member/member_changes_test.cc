@@ -21,7 +21,7 @@ struct Caller : node::ScriptedNode {
     }
     members.names[NodeId(1)].name = "1";
     following_group().membership = members.own.membership;
-    changes.emplace(server(), 1s, [](NodeId) { return false; });
+    changes.emplace(server(), 1s, [this](NodeId member) { return member == placed_voter; });
   }
 
   // ---- the cluster
@@ -37,6 +37,10 @@ struct Caller : node::ScriptedNode {
   }
   Caller& disconnect(std::uint64_t id) {
     members.down.emplace(id);
+    return *this;
+  }
+  Caller& place_voter(std::uint64_t id) {
+    placed_voter = NodeId(id);
     return *this;
   }
   /// Completes a ReadIndex or a change.
@@ -75,6 +79,7 @@ struct Caller : node::ScriptedNode {
   }
 
   std::string result = "waits";  ///< of the call that has ended last
+  NodeId placed_voter;           ///< must be demoted before its removal
   std::optional<MemberChanges> changes;
 };
 
@@ -135,6 +140,16 @@ TEST(MemberChanges, ARemovalEndsWhenNoGroupNeedsTheMember) {
          c.following_group().membership = {};
          c.remove("4").respond();
        }},
+  });
+}
+
+TEST(MemberChanges, ARemovalWaitsForTheDemotionInPlacedGroups) {
+  check({
+      {"it still votes", "waits", [](Caller& c) { c.place_voter(2).remove("2").respond(); }},
+      {"it votes until the deadline", "unknown",
+       [](Caller& c) { c.place_voter(2).remove("2").after(900ms).respond(); }},
+      {"only another one votes by now", "remove 2, waits",
+       [](Caller& c) { c.place_voter(2).remove("2").respond().place_voter(3).after(200ms).respond(); }},
   });
 }
 

@@ -330,6 +330,11 @@ TEST_F(PlacedGroup, AMoveSkipsASuccessorWithAHungDisk) {
   EXPECT_TRUE(place(1, {{"2", "3", "4"}}));
 }
 
+TEST_F(PlacedGroup, OnlyAVoterIsDemoted) {
+  start_on({{"2", "3", "4", "5"}});
+  EXPECT_FALSE(groups(1).mover().demote(process(1).member->node().identity().self));
+}
+
 TEST_F(PlacedGroup, ADemotionWaitsForNoStateMachine) {
   start_on({{"2", "3", "4", "5"}});
   EXPECT_TRUE(place(2, {{"2", "3", "4", "5"}}));
