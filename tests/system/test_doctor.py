@@ -51,8 +51,9 @@ def test_running_members(tmp_path):
     with Cluster(tmp_path / "c", extra_flags=["--quota-backend-bytes=100000"]) as cluster:
         cluster.start().wait_linked()
         first, second, third = cluster.nodes
-        assert output_when_well("doctor", "--endpoints", first.endpoint).splitlines() == [
-            "no problems found in etcd on n1, n2 and n3", "effective election timeout: n1 1000 ms, n2 1000 ms, n3 1000 ms"]
+        verdict, timeouts = output_when_well("doctor", "--endpoints", first.endpoint).splitlines()
+        assert verdict == "no problems found in etcd on n1, n2 and n3"
+        assert re.fullmatch(r"effective election timeout: n1 \d+ ms, n2 \d+ ms, n3 \d+ ms", timeouts)  # they adapt
         assert doctor("--endpoints", first.endpoint) == (0, {}, [])
 
         limits = resource.prlimit(second.process.pid, resource.RLIMIT_NOFILE)
