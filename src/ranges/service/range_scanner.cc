@@ -72,8 +72,10 @@ void RangeScanner::on_measurement(std::uint64_t range, Result<Measurement> measu
     on_command_applied(range, {.code = ReplyCode::version_mismatch});
     return;
   }
+  // Such a scan comes right after the writes. It must not put off the scan that erases them once they have expired.
+  const bool is_early = tracked->split.could_prevent_merge(tracked->range->state());
   const bool will_split = tracked->split.should_split(descriptor.id, *measurement);
-  const bool has_more_to_do = will_split || measurement->expired_keys >= kManyExpiredKeys;
+  const bool has_more_to_do = is_early || will_split || measurement->expired_keys >= kManyExpiredKeys;
   const Duration pause = has_more_to_do ? context_.options.measure_after : context_.options.cold_after;
   const bool has_backlog = measurement->expired_keys > measurement->measured.expired.size();
   tracked->rescan_after = context_.now() + (has_backlog ? Duration() : pause);

@@ -31,10 +31,10 @@ class SplitBySize {
   [[nodiscard]] std::uint64_t part_bytes() const { return max_bytes_ / 2; }
   /// Evaluates the result of a scan. True if the range should split at Measurement::split_keys.
   [[nodiscard]] bool should_split(RangeId range, const Measurement& measurement);
-
- private:
+  /// True if the range may be small enough for a merge, but overwrites have inflated its estimated size.
   [[nodiscard]] bool could_prevent_merge(const RangeState& state) const;
 
+ private:
   std::uint64_t max_bytes_;
   std::uint64_t merge_max_bytes_;
   Duration write_pause_;
