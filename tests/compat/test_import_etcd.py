@@ -15,7 +15,7 @@ FOR_EVERY_PROTOCOL = False
 
 
 def etcdctl(endpoint, *words, code=0):
-    done = subprocess.run(["etcdctl", f"--endpoints={endpoint}", *map(str, words)], capture_output=True, text=True,
+    done = subprocess.run(["etcdctl", f"--endpoints={endpoint}", "--dial-timeout=20s", *map(str, words)], capture_output=True, text=True,
                           env={**os.environ, "ETCDCTL_API": "3"}, timeout=30)
     assert done.returncode == code, done.stderr
     return done.stdout
