@@ -70,7 +70,8 @@ jobs:
         run: |
           version=${GITHUB_REF_NAME#v}
           (cd packages && sha256sum --check SHA256SUMS && ls "quorate-$version-amd64-oci.tar")
-          awk -v version="$version" '$1 == "##" { is_wanted = $2 == version; next } is_wanted' CHANGELOG.md >notes.md
+          awk -v version="$version" '$1 == "##" { is_wanted = $2 == version; next } is_wanted' CHANGELOG.md |
+            sed -E "s|\]\(([^):]+)\)|]($GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME/\1)|g" >notes.md # absolute links
           test -s notes.md
       - name: Push the image
         run: |
