@@ -119,7 +119,7 @@ rocksdb::Status collect_blob_garbage(rocksdb::DB& db, std::uint64_t max_garbage_
       return rocksdb::Status::Busy("a table file was not rewritten", table->name);
     }
     if (pinned_blob_bytes(db) > 2 * kBlobFilesOfAStep * full_file_bytes) {
-      return rocksdb::Status::Busy("a backup or a snapshot still reads the old files");  // more steps only take space
+      return rocksdb::Status::TryAgain("a scan still reads the old files");  // more steps only take space
     }
     options.blob_garbage_collection_age_cutoff = age_cutoff(files, kBlobFilesOfAStep * full_file_bytes);
     const rocksdb::Slice key = table->smallestkey;  // its whole range could select all files of the other levels

@@ -20,7 +20,7 @@ namespace quorate::env {
 
 /// Moves the live values of the oldest blob files to new files, until the garbage and the number of files are small
 /// enough. The garbage may be `max_garbage_bytes` plus `max_garbage_share` of all files. One step needs the space of a
-/// few files. Setting `canceled`, or a scan that pins the old files, ends the work with an error.
+/// few files. Setting `canceled` ends the work with an error. Returns TryAgain while scans pin too many old files.
 [[nodiscard]] rocksdb::Status collect_blob_garbage(rocksdb::DB& db, std::uint64_t max_garbage_bytes,
                                                    double max_garbage_share, std::atomic<bool>& canceled);
 

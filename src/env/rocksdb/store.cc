@@ -7,8 +7,6 @@
 #include <chrono>
 #include <cstdarg>
 #include <cstring>
-#include <ctime>
-#include <deque>
 #include <iterator>
 #include <map>
 #include <span>
@@ -31,9 +29,9 @@
 #include "env/rocksdb/blob_files.h"
 #include "env/rocksdb/compaction_rate_limit.h"
 #include "env/rocksdb/cursors.h"
-#include "env/rocksdb/garbage_estimate.h"
 #include "env/rocksdb/options.h"
 #include "env/rocksdb/space_guard.h"
+#include "env/rocksdb/space_reclaimer.h"
 
 namespace quorate::env {
 namespace {
@@ -54,13 +52,6 @@ constexpr std::size_t kMaxKeptBatchBytes = 8U << 20;
 constexpr Version kFirstVersionWithBlobFiles = 4;
 /// RocksDB 9.4 to 9.7 can keep deleted blob files open, so that their space is never freed.
 constexpr bool kLeaksBlobFiles = ROCKSDB_MAJOR == 9 && ROCKSDB_MINOR >= 4 && ROCKSDB_MINOR <= 7;
-/// With ample space, this share of the store may be garbage in blob files. So freeing a byte rewrites at most one.
-constexpr double kMaxBlobGarbageShare = 0.5;
-/// Freeing garbage may rewrite all blob files. Less than this share is worth that only if writes are refused.
-constexpr double kMinBlobGarbageShare = 0.02;
-/// reclaim_space() may rewrite the whole store, so it runs for at most one part in this many of the time.
-constexpr int kReclaimPeriod = 5;
-constexpr std::size_t kMaxDefragmentations = 16;
 /// Pause between files during verification.
 constexpr auto kPauseBetweenFiles = std::chrono::milliseconds(500);
 constexpr auto kPauseSlice = std::chrono::milliseconds(50);
@@ -195,7 +186,7 @@ class RocksDbStore final : public RecordStore {
   ~RocksDbStore() override {
     *alive_ = false;
     is_closing_ = true;
-    compactor_.reset();
+    reclaimer_.reset();
     verifier_.reset();
     flusher_.reset();
     scanner_.reset();
@@ -230,8 +221,7 @@ class RocksDbStore final : public RecordStore {
     scanner_ = std::make_unique<posix::WorkerThread>("engine-scan");
     flusher_ = std::make_unique<posix::WorkerThread>("engine-flush");
     verifier_ = std::make_unique<posix::WorkerThread>("engine-verify");
-    compactor_ = std::make_unique<posix::WorkerThread>("engine-compact");
-    min_garbage_bytes_ = options.memtable_bytes / 8;
+    reclaimer_ = std::make_unique<SpaceReclaimer>(*db_, options.memtable_bytes / 8, hooks_.post);
     wants_blob_files_ = !options.has_scattered_writes && !kLeaksBlobFiles;
     if (wants_blob_files_ && !live_files(*db_).blob_files.empty()) {
       enable_blob_files();  // the cluster version never decreases
@@ -256,8 +246,8 @@ class RocksDbStore final : public RecordStore {
   [[nodiscard]] Status write(RecordBatch batch) override;
   void flush(Callback<Status> done) override;
   void verify(Callback<Status> done) override;
-  void reclaim_space(FreeSpace free) override;
-  void defragment(std::function<void(const Status&)> done) override;
+  void reclaim_space(FreeSpace free) override { reclaimer_->reclaim(free); }
+  void defragment(std::function<void(const Status&)> done) override { reclaimer_->defragment(std::move(done)); }
   void drain(Callback<> done) override;
   [[nodiscard]] bool stalled() const override { return watcher_->stalled(kBackpressureFiles); }
   [[nodiscard]] bool accepts_small_writes() const override { return !watcher_->stalled(kSmallWriteFiles); }
@@ -278,8 +268,6 @@ class RocksDbStore final : public RecordStore {
   [[nodiscard]] posix::WorkerThread& next_client_reader();
   [[nodiscard]] Status verify_files() const;
   void enable_blob_files();
-  [[nodiscard]] Status compact_all();
-  [[nodiscard]] Status compact_blob_files(std::uint64_t max_garbage_bytes, double max_garbage_share = 0);
 
   const EngineHooks hooks_;
   rocksdb::WriteOptions write_options_;
@@ -301,17 +289,9 @@ class RocksDbStore final : public RecordStore {
   std::size_t erased_ranges_ = 0;  ///< range deletions since the last flush began
   std::unique_ptr<posix::WorkerThread> flusher_;
   std::unique_ptr<posix::WorkerThread> verifier_;
-  std::unique_ptr<posix::WorkerThread> compactor_;
-  std::deque<std::function<void(const Status&)>> defragmentations_;
-  bool wants_blob_files_ = false;  ///< true until they are enabled
-  std::uint64_t min_garbage_bytes_ = 0;
-  FreeSpace free_space_ = FreeSpace::ample;  ///< at the last call of reclaim_space()
-  std::uint64_t checked_unix_s_ = 0;         ///< when reclaim_space() last looked for garbage
-  int idle_checks_ = 0;                      ///< how often it has done so since the last write
-  std::atomic<bool> has_erased_ = true;      ///< records may have been erased since the last compact_all()
-  std::atomic<bool> is_compacting_ = false;
-  std::atomic<std::chrono::steady_clock::time_point> next_compaction_{};
-  std::atomic<bool> is_closing_ = false;  ///< tells the verifier and the compactor to stop
+  std::unique_ptr<SpaceReclaimer> reclaimer_;
+  bool wants_blob_files_ = false;         ///< true until they are enabled
+  std::atomic<bool> is_closing_ = false;  ///< tells the verifier to stop
 };
 
 Lookup RocksDbStore::get(ByteView key, Callback<> ready) {
@@ -540,9 +520,6 @@ Status RocksDbStore::write(RecordBatch batch) {
     if (!status.ok()) {
       return std::unexpected(engine_error("build a write batch", status));
     }
-    if (op.kind != Kind::put && !has_erased_) {
-      has_erased_ = true;
-    }
     erased_ranges_ += op.kind == Kind::erase_range ? 1 : 0;
     if (!fetches_.empty()) {
       const std::string next_key = std::string(op.key.view()) + '\0';
@@ -550,10 +527,10 @@ Status RocksDbStore::write(RecordBatch batch) {
     }
   }
   unflushed_bytes_ += out.GetDataSize();
-  idle_checks_ = 0;
   if (const rocksdb::Status status = db_->Write(write_options_, &out); !status.ok()) {
     return std::unexpected(engine_error("write", status));
   }
+  reclaimer_->on_written(batch);
   if (out.Data().capacity() > kMaxKeptBatchBytes) {
     out = rocksdb::WriteBatch();
   }
@@ -577,100 +554,6 @@ void RocksDbStore::flush(Callback<Status> done) {
         if (done) {
           done(status.ok() ? Status{} : std::unexpected(engine_error("flush", status)));
         }
-      }
-    });
-  });
-}
-
-/// Compacts in slices. Given all keys at once, RocksDB may pick two distant files and rewrite everything between them
-/// in one job, whose output does not fit on a full disk.
-Status RocksDbStore::compact_all() {
-  constexpr std::size_t kFilesOfASlice = 4;
-  rocksdb::CompactRangeOptions options;
-  options.exclusive_manual_compaction = false;
-  options.allow_write_stall = true;
-  options.canceled = &is_closing_;
-  has_erased_ = false;
-  rocksdb::FlushOptions flush_options;
-  flush_options.allow_write_stall = true;
-  static_cast<void>(db_->Flush(flush_options));  // the Watcher reports a failure
-  std::vector<rocksdb::LiveFileMetaData> files;
-  db_->GetLiveFilesMetaData(&files);
-  std::ranges::sort(files, {}, &rocksdb::LiveFileMetaData::largestkey);
-  Status result;
-  rocksdb::Slice from;
-  for (std::size_t end = kFilesOfASlice; end <= files.size() + kFilesOfASlice && !is_closing_; end += kFilesOfASlice) {
-    const bool is_last = end > files.size();
-    const rocksdb::Slice to = is_last ? rocksdb::Slice() : rocksdb::Slice(files[end - 1].largestkey);
-    if (const rocksdb::Status status = db_->CompactRange(options, &from, is_last ? nullptr : &to); !status.ok()) {
-      has_erased_ = true;
-      result = std::unexpected(engine_error("compact", status));  // the other slices may still free space
-    }
-    from = to;
-  }
-  return result;
-}
-
-Status RocksDbStore::compact_blob_files(std::uint64_t max_garbage_bytes, double max_garbage_share) {
-  const rocksdb::Status status = collect_blob_garbage(*db_, max_garbage_bytes, max_garbage_share, is_closing_);
-  if (!status.ok()) {
-    has_erased_ = true;
-    return std::unexpected(engine_error("compact", status));
-  }
-  return {};
-}
-
-void RocksDbStore::reclaim_space(FreeSpace free) {
-  constexpr int kMaxIdleChecks = 8;  // by then the last write is in a file that is old enough
-  if (std::exchange(free_space_, free) < free) {
-    idle_checks_ = 0;  // garbage that was tolerated so far may be worth freeing now
-  }
-  const bool is_due = free != FreeSpace::ample && has_erased_;
-  if (is_compacting_ || (free != FreeSpace::critical && std::chrono::steady_clock::now() < next_compaction_.load()) ||
-      (!is_due && idle_checks_ >= kMaxIdleChecks)) {
-    return;
-  }
-  ++idle_checks_;
-  is_compacting_ = true;
-  // Files that are newer than the last check do not count: under load, RocksDB soon compacts them by itself.
-  const std::uint64_t before = std::exchange(checked_unix_s_, static_cast<std::uint64_t>(std::time(nullptr)));
-  compactor_->add([this, free, is_due, before] {
-    const auto began = std::chrono::steady_clock::now();
-    // Blob files weigh less, because compact_all() does not rewrite them. It only reveals their garbage.
-    const rocksdb::ColumnFamilyMetaData files = live_files(*db_);
-    const std::uint64_t limit =
-        min_garbage_bytes_ + (free == FreeSpace::ample ? files.size / 4 + files.blob_file_size / 8 : 0);
-    if (is_due || estimate_garbage_bytes(*db_, before) > limit) {
-      static_cast<void>(compact_all());  // a later call tries again
-    }
-    if (free != FreeSpace::ample) {
-      static_cast<void>(compact_blob_files(min_garbage_bytes_, free == FreeSpace::low ? kMinBlobGarbageShare : 0));
-    }
-    next_compaction_ = began + kReclaimPeriod * (std::chrono::steady_clock::now() - began);
-    // This work does not lengthen the pause, because it must keep up with the writes.
-    static_cast<void>(compact_blob_files(min_garbage_bytes_, kMaxBlobGarbageShare));
-    is_compacting_ = false;
-  });
-}
-
-void RocksDbStore::defragment(std::function<void(const Status&)> done) {
-  if (defragmentations_.size() >= kMaxDefragmentations) {
-    done(fail(ErrorCode::busy, "too many defragmentations are waiting"));
-    return;
-  }
-  defragmentations_.push_back(std::move(done));
-  compactor_->add([this, alive = alive_] {
-    // The erasures of an acknowledged deletion arrive later, and in slices. Wait up to two seconds for their end.
-    has_erased_ = true;
-    for (int i = 0; i < 10 && has_erased_.exchange(false); ++i) {
-      std::this_thread::sleep_for(std::chrono::milliseconds(200));
-    }
-    const Status tables = compact_all();
-    const Status blobs = compact_blob_files(0);
-    hooks_.post([this, alive, status = tables ? blobs : tables] {
-      if (*alive) {
-        defragmentations_.front()(status);
-        defragmentations_.pop_front();
       }
     });
   });

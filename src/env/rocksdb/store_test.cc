@@ -481,10 +481,14 @@ TEST_F(RocksDbLargeValues, AreNotAllCopiedWhileAScanPinsTheirFiles) {
   auto scan = store_->scan("a", "z");
   std::optional<Status> result;
   store_->defragment([&](const Status& status) { result = status; });
-  ASSERT_TRUE(run_until([&] { return result.has_value(); }));
-  EXPECT_TRUE(!*result && result->error().code == ErrorCode::busy);
+  ASSERT_TRUE(run_until([&] { return blob_files().size() > 40; }));
+  const auto paused = std::chrono::steady_clock::now() + std::chrono::seconds(1);
+  run_until([&] { return std::chrono::steady_clock::now() > paused; });
+  ASSERT_FALSE(result.has_value());
   scan.reset();
-  EXPECT_TRUE(reclaims_until(FreeSpace::low, [&] { return percent_stored() <= 96; }));
+  ASSERT_TRUE(run_until([&] { return result.has_value(); }));
+  EXPECT_TRUE(result->has_value());
+  EXPECT_LE(percent_stored(), 96U);
 }
 
 TEST_F(RocksDbLargeValues, ManySmallFilesAreMerged) {

@@ -1,0 +1,147 @@
+#include "env/rocksdb/space_reclaimer.h"
+
+#include <algorithm>
+#include <ctime>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "env/rocksdb/blob_files.h"
+#include "env/rocksdb/garbage_estimate.h"
+#include "env/rocksdb/options.h"
+
+namespace quorate::env {
+namespace {
+
+/// With ample space, this share of the store may be garbage in blob files. So freeing a byte rewrites at most one.
+constexpr double kMaxBlobGarbageShare = 0.5;
+/// Freeing garbage may rewrite all blob files. Less than this share is worth that only if writes are refused.
+constexpr double kMinBlobGarbageShare = 0.02;
+/// reclaim() may rewrite the whole store, so it runs for at most one part in this many of the time.
+constexpr int kReclaimPeriod = 5;
+constexpr std::size_t kMaxDefragmentations = 16;
+constexpr auto kDefragmentationPoll = std::chrono::milliseconds(200);
+
+}  // namespace
+
+SpaceReclaimer::SpaceReclaimer(rocksdb::DB& db, std::uint64_t min_garbage_bytes, Post post)
+    : db_(db), min_garbage_bytes_(min_garbage_bytes), post_(std::move(post)) {}
+
+SpaceReclaimer::~SpaceReclaimer() {
+  *alive_ = false;
+  is_closing_ = true;
+}
+
+void SpaceReclaimer::on_written(const RecordBatch& batch) {
+  const auto erases = [](const RecordBatch::Op& op) { return op.kind != RecordBatch::Op::Kind::put; };
+  if (!has_erased_ && std::ranges::any_of(batch.ops, erases)) {
+    has_erased_ = true;
+  }
+  idle_checks_ = 0;
+}
+
+void SpaceReclaimer::reclaim(FreeSpace free) {
+  constexpr int kMaxIdleChecks = 8;  // by then the last write is in a file that is old enough
+  if (std::exchange(free_space_, free) < free) {
+    idle_checks_ = 0;  // garbage that was tolerated so far may be worth freeing now
+  }
+  const bool is_due = free != FreeSpace::ample && has_erased_;
+  if (is_compacting_ || (free != FreeSpace::critical && std::chrono::steady_clock::now() < next_compaction_.load()) ||
+      (!is_due && idle_checks_ >= kMaxIdleChecks)) {
+    return;
+  }
+  ++idle_checks_;
+  is_compacting_ = true;
+  // Files that are newer than the last check do not count: under load, RocksDB soon compacts them by itself.
+  const std::uint64_t before = std::exchange(checked_unix_s_, static_cast<std::uint64_t>(std::time(nullptr)));
+  thread_.add([this, free, is_due, before] {
+    const auto began = std::chrono::steady_clock::now();
+    // Blob files weigh less, because compact_tables() does not rewrite them. It only reveals their garbage.
+    const rocksdb::ColumnFamilyMetaData files = live_files(db_);
+    const std::uint64_t limit =
+        min_garbage_bytes_ + (free == FreeSpace::ample ? files.size / 4 + files.blob_file_size / 8 : 0);
+    if (is_due || estimate_garbage_bytes(db_, before) > limit) {
+      static_cast<void>(compact_tables());  // a later call tries again
+    }
+    if (free != FreeSpace::ample) {
+      compact_blob_files(min_garbage_bytes_, free == FreeSpace::low ? kMinBlobGarbageShare : 0);
+    }
+    next_compaction_ = began + kReclaimPeriod * (std::chrono::steady_clock::now() - began);
+    // This work does not lengthen the pause, because it must keep up with the writes.
+    compact_blob_files(min_garbage_bytes_, kMaxBlobGarbageShare);
+    is_compacting_ = false;
+  });
+}
+
+void SpaceReclaimer::defragment(std::function<void(const Status&)> done) {
+  if (defragmentations_.size() >= kMaxDefragmentations) {
+    done(fail(ErrorCode::busy, "too many defragmentations are waiting"));
+    return;
+  }
+  defragmentations_.push_back(std::move(done));
+  thread_.add([this] {
+    // The erasures of an acknowledged deletion arrive later, and in slices. Wait up to two seconds for their end.
+    has_erased_ = true;
+    for (int i = 0; i < 10 && has_erased_.exchange(false); ++i) {
+      std::this_thread::sleep_for(kDefragmentationPoll);
+    }
+    finish_defragmentation(compact_tables());
+  });
+}
+
+/// Each attempt is a job of its own, so that reclaim() can work while a defragmentation waits. A later defragmentation
+/// may thus finish first. It then answers the oldest call, whose work it has done too.
+void SpaceReclaimer::finish_defragmentation(const Status& tables) {
+  const rocksdb::Status blobs = compact_blob_files(0, 0);
+  if (blobs.IsTryAgain()) {
+    std::this_thread::sleep_for(kDefragmentationPoll);
+    thread_.add([this, tables] { finish_defragmentation(tables); });
+    return;
+  }
+  const Status status = !tables || blobs.ok() ? tables : std::unexpected(engine_error("compact", blobs));
+  post_([this, alive = alive_, status] {
+    if (*alive) {
+      defragmentations_.front()(status);
+      defragmentations_.pop_front();
+    }
+  });
+}
+
+/// Compacts in slices. Given all keys at once, RocksDB may pick two distant files and rewrite everything between them
+/// in one job, whose output does not fit on a full disk.
+Status SpaceReclaimer::compact_tables() {
+  constexpr std::size_t kFilesOfASlice = 4;
+  rocksdb::CompactRangeOptions options;
+  options.exclusive_manual_compaction = false;
+  options.allow_write_stall = true;
+  options.canceled = &is_closing_;
+  has_erased_ = false;
+  rocksdb::FlushOptions flush_options;
+  flush_options.allow_write_stall = true;
+  static_cast<void>(db_.Flush(flush_options));  // the store reports a failure
+  std::vector<rocksdb::LiveFileMetaData> files;
+  db_.GetLiveFilesMetaData(&files);
+  std::ranges::sort(files, {}, &rocksdb::LiveFileMetaData::largestkey);
+  Status result;
+  rocksdb::Slice from;
+  for (std::size_t end = kFilesOfASlice; end <= files.size() + kFilesOfASlice && !is_closing_; end += kFilesOfASlice) {
+    const bool is_last = end > files.size();
+    const rocksdb::Slice to = is_last ? rocksdb::Slice() : rocksdb::Slice(files[end - 1].largestkey);
+    if (const rocksdb::Status status = db_.CompactRange(options, &from, is_last ? nullptr : &to); !status.ok()) {
+      has_erased_ = true;
+      result = std::unexpected(engine_error("compact", status));  // the other slices may still free space
+    }
+    from = to;
+  }
+  return result;
+}
+
+rocksdb::Status SpaceReclaimer::compact_blob_files(std::uint64_t max_garbage_bytes, double max_garbage_share) {
+  rocksdb::Status status = collect_blob_garbage(db_, max_garbage_bytes, max_garbage_share, is_closing_);
+  if (!status.ok()) {
+    has_erased_ = true;  // so that reclaim() tries again
+  }
+  return status;
+}
+
+}  // namespace quorate::env
