@@ -9,6 +9,7 @@
 #include <netdb.h>
 
 #include "base/text.h"
+#include "server/command_line/command_line.h"
 #include "server/command_line/output.h"
 #include "server/config/members_file.h"
 #include "server/members/identity_resolution.h"
@@ -69,6 +70,7 @@ bool are_absent_or_empty(const std::vector<server::Url>& urls, const server::Pee
                          const std::string& question) {
   std::vector<std::string> addresses;
   for (const server::Url& url : urls) {
+    // posix::look_up() reports a DNS outage like a missing name, but only the latter shows that a server is absent.
     addrinfo* found = nullptr;
     const int error = ::getaddrinfo(url.host.c_str(), nullptr, nullptr, &found);
     if (error == 0) {

@@ -127,6 +127,7 @@ std::string common_name_of(const X509& certificate) {
 
 bool is_valid_for(X509& certificate, const std::string& host, bool common_name_is_host) {
   const SubjectNames names = subject_names_of(certificate, common_name_is_host);
+  // env::ip_bytes() is too lenient here: it reads 010.0.0.1 as 10.0.0.1, but the system connects to 8.0.0.1.
   // An IPv4 address equals its IPv4-mapped IPv6 form, such as ::ffff:10.0.0.1.
   in6_addr address{};
   if (::inet_pton(AF_INET6, host.c_str(), &address) == 1 ||

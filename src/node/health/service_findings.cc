@@ -237,8 +237,8 @@ void evaluate_replica(const NodeReport& node, const ServiceReport& service, std:
          .member = node.self});
   }
   for (const Finding& alarm : service.alarms) {
-    // A headline may contain counts that briefly differ between members, so the same problem may have different
-    // headlines.
+    // `resolved_message` is a problem's key: several problems may have one kind, and the counts in a headline may
+    // briefly differ between members.
     const auto is_same = [&alarm](const Finding& one) {
       return one.headline == alarm.headline ||
              (!alarm.resolved_message.empty() && one.resolved_message == alarm.resolved_message);
