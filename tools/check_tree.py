@@ -3,7 +3,7 @@
 
 No binaries and no large files (except recorded data directories and small pictures), no absolute paths of a machine, no marks of unfinished
 work, no conflict markers. Text ends in one newline and has no trailing blanks. No code searches the text of an error.
-No C++ file has `_and_` in its name.
+No C++ file has `_and_` in its name. Advice is a separate argument of `fail()`.
 """
 
 import pathlib
@@ -25,6 +25,8 @@ SEARCH = r"""(\.(contains|r?find|starts_with|ends_with|substr|includes|startsWit
 MESSAGE = r"((error|refusal|reason|stopped|notice)(\(\))?(\.|->)(text|message)|\b(reason|headline)|\.(cause|without_advice|what)\(\)|strerror\(\w+\)\)?)"
 PHRASE = r"""(\.(contains|r?find|starts_with|ends_with)\(| [=!]= )"[^"]*[a-z]:? [a-z]+\b"""
 READS_MESSAGE = re.compile(f"{MESSAGE}{SEARCH}|{PHRASE}")
+STRING = r'"(?:\\.|[^"\\])*"'
+ADVICE_IN_TEXT = re.compile(rf'\bfail\(\s*ErrorCode::\w+,(?:{STRING}|[^";,])*"[^"]*; (use|run|start|try|stop|remove|check|see) ')
 # These files read text that is not one of our errors, or that comes without a code.
 READS_OTHER_TEXT = {
     "src/consensus/multipaxos/describe.cc",  # the notation of scenarios
@@ -52,6 +54,10 @@ def check_text(name, text):
             found.append(f"{where}: reads a message; use a code or a field (docs/internals/decisions/error-codes.md)")
         if line != line.rstrip() and not name.endswith(".md"):
             found.append(f"{where}: trailing blanks")
+    if PROGRAM.fullmatch(name) and name.endswith(".cc"):
+        for match in ADVICE_IN_TEXT.finditer(text):
+            number = text.count("\n", 0, match.end()) + 1
+            found.append(f"{name}:{number}: pass the advice as the third argument of fail()")
     if text and not text.endswith("\n"):
         found.append(f"{name}: no newline at the end")
     return found

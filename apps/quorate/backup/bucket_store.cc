@@ -56,7 +56,7 @@ class BucketStore final : public archive::ObjectStore {
                           "delimiter=%2F&list-type=2&prefix=" + percent_encoded(prefix));
       QUORATE_TRY(page);
       if (!page->contains("</ListBucketResult>")) {
-        return fail(ErrorCode::invalid, bucket_.url + " does not respond like an S3 bucket; check AWS_ENDPOINT_URL");
+        return fail(ErrorCode::invalid, bucket_.url + " does not respond like an S3 bucket", "check AWS_ENDPOINT_URL");
       }
       for (const char* tag : {"Key", "Prefix"}) {
         for (const std::string_view name : elements_of(*page, tag)) {

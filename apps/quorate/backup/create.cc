@@ -250,7 +250,8 @@ Status run_archiver(archive::ObjectStore& store, const Options& options) {
       continue;
     }
     const Status done = advance(store, options, current);
-    if (current == nullptr && (done.error().code == ErrorCode::invalid || next_attempt > first_deadline)) {
+    if (current == nullptr && (done.error().code == ErrorCode::invalid ||
+                               done.error().code == ErrorCode::permission_denied || next_attempt > first_deadline)) {
       return done;  // no alert knows of a backup that has never worked
     }
     if (!done) {

@@ -65,8 +65,9 @@ class Verifier {
         }
         if (past.replay.state_hash() != other.hash) {
           static_cast<void>(archive::record_verdict(store_, *other.part, false));
-          return fail(ErrorCode::corrupt, "it differs from backup " + other.part->backup + " at log index " +
-                                              std::to_string(index.value()) + "; run `quorate replica compare`");
+          return fail(ErrorCode::corrupt,
+                      "it differs from backup " + other.part->backup + " at log index " + std::to_string(index.value()),
+                      "run `quorate replica compare`");
         }
         equals = "; agrees with backup " + other.part->backup;
       }
@@ -187,8 +188,8 @@ Status prune_backups(archive::ObjectStore& store, const Options& options) {
   for (const archive::Window& window : catalog->windows) {
     exists = exists || window.part.backup == backup;
     if (window.part.parent == backup) {
-      return fail(ErrorCode::invalid,
-                  "the incremental backup " + window.part.backup + " needs " + backup + "; delete it first");
+      return fail(ErrorCode::invalid, "the incremental backup " + window.part.backup + " needs " + backup,
+                  "delete it first");
     }
   }
   return exists ? remove_backups(store, options, {backup}) : fail(ErrorCode::not_found, "there is no backup " + backup);

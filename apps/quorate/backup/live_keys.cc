@@ -61,6 +61,7 @@ class EtcdKeys final : public LiveKeys {
     }
   }
 
+  /// Every failure is `io`, which ends the undo. Other codes would be taken as the outcome for one key.
   Status call(const std::string& method, const google::protobuf::Message& request,
               google::protobuf::Message& response) {
     const Result<std::string> bytes = members_.send(member_, "/etcdserverpb." + method, request.SerializeAsString());
@@ -122,6 +123,7 @@ class Znodes final : public LiveKeys {
   }
 
  private:
+  /// Fails with `io` if no session opens, whatever the reason, because no other znode can be undone either.
   Status connect() {
     Result<zookeeper::migration::EnsembleClient> session = zookeeper::migration::EnsembleClient::open(servers_);
     if (!session) {
@@ -156,7 +158,7 @@ class Znodes final : public LiveKeys {
     return {};
   }
 
-  /// Sends `request_`.
+  /// Sends `request_`. Fails with `io` if there is no response; the other codes describe the znode.
   Result<std::string> call(tree::Operation operation) {
     const auto response = session_->send_request(std::to_underlying(operation), request_.take());
     if (!response) {
@@ -168,7 +170,8 @@ class Znodes final : public LiveKeys {
       case tree::ErrorCode::node_exists:
       case tree::ErrorCode::bad_version: return fail(ErrorCode::busy, "it has just changed");
       case tree::ErrorCode::not_empty: return fail(ErrorCode::busy, "it has children that are kept");
-      case tree::ErrorCode::no_auth: return fail(ErrorCode::invalid, "an ACL forbids it; see --zookeeper-login");
+      case tree::ErrorCode::no_auth:
+        return fail(ErrorCode::permission_denied, "an ACL forbids it", "see --zookeeper-login");
       default: return fail(ErrorCode::invalid, "ZooKeeper error " + std::to_string(response->error));
     }
   }

@@ -120,10 +120,13 @@ class Repository final : public archive::ObjectStore {
       return fail(ErrorCode::foreign, name + " is a copy of another object");
     }
     if (const ByteView key_id = in.sized_bytes(); key_id != key_id_) {
-      return fail(ErrorCode::invalid,
-                  name + (key_id.empty() ? " is not encrypted; omit --encryption-key-file, or use a new repository"
-                          : key_.empty() ? " is encrypted; add --encryption-key-file"
-                                         : " is encrypted with another key; nothing can be restored without it"));
+      if (key_id.empty()) {
+        return fail(ErrorCode::invalid, name + " is not encrypted",
+                    "omit --encryption-key-file, or use a new repository");
+      }
+      return key_.empty() ? fail(ErrorCode::invalid, name + " is encrypted", "add --encryption-key-file")
+                          : fail(ErrorCode::invalid,
+                                 name + " is encrypted with another key; nothing can be restored without it");
     }
     return in.rest();
   }

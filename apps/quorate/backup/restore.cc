@@ -157,10 +157,11 @@ Status check_replaceable(const std::string& data_dir) {
       return {};
     }
   }
-  return fail(ErrorCode::invalid, "cannot replace '" + path +
-                                      "', which may be a mount point, a link or in a read-only directory; restore "
-                                      "and serve with --data-dir " +
-                                      path + "/member");
+  return fail(ErrorCode::invalid,
+              "cannot replace '" + path + "', which may be a mount point, a link or in a read-only directory",
+              "restore "
+              "and serve with --data-dir " +
+                  path + "/member");
 }
 
 }  // namespace
@@ -168,8 +169,8 @@ Status check_replaceable(const std::string& data_dir) {
 Status restore_member(archive::ObjectStore& store, const Options& options) {
   const server::MemberOptions& member = options.server.member;
   if (member.initial_cluster.size() > 1 && std::ranges::any_of(member.advertise_peer_urls, &server::Url::is_wildcard)) {
-    return fail(ErrorCode::invalid, "the address of " + member.name +
-                                        " is a wildcard; restore with the address that the other members use");
+    return fail(ErrorCode::invalid, "the address of " + member.name + " is a wildcard",
+                "restore with the address that the other members use");
   }
   const Result<server::MemberPlan> plan = server::plan_member(member);
   QUORATE_TRY(plan);

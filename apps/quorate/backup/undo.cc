@@ -198,7 +198,8 @@ Status undo_changes(archive::ObjectStore& store, const Options& options) {
     const Result<std::string> action =
         range_cli::is_interrupted() ? fail(ErrorCode::io, "interrupted") : undo_change(*live, change, options);
     const std::string key = ranges::key_text(change.key);
-    if (!action && action.error().is_io()) {
+    // A znode's ACL says nothing about the other znodes, so a denial does not end the command.
+    if (!action && action.error().is_io() && action.error().code != ErrorCode::permission_denied) {
       return fail(ErrorCode::io, key + ": " + action.error().text + ". It is safe to repeat the command");
     }
     if (!action) {

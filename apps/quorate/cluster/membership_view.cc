@@ -71,16 +71,15 @@ Result<const v1::MemberDescription*> MembershipView::find(std::string_view name)
     }
     if (member.name() == name || std::ranges::find(member.peer_urls(), name) != member.peer_urls().end()) {
       if (found != nullptr) {
-        return fail(ErrorCode::invalid, "several members are named " + std::string(name) +
-                                            "; specify the member by its ID, as shown by `quorate member list`");
+        return fail(ErrorCode::invalid, "several members are named " + std::string(name),
+                    "specify the member by its ID, as shown by `quorate member list`");
       }
       found = &member;
     }
   }
   if (found == nullptr) {
-    return fail(ErrorCode::not_found,
-                "no member is named " + std::string(name) +
-                    "; see `quorate member list` for names and IDs, or add it with `quorate member add`");
+    return fail(ErrorCode::not_found, "no member is named " + std::string(name),
+                "see `quorate member list` for names and IDs, or add it with `quorate member add`");
   }
   return found;
 }

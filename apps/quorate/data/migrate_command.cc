@@ -129,7 +129,7 @@ Status check(const FollowerOptions& options, Directory& directory, const SwitchO
   const Result<FollowerState> state = load_state(directory.files());
   QUORATE_TRY(state);
   if (state->may_have_ended || state->is_given_up) {
-    return fail(ErrorCode::invalid, "there is nothing left to check; see `status`");
+    return fail(ErrorCode::invalid, "there is nothing left to check", "see `status`");
   }
   EtcdClient etcd(options.etcd, options.peer_security);
   etcd.expect_cluster(state->cluster);
@@ -170,7 +170,7 @@ Status print_status(const FollowerOptions& options, Directory& directory) {
   const Result<etcd::StandbyStatus> status = StandbyClient(options.standby, nullptr).status();
   QUORATE_TRY(status);
   if (!status->is_active()) {
-    return fail(ErrorCode::busy, "the standby has ended; run `cutover` to test its client URLs");
+    return fail(ErrorCode::busy, "the standby has ended", "run `cutover` to test its client URLs");
   }
   std::vector<health::Finding> findings;
   etcd::add_standby_findings(*status, directory.loop().wall(), findings);

@@ -64,9 +64,10 @@ Result<NodePlan> plan_node(int index, std::vector<std::string>& notes) {
       return node;
     }
   }
-  return fail(ErrorCode::busy, "no free pair of ports for " + node.name + ": tried " + std::to_string(usual) + ", " +
-                                   std::to_string(usual + 10) + ", ... up to " + std::to_string(usual + 990) +
-                                   "; run `ss -ltnp` to see which processes use them");
+  return fail(ErrorCode::busy,
+              "no free pair of ports for " + node.name + ": tried " + std::to_string(usual) + ", " +
+                  std::to_string(usual + 10) + ", ... up to " + std::to_string(usual + 990),
+              "run `ss -ltnp` to see which processes use them");
 }
 
 /// Sets `planned` to the port `usual`, or to another port if that one is in use. `product`, such as "ZooKeeper",
@@ -123,8 +124,8 @@ Status check_flags_match_data(const Cluster& cluster, const std::vector<std::str
       return fail(
           ErrorCode::invalid,
           flag + ": the cluster was created with " +
-              (identity.quorum_sizes.are_majorities() ? kept.front() + " and majority quorums" : join(kept, " ")) +
-              "; delete it with `quorate dev reset`, or choose another --data-dir");
+              (identity.quorum_sizes.are_majorities() ? kept.front() + " and majority quorums" : join(kept, " ")),
+          "delete it with `quorate dev reset`, or choose another --data-dir");
     }
   }
   return {};
@@ -194,16 +195,17 @@ Result<Cluster> Cluster::open(const std::string& directory, const ClusterPlan& p
   cluster.old_size_ = nodes.size();
   const int first_port = cluster.is_new_ ? plan.first_port : chosen_port_of(nodes);
   if (plan.first_port != 0 && plan.first_port != first_port) {
-    return fail(ErrorCode::invalid, "--port " + std::to_string(plan.first_port) +
-                                        ": a cluster's ports cannot be changed, and n1 uses " +
-                                        std::to_string(nodes.front().client_port) +
-                                        "; delete it with `quorate dev reset`, or choose another --data-dir");
+    return fail(ErrorCode::invalid,
+                "--port " + std::to_string(plan.first_port) + ": a cluster's ports cannot be changed, and n1 uses " +
+                    std::to_string(nodes.front().client_port),
+                "delete it with `quorate dev reset`, or choose another --data-dir");
   }
   const std::uint16_t hosts = cluster.is_new_ ? plan.hosts : std::ranges::max(nodes, {}, &NodePlan::host).host;
   if (plan.hosts != 0 && plan.hosts != hosts) {
-    return fail(ErrorCode::invalid, "--hosts " + std::to_string(plan.hosts) + ": the cluster was created " +
-                                        (hosts == 0 ? "without --hosts" : "with --hosts " + std::to_string(hosts)) +
-                                        "; delete it with `quorate dev reset`, or choose another --data-dir");
+    return fail(ErrorCode::invalid,
+                "--hosts " + std::to_string(plan.hosts) + ": the cluster was created " +
+                    (hosts == 0 ? "without --hosts" : "with --hosts " + std::to_string(hosts)),
+                "delete it with `quorate dev reset`, or choose another --data-dir");
   }
   if (cluster.is_new_ && hosts != 0 && !plan.with_all_apis) {
     return fail(ErrorCode::invalid, "--hosts labels the nodes for ranges, and this --consensus has no ranges");
@@ -218,10 +220,10 @@ Result<Cluster> Cluster::open(const std::string& directory, const ClusterPlan& p
     return cluster;
   }
   if (!cluster.is_new_ && (size < nodes.size() || nodes.front().tikv_port == 0)) {
-    return fail(ErrorCode::invalid, "--nodes " + std::to_string(size) + ": the cluster has " +
-                                        std::to_string(nodes.size()) + " nodes, and cannot " +
-                                        (size < nodes.size() ? "shrink" : "grow") +
-                                        "; delete it with `quorate dev reset`, or choose another --data-dir");
+    return fail(ErrorCode::invalid,
+                "--nodes " + std::to_string(size) + ": the cluster has " + std::to_string(nodes.size()) +
+                    " nodes, and cannot " + (size < nodes.size() ? "shrink" : "grow"),
+                "delete it with `quorate dev reset`, or choose another --data-dir");
   }
   while (nodes.size() < std::max(size, kMinNodes)) {
     const int index = static_cast<int>(nodes.size());

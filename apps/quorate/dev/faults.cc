@@ -50,8 +50,8 @@ Status set_faults(const Cluster& cluster, const NodePlan& node, DevFaults wanted
   });
   if (!took_effect) {
     QUORATE_TRY(write_whole(path, before.text() + "\n"));
-    return fail(ErrorCode::io,
-                node.name + " is not responding: it is frozen or runs an older version; stop it and start it again");
+    return fail(ErrorCode::io, node.name + " is not responding: it is frozen or runs an older version",
+                "stop it and start it again");
   }
   return {};
 }
@@ -59,7 +59,7 @@ Status set_faults(const Cluster& cluster, const NodePlan& node, DevFaults wanted
 Status break_node(const Cluster& cluster, const std::string& fault, const NodePlan& node) {
   const pid_t pid = cluster.running_pid(node);
   if (pid == 0) {
-    return fail(ErrorCode::invalid, node.name + " is down; start it with `quorate dev heal`");
+    return fail(ErrorCode::invalid, node.name + " is down", "start it with `quorate dev heal`");
   }
   if (fault == "leader") {
     if (::kill(pid, SIGKILL) != 0) {
@@ -101,8 +101,8 @@ bool has_linked_majority(const Cluster& cluster) {
 /// Returns the current leader. If an election is in progress, waits for its result.
 Result<NodePlan> find_leader(const Cluster& cluster) {
   if (!keeps_log(cluster)) {
-    return fail(ErrorCode::not_found,
-                "this cluster's protocol has no leader; specify a node: quorate dev break link n1");
+    return fail(ErrorCode::not_found, "this cluster's protocol has no leader",
+                "specify a node: quorate dev break link n1");
   }
   auto leader = cluster.nodes().end();
   wait_until([&] {
@@ -112,7 +112,7 @@ Result<NodePlan> find_leader(const Cluster& cluster) {
     return leader != cluster.nodes().end() || !has_linked_majority(cluster);
   });
   if (leader == cluster.nodes().end()) {
-    return fail(ErrorCode::not_found, "there is no leader; run `quorate dev heal` to restore a majority");
+    return fail(ErrorCode::not_found, "there is no leader", "run `quorate dev heal` to restore a majority");
   }
   return *leader;
 }
@@ -123,7 +123,7 @@ Result<NodePlan> find_follower(const Cluster& cluster) {
       return node;
     }
   }
-  return fail(ErrorCode::not_found, "no healthy follower is left; specify a node, or run `quorate dev heal`");
+  return fail(ErrorCode::not_found, "no healthy follower is left", "specify a node, or run `quorate dev heal`");
 }
 
 void print_step(const std::string& what, const std::string& command) { print_line("  " + what + "\n      " + command); }

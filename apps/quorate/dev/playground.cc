@@ -56,7 +56,7 @@ std::uint16_t free_port(const ClusterDirectory& folder) {
 Result<std::string> start_play(const ClusterDirectory& folder, bool dies_with_parent) {
   const std::string program = simulator_program();
   if (program.empty()) {
-    return fail(ErrorCode::not_found, "not built; run `./dev sim serve` to build and serve them");
+    return fail(ErrorCode::not_found, "not built", "run `./dev sim serve` to build and serve them");
   }
   const std::string log = folder.play_file(".log");
   const std::string pid_file = folder.play_file(".pid");
@@ -77,7 +77,7 @@ Result<std::string> start_play(const ClusterDirectory& folder, bool dies_with_pa
     address = address_in(log);
   }
   if (address.empty()) {
-    return fail(ErrorCode::io, "the playground failed to start; see " + log);
+    return fail(ErrorCode::io, "the playground failed to start", "see " + log);
   }
   return address;
 }

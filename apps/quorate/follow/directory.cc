@@ -55,7 +55,7 @@ Status Directory::lock(bool stops_owner) {
   }
   // The owner's id is 0 if it runs in another container.
   if (owner.l_type != F_UNLCK && (!stops_owner || owner.l_pid <= 0 || ::kill(owner.l_pid, SIGKILL) != 0)) {
-    return fail(ErrorCode::busy, "a follower is running in '" + path_ + "'" + (stops_owner ? "; stop it first" : ""));
+    return fail(ErrorCode::busy, "a follower is running in '" + path_ + "'", stops_owner ? "stop it first" : "");
   }
   return ::fcntl(lock_.get(), stops_owner ? F_SETLKW : F_SETLK, &wanted) == 0 ? Status()
                                                                               : refused("lock '" + path_ + "'");
@@ -84,7 +84,7 @@ std::optional<client::Socket> Directory::accept(int timeout_ms) {
 Result<client::Socket> Directory::connect() const {
   Result<client::Socket> socket = client::connect_to({.socket_path = socket_path()}, /*timeout_ms=*/0);
   if (!socket) {
-    return fail(ErrorCode::io, "no follower is running in '" + path_ + "'; start it, then repeat this command");
+    return fail(ErrorCode::io, "no follower is running in '" + path_ + "'", "start it, then repeat this command");
   }
   return socket;
 }

@@ -99,7 +99,7 @@ BackupWriter::~BackupWriter() {
 
 Status BackupWriter::open() {
   if (std::error_code error; std::filesystem::is_other(path_, error)) {
-    return fail(ErrorCode::invalid, "'" + path_ + "' is not a regular file; use `quorate backup create`");
+    return fail(ErrorCode::invalid, "'" + path_ + "' is not a regular file", "use `quorate backup create`");
   }
   file_ = posix::Descriptor(::open(part_.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
   QUORATE_TRY(check_call(file_.is_open(), "create '" + part_ + "'"));
@@ -193,8 +193,8 @@ Result<BackupTotals> read_backup(const std::string& path, const BackupVisitor& v
     }
     offset += kFrameHeadBytes + content.size();
   }
-  return fail(ErrorCode::corrupt,
-              "'" + path + "' is damaged or incomplete after byte " + std::to_string(offset) + "; use another copy");
+  return fail(ErrorCode::corrupt, "'" + path + "' is damaged or incomplete after byte " + std::to_string(offset),
+              "use another copy");
 }
 
 }  // namespace quorate::range_cli

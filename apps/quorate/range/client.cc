@@ -233,8 +233,8 @@ Result<const ranges::NodeTotals*> RangeClient::find_node(std::string_view name) 
     }
   }
   if (found.size() > 1) {
-    return fail(ErrorCode::invalid, "several nodes are named " + std::string(name) +
-                                        "; specify the node by its ID, as shown by `quorate range list-nodes`");
+    return fail(ErrorCode::invalid, "several nodes are named " + std::string(name),
+                "specify the node by its ID, as shown by `quorate range list-nodes`");
   }
   if (found.empty()) {
     return fail(ErrorCode::not_found, "the cluster has no node " + std::string(name) +

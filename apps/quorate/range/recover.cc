@@ -169,7 +169,7 @@ Status recover_ranges(RangeClient& client, const Options& options) {
   QUORATE_TRY(lost);
   for (const ranges::NodeTotals& one : client.nodes().nodes) {
     if (one.node.health == ranges::NodeView::Health::up && std::ranges::binary_search(*lost, one.node.id)) {
-      return fail(ErrorCode::invalid, one.node.name + " is up, so it is not lost; remove it from --lost");
+      return fail(ErrorCode::invalid, one.node.name + " is up, so it is not lost", "remove it from --lost");
     }
   }
   const Result<std::vector<Recovery>> recoveries = plan_recoveries(client, options, *lost);

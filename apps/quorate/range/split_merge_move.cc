@@ -123,9 +123,10 @@ Status merge_range(RangeClient& client, const Options& options) {
   const Result<ranges::RangeReport> source = find_range(client, options.range);
   QUORATE_TRY(source);
   if (source->left.is_none()) {
-    return fail(ErrorCode::invalid,
-                "range " + std::to_string(options.range) +
-                    " is the first one, and a range merges into its left neighbour; specify the second one");
+    return fail(
+        ErrorCode::invalid,
+        "range " + std::to_string(options.range) + " is the first one, and a range merges into its left neighbour",
+        "specify the second one");
   }
   QUORATE_TRY(client.run_admin_command(ranges::StepCommand{
       {.kind = Step::Kind::merge, .range = source->left, .source = source->descriptor.id, .reason = kByOperator}}));

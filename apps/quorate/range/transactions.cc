@@ -41,7 +41,7 @@ Result<ClusterReport> collect_reports(RangeClient& client) {
     }
   }
   if (reports.empty()) {
-    return fail(ErrorCode::io, "no member has responded; run `quorate doctor` to find the cause");
+    return fail(ErrorCode::io, "no member has responded", "run `quorate doctor` to find the cause");
   }
   std::ranges::sort(reports, {}, [](const TransactionsReport& one) { return std::pair(one.safe_point, one.now); });
   cluster.min_safe_point = reports.front().safe_point;
@@ -150,8 +150,8 @@ Status release_safe_point(RangeClient& client, const Options& options) {
   QUORATE_TRY(cluster);
   const std::string name = ranges::parse_key_text(text).value_or(text);
   if (std::ranges::count(cluster->all.service_safe_points, name, &ranges::ServiceSafePoint::name) == 0) {
-    return fail(ErrorCode::not_found,
-                "there is no service safe point `" + text + "`; run `quorate range show-transactions` to list them");
+    return fail(ErrorCode::not_found, "there is no service safe point `" + text + "`",
+                "run `quorate range show-transactions` to list them");
   }
   const Status released = client.repeat([&]() -> Status {
     QUORATE_TRY(set_service_safe_point(client, {.name = name}));

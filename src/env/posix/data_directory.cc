@@ -269,19 +269,21 @@ bool holds_data(const std::string& path, bool ignores_foreign) {
 Result<Identity> read_identity(std::string_view text, const std::string& path) {
   std::optional<Identity> found = decode(text);
   if (!found.has_value()) {
-    return fail(ErrorCode::corrupt, "'" + path +
-                                        "/identity' is damaged; restore the directory from a copy taken "
-                                        "while the node was stopped, or let the node rejoin as a new member");
+    return fail(ErrorCode::corrupt, "'" + path + "/identity' is damaged",
+                "restore the directory from a copy taken "
+                "while the node was stopped, or let the node rejoin as a new member");
   }
   if (found->version > kDataDirectoryVersion) {
-    return fail(ErrorCode::newer_format, "data directory '" + path + "' has format version " +
-                                             std::to_string(found->version) + "; this program reads versions up to " +
-                                             std::to_string(kDataDirectoryVersion) + "; use a newer binary");
+    return fail(ErrorCode::newer_format,
+                "data directory '" + path + "' has format version " + std::to_string(found->version) +
+                    "; this program reads versions up to " + std::to_string(kDataDirectoryVersion),
+                "use a newer binary");
   }
   if (!found->critical_line.empty()) {
-    return fail(ErrorCode::newer_format, "'" + path + "/identity' has a line that this program (version " +
-                                             std::to_string(kNewestVersion) + ") must know and does not: '" +
-                                             found->critical_line + "'; use a newer binary");
+    return fail(ErrorCode::newer_format,
+                "'" + path + "/identity' has a line that this program (version " + std::to_string(kNewestVersion) +
+                    ") must know and does not: '" + found->critical_line + "'",
+                "use a newer binary");
   }
   return std::move(*found);
 }
@@ -398,9 +400,11 @@ Status DataDirectory::make_or_check() {
   // This is checked before taking the lock, so that a failed start leaves no lock file. A concurrent start cannot cause
   // a false error, because it writes the identity before any data.
   if (holds_data(path_, sharing_.allows_foreign_files) && ::faccessat(directory_.get(), "identity", F_OK, 0) != 0) {
-    return fail(ErrorCode::corrupt, "data directory '" + path_ +
-                                        "' holds files but no identity: it is not Quorate's, or its identity file "
-                                        "was removed; choose another directory");
+    return fail(ErrorCode::corrupt,
+                "data directory '" + path_ +
+                    "' holds files but no identity: it is not Quorate's, or its identity file "
+                    "was removed",
+                "choose another directory");
   }
   return {};
 }
@@ -415,8 +419,10 @@ Status DataDirectory::lock() {
     if (errno != EWOULDBLOCK) {
       return refused("lock '" + path_ + "/lock'", errno);
     }
-    return fail(ErrorCode::busy, "data directory '" + path_ + "' is in use by another process (pid " +
-                                     holder_of(directory_.get(), path_) + "); stop it, or choose another directory");
+    return fail(
+        ErrorCode::busy,
+        "data directory '" + path_ + "' is in use by another process (pid " + holder_of(directory_.get(), path_) + ")",
+        "stop it, or choose another directory");
   }
   const std::string pid = std::to_string(::getpid()) + "\n";
   if (::ftruncate(lock_.get(), 0) != 0 ||

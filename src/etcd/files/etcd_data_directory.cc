@@ -39,7 +39,7 @@ Status check_stopped(const std::string& database) {
     return std::unexpected(posix::system_error("open '" + database + "'", errno));
   }
   if (::flock(file.get(), LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
-    return fail(ErrorCode::invalid, "etcd is still running on '" + database + "'; stop it first");
+    return fail(ErrorCode::invalid, "etcd is still running on '" + database + "'", "stop it first");
   }
   return {};
 }
@@ -152,8 +152,8 @@ Result<server::ClusterIdentity> restored_identity(const backup::EtcdWal& log, co
     }
     const Result<std::vector<server::Url>> urls = server::parse_urls("initial-cluster", join(member->peer_urls, ","));
     if (!urls || std::ranges::any_of(*urls, &server::Url::is_unix)) {
-      return fail(ErrorCode::invalid, "the restore has the peer URL " + join(member->peer_urls, ",") +
-                                          "; restore again with http://HOST:PORT or https://HOST:PORT");
+      return fail(ErrorCode::invalid, "the restore has the peer URL " + join(member->peer_urls, ","),
+                  "restore again with http://HOST:PORT or https://HOST:PORT");
     }
     identity.members.push_back(*member);
   }

@@ -124,10 +124,12 @@ class RestoredFolder {
                                           restore_command());
     }
     if (source && !std::ranges::all_of(*in_wal, is_etcd_log_name) && !is_own_log_in_wal()) {
-      return fail(ErrorCode::foreign, "--wal-dir=" + wal_.string() +
-                                          " has files that are neither the log of data "
-                                          "directory '" +
-                                          data_.string() + "' nor of the restore; move them away");
+      return fail(ErrorCode::foreign,
+                  "--wal-dir=" + wal_.string() +
+                      " has files that are neither the log of data "
+                      "directory '" +
+                      data_.string() + "' nor of the restore",
+                  "move them away");
     }
     return source;
   }
@@ -258,8 +260,8 @@ class RestoredFolder {
     const auto stored = posix::DataDirectory::look(path_exists(folder / "identity") ? folder : data_);
     QUORATE_TRY(stored);
     if (!*stored) {
-      return fail(ErrorCode::corrupt,
-                  "'" + folder.string() + "' of an interrupted restore has no identity; restore again");
+      return fail(ErrorCode::corrupt, "'" + folder.string() + "' of an interrupted restore has no identity",
+                  "restore again");
     }
     aside_ = std::string(kAsidePrefix) + hex((*stored)->data_dir_id);
     return (*stored)->data_dir_id;

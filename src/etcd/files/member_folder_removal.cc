@@ -69,9 +69,11 @@ Status set_aside_if_removed(const server::MemberOptions& options, const OtherSer
   const Result<std::vector<std::string>> names = node_data_in(data);
   QUORATE_TRY(names);
   if (was_interrupted && path_exists(data / "identity")) {
-    return fail(ErrorCode::invalid, "'" + leaving.string() +
-                                        "' is left from an interrupted start, and another member has "
-                                        "run in the data directory since; move that folder away");
+    return fail(ErrorCode::invalid,
+                "'" + leaving.string() +
+                    "' is left from an interrupted start, and another member has "
+                    "run in the data directory since",
+                "move that folder away");
   }
   QUORATE_TRY(check_only_etcd(data, *names, others));
   QUORATE_TRY(move_entries(data, *names, leaving));

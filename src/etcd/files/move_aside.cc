@@ -48,8 +48,10 @@ Result<posix::Descriptor> lock_for_moves(const fs::path& data) {
   const Result<std::string> user = posix::DataDirectory::process_using(data);
   QUORATE_TRY(user);
   if (!user->empty() || (::flock(lock.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)) {
-    return fail(ErrorCode::busy, "data directory '" + data.string() + "' is in use by another process" +
-                                     (user->empty() ? "" : " (pid " + *user + ")") + "; stop it first");
+    return fail(ErrorCode::busy,
+                "data directory '" + data.string() + "' is in use by another process" +
+                    (user->empty() ? "" : " (pid " + *user + ")"),
+                "stop it first");
   }
   return lock;
 }

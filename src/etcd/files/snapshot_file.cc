@@ -73,8 +73,9 @@ Status SnapshotFile::verify_checksum() {
   const Result<std::string> expected = read(database_bytes_, codec::kSha256Bytes);
   QUORATE_TRY(expected);
   if (sum.finish() != *expected) {
-    return fail(ErrorCode::corrupt, "'" + path_ + "' does not match the SHA-256 at its end: it is damaged, " +
-                                        "or was changed; use another backup");
+    return fail(ErrorCode::corrupt,
+                "'" + path_ + "' does not match the SHA-256 at its end: it is damaged, " + "or was changed",
+                "use another backup");
   }
   return {};
 }

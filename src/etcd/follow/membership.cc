@@ -50,7 +50,7 @@ Result<std::vector<std::string>> check_join(Etcd& etcd, const std::string& peer_
   const Result<std::vector<store::Alarm>> alarms = etcd.alarms();
   QUORATE_TRY(alarms);
   if (!alarms->empty()) {
-    return fail(ErrorCode::invalid, "etcd has an active alarm; see `etcdctl alarm list`");
+    return fail(ErrorCode::invalid, "etcd has an active alarm", "see `etcdctl alarm list`");
   }
   if (const std::uint64_t needed = etcd_status->database_bytes + spool.reserve_bytes;
       disk.total_bytes != 0 && disk.free_bytes <= needed) {
@@ -80,9 +80,9 @@ Result<std::vector<std::string>> check_join(Etcd& etcd, const std::string& peer_
     } else if (std::ranges::none_of(member.peer_urls, [&](const std::string& url) {
                  return etcd.probe(url) == Etcd::Process::running;
                })) {
-      return fail(ErrorCode::busy, "etcd's member " + member.name + " does not respond at " +
-                                       quorate::join(member.peer_urls, ",") +
-                                       "; start it, or check --peer-cert-file and --peer-trusted-ca-file");
+      return fail(ErrorCode::busy,
+                  "etcd's member " + member.name + " does not respond at " + quorate::join(member.peer_urls, ","),
+                  "start it, or check --peer-cert-file and --peer-trusted-ca-file");
     }
   }
   if (members->size() == 1) {
@@ -153,7 +153,7 @@ Status give_up(Etcd& etcd, StandbyCluster& standby, env::FileSystem& files) {
   QUORATE_TRY(loaded);
   const FollowerState& state = *loaded;
   const auto too_late = [] {
-    return fail(ErrorCode::invalid, "the switch is complete, and cannot be undone; see \"Migrating back to etcd\"");
+    return fail(ErrorCode::invalid, "the switch is complete, and cannot be undone", "see \"Migrating back to etcd\"");
   };
   if (state.has_ended) {
     return too_late();

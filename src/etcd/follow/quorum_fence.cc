@@ -73,8 +73,8 @@ Result<std::optional<Etcd::LocalStatus>> remove_quorum(Etcd& etcd, EtcdLog& log,
 }
 
 std::unexpected<Error> alarms_changed() {
-  return fail(ErrorCode::invalid,
-              "etcd's alarms have changed, so it may accept writes again; see `etcdctl alarm list`");
+  return fail(ErrorCode::invalid, "etcd's alarms have changed, so it may accept writes again",
+              "see `etcdctl alarm list`");
 }
 
 std::string way_back(const FollowerState& state) {

@@ -131,7 +131,7 @@ Status check_before_fence(const StandbyStatus& status, std::uint64_t learner) {
     return fail(ErrorCode::invalid, "the data exceeds the standby's --quota-backend-bytes");
   }
   if (!status.alarms.empty() && status.fence_index == 0) {
-    return fail(ErrorCode::invalid, "etcd has an active alarm; see `etcdctl alarm list`");
+    return fail(ErrorCode::invalid, "etcd has an active alarm", "see `etcdctl alarm list`");
   }
   return check_standby(status, learner);
 }

@@ -213,8 +213,8 @@ Status TakeOver::await_addresses() {
   QUORATE_TRY(members);
   for (const StandbyCluster::Member& member : *members) {
     if (!member.busy_urls.empty()) {
-      return fail(ErrorCode::busy, "member " + member.name + " needs " + member.busy_urls.front() +
-                                       "; stop the program that listens there");
+      return fail(ErrorCode::busy, "member " + member.name + " needs " + member.busy_urls.front(),
+                  "stop the program that listens there");
     }
   }
   step_ = Step::end;

@@ -53,8 +53,8 @@ Result<std::size_t> read_size(const DiscoveryOptions& discovery, const std::stri
   const std::string text = found->empty() ? "" : found->front().value;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), size);
   if (error != std::errc() || end != text.data() + text.size() || size == 0 || size > kMaxMembers) {
-    return fail(ErrorCode::invalid, "the discovery service has no cluster size under " + key +
-                                        "; set it before the members start, for example: etcdctl put " + key + " 3");
+    return fail(ErrorCode::invalid, "the discovery service has no cluster size under " + key,
+                "set it before the members start, for example: etcdctl put " + key + " 3");
   }
   return size;
 }
@@ -136,8 +136,8 @@ Status discover_members(const DiscoveryOptions& discovery, server::MemberOptions
     return {};
   }
   if (!options.initial_cluster.empty() || (has_token && !discovery.srv.empty())) {
-    return fail(ErrorCode::invalid,
-                "--initial-cluster, --discovery-srv and --discovery-token are mutually exclusive; choose one");
+    return fail(ErrorCode::invalid, "--initial-cluster, --discovery-srv and --discovery-token are mutually exclusive",
+                "choose one");
   }
   if (has_token && (discovery.token.empty() || discovery.endpoints.empty())) {
     return fail(ErrorCode::invalid, "--discovery-token and --discovery-endpoints must be used together");

@@ -268,7 +268,7 @@ Status EtcdService::open_ports(rpc::HttpHandler& http) {
 
 void EtcdService::add_operator_calls(service::OperatorCalls& calls) {
   const auto authorize = [](bool is_root, ByteView /*login*/) -> Status {
-    return is_root ? Status() : fail(ErrorCode::invalid, "permission denied: the user needs the root role");
+    return is_root ? Status() : fail(ErrorCode::permission_denied, "permission denied: the user needs the root role");
   };
   backup_source_ = std::make_unique<archive::Source>(node_, name(), node::kFirstGroup, authorize,
                                                      std::bind_front(&KvService::barrier_read, service_.get()));

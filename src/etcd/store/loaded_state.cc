@@ -113,7 +113,8 @@ Status LoadedState::add_version(ByteView key, ByteView value) {
     return fail(ErrorCode::newer_format,
                 "the cluster has version " + std::to_string(read->version) +
                     " because all its members were upgraded, but this binary runs as version " +
-                    std::to_string(runs_as_) + "; restart with the newer binary");
+                    std::to_string(runs_as_),
+                "restart with the newer binary");
   }
   return {};
 }

@@ -257,7 +257,8 @@ Status GroupRecovery::keep_only_self(const GroupConfig& config, wal::RecoveredGr
   if (is_damaged) {
     return fail(ErrorCode::corrupt,
                 "--force-new-cluster: this member's data is damaged and cannot be repaired "
-                "without the other members; restore a backup (quorate snapshot restore)");
+                "without the other members",
+                "restore a backup (quorate snapshot restore)");
   }
   make_sole_member(config.core.self, config.core.initial_membership, recovered, repair);
   return {};

@@ -20,8 +20,9 @@ std::unexpected<Error> damaged(GroupId group, const std::string& what) {
 
 /// The error for data written by a newer Quorate version. This is not corruption: that version can still read the data.
 std::unexpected<Error> newer(GroupId group, const std::string& membership, const codec::UnknownField& unknown) {
-  return fail(ErrorCode::newer_format, "group " + std::to_string(group.value()) + ": " + membership + " has " +
-                                           unknown.text() + "; restart with the newer binary");
+  return fail(ErrorCode::newer_format,
+              "group " + std::to_string(group.value()) + ": " + membership + " has " + unknown.text(),
+              "restart with the newer binary");
 }
 
 Status check_meets(GroupId group, LogIndex discarded, LogIndex last, LogIndex applied) {

@@ -36,8 +36,10 @@ Result<std::optional<RecordFileContent>> decode_record_file(ByteView bytes, std:
     content.records.put(Buffer::copy_of(key), Buffer::copy_of(in.sized_bytes()));
   }
   if (format != kRecordFileFormat || !in.ok()) {
-    return fail(ErrorCode::newer_format, "the file '" + std::string(name) + "' has format " + std::to_string(format) +
-                                             ", which this program cannot read; use a newer binary");
+    return fail(ErrorCode::newer_format,
+                "the file '" + std::string(name) + "' has format " + std::to_string(format) +
+                    ", which this program cannot read",
+                "use a newer binary");
   }
   return content;
 }

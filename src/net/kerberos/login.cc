@@ -196,8 +196,8 @@ Status Login::handle_choice(ByteView token) {
   }
   const std::string choice = output.text();
   if (choice.size() < 4 || choice.front() != kNoLayer) {
-    return fail(ErrorCode::invalid,
-                "the client requested a SASL security layer, which is not supported; use TLS instead");
+    return fail(ErrorCode::invalid, "the client requested a SASL security layer, which is not supported",
+                "use TLS instead");
   }
   return read_names();
 }

@@ -151,8 +151,8 @@ Status check_settings(const Settings& settings) {
                                         settings.client_cert_file + "', key '" + settings.client_key_file + "'");
   }
   if (!settings.allowed_cns.empty() && !settings.allowed_hostnames.empty()) {
-    return fail(ErrorCode::invalid,
-                "allowed common names and allowed host names are mutually exclusive; use one of them");
+    return fail(ErrorCode::invalid, "allowed common names and allowed host names are mutually exclusive",
+                "use one of them");
   }
   return {};
 }

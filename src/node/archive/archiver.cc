@@ -37,7 +37,8 @@ Status Archiver::with_any_member(const std::function<Status()>& attempt) {
     }
     const Error& error = done.error();
     has_gap_ = has_gap_ || error.code == ErrorCode::not_found || error.code == ErrorCode::foreign;
-    all = {error.code == ErrorCode::invalid ? error.code : all.code, all.text + "; " + error.text};
+    const bool is_permanent = error.code == ErrorCode::invalid || error.code == ErrorCode::permission_denied;
+    all = {is_permanent ? error.code : all.code, all.text + "; " + error.text};
     member_ = (member_ + 1) % members_.size();
   }
   return std::unexpected(all);

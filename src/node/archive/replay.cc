@@ -85,7 +85,7 @@ Status Replay::apply(const Entry& entry, const Buffer& segment, std::optional<st
     group::Work work;
     status = state_.machine().apply(id, command, work, Callback<>::to<&Replay::on_ready>(this));
     if (status == group::WorkStatus::pending) {
-      return fail(ErrorCode::io, "a restored record cannot be read back; check the local disk");
+      return fail(ErrorCode::io, "a restored record cannot be read back", "check the local disk");
     }
   }
   return id.index.value() % kEntriesAtOnce == 0 ? write_records() : Status();

@@ -26,8 +26,9 @@ Result<const consensus::Protocol*> choose_protocol(const MemberOptions& options)
   }
   const consensus::Protocol* protocol = protocols::find(kept);
   if (protocol == nullptr) {
-    return fail(ErrorCode::foreign, whose + ", which this binary does not support (it supports " + protocols::names() +
-                                        "); use the binary that created the directory");
+    return fail(ErrorCode::foreign,
+                whose + ", which this binary does not support (it supports " + protocols::names() + ")",
+                "use the binary that created the directory");
   }
   return protocol;
 }

@@ -34,8 +34,8 @@ Status check_timing(const ReplicationOptions& options) {
 Status check_peer_urls(const std::vector<Url>& urls) {
   const auto found = std::ranges::find_if(urls, &Url::is_unix);
   return found == urls.end() ? Status()
-                             : fail(ErrorCode::invalid, "peer URL " + found->text() +
-                                                            ": peers connect over TCP only; use http://HOST:PORT");
+                             : fail(ErrorCode::invalid, "peer URL " + found->text() + ": peers connect over TCP only",
+                                    "use http://HOST:PORT");
 }
 
 /// Fails if a URL requires TLS but no certificate is configured. There is no fallback to plaintext.
@@ -78,9 +78,8 @@ Status check_cluster(const MemberOptions& options) {
   const auto self = std::ranges::find(options.initial_cluster, options.name, &InitialMember::name);
   if (self == options.initial_cluster.end()) {
     const std::string names = join(options.initial_cluster, ", ", &InitialMember::name);
-    return fail(ErrorCode::invalid, "--name=" + options.name + " is not in --initial-cluster, which lists " + names +
-                                        "; add " + options.name + "=" + urls_text(options.advertise_peer_urls) +
-                                        " to it or correct --name");
+    return fail(ErrorCode::invalid, "--name=" + options.name + " is not in --initial-cluster, which lists " + names,
+                "add " + options.name + "=" + urls_text(options.advertise_peer_urls) + " to it or correct --name");
   }
   const std::string both = "--initial-cluster has " + options.name + "=" + urls_text(self->peer_urls) +
                            " but --initial-advertise-peer-urls=" + urls_text(options.advertise_peer_urls);

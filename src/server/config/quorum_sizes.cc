@@ -89,8 +89,8 @@ Status check_stored_sizes(const MemberOptions& options, const consensus::Protoco
                                         "flags, or create a new cluster with an empty --data-dir");
   }
   if (!stored.are_majorities() && !protocol.supports_quorum_sizes()) {
-    return fail(ErrorCode::foreign, those + ", which " + std::string(protocol.name()) +
-                                        " does not support; start this node with that cluster's --consensus");
+    return fail(ErrorCode::foreign, those + ", which " + std::string(protocol.name()) + " does not support",
+                "start this node with that cluster's --consensus");
   }
   return {};
 }

@@ -80,8 +80,8 @@ Status check_is_free(const std::string& path) {
   const Result<std::string> user = posix::DataDirectory::process_using(path);
   QUORATE_TRY(user);
   return user->empty() ? Status()
-                       : fail(ErrorCode::busy, "'" + path + "' is in use by process " + *user +
-                                                   "; use --endpoints to query the running member instead");
+                       : fail(ErrorCode::busy, "'" + path + "' is in use by process " + *user,
+                              "use --endpoints to query the running member instead");
 }
 
 }  // namespace

@@ -147,9 +147,10 @@ class WalDirectory {
     for (fs::directory_iterator at(wanted, error); !error && at != fs::directory_iterator(); at.increment(error)) {
       const std::string name = at->path().filename().string();
       if (name != "lost+found" && name != "owner.new" && !name.starts_with(kRemovedPrefix)) {
-        return fail(ErrorCode::foreign, "--wal-dir=" + wanted.string() +
-                                            " is not empty, and does not contain the log of data directory '" +
-                                            data_.string() + "'; specify a new or empty directory");
+        return fail(ErrorCode::foreign,
+                    "--wal-dir=" + wanted.string() + " is not empty, and does not contain the log of data directory '" +
+                        data_.string() + "'",
+                    "specify a new or empty directory");
       }
     }
     return error ? Status(std::unexpected(posix::system_error("list '" + wanted.string() + "'", error.value())))
@@ -168,10 +169,10 @@ class WalDirectory {
   /// Handles a changed --wal-dir. The WAL must be in the new directory and no longer in the old one.
   Status move_to(const fs::path& wanted, const fs::path& present) {
     if (owns(present) || !owns(wanted)) {
-      return fail(ErrorCode::invalid, "data directory '" + data_.string() + "' has its log in '" + present.string() +
-                                          "', not in --wal-dir=" + wanted.string() +
-                                          "; start the node with --wal-dir='" + present.string() +
-                                          "', or move that directory first");
+      return fail(ErrorCode::invalid,
+                  "data directory '" + data_.string() + "' has its log in '" + present.string() +
+                      "', not in --wal-dir=" + wanted.string(),
+                  "start the node with --wal-dir='" + present.string() + "', or move that directory first");
     }
     return link_to(wanted);
   }

@@ -28,8 +28,8 @@ Result<LogSinks> open_log_outputs(const std::vector<std::string>& outputs, const
   std::ranges::sort(all);
   all.erase(std::ranges::unique(all).begin(), all.end());
   if (all.size() > 1 && std::ranges::find(all, "default") != all.end()) {
-    return fail(ErrorCode::invalid,
-                "--log-outputs: `default` cannot be combined with other outputs; use stderr instead");
+    return fail(ErrorCode::invalid, "--log-outputs: `default` cannot be combined with other outputs",
+                "use stderr instead");
   }
   if (rotation && std::ranges::count_if(all, [](const std::string& each) { return !is_stream(each); }) != 1) {
     return fail(ErrorCode::invalid, "--enable-log-rotation needs exactly one file in --log-outputs");

@@ -15,7 +15,7 @@ service::OperatorCall can_stop_call(node::Node& node) {
         return;
       }
     }
-    done(fail(ErrorCode::invalid, "the queried node does not know this member; see `quorate member list`"));
+    done(fail(ErrorCode::invalid, "the queried node does not know this member", "see `quorate member list`"));
   };
   return {.needs_root = false, .serve = serve};
 }

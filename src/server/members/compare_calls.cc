@@ -22,7 +22,7 @@ class RequestedComparisons {
     }
     std::uint64_t group = 0;
     if (jobs_.size() >= kMaxJobs) {
-      done(fail(ErrorCode::busy, std::to_string(kMaxJobs) + " comparisons are already running; try again later"));
+      done(fail(ErrorCode::busy, std::to_string(kMaxJobs) + " comparisons are already running", "try again later"));
     } else if (!codec::read_fields<1>(request, group)) {
       done(fail(ErrorCode::invalid, "the request is malformed"));
     } else {

@@ -174,8 +174,8 @@ class SelfJoin {
       return {};
     }
     return fail(ErrorCode::busy,
-                "the cluster already has a member " + member.name + " at " + join(member.peer_urls, ",") +
-                    "; choose another " + (has_own_url ? "--initial-advertise-peer-urls" : "--name") +
+                "the cluster already has a member " + member.name + " at " + join(member.peer_urls, ","),
+                "choose another " + std::string(has_own_url ? "--initial-advertise-peer-urls" : "--name") +
                     ", or remove that member if it has lost its data: quorate member remove " + member.name);
   }
 

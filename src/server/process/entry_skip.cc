@@ -48,8 +48,8 @@ bool is_due(const EntrySkip& skip, const posix::DataDirectory& directory) {
 
 Status check_skip(const EntrySkip& skip, node::Node& node) {
   const auto refuse = [](const std::string& why) {
-    return fail(ErrorCode::invalid,
-                "--skip-entry: " + why + "; see docs/operating/disaster-recovery.md#an-entry-that-cannot-be-applied");
+    return fail(ErrorCode::invalid, "--skip-entry: " + why,
+                "see docs/operating/disaster-recovery.md#an-entry-that-cannot-be-applied");
   };
   group::Host& host = node.host();
   if (!host.recovery().damage.empty() && !host.recovery().damage_is_repaired) {

@@ -44,8 +44,8 @@ Result<const consensus::Protocol*> choose_zookeeper_protocol(std::string_view wa
     }
     return protocol;
   }
-  return fail(ErrorCode::foreign,
-              "ZooKeeper's tree on this member runs a protocol that this binary does not support; use the binary that "
+  return fail(ErrorCode::foreign, "ZooKeeper's tree on this member runs a protocol that this binary does not support",
+              "use the binary that "
               "created it");
 }
 

@@ -70,8 +70,9 @@ Status refuse_sole_quorum(std::vector<quorum::VoterWeight> weights, const std::v
              : fail(ErrorCode::invalid,
                     "server." + names[sole.value() - 1] +
                         " has more than half of the weight in most groups, so it would form a quorum on its own, and "
-                        "losing its disk could lose all writes; give the others more "
-                        "weight");
+                        "losing its disk could lose all writes",
+                    "give the others more "
+                    "weight");
 }
 
 }  // namespace

@@ -339,12 +339,12 @@ Status ZookeeperService::authorize_backup(bool is_root, ByteView login) const {
   const auto identities = user ? front_end_->protocol.identities_of(*user) : std::vector<tree::Identity>();
   const bool is_super = std::ranges::count(identities, "super", &tree::Identity::scheme) != 0;
   if (!tree_->has_root(identities)) {
-    return fail(ErrorCode::invalid,
+    return fail(ErrorCode::permission_denied,
                 "permission denied: --user or --zookeeper-login must be a digest user with all permissions on /");
   }
   const bool admits_anyone = settings_.listen && settings_.required_schemes.empty();
   if (!(is_root && admits_anyone) && !is_super && tree_->has_root({})) {
-    return fail(ErrorCode::invalid,
+    return fail(ErrorCode::permission_denied,
                 "permission denied: while / is open to everyone, a backup needs ZooKeeper's superuser" +
                     std::string(admits_anyone ? " or the root role" : ""));
   }
