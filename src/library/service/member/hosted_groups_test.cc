@@ -438,6 +438,30 @@ TEST_F(HostedGroups, AMemberThatMayBeRemovedServesOnlyUntilItRestarts) {
   EXPECT_EQ(call_after_lonely_restart(), "waits");
 }
 
+TEST_F(HostedGroups, ARemovedMemberWithAnOldTableGivesAReplacedTimelineNoQuorum) {
+  lead(kFirstTimeline, 3);
+  run(100);  // so that no periodic write stores the placement before the crash
+  flush_table(4);
+  stand_still(4);  // it gets the placement together with its removal, and crashes before it stores their commit
+  move("234", "1");
+  groups(3).mover().close();  // it is cut off before it drops the removed member
+  process(1).member->changes().remove("4", [](const v1::Result<void>&) {});
+  until([this] { return table().members().size() == 3; });
+  go_on(4);
+  run(1);
+  kill(4);
+  network.cut = {3};
+  run(10);
+  replace("2", kFirstTimeline);
+  until([this] { return view().id == kSecondTimeline && !view().is_recovering(); });
+  network.cut = {1, 2};
+  start(4, counter());
+  run(500);
+  EXPECT_EQ(view(4).placed, nullptr);
+  EXPECT_FALSE(server(4).member_sync().members().status().membership.contains(id_of(4)));
+  EXPECT_FALSE(submit(3, "count"));
+}
+
 // ---- removing members
 
 TEST_F(HostedGroups, NoMemberLeavesWhileAGroupMayBeStarting) {

@@ -13,6 +13,18 @@ namespace quorate::library {
 
 using node::ReplicaStage;
 
+namespace {
+
+/// True if every majority of `voters` shares a member with every majority of `others`.
+bool majorities_intersect(const std::vector<NodeId>& voters, const std::vector<NodeId>& others) {
+  const auto shared =
+      std::ranges::count_if(voters, [&](NodeId voter) { return std::ranges::binary_search(others, voter); });
+  const auto minority_of = [](const std::vector<NodeId>& nodes) { return (std::ssize(nodes) - 1) / 2; };
+  return shared > minority_of(voters) + minority_of(others);
+}
+
+}  // namespace
+
 MemberGroups::MemberGroups(node::Node& node, GroupConfig config, Hooks hooks)
     : node_(node),
       config_(std::move(config)),
@@ -390,11 +402,19 @@ bool MemberGroups::is_timeline_confirmed(GroupId id) const {
   if (is_table_current_) {
     return !table().groups().contains(successor_of(id));
   }
-  // An old table may not even know that the group is placed, so its voters are compared too. But a removed member can
-  // never publish its start, and the group may need its vote to remove it too.
+  if (table().placement_of(id) != nullptr) {
+    return false;
+  }
+  // An old table may not even know that the group is placed, so its voters are compared too.
   const consensus::Membership cluster = node_.member_sync().members().status().membership;
-  return table().placement_of(id) == nullptr &&
-         (node_.host().status(id).membership.voters == cluster.voters || !cluster.contains(node_.context().self));
+  const consensus::Membership group = node_.host().status(id).membership;
+  if (cluster.contains(node_.context().self)) {
+    return group.voters == cluster.voters;
+  }
+  // A removed member can never publish its start, and the group may need its vote to remove it too. It votes only if
+  // the group has no quorum apart from the majority of the cluster that a recovery needs.
+  return majorities_intersect(group.voters, cluster.voters) ||
+         majorities_intersect(group.outgoing_voters, cluster.voters);
 }
 
 GroupService* MemberGroups::serving(v1::GroupNumber number) const {
