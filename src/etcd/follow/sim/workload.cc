@@ -22,6 +22,7 @@
 namespace quorate::sim {
 namespace {
 
+using etcd::store::StandbyCommand;
 using Phase = etcd::store::StandbyState::Phase;
 using SwitchStep = follow::TakeOver::Step;
 
@@ -40,7 +41,8 @@ class FollowWorkload final : public Workload, private StoreEvents, private follo
         calls_per_crash_(random_.between(10, 300)),
         removes_quorum_(random_.split("fence").chance(1, 2)),
         shares_addresses_(random_.split("addresses").chance(1, 2)),
-        has_supervisor_(random_.split("supervisor").chance(1, 2)) {
+        has_supervisor_(random_.split("supervisor").chance(1, 2)),
+        is_cut_off_at_end_(random_.split("end").chance(1, 8)) {
     cluster.services.emplace_back([this](Server& server, node::Node& node) {
       StoreService::Options options{.events = this};
       options.auto_compaction.period = std::chrono::milliseconds(100);
@@ -383,10 +385,11 @@ class FollowWorkload final : public Workload, private StoreEvents, private follo
     return leases_in(kv_service_of(*last_server_).store());
   }
 
-  Result<etcd::StandbyStatus> write(std::span<const etcd::store::StandbyCommand> commands) override {
+  Result<etcd::StandbyStatus> write(std::span<const StandbyCommand> commands) override {
     QUORATE_TRY(maybe_crash());
     const Server* const server = cluster_.any_server(random_);
-    if (server == nullptr || (calls_per_crash_ != 0 && random_.chance(1, gives_up_ ? 2 : 8))) {
+    if (server == nullptr || cluster_.now() < cut_off_until_ ||
+        (calls_per_crash_ != 0 && random_.chance(1, gives_up_ ? 2 : 8))) {
       return fail(ErrorCode::io, "the standby is unreachable");
     }
     const auto response = std::make_shared<std::optional<Result<std::string>>>();
@@ -394,6 +397,11 @@ class FollowWorkload final : public Workload, private StoreEvents, private follo
                                               [response](const Result<std::string>& one) { *response = one; });
     QUORATE_TRY(maybe_crash());
     cluster_.run_until(std::chrono::seconds(1), [&] { return response->has_value(); });
+    if (std::ranges::count(commands, StandbyCommand::Action::end, &StandbyCommand::action) > 0 &&
+        std::exchange(is_cut_off_at_end_, false)) {
+      cut_off_until_ = cluster_.now() + std::chrono::milliseconds(200);
+      is_dead_ = gives_up_ = true;
+    }
     QUORATE_TRY(maybe_crash());
     const Result<std::string> bytes = response->value_or(fail(ErrorCode::io, "the standby does not respond"));
     QUORATE_TRY(bytes);
@@ -458,6 +466,10 @@ class FollowWorkload final : public Workload, private StoreEvents, private follo
   const bool removes_quorum_;
   const bool shares_addresses_;
   const bool has_supervisor_;
+  /// The follower crashes before it learns whether the standby has ended. The operator gives up, and cannot reach the
+  /// standby at first. Independent faults rarely coincide like that.
+  bool is_cut_off_at_end_;
+  Instant cut_off_until_{};
   BlockingCall call_{cluster_};
   Server* last_server_ = nullptr;
 
