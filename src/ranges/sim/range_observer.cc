@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "ranges/sim/event_text.h"
+#include "ranges/sim/transaction_text.h"
 
 namespace quorate::ranges::simulated {
 
@@ -207,6 +208,22 @@ void RangeObserver::on_command_applied(Server& server, const AppliedCommand& app
   cluster_.check(judge.on_command_applied(applied));
   if (const auto* operation = std::get_if<mvcc::Operation>(&applied.request.operation); operation && is_new) {
     on_transactional_write(*operation, applied.reply);
+    check_safe_timestamps(server, applied);
+  }
+}
+
+void RangeObserver::check_safe_timestamps(const Server& first, const AppliedCommand& applied) {
+  const auto* const prewrite = applied.request.transactional<mvcc::Prewrite>();
+  if (prewrite == nullptr || prewrite->mutations.empty() || applied.reply.code != ReplyCode::done) {
+    return;
+  }
+  const mvcc::Timestamp chosen = std::max(prewrite->commit_ts, prewrite->async_commit_ts);
+  for (const Server* other : cluster_.servers(&Server::is_running)) {
+    if (chosen != 0 && other != &first &&
+        transactions_of(*other).safe_timestamp_of(applied.after.descriptor.id) >= chosen) {
+      cluster_.fail("TX-2: " + other->name() + " would serve a stale read at " + time_text(chosen) + " without " +
+                    text_of(applied.request));
+    }
   }
 }
 

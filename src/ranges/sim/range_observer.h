@@ -70,6 +70,9 @@ class RangeObserver final : public sim::ClusterObserver {
   void check_copies_soon(RangeId range);
   void check_copies(std::uint64_t);
   void on_command_applied(Server& server, const AppliedCommand& applied);
+  /// Checks that the commit timestamp which a leader has chosen is above the safe timestamp of each replica that lacks
+  /// the write (TX-2). A client's stale read would rarely fall into that moment. Only `first` has applied it.
+  void check_safe_timestamps(const Server& first, const AppliedCommand& applied);
   void count(Server& server, const AppliedCommand& applied, bool is_new);
   void on_configured(Server& server, const RangeStateMachine& state_machine);
   void on_recovered(Server& server, const RangeStateMachine& state_machine);

@@ -131,6 +131,11 @@ mvcc::Timestamp Transactions::safe_timestamp() {
   return parts_->safe_timestamps.lowest();
 }
 
+mvcc::Timestamp Transactions::safe_timestamp_of(RangeId range) const {
+  const LocalRange* const local = parts_->shared.ranges.find(range);
+  return local == nullptr ? 0 : parts_->safe_timestamps.of(*local);
+}
+
 KeySpace& Transactions::key_space() const { return parts_->shared.key_space; }
 const TransactionOptions& Transactions::options() const { return parts_->shared.options; }
 const TransactionState& Transactions::state() const { return parts_->shared.state(); }

@@ -127,6 +127,8 @@ class Transactions {
   /// The safe points in this node's range table. Expired service safe points may still be listed.
   [[nodiscard]] const TransactionState& state() const;
   [[nodiscard]] SafePointStatus status() const;
+  /// This node serves stale reads of the range by itself up to this timestamp. 0 if it has none, or no replica.
+  [[nodiscard]] mvcc::Timestamp safe_timestamp_of(RangeId range) const;
   /// The node that serves timestamps: the range table's leader. Zero if this node knows none.
   [[nodiscard]] NodeId timestamp_leader() const;
   /// How far timestamps are ahead of most nodes' wall clocks.
