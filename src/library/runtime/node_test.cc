@@ -527,6 +527,37 @@ TEST_F(NodeThreads, ThePlanOfAClusterRecoveryNamesEachGroupAndChangesNothing) {
   EXPECT_EQ(nodes_.at("a").status().members.size(), 3U);
 }
 
+TEST_F(NodeThreads, AClusterRecoveryIsRefusedWhileAnotherMemberRuns) {
+  common_.members = {member("a"), member("b")};
+  EXPECT_EQ(add_once(open_all().front(), "5"), "5");
+  nodes_.erase("a");
+  Options patient = options_of("a");
+  patient.election_timeout = 50s;  // the time that b has to respond
+  EXPECT_EQ(code_of(Node::recover(patient)), ErrorCode::refused);
+
+  nodes_.clear();
+  std::filesystem::remove_all(root_ + "/b");
+  common_.members = {member("b")};
+  EXPECT_EQ(add_once(open_all().front(), "1"), "1");  // another cluster at the same address
+  common_.members = {member("a"), member("b")};
+  Options survivor = options_of("a");
+  bool has_logged = false;
+  survivor.on_log = [&has_logged](Severity /*severity*/, std::string_view /*line*/) { has_logged = true; };
+  EXPECT_TRUE(Node::recover(survivor));
+  EXPECT_TRUE(has_logged);
+  EXPECT_EQ(value_of(open(options_of("a")).group<Counter>(1).value()), 5);
+}
+
+TEST_F(NodeThreads, ARestoredDirectoryHasTheStateOfItsBackup) {
+  common_.members = {member("a")};
+  const Group<Counter> group = open_all().front();
+  EXPECT_EQ(add_once(group, "5"), "5");
+  patiently([&] { return group.backup(root_ + "/backup"); });
+  common_.members = {member("b")};
+  ASSERT_TRUE(Node::restore(options_of("b"), {{1, root_ + "/backup"}}));
+  EXPECT_EQ(value_of(open_all().front()), 5);
+}
+
 TEST_F(NodeThreads, AWrongOptionIsNamed) {
   const auto refusal = [&](const std::function<void(Options&)>& change) {
     Options options = options_of("a");

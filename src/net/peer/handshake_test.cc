@@ -153,6 +153,7 @@ TEST(HandshakeTest, AKnownMemberMustComeBackInALaterIncarnation) {
   EXPECT_EQ(validate({Incarnation(99), 0xB2, 0x58}, known), RefusalCode::other_data_dir) << "started often enough";
   EXPECT_EQ(validate({Incarnation(10)}, known), RefusalCode::other_data_dir) << "an old program has another directory";
   EXPECT_EQ(validate({Incarnation(10), 0xB1, 0x58}, {Incarnation(9)}), std::nullopt) << "it was brought up to date";
+  EXPECT_EQ(validate(known, {Incarnation(9), 0xB1}), std::nullopt) << "its start was not known";
 }
 
 TEST(HandshakeTest, AHelloWithoutAVersionIsOfVersion0) {
@@ -173,6 +174,87 @@ TEST(HandshakeTest, AnOlderProgramThanTheClustersVersionIsRefused) {
             "old program: node fffffffffffffffe runs as version 1, and the cluster has version 2 since all its members "
             "had it; start node fffffffffffffffe with the newer program again");
   EXPECT_LE(refusal->text.size(), 256U) << "a refusal's text is cut there";
+}
+
+TEST(HandshakeTest, ANodeThatChecksItsAncestryMayBeOlderButNeedsItsDirectory) {
+  EXPECT_FALSE(validate_incarnation(hello_from_1(), {Incarnation(10), 0xB1}, NodeId(2), /*checks_ancestry=*/true));
+  EXPECT_TRUE(validate_incarnation(hello_from_1(), {Incarnation(8), 0xB2}, NodeId(2), /*checks_ancestry=*/true));
+}
+
+TEST(HandshakeTest, TimelinesContradictOnlyAtTheSameIndex) {
+  const Timeline own{LogIndex(2), 7};
+  EXPECT_TRUE(own.contradicts({LogIndex(2), 8}));
+  EXPECT_FALSE(own.contradicts({LogIndex(3), 8}));
+  EXPECT_FALSE(own.contradicts(own));
+}
+
+TEST(HandshakeTest, OnlyAValidHelloIsDecoded) {
+  const struct {
+    const char* description;
+    bool is_valid;
+    void (*change)(Hello&);
+  } rows[] = {
+      {"an offer", true, [](Hello& h) { h.offers_link = true; }},
+      {"a history", true, [](Hello& h) { h.history = HelloHistory{{LogIndex(2), 7}, 1, 0xB2}; }},
+      {"a voter", true, [](Hello& h) { h.history = HelloHistory{.is_voter = true}; }},
+      {"the longest protocol name", true, [](Hello& h) { h.consensus.resize(kMaxConsensusName, 'x'); }},
+      {"no node", false, [](Hello& h) { h.from = NodeId(); }},
+      {"no incarnation", false, [](Hello& h) { h.instance = {}; }},
+      {"no version", false, [](Hello& h) { h.oldest_version = kProtocolVersion + 1; }},
+  };
+  for (const auto& row : rows) {
+    Hello hello = hello_from_1();
+    row.change(hello);
+    EXPECT_EQ(decode_hello(encode_hello(hello)).value_or(Hello()), row.is_valid ? hello : Hello()) << row.description;
+  }
+}
+
+TEST(HandshakeTest, BothSidesRefuseAMismatchAlike) {
+  const struct {
+    RefusalCode code;
+    void (*change)(Hello&);
+  } rows[] = {
+      {RefusalCode::version, [](Hello& h) { h.version = h.oldest_version = kProtocolVersion + 1; }},
+      {RefusalCode::wrong_cluster, [](Hello& h) { h.cluster = ClusterId(0xdef); }},
+      {RefusalCode::wrong_consensus, [](Hello& h) { h.consensus = "another"; }},
+      {RefusalCode::wrong_quorums, [](Hello& h) { h.quorum_sizes.phase_2 = 2; }},
+  };
+  for (const auto& row : rows) {
+    Hello other = hello_from_1();
+    row.change(other);
+    const Refusal here = validate_hello(other, kSelf, true).value();
+    const Refusal there = validate_hello(kSelf, other, true).value();
+    EXPECT_TRUE(here.code == row.code && there.code == row.code) << here.text;
+    EXPECT_TRUE(row.code == RefusalCode::version || here.text == there.text) << there.text;
+  }
+}
+
+TEST(HandshakeTest, ARefusalSaysWhereTheDataDiffers) {
+  for (const RefusalCode code : {RefusalCode::forked, RefusalCode::quarantined}) {
+    const std::string bytes = encode_refusal({code, "text", {GroupId(3), LogIndex(4), "key\x7f"}});
+    EXPECT_EQ(decode_refusal(bytes).value().divergence, (Divergence{GroupId(3), LogIndex(4), "key?"}));
+  }
+}
+
+TEST(HandshakeTest, ARefusalNeedsTheMagicAndAShortText) {
+  const auto decode = [](std::string_view magic, std::size_t text_bytes) {
+    codec::Writer writer;
+    writer.bytes(magic);
+    writer.u8(1);
+    writer.sized_bytes(std::string(text_bytes, 'x'));
+    return decode_refusal(writer.take());
+  };
+  EXPECT_TRUE(decode("quorpeer", 256));
+  EXPECT_FALSE(decode("quorpeer", 257));
+  EXPECT_FALSE(decode("HTTP/1.1", 1));
+}
+
+TEST(HandshakeTest, AMembersRequestHasTheUrlsOfAJoiningNodeIfTheyFit) {
+  EXPECT_EQ(encode_members_request("").size(), 10U);
+  EXPECT_EQ(joining_urls(encode_members_request(std::string(492, 'u'))).size(), 492U);
+  EXPECT_EQ(encode_members_request(std::string(493, 'u')), encode_members_request(""));
+  EXPECT_TRUE(is_members_request("quorpeer"));
+  EXPECT_FALSE(is_members_request("GET / HTTP/1.1"));
 }
 
 }  // namespace

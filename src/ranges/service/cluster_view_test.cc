@@ -1,5 +1,7 @@
 #include "ranges/service/cluster_view.h"
 
+#include "group/conditions/condition_monitor.h"
+#include "group/conditions/leader_policy.h"
 #include "ranges/service/node_for_test.h"
 #include "ranges/service/readiness.h"
 #include "ranges/transactions/cluster_for_test.h"
@@ -298,6 +300,14 @@ class ViewOfANode : public test::ClusterTest {
   }
   NodeView view() { return member().key_space.nodes().at(2); }
   void leave_free(std::uint64_t bytes) { process(3).files.reported_space = {bytes, 100 * kGiB}; }
+  void restart_with_priority(std::uint32_t priority) {
+    configure_node = [priority](node::NodeOptions& own) {
+      own.host.mesh.gossips = true;
+      own.host.leader_priority = priority;
+    };
+    restart(3);
+    run(kElectionTimeout);
+  }
   void hang_disks(std::initializer_list<std::uint64_t> numbers) {
     for (const std::uint64_t number : numbers) {
       nodes[number - 1].disk_delay = 1h;
@@ -345,13 +355,33 @@ TEST_F(ViewOfANode, NoNodeIsDeadIfAllDisksHang) {
 }
 
 TEST_F(ViewOfANode, APreferredNodeRanksHigher) {
-  configure_node = [](node::NodeOptions& own) {
-    own.host.mesh.gossips = true;
-    own.host.leader_priority = 7;
-  };
-  restart(3);
-  run(kElectionTimeout);
+  restart_with_priority(7);
   EXPECT_EQ(view().leader_rank, NodeView::kHealthyRank + 7);
+}
+
+TEST_F(ViewOfANode, APreferredNodeThatHasFailedWaitsForItsRankUnlessItLeads) {
+  restart_with_priority(7);
+  const_cast<group::ConditionMonitor&>(process(1).server->host().conditions())
+      .note_move(group::MoveReason::priority, group::kPenaltyOfAMove);
+  EXPECT_EQ(view().leader_rank, 2U);
+  EXPECT_EQ(member().key_space.nodes().at(1).leader_rank, NodeView::kHealthyRank + 1) << "node 2 is not preferred";
+  member(3).shared.range_table.send(NodeId(1), NodeHeartbeat{.is_serving = true, .ranges = {{kUnknown, Term(1)}}});
+  run(1ms);
+  EXPECT_EQ(view().leader_rank, NodeView::kHealthyRank + 7);
+  restart_with_priority(7);
+  EXPECT_EQ(view().leader_rank, 2U);
+  until([this] { return view().leader_rank == NodeView::kHealthyRank + 7; });
+}
+
+TEST_F(ViewOfANode, ANodeThatRespondsSlowlyRanksLower) {
+  restart_with_priority(1);
+  for (int pause = 0; pause < 100 && view().leader_rank != 2; ++pause) {
+    stand_still(3);
+    run(70ms);
+    go_on(3);
+    run(1ms);
+  }
+  EXPECT_EQ(view().leader_rank, 2U);
 }
 
 }  // namespace

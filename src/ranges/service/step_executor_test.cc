@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "group/conditions/condition_monitor.h"
 #include "ranges/service/node_for_test.h"
 
 namespace quorate::ranges::service_test {
@@ -74,6 +75,17 @@ class Leader final : public ServiceNode {
 };
 
 // ---- moves --------------------------------------------------------------------------------------------------
+
+TEST(StepExecutor, ALeaderWithAFullDiskLeavesAMoveToAnother) {
+  for (const bool is_full : {false, true}) {
+    Leader n({.replicas = {kLeft}});
+    n.process.files.reported_space = {is_full ? 0 : 1ULL << 40, 1ULL << 40};
+    const_cast<group::ConditionMonitor&>(n.server->host().conditions()).tick();  // this node has no ticks
+    n.move_to("124");
+    std::ignore = n.steps.advance_move(n.range);
+    EXPECT_EQ(n.log.transfers.size(), is_full ? 1U : 0U);
+  }
+}
 
 TEST(StepExecutor, PromotesALearnerOnlyOnceTheRangeTableListsIt) {
   const auto prepare = [](Leader& n) {

@@ -79,5 +79,34 @@ TEST_F(BrowserAccessTest, QuestionsOfBrowsersDoNotReachThePages) {
   EXPECT_TRUE(pages.requests.empty());
 }
 
+TEST_F(BrowserAccessTest, OnlyTheOwnAndListedOriginsMayOpenAWebSocket) {
+  options.cors = {"https://ui.example"};
+  BrowserAccess access(options, pages, log);
+  for (const auto& [origin, status] : {
+           std::pair("", 200),
+           std::pair("http://NODE:2379", 200),
+           std::pair("https://ui.example", 200),
+           std::pair("https://evil.example", 403),
+           std::pair("http://node:8080", 403),
+           std::pair("node:2379", 403),
+           std::pair("null", 403),
+       }) {
+    const auto responder = std::make_shared<rpc::testing::TestResponder>();
+    rpc::HttpRequest request{.method = "GET", .target = "/version"};
+    request.headers = {{"host", "node:2379"}, {"origin", origin}, {"upgrade", "websocket"}, {"connection", "upgrade"}};
+    access.on_request(std::move(request), responder);
+    EXPECT_EQ(responder->response.status, status) << origin;
+  }
+  EXPECT_EQ(pages.requests.size(), 3U);
+}
+
+TEST_F(BrowserAccessTest, NoOtherOriginMayReadTheWebUi) {
+  options.cors = {"*"};
+  const auto responder = std::make_shared<rpc::testing::TestResponder>();
+  BrowserAccess(options, pages, log).on_request({.method = "GET", .target = "/ui/"}, responder);
+  EXPECT_EQ(responder->response_count, 1);
+  EXPECT_TRUE(responder->response.headers.empty());
+}
+
 }  // namespace
 }  // namespace quorate::server

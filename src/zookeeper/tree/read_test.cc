@@ -115,5 +115,10 @@ TEST_F(ZnodeRead, AMultiReadStopsAfterAMillionHiddenNodes) {
   EXPECT_EQ(read_many(1010, {Operation::list_recursive, text("/") + number(99)}).error, ErrorCode::bad_arguments);
 }
 
+TEST_F(ZnodeRead, SmallValuesCountOnlyWithTheirOwnSize) {
+  add("/small", std::string(64, 'x'));
+  EXPECT_GT(read_many(80'000, {Operation::get_data, test::read_body("/small")}).body.size(), 80'000U * 64);
+}
+
 }  // namespace
 }  // namespace quorate::zookeeper::tree

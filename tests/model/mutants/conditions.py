@@ -84,7 +84,7 @@ def conditions(code):
             if not LOGICAL.search(flat) and not ORDER.search(flat):
                 continue
         skipped = flat.rfind(";") + 1  # an init-statement
-        if not re.search(r"\s[=?]\s|,", flat[skipped:]) and flat != "true":
+        if not re.search(r"\s[=?]\s|,|^\w+ \w+\{", flat[skipped:]) and flat != "true":
             end = start + len(flat)
             yield start + skipped, end, found[1] == "if" and not EXIT.match(code, end)
     for found in re.finditer(r"(?<!>)\s\?\s(?!_)", code):  # not a type trait, and not a choice between texts

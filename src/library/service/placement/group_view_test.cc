@@ -47,6 +47,11 @@ class GroupRecoveryPlan : public testing::Test {
     }
     report(member, log.size(), slots.lineage.last().term.value()).slots = slots;
   }
+  void move_to(const consensus::Membership& hosts) {
+    apply(node::MemberTable::placing(view().id, view().epoch(), hosts));
+    apply(node::MemberTable::settling(view().id, view().epoch()));
+  }
+  [[nodiscard]] bool plan_says(std::string_view words) const { return plan().value().description.contains(words); }
   [[nodiscard]] GroupView view() const { return {table, 7}; }
   [[nodiscard]] v1::Result<v1::RecoveryPlan> plan() const { return view().plan(reports); }
 
@@ -97,10 +102,10 @@ TEST_F(GroupRecoveryPlan, TheValueThatWasAcceptedLastWins) {
 
 TEST_F(GroupRecoveryPlan, NamesASurvivorWhoseEntriesAreLost) {
   report_slots(1, "13|31");
-  for (const auto& [log, is_lost] :
-       {std::pair("1|33", false), std::pair("1|23", false), std::pair("1|233", true), std::pair("1|2313", true)}) {
+  for (const auto& [log, is_lost] : {std::pair("1|33", false), std::pair("1|23", false), std::pair("1|231", false),
+                                     std::pair("1|233", true), std::pair("1|2313", true)}) {
     report_slots(2, log);
-    EXPECT_EQ(plan().value().description.contains("2 has entries"), is_lost) << log;
+    EXPECT_EQ(plan_says("2 has entries"), is_lost) << log;
   }
 }
 
@@ -134,6 +139,106 @@ TEST_F(GroupRecoveryPlan, TheSourceCanChangeOnlyUntilTheRecoveryHasSettled) {
   recover_on(1, 5);
   EXPECT_TRUE(view().follows_plan(second) && !view().is_recovering());
   EXPECT_EQ(view().id, group_of(7, 2));
+}
+
+TEST_F(GroupRecoveryPlan, ARecoveryIsContinuedOnlyWithTheSameCopy) {
+  recover_on(1, 20);
+  const struct {
+    const char* description;
+    std::uint64_t member, index;
+    GroupId group;
+  } rows[] = {
+      {"another source", 2, 20, kOld},
+      {"the source has lost entries", 1, 19, kOld},
+      {"the source has the new timeline", 1, 20, successor_of(kOld)},
+  };
+  const Buffer recovering = table.save();
+  for (const auto& row : rows) {
+    ASSERT_TRUE(table.load(recovering.view()));
+    reports.clear();
+    report(row.member, row.index, 2).group = row.group;
+    const std::uint64_t id = plan().value().id;
+    recover_on(row.member, row.index);
+    EXPECT_TRUE(view().follows_plan(id)) << row.description;
+  }
+}
+
+TEST_F(GroupRecoveryPlan, ACompletedRecoveryIsNotContinued) {
+  recover_on(1, 20);
+  apply(node::MemberTable::settling(view().id, view().epoch()));
+  report(1, 20, 2);
+  EXPECT_FALSE(view().follows_plan(plan().value().id));
+}
+
+TEST_F(GroupRecoveryPlan, AnAcceptanceCountsOnlyForItsOwnSlot) {
+  for (const std::size_t other_slot : {0U, 2U}) {
+    report_slots(1, "|111");
+    report_slots(2, "|12");
+    reports.at(NodeId(1)).slots.uncommitted.at(other_slot).accepted = Term(3);
+    EXPECT_EQ(plan().value().source, "2") << other_slot;
+  }
+}
+
+TEST_F(GroupRecoveryPlan, TheSlotsOfAReplacedTimelineProveNothing) {
+  recover_on(1, 1);
+  move_to(all);
+  report_slots(1, "1|1");
+  report_slots(2, "1|2");
+  reports.at(NodeId(1)).group = reports.at(NodeId(2)).group = view().id;
+  for (const char* log : {"11|", "1|11"}) {
+    report_slots(3, log, Term(3));
+    reports.at(NodeId(3)).reaches_majority = true;
+    EXPECT_EQ(plan().value().source, "2") << log;
+    EXPECT_FALSE(plan_says("3 has entries")) << log;
+  }
+}
+
+TEST_F(GroupRecoveryPlan, ACompactedPrefixIsNoAdvantage) {
+  report_slots(1, "1|22");
+  report_slots(2, "1|2");
+  auto& runs = reports.at(NodeId(2)).slots.lineage.runs;
+  runs.erase(runs.begin());
+  EXPECT_EQ(plan().value().source, "1");
+}
+
+TEST_F(GroupRecoveryPlan, TheLastTermDecidesIfOneCopyReportsNoSlots) {
+  report_slots(1, "|13");
+  report(2, 5, 2);
+  EXPECT_EQ(plan().value().source, "1");
+}
+
+TEST_F(GroupRecoveryPlan, AFormerHostIsListedButIsTheLastChoice) {
+  move_to({.voters = {NodeId(2), NodeId(3)}});
+  report(1, 30, 2).reaches_majority = true;
+  report(2, 20, 2);
+  EXPECT_EQ(plan().value().source, "2");
+  EXPECT_TRUE(plan_says("1 votes, has the log up to entry 30") && plan_says("3 does not respond"));
+  EXPECT_FALSE(plan_says("4 does not respond"));
+}
+
+TEST_F(GroupRecoveryPlan, WarnsOfADoubtfulSource) {
+  report(1, 20, 2).is_running = true;
+  EXPECT_FALSE(plan_says("far behind") || plan_says("waits"));
+  report(1, 20, 2).is_sound = false;
+  EXPECT_TRUE(plan_says("far behind") && plan_says("waits"));
+  report(1, 20, 2).members = {};
+  EXPECT_TRUE(plan_says("far behind"));
+  report(1, 20, 2);
+  apply(node::MemberTable::replacing(kOld, view().epoch(), successor_of(kOld), {.origin = kOld}));
+  EXPECT_TRUE(plan_says("far behind"));
+}
+
+TEST_F(GroupRecoveryPlan, AnUnknownOrDeletedGroupHasNone) {
+  report(1, 20, 2);
+  EXPECT_FALSE(GroupView(table, 8).plan(reports));
+  move_to({});
+  EXPECT_FALSE(plan());
+}
+
+TEST_F(GroupRecoveryPlan, APlacementKeepsItsRolesAndOmitsRemovedMembers) {
+  const v1::Placement names = view().names_in({.voters = {NodeId(1), NodeId(9)}, .learners = {NodeId(2)}});
+  EXPECT_EQ(names.voters, std::vector<std::string>{"1"});
+  EXPECT_EQ(names.learners, std::vector<std::string>{"2"});
 }
 
 }  // namespace
