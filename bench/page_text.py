@@ -30,7 +30,7 @@ def introduction(report, setup):
     yield report.picture(
         "benchmarks", "Summary of the tables below", chart.bars,
         ("production", "etcd API: steady 1,000 puts/s of 4 KB", CPU._replace(title="server CPU per put")),
-        ("production", "etcd API: steady 1,000 puts/s of 4 KB", P99._replace(title="p99 latency")),
+        ("slow-sync", "etcd API: steady 1,000 puts/s, slow syncs", P50._replace(title="median latency")),
         ("put-1", "etcd API: sequential puts", P50._replace(title="median latency")),
         ("put-1000", "etcd API: 1,000 concurrent puts", RATE),
         ("kill", "etcd API: failover after kill -9 of the leader", FAILOVER),
@@ -40,7 +40,8 @@ def introduction(report, setup):
     yield ("Unless stated otherwise, three servers run on loopback and one disk, and sync every write on a majority. They share the cores with the client,\n"
            "which often limits throughput. The most reliable metric is **server CPU** per operation, summed over the servers.")
     yield ("The systems take turns. A cell has the median and range of the runs; without a range, it is a single run, and its p99 is approximate.\n"
-           "Ratios are Quorate / baseline. `bench/README.md` lists more benchmarks, and `quorate bench put --stages` measures your own cluster.")
+           "Ratios are Quorate / baseline. A shared machine's speed can change twofold within minutes. So rows are not comparable, and a single run's ratio is uncertain.\n"
+           "`bench/README.md` lists more benchmarks, and `quorate bench put --stages` measures your own cluster.")
 
 
 def etcd(report, size):
@@ -51,10 +52,11 @@ def etcd(report, size):
     yield "## Quorate vs. etcd"
     yield "### Production load"
     yield ("etcd's Go client sends a steady 1,000 puts per second through all members: random 4 KB values for 100,000 keys. It compacts the history every\n"
-           "10 seconds. Latency counts from the time when a put was due, so stalls are not hidden.")
+           "10 seconds. Latency counts from the time when a put was due, so stalls are not hidden.\n"
+           "If a system cannot sustain the rate on this machine, its latency shows the growing backlog, and the ratio means little.")
     yield report.picture("benchmarks-production", "CPU and latency over time", chart.curves, *map(by_interval, (CPU, P50, P99)))
     yield report.versus(
-        "etcd", ("production", f"Steady for {size.production_seconds:g} s", CPU, P50, P99, FAILURES),
+        "etcd", ("production", f"Steady for {size.production_seconds:g} s", RATE, CPU, P50, P99, FAILURES),
         ("production-compressible", f"Compressible, pod-like values, {size.variant_seconds:g} s", CPU, P99, FAILURES),
         ("production-watched", f"Three watchers of all keys, {size.variant_seconds:g} s", CPU, P99, FAILURES),
         ("put-16k", f"One member, {size.large_puts:,} puts of 16 KB", RATE, Metric("written to the device", "device_mb", "GB", 1e-3)),
@@ -128,6 +130,7 @@ def large_store(report, size):
         "etcd", ("large/store", f"Store of {size.large_gb:g} GB", *restart),
         *(("large/store", what, Metric("time", f"{name}, s", "s"), Metric("p99 of other puts", f"{name}: p99 of small puts, ms", "ms"))
           for name, what in works.items()))
+    yield "Quorate [paces a catch-up](../internals/decisions/paced-transfers.md) while it has clients, as it does here."
     if "huge" in report.results:
         yield "`./dev bench page --job huge` adds a member in a cgroup, whose limit includes the page cache:"
         yield report.alone(("huge/store", f"{size.huge_gb:g} GB, {size.memory_gib} GiB of memory", Metric("time to load", "fill, s", "s"),
