@@ -1,4 +1,4 @@
-"""Draws benchmark results as SVG panels of bars or curves. Each panel has its own linear scale, which starts at zero."""
+"""Draws benchmark results as SVG panels of bars or curves. Each panel has its own scale. That of bars is linear, and starts at zero."""
 
 import collections
 import html
@@ -10,7 +10,7 @@ Panel = collections.namedtuple("Panel", "title note unit series")
 
 MARGIN, COLUMNS, PANEL_WIDTH, HEADING_HEIGHT = 20, 2, 420, 42
 NAME_WIDTH, BAR_WIDTH, BAR_HEIGHT, BAR_PITCH = 100, 190, 18, 24
-AXIS_WIDTH, PLOT_WIDTH, PLOT_HEIGHT = 44, 160, 140
+AXIS_WIDTH, PLOT_WIDTH, PLOT_HEIGHT = 54, 156, 140
 
 # The chart has its own background, because the theme of a page may differ from the browser's.
 STYLE = """
@@ -45,19 +45,29 @@ def draw_bars(panel, x, y):
         yield text(high + 8, top + 14, f"{number(median)} {panel.unit}")
 
 
-def draw_curves(panel, x, y):
-    highest, count = max(map(max, panel.series.values())) or 1, max(map(len, panel.series.values()))
+def axis(values):
+    """Returns the ticks, and a function that gives a value's height from 0 to 1. It is logarithmic if the values differ a hundredfold."""
+    lowest, highest = min(values), max(values) or 1
+    if 0 < 100 * lowest < highest:
+        first, last = math.floor(math.log10(lowest)), math.ceil(math.log10(highest))
+        return [10**exponent for exponent in range(first, last + 1)], lambda value: (math.log10(value) - first) / (last - first)
     power = 10 ** math.floor(math.log10(highest / 4))
     tick = next(factor * power for factor in (1, 2, 2.5, 5, 10) if 4 * factor * power >= highest)
+    return [index * tick for index in range(5)], lambda value: value / (4 * tick)
+
+
+def draw_curves(panel, x, y):
+    ticks, height_of = axis([value for values in panel.series.values() for value in values])
+    count = max(map(len, panel.series.values()))
     left, bottom, step = x + AXIS_WIDTH, y + 6 + PLOT_HEIGHT, PLOT_WIDTH / max(count - 1, 1)
-    for index in range(5):
-        yield f'<path class="grid" d="M{left} {bottom - index * PLOT_HEIGHT / 4}h{PLOT_WIDTH}"/>'
-        yield text(left - 8, bottom - index * PLOT_HEIGHT / 4 + 4, f"{index * tick:,g}", "note end")
+    for tick in ticks:
+        yield f'<path class="grid" d="M{left} {bottom - PLOT_HEIGHT * height_of(tick):.0f}h{PLOT_WIDTH}"/>'
+        yield text(left - 8, bottom - PLOT_HEIGHT * height_of(tick) + 4, f"{tick:,g}", "note end")
     for index in range(count):
         yield text(left + index * step - 3, bottom + 18, str(index + 1), "note")
     label_y = math.inf
     for index, (name, values) in sorted(enumerate(panel.series.items()), key=lambda curve: curve[1][1][-1]):
-        heights = [bottom - PLOT_HEIGHT * value / (4 * tick) for value in values]
+        heights = [bottom - PLOT_HEIGHT * height_of(value) for value in values]
         points = " ".join(f"{left + at * step:.0f},{height:.1f}" for at, height in enumerate(heights))
         label_y = min(heights[-1] + 4, label_y - 14)  # above the label of a lower curve
         yield f'<polyline class="curve{min(index, 1)}" points="{points}" fill="none" stroke-width="2.5"/>'
