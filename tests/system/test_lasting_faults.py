@@ -178,11 +178,14 @@ def test_full_disks_stop_only_writes(tmp_path):  # F-D9
         wait_for(lambda: not is_etcd_refused(b"e"), 60, "ranges have left some space for etcd's store")
         assert any(is_etcd_refused(b"e%04d" % number) for number in range(1000))
 
-        # Another program takes more.
-        for disk in disks:
-            (disk.parent / "other").write_bytes(bytes(max(0, shutil.disk_usage(disk).free - (20 << 20))))
+        def is_tree_refused(path):
+            for disk in disks:  # another program takes all but 20 MB, also what a running compaction has freed since
+                with open(disk.parent / "other", "ab") as other:
+                    other.write(bytes(max(0, shutil.disk_usage(disk).free - (20 << 20))))
+            return create(path) == QUOTA_EXCEEDED
+
         names = (f"/n{number}" for number in itertools.count())
-        wait_for(lambda: create(next(names)) == QUOTA_EXCEEDED, 60, "the tree refuses a new node")
+        wait_for(lambda: is_tree_refused(next(names)), 60, "the tree refuses a new node")
         assert tree.ask(2, text("/first") + struct.pack(">i", -1), "")[2] == 0
         assert etcd.range(b"e").count == 1 and etcd.lease_keep_alive(lease).TTL > 0
         assert len(raw.send("RawGet", field(2, b"r0000"))[3][0]) == 200_000
