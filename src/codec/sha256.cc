@@ -4,8 +4,12 @@
 #include <bit>
 #include <cstring>
 
+#include "codec/endian.h"
+
 namespace quorate::codec {
 namespace {
+
+using HashState = std::array<std::uint32_t, 8>;
 
 constexpr std::array<std::uint32_t, 64> kRoundConstants = {
     0x428a2f98, 0x71374491, 0xb5c0fbcf, 0xe9b5dba5, 0x3956c25b, 0x59f111f1, 0x923f82a4, 0xab1c5ed5,
@@ -17,15 +21,46 @@ constexpr std::array<std::uint32_t, 64> kRoundConstants = {
     0x19a4c116, 0x1e376c08, 0x2748774c, 0x34b0bcb5, 0x391c0cb3, 0x4ed8aa4a, 0x5b9cca4f, 0x682e6ff3,
     0x748f82ee, 0x78a5636f, 0x84c87814, 0x8cc70208, 0x90befffa, 0xa4506ceb, 0xbef9a3f7, 0xc67178f2};
 
-std::uint32_t read_word(const char* from) {
-  std::uint32_t word = 0;
-  for (std::size_t i = 0; i < 4; ++i) {
-    word = word << 8 | static_cast<unsigned char>(from[i]);
+[[gnu::always_inline]] inline void add_block_portably(HashState& state, const char* block) {
+  std::array<std::uint32_t, 64> words;
+  auto [a, b, c, d, e, f, g, h] = state;
+  // In one unrolled loop, the message schedule overlaps with the rounds, and the variables rotate without copies.
+#pragma GCC unroll 64
+  for (std::size_t i = 0; i < 64; ++i) {
+    if (i < 16) {
+      words[i] = load<std::uint32_t, std::endian::big>(block + 4 * i);
+    } else {
+      const std::uint32_t near = words[i - 2];
+      const std::uint32_t far = words[i - 15];
+      words[i] = words[i - 16] + (std::rotr(far, 7) ^ std::rotr(far, 18) ^ far >> 3) + words[i - 7] +
+                 (std::rotr(near, 17) ^ std::rotr(near, 19) ^ near >> 10);
+    }
+    const std::uint32_t choice = g ^ (e & (f ^ g));
+    const std::uint32_t majority = b ^ ((a ^ b) & (b ^ c));
+    const std::uint32_t first =
+        h + (std::rotr(e, 6) ^ std::rotr(e, 11) ^ std::rotr(e, 25)) + choice + kRoundConstants[i] + words[i];
+    const std::uint32_t second = (std::rotr(a, 2) ^ std::rotr(a, 13) ^ std::rotr(a, 22)) + majority;
+    h = g;
+    g = f;
+    f = e;
+    e = d + first;
+    d = c;
+    c = b;
+    b = a;
+    a = first + second;
   }
-  return word;
+  const HashState added = {a, b, c, d, e, f, g, h};
+  for (std::size_t i = 0; i < state.size(); ++i) {
+    state[i] += added[i];
+  }
 }
 
 #if defined(__x86_64__)
+/// For processors without the SHA instructions. BMI2 has a rotation that keeps its operand, which saves a fifth.
+__attribute__((target("bmi2"))) void add_block_with_bmi2(HashState& state, const char* block) {
+  add_block_portably(state, block);
+}
+
 using FourWords = std::uint32_t __attribute__((vector_size(16)));
 using FourInts = int __attribute__((vector_size(16)));  ///< the argument type of the compiler builtins
 using SixteenBytes = char __attribute__((vector_size(16)));
@@ -42,8 +77,7 @@ FourInts load_four(const void* from) {
 
 /// The x86 SHA instructions keep the hash state in two registers, as (a, b, e, f) and (c, d, g, h) from the highest
 /// word down.
-__attribute__((target("sha,sse4.1"))) void add_block_by_instructions(std::array<std::uint32_t, 8>& state,
-                                                                     const char* block) {
+__attribute__((target("sha,sse4.1"))) void add_block_by_instructions(HashState& state, const char* block) {
   const FourInts first = load_four(state.data());
   const FourInts second = load_four(state.data() + 4);
   FourInts abef = __builtin_shufflevector(first, second, 5, 4, 1, 0);
@@ -72,47 +106,22 @@ __attribute__((target("sha,sse4.1"))) void add_block_by_instructions(std::array<
 
 }  // namespace
 
-void Sha256::add_block(const char* block) {
-  std::array<std::uint32_t, 64> words;
-  for (std::size_t i = 0; i < 16; ++i) {
-    words[i] = read_word(block + 4 * i);
-  }
-  for (std::size_t i = 16; i < words.size(); ++i) {
-    const std::uint32_t near = words[i - 2];
-    const std::uint32_t far = words[i - 15];
-    words[i] = words[i - 16] + (std::rotr(far, 7) ^ std::rotr(far, 18) ^ far >> 3) + words[i - 7] +
-               (std::rotr(near, 17) ^ std::rotr(near, 19) ^ near >> 10);
-  }
-  auto [a, b, c, d, e, f, g, h] = state_;
-  for (std::size_t i = 0; i < words.size(); ++i) {
-    const std::uint32_t first = h + (std::rotr(e, 6) ^ std::rotr(e, 11) ^ std::rotr(e, 25)) + ((e & f) ^ (~e & g)) +
-                                kRoundConstants[i] + words[i];
-    const std::uint32_t second =
-        (std::rotr(a, 2) ^ std::rotr(a, 13) ^ std::rotr(a, 22)) + ((a & b) ^ (a & c) ^ (b & c));
-    h = g;
-    g = f;
-    f = e;
-    e = d + first;
-    d = c;
-    c = b;
-    b = a;
-    a = first + second;
-  }
-  const std::array<std::uint32_t, 8> added = {a, b, c, d, e, f, g, h};
-  for (std::size_t i = 0; i < state_.size(); ++i) {
-    state_[i] += added[i];
-  }
-}
+void Sha256::add_block(const char* block) { add_block_portably(state_, block); }
 
 void Sha256::add(ByteView bytes) {
   total_bytes_ += bytes.size();
   while (!bytes.empty()) {
     if (partial_bytes_ == 0 && bytes.size() >= kBlockBytes) {
 #if defined(__x86_64__)
-      // Only whole input blocks, here, use the SHA instructions. Blocks assembled from smaller pieces always use the
+      // Only whole input blocks, here, use special instructions. Blocks assembled from smaller pieces always use the
       // portable code, so that tests cover both implementations.
-      static const bool has_instructions = __builtin_cpu_supports("sha") != 0;
-      has_instructions ? add_block_by_instructions(state_, bytes.data()) : add_block(bytes.data());
+      if (__builtin_cpu_supports("sha") != 0) {
+        add_block_by_instructions(state_, bytes.data());
+      } else if (__builtin_cpu_supports("bmi2") != 0) {
+        add_block_with_bmi2(state_, bytes.data());
+      } else {
+        add_block(bytes.data());
+      }
 #else
       add_block(bytes.data());
 #endif
