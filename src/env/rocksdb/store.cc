@@ -17,6 +17,7 @@
 #include <fcntl.h>
 #include <rocksdb/db.h>
 #include <rocksdb/listener.h>
+#include <rocksdb/perf_level.h>
 #include <rocksdb/sst_file_reader.h>
 #include <rocksdb/version.h>
 #include <rocksdb/write_batch.h>
@@ -182,6 +183,7 @@ class RocksDbStore final : public RecordStore {
   explicit RocksDbStore(EngineHooks hooks) : hooks_(std::move(hooks)) {
     write_options_.disableWAL = true;
     cached_only_.read_tier = rocksdb::kBlockCacheTier;
+    rocksdb::SetPerfLevel(rocksdb::PerfLevel::kDisable);  // for this thread; by default it counts every key comparison
   }
   ~RocksDbStore() override {
     *alive_ = false;
@@ -479,6 +481,7 @@ Result<RecordPage> RocksDbStore::read_records(std::span<const Buffer> keys) cons
     add(*key, at->value());
   }
   rocksdb::Status status = at->status();
+  options.fill_cache = true;  // a block has hundreds of small records or blob references, and later reads need the rest
   for (; key != keys.end() && status.ok(); ++key) {
     rocksdb::PinnableSlice value;
     status = db_->Get(options, db_->DefaultColumnFamily(), slice_of(key->view()), &value);
