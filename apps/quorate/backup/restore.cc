@@ -159,9 +159,7 @@ Status check_replaceable(const std::string& data_dir) {
   }
   return fail(ErrorCode::invalid,
               "cannot replace '" + path + "', which may be a mount point, a link or in a read-only directory",
-              "restore "
-              "and serve with --data-dir " +
-                  path + "/member");
+              "restore and serve with --data-dir " + path + "/member");
 }
 
 }  // namespace

@@ -67,8 +67,8 @@ Migrator::Migrator(posix::EventLoop& loop, env::Transport& transport, MigratorOp
       servers_(options_.servers) {}
 
 Result<CutoverResult> Migrator::run() {
+  watch_leader(0);  // first, or it would find the new connection silent
   connect(0);
-  watch_leader(0);
   loop_.run();
   QUORATE_TRY(outcome_);
   return CutoverResult{std::make_unique<files::ServerState>(std::move(learner_.state())), stopped_};
