@@ -11,7 +11,7 @@ from backups import etcdctl
 from certificates import Authority
 from faults import Fault, Pause, SlowDisk
 from field import Field
-from processes import BINARY, free_ports
+from processes import BINARY, Cluster, free_ports
 from ranges import RangeCluster, RawAndTxnNode
 from repository import Repository
 from znode_session import ZnodeSession
@@ -43,6 +43,17 @@ class SecureNode(RawAndTxnNode):
         return [*super().arguments(), f"--listen-metrics-urls=http://{self.http_endpoint}", f"--zookeeper-secure-listen=127.0.0.1:{self.tree_port}"]
 
 
+class NodeWithoutRanges(SecureNode):
+    """Only such a member keeps large values in blob files."""
+
+    def arguments(self):
+        return [word for word in super().arguments() if not str(word).startswith("--tikv-")]
+
+
+class ClusterWithoutRanges(RangeCluster):
+    start = Cluster.start  # waits for no range
+
+
 class Crash(Fault):
     name = "crash"
 
@@ -70,14 +81,16 @@ MILD_FAULTS = (Crash, Restart, Pause, SlowDisk)
 class Deployment(Field):
     """The members and their continuous backup. Use as a context manager. `survivor` and `archiver` never restart."""
 
-    def __init__(self, directory):
+    def __init__(self, directory, has_ranges):
         super().__init__(directory, BINARY, MEMBERS)
+        self.has_ranges = has_ranges
         self.authority = authority = Authority(directory / "certificates")
         for name in ("member", "root", USER):
             authority.issue(name, name)
         os.environ.update(zip(("ETCDCTL_CACERT", "ETCDCTL_CERT", "ETCDCTL_KEY"), self.tls_files("root")))  # also for `quorate`
         tikv_flags = [flag for flag in authority.flags("member", "tikv-") if "-file=" in flag]
-        self.cluster = RangeCluster(directory, MEMBERS, FLAGS, SecureNode,
+        cluster_type, node_type = (RangeCluster, SecureNode) if has_ranges else (ClusterWithoutRanges, NodeWithoutRanges)
+        self.cluster = cluster_type(directory, MEMBERS, FLAGS, node_type,
                                     tls_flags=[*authority.flags("member"), *authority.flags("member", "peer-"), *tikv_flags])
         self.cluster.mixes_client_threads = True
         self.survivor = self.nodes[0]

@@ -40,6 +40,7 @@ def parse():
     parser.add_argument("--rate", type=positive, default=100, help="steady writes per second; watches, leases and sessions scale with it (100)")
     parser.add_argument("--seed", type=int, default=1, help="decides the faults (1)")
     parser.add_argument("--consensus", help="the protocol of the cluster, of those of `quorate protocol list`")
+    parser.add_argument("--without-ranges", action="store_true", help="only etcd and ZooKeeper; the members then use blob files")
     parser.add_argument("--inject-leak", action="store_true", help="one member leaks memory and descriptors, so the run must fail")
     parser.add_argument("--output", type=pathlib.Path, metavar="DIR", default=ROOT / "build" / "soak" / time.strftime("%Y%m%d-%H%M%S"),
                         help="a new directory for samples, logs and data (build/soak/TIME)")
@@ -89,10 +90,11 @@ def run(options):
     """Leaves samples.jsonl and run.json in the output."""
     def save(problem):
         (options.output / "run.json").write_text(json.dumps({
-            "title": f"Soak test: {consensus()}, up to {options.rate:g} writes/s{', with an injected leak' * options.inject_leak}",
+            "title": f"Soak test: {consensus()}, up to {options.rate:g} writes/s{', without ranges' * options.without_ranges}"
+                     f"{', with an injected leak' * options.inject_leak}",
             "restarted": [node.name for node in deployment.others(deployment.survivor)], "problem": problem}))
 
-    deployment = Deployment(options.output.resolve())
+    deployment = Deployment(options.output.resolve(), has_ranges=not options.without_ranges)
     print(f"output: {options.output}", flush=True)
     logging.basicConfig(filename=options.output / "workloads.log", format="%(asctime)s %(threadName)s: %(message)s")
     if options.inject_leak:

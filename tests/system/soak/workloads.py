@@ -23,7 +23,6 @@ from repository import now_ms
 KEYS, VALUE_BYTES = 100, 8192  # of each service
 MAX_RANGES = 5  # of each key space
 TIMEOUT_SECONDS = 20
-SERVICES = ("etcd", "zookeeper", "ranges", "transactions")
 
 
 def timed(call, *arguments):
@@ -41,10 +40,14 @@ class Workloads:
 
     def __init__(self, deployment, rate):
         self.deployment, self.cluster, self.rate = deployment, deployment.cluster, rate
-        self.load = go_program("load")
         self.is_over = threading.Event()
-        workloads = (self.etcd_puts, self.etcd_watches, self.etcd_visitors, self.zookeeper_sets, self.zookeeper_watches, self.zookeeper_visitors,
-                     self.raw_puts, self.transactions, self.tikv_visitors, self.splits, self.merges, self.moves, self.backups)
+        self.services = ["etcd", "zookeeper"]
+        workloads = [self.etcd_puts, self.etcd_watches, self.etcd_visitors, self.zookeeper_sets, self.zookeeper_watches, self.zookeeper_visitors,
+                     self.backups]
+        if deployment.has_ranges:
+            self.load = go_program("load")
+            self.services += ["ranges", "transactions"]
+            workloads += [self.raw_puts, self.transactions, self.tikv_visitors, self.splits, self.merges, self.moves]
         self.results = {workload.__name__: queue.SimpleQueue() for workload in workloads}
         self.threads = [threading.Thread(target=self._run, args=[workload], name=workload.__name__, daemon=True) for workload in workloads]
 
@@ -208,6 +211,6 @@ class Workloads:
         """Succeeds whenever all services can be restored to a later time than before."""
         since = now_ms()
         for _ in self._every(20):
-            if all(any(window["to_ms"] > since for window in self.deployment.repository.windows(service)) for service in SERVICES):
+            if all(any(window["to_ms"] > since for window in self.deployment.repository.windows(service)) for service in self.services):
                 since = now_ms()
                 yield
