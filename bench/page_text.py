@@ -53,7 +53,8 @@ def etcd(report, size):
     yield "### Production load"
     yield ("etcd's Go client sends a steady 1,000 puts per second through all members: random 4 KB values for 100,000 keys. It compacts the history every\n"
            "10 seconds. Latency counts from the time when a put was due, so stalls are not hidden.\n"
-           "If a system cannot sustain the rate on this machine, its latency shows the growing backlog, and the ratio means little.")
+           "If a system cannot sustain the rate on this machine, its latency shows the growing backlog, and the ratio means little.\n"
+           "Its CPU per put then rises too, so compare the curves before the backlog.")
     yield report.picture("benchmarks-production", "CPU and latency over time", chart.curves, *map(by_interval, (CPU, P50, P99)))
     yield report.versus(
         "etcd", ("production", f"Steady for {size.production_seconds:g} s", RATE, CPU, P50, P99, FAILURES),
@@ -119,6 +120,7 @@ def background(report, size):
          *p99("new member: p99 of small puts, ms", "before the new member: p99 of small puts, ms")),
         ("move", "Other ranges move", *p99("other ranges", "without moves")),
         ("move", "The put's own range moves", *p99("the range that moves", "without moves")))
+    yield "These ratios vary widely. In [other runs](../internals/measurements.md#latency-while-replicas-move), moves tripled the p99."
 
 
 def large_store(report, size):
@@ -134,7 +136,8 @@ def large_store(report, size):
     if "huge" in report.results:
         yield "`./dev bench page --job huge` adds a member in a cgroup, whose limit includes the page cache:"
         yield report.alone(("huge/store", f"{size.huge_gb:g} GB, {size.memory_gib} GiB of memory", Metric("time to load", "fill, s", "s"),
-                            Metric("peak memory", "fill: peak memory, MB", "MB"), Metric("disk space", "fill: disk, GB", "GB"), *restart))
+                            Metric("peak memory while loading", "fill: peak memory, MB", "MB"),
+                            Metric("disk space", "fill: disk, GB", "GB"), *restart))
 
 
 def write(setup, results):
