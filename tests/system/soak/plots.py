@@ -4,6 +4,7 @@ import statistics
 
 import matplotlib
 from matplotlib.figure import Figure
+from matplotlib.ticker import LogLocator
 
 from trends import PERIODS, QUANTITIES, WARM_UP_PERIODS, series, subjects
 
@@ -30,9 +31,13 @@ def draw(samples, restarted, title, path):
             style = {"linewidth": 0.6, "alpha": 0.5, "zorder": 1} if subject in restarted else {"linewidth": 1.2}
             axes.plot(*thinned(series(samples, name, subject)), label=subject.replace("_", " "), **style)
         axes.set(title=label, xlim=(0, minutes), **({"yscale": "log"} if name in LATENCIES else {"ylim": (0, 1.05 * axes.get_ylim()[1])}))
+        if name in LATENCIES:
+            axes.yaxis.set_major_locator(LogLocator(subs=(1, 2, 5)))
         axes.yaxis.set_major_formatter("{x:g}")
         axes.tick_params(which="minor", labelleft=False)
         axes.legend(loc="upper center", bbox_to_anchor=(0.5, -0.1), ncols=5, frameon=False, fontsize=8, handlelength=1, columnspacing=0.8)
     figure.suptitle(title)
     figure.supxlabel(f"Minutes. The warm-up is grey. Only {', '.join(restarted)} restart.", fontsize=9)
     figure.savefig(path)
+    if path.suffix == ".svg":  # the repository allows no trailing blanks
+        path.write_text(path.read_text().replace(" \n", "\n"))
