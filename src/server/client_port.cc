@@ -18,7 +18,8 @@ ClientPort::ClientPort(const ServiceContext& context, rpc::Handler& handler, rpc
       memory_(context.client_memory),
       browsers_(options_, http, log_),
       transport_(loop_, options_.threads, threads::GrpcPort{client_limits_of(options_), handler, browsers_}),
-      clients_(client_limits_of(options_), handler, browsers_, loop_, loop_, kMaxClientConnections, &memory_) {}
+      clients_(client_limits_of(options_), handler, browsers_, loop_, loop_, kMaxClientConnections, &memory_),
+      diversion_(context.node.options().service.election_timeout) {}
 
 ClientPort::~ClientPort() = default;
 
@@ -82,6 +83,22 @@ Status ClientPort::listen(const std::vector<Url>& urls, ClientListener& clients)
     }
   }
   return {};
+}
+
+void ClientPort::divert_during_catch_up(std::function<service::Outcome()> state) {
+  catch_up_state_ = std::move(state);
+  clients_.hold_handshakes(true);
+  catch_up_timer_.arm(loop_.now());
+}
+
+void ClientPort::check_catch_up(std::uint64_t) {
+  constexpr Duration kInterval = std::chrono::milliseconds(10);
+  const Instant now = loop_.now();
+  const service::Outcome state = catch_up_state_();
+  clients_.hold_handshakes(diversion_.update(state, now));
+  if (state != service::Outcome::ok) {
+    catch_up_timer_.arm(now + kInterval);
+  }
 }
 
 void ClientPort::begin_graceful_stop() {

@@ -3,16 +3,19 @@
 //
 // Owned by a hosted service; runs on the loop. The handlers and the context's objects must outlive it.
 
+#include <functional>
 #include <memory>
 #include <vector>
 
 #include "env/posix/loop.h"
+#include "env/timer.h"
 #include "server/hosted_service.h"
 #include "server/listen/browser_access.h"
 #include "server/listen/client_listener.h"
 #include "server/listen/client_transport.h"
 #include "server/listen/unimplemented_handler.h"
 #include "server/logging/event_log.h"
+#include "service/engine/client_diversion.h"
 
 namespace quorate::server {
 
@@ -30,6 +33,9 @@ class ClientPort {
   [[nodiscard]] Status listen_at_client_urls(rpc::HttpHandler& monitoring);
   /// Serves only `monitoring` on `urls`, without authentication. These URLs often lack TLS even if the others use it.
   [[nodiscard]] Status listen_for_monitoring(const std::vector<Url>& urls, rpc::HttpHandler& monitoring);
+  /// Keeps gRPC clients on other members during this member's catch-up: see service::ClientDiversion. `state` is
+  /// polled until it returns `ok`.
+  void divert_during_catch_up(std::function<service::Outcome()> state);
   /// Stops accepting connections, and sends GOAWAY on the open ones.
   void begin_graceful_stop();
 
@@ -40,6 +46,7 @@ class ClientPort {
  private:
   [[nodiscard]] Status listen(const std::vector<Url>& urls, ClientListener& clients);
   [[nodiscard]] Status open_tls();
+  void check_catch_up(std::uint64_t);
 
   const ClientOptions& options_;
   const std::string& data_dir_;
@@ -51,6 +58,10 @@ class ClientPort {
   ClientTransport transport_;
   ClientListener clients_;
   std::unique_ptr<ClientListener> monitoring_clients_;  ///< the listener of listen_for_monitoring()
+
+  service::ClientDiversion diversion_;
+  std::function<service::Outcome()> catch_up_state_;
+  env::Timer catch_up_timer_{loop_, Callback<>::to<&ClientPort::check_catch_up>(this)};
 };
 
 }  // namespace quorate::server

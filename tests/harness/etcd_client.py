@@ -42,12 +42,12 @@ UNKNOWN_CODES = {grpc.StatusCode.UNAVAILABLE, grpc.StatusCode.DEADLINE_EXCEEDED,
 
 
 class Client:
-    def __init__(self, endpoint, metadata=(), credentials=None):
-        """`credentials`: of grpc.ssl_channel_credentials(), for a connection with TLS."""
+    def __init__(self, endpoint, metadata=(), credentials=None, options=()):
+        """`credentials`: of grpc.ssl_channel_credentials(), for a connection with TLS. `options`: of the channel."""
         options = [
             ("grpc.enable_http_proxy", 0), ("grpc.initial_reconnect_backoff_ms", 50),
             ("grpc.max_reconnect_backoff_ms", 200), ("grpc.max_receive_message_length", -1),
-            ("grpc.use_local_subchannel_pool", 1)]
+            ("grpc.use_local_subchannel_pool", 1), *options]
         self.channel = (grpc.secure_channel(endpoint, credentials, options) if credentials
                         else grpc.insecure_channel(endpoint, options))
         self.metadata = list(metadata)

@@ -156,7 +156,7 @@ def test_restarts_do_not_hide_an_old_disk(cluster):
         n1.start()
         wait_for(lambda: "the disk of member n1 was rolled back" in says("doctor", f"--endpoints={n1.endpoint}"), 60, "a finding")
     with pytest.raises(grpc.RpcError):
-        Client(n2.endpoint).range(b"acknowledged", timeout=3)
+        Client(n2.endpoint).range(b"acknowledged", timeout=8)
     assert "start n3" in n1.get("/readyz", 20)[1]
     n3.start()
     wait_until_repaired(*cluster.nodes)
@@ -289,8 +289,8 @@ def test_after_a_fork_the_minority_keeps_its_data_and_can_rejoin(full, tmp_path)
     assert "n3 quarantined" in says("status", f"--endpoints={n1.endpoint}")
     assert "quorate member rejoin" in says("doctor", f"--endpoints={n1.endpoint}")
     assert n1.metric("quorate_diverged_peers") == 1 and "Mode: " not in ask(n3.port, "srvr")
-    with pytest.raises(grpc.RpcError):
-        Client(n3.endpoint).range(b"lost0", serializable=True, timeout=1)
+    with pytest.raises(grpc.RpcError, match="waiting for a leader"):
+        Client(n3.endpoint).range(b"lost0", serializable=True, timeout=30)
     assert etcd_keys(n1) == names("new", 40)
 
     assert "quarantined-1" in says("member", "rejoin", f"--data-dir={n3.data_dir}")

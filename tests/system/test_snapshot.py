@@ -117,6 +117,22 @@ def test_logs_stay_bounded_and_the_member_comes_back(tmp_path):
         assert not said(away, "receiving a snapshot")
 
 
+def test_a_client_of_all_members_does_not_notice_a_long_catch_up(tmp_path):
+    """Like etcd's Go client, it sends to each connected member in turn, and repeats no write."""
+    with Cluster(tmp_path / "cluster", extra_flags=[*FLAGS, "--snapshot-bytes-per-second=4000000"]) as cluster:
+        cluster.start()
+        away = leave_behind(cluster, 400, "a/")
+        client = Client(f"ipv4:{cluster.endpoints}", options=[("grpc.lb_policy_name", "round_robin")])
+        away.start()
+        members = set()
+
+        def all_have_served():
+            members.add(client.put(b"k", b"v").header.member_id)
+            return len(members) == 3
+        wait_for(all_have_served, 120, "the client uses the member again")
+        assert said(away, "snapshot installed")
+
+
 @pytest.mark.parametrize("victim", ["receiver", "sender"])  # N-05, F-P1
 def test_killed_in_the_middle(tmp_path, victim):
     flags = [*FLAGS, "--snapshot-bytes-per-second=8000000"]

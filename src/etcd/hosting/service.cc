@@ -238,7 +238,9 @@ Status EtcdService::listen() {
 
 Status EtcdService::open_ports(rpc::HttpHandler& http) {
   const auto make_port = [this, &http] {
-    return std::make_unique<server::ClientPort>(context_, *front_end_->api, http);
+    auto port = std::make_unique<server::ClientPort>(context_, *front_end_->api, http);
+    port->divert_during_catch_up([this] { return service_->catch_up_state(); });
+    return port;
   };
   if (!options_.standby_urls.empty()) {
     front_end_->standby_port = make_port();

@@ -103,6 +103,19 @@ TEST(CatchUp, AMemberThatIsFarBehindRefusesAtOnce) {
   EXPECT_EQ(cluster.range(3, "a").response.outcome, service::Outcome::catching_up);
 }
 
+TEST(CatchUp, TheWaitForALeaderDoesNotCountAsBeingFarBehind) {
+  Cluster cluster;
+  cluster[3].restart();
+  cluster.pass(60s);
+  cluster.has_quorum = false;  // so no ReadIndex succeeds
+  cluster.elect(1);
+  cluster.pass(1s);
+  ASSERT_EQ(cluster[3].service->catch_up_state(), service::Outcome::catching_up);
+  Submitted& write = cluster.put(3, "a", "1");
+  cluster.settle();
+  EXPECT_TRUE(write.ok());
+}
+
 TEST(CatchUp, WaitingRequestsCompleteAfterTheCatchUp) {
   Cluster cluster;
   cluster[3].restart();

@@ -269,6 +269,9 @@ class Connection {
   virtual bool on_drained() = 0;
   /// Checks the timeouts. Call it about once a second.
   [[nodiscard]] virtual bool check_timeouts(Instant now) = 0;
+  /// While `holds` is true, HTTP/2 does not send its first SETTINGS frame. gRPC clients wait for that frame, and use
+  /// their other endpoints meanwhile. No effect once the frame is sent, or the client has sent a request.
+  virtual void hold_handshake(bool /*holds*/) {}
   /// Sends GOAWAY. Calls in progress are completed, and the client closes the connection after the last response.
   virtual void shut_down() = 0;
   /// True if there is something to flush.

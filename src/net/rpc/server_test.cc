@@ -45,6 +45,36 @@ TEST_F(ServerTest, RespondsToAUnaryCallInOneWrite) {
   EXPECT_EQ(wire->output.writes, 1);
 }
 
+TEST_F(ServerTest, AHeldHandshakeSendsNothingUntilItIsReleased) {
+  connect();
+  wire->connection->hold_handshake(true);
+  wire->run();
+  wire->pass(std::chrono::minutes(5));
+  wire->run();
+  EXPECT_EQ(wire->received, "");
+  wire->connection->hold_handshake(false);
+  wire->run();
+  EXPECT_NE(wire->received, "");
+  EXPECT_TRUE(wire->is_open);
+}
+
+TEST_F(ServerTest, AClientThatDoesNotWaitForAHeldHandshakeIsServed) {
+  connect();
+  wire->connection->hold_handshake(true);
+  const auto stream = client().unary("/test.Service/Echo", "hello");
+  wire->run();
+  EXPECT_EQ(response(stream).messages, Texts{"hello"});
+}
+
+TEST_F(ServerTest, AHeldHandshakeDoesNotDelayTheShutdown) {
+  connect();
+  wire->connection->hold_handshake(true);
+  wire->run();
+  wire->connection->shut_down();
+  wire->run();
+  EXPECT_FALSE(wire->is_open);
+}
+
 TEST_F(ServerTest, ACallHasTheNameInItsClientsCertificate) {
   connect();
   wire->output.common_name = "root";

@@ -14,7 +14,7 @@ namespace quorate::threads {
 /// The record of one connection. Valid as long as its stream is.
 class Client : public env::StreamEvents, public rpc::Output {
  public:
-  /// Replaces the protocol's connection, which has received nothing yet.
+  /// Replaces the protocol's connection, which has received nothing yet. Must call its hold_handshake().
   virtual void replace_session(std::unique_ptr<rpc::Connection> session) = 0;
   /// Counts bytes that did not pass through this object, and accounts for the connection's memory.
   virtual void count_traffic(std::size_t received_bytes, std::size_t sent_bytes) = 0;

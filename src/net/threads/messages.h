@@ -137,6 +137,10 @@ struct Confirm {
   Id connection;
   std::size_t bytes = 0;
 };
+struct HoldHandshake {
+  Id connection;
+  bool holds = false;
+};
 struct ShutDown {
   Id connection;
 };
@@ -176,9 +180,9 @@ struct Finish {
 }  // namespace command
 
 struct Commands {
-  using Command = std::variant<command::Write, command::SetReading, command::Confirm, command::ShutDown, command::Close,
-                               command::Send, command::BeginMessage, command::SetPaused, command::BeginHttpResponse,
-                               command::SetLongLived, command::Finish>;
+  using Command = std::variant<command::Write, command::SetReading, command::Confirm, command::HoldHandshake,
+                               command::ShutDown, command::Close, command::Send, command::BeginMessage,
+                               command::SetPaused, command::BeginHttpResponse, command::SetLongLived, command::Finish>;
   std::vector<Command> list;
   std::string bytes;
   std::vector<Buffer> parts;

@@ -30,6 +30,7 @@ class RemoteSession final : public rpc::Connection {
   [[nodiscard]] bool flush() override;
   bool on_drained() override { return false; }
   [[nodiscard]] bool check_timeouts(Instant /*now*/) override { return true; }
+  void hold_handshake(bool holds) override { emit(command::HoldHandshake{stream_.id(), holds}); }
   void shut_down() override { emit(command::ShutDown{stream_.id()}); }
   [[nodiscard]] bool wants_flush() const override;
   [[nodiscard]] std::size_t held_bytes() const override;

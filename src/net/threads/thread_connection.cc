@@ -29,6 +29,7 @@ void ThreadConnection::on_bytes(Buffer bytes) {
   if (read_ == 0 && side_.grpc_ && bytes.view().starts_with(kHttp2Preface)) {
     side_.emit(event::Http2Began{id_});
     session_ = rpc::make_connection(side_.grpc_->limits, *this, *this, *this);
+    session_->hold_handshake(true);  // until the loop answers with command::HoldHandshake
   }
   const std::size_t size = bytes.size();
   if (session_ == nullptr) {

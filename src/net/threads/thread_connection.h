@@ -37,6 +37,7 @@ class ThreadConnection final : public env::StreamEvents,
 
   void execute(const command::SetReading& set);
   void execute(const command::Confirm& confirm);
+  void execute(const command::HoldHandshake& hold) { session_->hold_handshake(hold.holds); }
   void execute(const command::ShutDown& shut_down);
   void execute(const command::Close& close);
   void send(std::span<const Buffer> chunks);

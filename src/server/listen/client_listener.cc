@@ -20,6 +20,7 @@ class ClientConnection : public threads::Client, private rpc::ClientMemory::Hold
       : listener_(listener), remote_(remote), stream_(std::move(stream)) {
     if (stream_ != nullptr) {
       session_ = listener.make_(*this);
+      update_handshake();
     }
   }
 
@@ -89,7 +90,10 @@ class ClientConnection : public threads::Client, private rpc::ClientMemory::Hold
   }
   void on_stream_reset(std::string_view reason) override { ++listener_.reset_streams_[reason]; }
 
-  void replace_session(std::unique_ptr<rpc::Connection> session) override { session_ = std::move(session); }
+  void replace_session(std::unique_ptr<rpc::Connection> session) override {
+    session_ = std::move(session);
+    update_handshake();
+  }
   void count_traffic(std::size_t received_bytes, std::size_t sent_bytes) override {
     listener_.received_bytes_ += received_bytes;
     listener_.sent_bytes_ += sent_bytes;
@@ -112,6 +116,11 @@ class ClientConnection : public threads::Client, private rpc::ClientMemory::Hold
     is_stalled_ = !std::exchange(has_sent_, false) && has_output;
     count_memory();
     return session_ != nullptr && session_->check_timeouts(now);
+  }
+  void update_handshake() {
+    if (session_ != nullptr) {
+      session_->hold_handshake(listener_.holds_handshakes_);
+    }
   }
   void shut_down() {
     if (session_ != nullptr) {
@@ -248,6 +257,15 @@ void ClientListener::check_timeouts(std::uint64_t) {
     if (!connection->check_timeouts(now)) {
       connection->on_closed(env::CloseReason::local, "timed out");
     }
+  }
+}
+
+void ClientListener::hold_handshakes(bool holds) {
+  if (std::exchange(holds_handshakes_, holds) == holds) {
+    return;
+  }
+  for (const std::unique_ptr<ClientConnection>& connection : connections_) {
+    connection->update_handshake();
   }
 }
 

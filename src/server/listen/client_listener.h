@@ -46,6 +46,8 @@ class ClientListener : public threads::Listener {
 
   threads::Client& on_accepted(std::unique_ptr<env::Stream> stream, std::string_view remote) override;
 
+  /// Applies rpc::Connection::hold_handshake() to the current connections, and to later ones.
+  void hold_handshakes(bool holds);
   /// Sends GOAWAY to every client. Clients disconnect once their calls have completed.
   void shut_down();
   /// Writes all queued output immediately, for example before the process exits.
@@ -79,6 +81,7 @@ class ClientListener : public threads::Listener {
   std::vector<std::unique_ptr<ClientConnection>> connections_;
   std::vector<ClientConnection*> flush_;  ///< connections that have output in this loop iteration
   bool flush_deferred_ = false;
+  bool holds_handshakes_ = false;
   env::Timer timer_{loop_, Callback<>::to<&ClientListener::check_timeouts>(this)};
   std::uint64_t unix_clients_ = 0;
   std::uint64_t received_bytes_ = 0;

@@ -33,6 +33,20 @@ TEST_F(ClientThreads, ACallCrossesWithItsMetadataAndIsCounted) {
   EXPECT_EQ(memory_.bytes(), 0U);
 }
 
+TEST_F(ClientThreads, TheLoopDecidesWhenAHandshakeCompletes) {
+  listener_.hold_handshakes(true);
+  connect();
+  settle();
+  EXPECT_EQ(listener_.sent_bytes(), 0U);
+  listener_.hold_handshakes(false);
+  settle();
+  const std::uint64_t handshake_bytes = listener_.sent_bytes();
+  EXPECT_GT(handshake_bytes, 0U);
+  connect();
+  settle();
+  EXPECT_EQ(listener_.sent_bytes(), 2 * handshake_bytes);
+}
+
 TEST_F(ClientThreads, AResponseToACancelledCallDoesNotReachTheCallThatReusesItsSlot) {
   Remote& remote = connect();
   const auto cancelled = remote.client.unary(kHoldPath, "first");

@@ -10,9 +10,11 @@
 //
 // Invariants:
 //   1. Once the catch-up is done, it stays done: the applied index never decreases.
-//   2. Requests wait for the catch-up until `waits_until` at the latest. Later requests are refused immediately, so
+//   2. Local reads wait for the catch-up until `waits_until` at the latest. Later ones are refused immediately, so
 //      that clients try another member.
 // Owned by the group's service, on the loop.
+
+#include <optional>
 
 #include "base/time.h"
 
@@ -24,26 +26,32 @@ inline constexpr int kCatchUpTimeouts = 5;
 
 class CatchUp {
  public:
-  explicit CatchUp(Instant waits_until) : waits_until_(waits_until) {}
+  CatchUp(Instant now, Duration election_timeout)
+      : limit_(kCatchUpTimeouts * election_timeout), waits_until_(now + limit_) {}
 
   [[nodiscard]] bool is_done() const { return is_done_; }
   /// Called when this member has applied up to a read index requested after the start, or a write made after the
   /// start.
   void finish() { is_done_ = true; }
   [[nodiscard]] Instant waits_until() const { return waits_until_; }
+  /// True if the catch-up takes long. The time to open the store and to find a leader does not count.
+  [[nodiscard]] bool is_overdue(Instant now) const { return !is_done_ && queried_at_ && now - *queried_at_ >= limit_; }
 
   /// Returns true only once, on the first call with a known leader. The caller must then request the linearizable read
   /// that ends the catch-up.
-  [[nodiscard]] bool must_query(bool has_leader) {
-    const bool asks = has_leader && !has_requested_;
-    has_requested_ = has_requested_ || asks;
-    return asks;
+  [[nodiscard]] bool must_query(bool has_leader, Instant now) {
+    if (!has_leader || queried_at_) {
+      return false;
+    }
+    queried_at_ = now;
+    return true;
   }
 
  private:
+  const Duration limit_;
   const Instant waits_until_;
   bool is_done_ = false;
-  bool has_requested_ = false;
+  std::optional<Instant> queried_at_;
 };
 
 }  // namespace quorate::service

@@ -69,7 +69,7 @@ Outcome EngineContext::catch_up_state() const {
 
 bool EngineContext::is_far_behind() const {
   const std::optional<Instant> snapshot = replica->receives_snapshot_since();
-  return (catch_up_state() == Outcome::catching_up && clock.now() >= catch_up.waits_until()) ||
+  return (catch_up_state() == Outcome::catching_up && catch_up.is_overdue(clock.now())) ||
          (snapshot && clock.now() - *snapshot >= config.election_timeout);
 }
 

@@ -41,7 +41,7 @@ struct EngineContext {
         requests(the_config.max_pending_requests, the_config.max_pending_bytes, the_config.request_budget,
                  the_config.first_sequence),
         responses(the_clock, the_loop, requests, stats),
-        catch_up(the_clock.now() + kCatchUpTimeouts * the_config.election_timeout) {}
+        catch_up(the_clock.now(), the_config.election_timeout) {}
 
   void trace(TracePoint point, std::uint64_t a = 0, std::uint64_t b = 0) {
     traces.trace({consensus::trace_name<kTracePrefix>(point), a, b});

@@ -35,7 +35,7 @@ void RequestEngine::attach(group::Replica& replica) {
 /// Starts an internal linearizable read, if one is needed to catch up after a restart. It has no callback, because only
 /// its success matters.
 void RequestEngine::begin_catch_up() {
-  if (context_.catch_up.must_query(context_.leadership.has_leader())) {
+  if (context_.catch_up.must_query(context_.leadership.has_leader(), context_.clock.now())) {
     Request* request = context_.requests.add(RequestKind::barrier, Buffer(), context_.clock.now(), Instant::max(),
                                              /*is_internal=*/true);
     QUORATE_ASSERT(request != nullptr, "internal requests are always accepted", context_.group);

@@ -57,6 +57,13 @@ class SniffingConnection final : public Connection {
     return now - *created_at_ <= limit || ended(first_bytes_.empty() ? "first_byte_timeout" : "preface_timeout");
   }
 
+  void hold_handshake(bool holds) override {
+    holds_handshake_ = holds;
+    if (http2_ != nullptr) {
+      http2_->hold_handshake(holds);
+    }
+  }
+
   void shut_down() override {
     is_shut_down_ = true;
     if (http2_ != nullptr) {
@@ -103,6 +110,7 @@ class SniffingConnection final : public Connection {
       return true;
     }
     http2_ = std::make_unique<Http2Session>(limits_, handler_, http_, output_, now);
+    http2_->hold_handshake(holds_handshake_);
     const std::string first = std::exchange(first_bytes_, {});
     return http2_->receive(first, now);
   }
@@ -115,6 +123,7 @@ class SniffingConnection final : public Connection {
   std::unique_ptr<Http1Session> http1_;
   std::unique_ptr<Http2Session> http2_;
   std::optional<Instant> created_at_;
+  bool holds_handshake_ = false;
   bool is_shut_down_ = false;
 };
 

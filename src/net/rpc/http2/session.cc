@@ -57,6 +57,16 @@ bool Http2Session::is_over() const {
          (nghttp2_session_want_read(session_) == 0 && nghttp2_session_want_write(session_) == 0);
 }
 
+void Http2Session::hold_handshake(bool holds) {
+  holds_handshake_ = holds;
+  request_flush();
+}
+
+bool Http2Session::is_handshake_held() const {
+  return holds_handshake_ && written_bytes_ == 0 && nghttp2_session_get_last_proc_stream_id(session_) == 0 &&
+         !is_closing_;
+}
+
 // ---- bytes in and out
 
 bool Http2Session::receive(ByteView bytes, Instant now) {
@@ -81,6 +91,9 @@ bool Http2Session::receive(ByteView bytes, Instant now) {
 bool Http2Session::flush() {
   if (is_broken_) {
     return false;
+  }
+  if (is_handshake_held()) {
+    return !is_draining_;  // the client has no calls to complete
   }
   OutputBlocks& output = OutputBlocks::of_this_thread();
   is_calling_ = true;
@@ -147,7 +160,7 @@ int Http2Session::send_data(ServerCall& call, const std::uint8_t* frame_head, st
 }
 
 bool Http2Session::wants_flush() const {
-  return !is_broken_ && (nghttp2_session_want_write(session_) != 0 || can_continue());
+  return !is_broken_ && !is_handshake_held() && (nghttp2_session_want_write(session_) != 0 || can_continue());
 }
 
 std::size_t Http2Session::held_bytes() const {

@@ -44,6 +44,7 @@ class Http2Session {
   [[nodiscard]] bool flush();
   void on_drained();
   [[nodiscard]] bool check_timeouts(Instant now);
+  void hold_handshake(bool holds);
   void shut_down();
   [[nodiscard]] bool wants_flush() const;
   [[nodiscard]] std::size_t held_bytes() const;
@@ -159,6 +160,7 @@ class Http2Session {
   [[nodiscard]] bool check_stall(Instant now);
   [[nodiscard]] bool check_keepalive(Instant now);
   [[nodiscard]] bool is_over() const;
+  [[nodiscard]] bool is_handshake_held() const;
   int send_data(ServerCall& call, const std::uint8_t* frame_head, std::size_t size);
   void pull_frames(OutputBlocks& output);
   void request_flush();
@@ -200,6 +202,7 @@ class Http2Session {
   Instant drain_began_;
   std::optional<std::int32_t> last_stream_;  ///< the last stream id in the final GOAWAY
   bool is_calling_ = false;                  ///< true inside receive() or flush(), where a flush follows anyway
+  bool holds_handshake_ = false;             ///< the last hold_handshake()
   bool has_settings_ = false;                ///< the client's preface is complete
   bool is_in_headers_ = false;               ///< a header block has begun and not ended
   Instant headers_began_;
