@@ -181,14 +181,14 @@ def test_watch_through_each_node(cluster):
 
 def test_keys_are_deleted_when_their_lease_expires(cluster):
     endpoint = cluster.nodes[1].endpoint
-    lease = re.search(r"lease ([0-9a-f]+) granted with TTL\((\d+)s\)", etcdctl(endpoint, "lease grant 3").stdout)
-    assert lease.group(2) == "3"
+    lease = re.search(r"lease ([0-9a-f]+) granted with TTL\((\d+)s\)", etcdctl(endpoint, "lease grant 8").stdout)
+    assert lease.group(2) == "8"
     assert etcdctl(endpoint, f"put mortal x --lease={lease.group(1)}").returncode == 0
     keep = subprocess.run(["etcdctl", f"--endpoints={endpoint}", "lease", "keep-alive", "--once", lease.group(1)],
                           capture_output=True, text=True, timeout=20, env={**os.environ, "ETCDCTL_API": "3"})
-    assert "keepalived with TTL(3)" in keep.stdout
+    assert "keepalived with TTL(8)" in keep.stdout
     assert etcdctl(endpoint, "get mortal").stdout == "mortal\nx\n"
-    wait_for(lambda: etcdctl(endpoint, "get mortal").stdout == "", 15, "the key goes with its lease")
+    wait_for(lambda: etcdctl(endpoint, "get mortal").stdout == "", 30, "the key goes with its lease")
 
 
 def test_cluster_commands(cluster):

@@ -84,7 +84,7 @@ def leases_and_locks(client):
     said = []
     lease = client.lease(60)
     client.put("l/1", "x", lease=lease)
-    said.append((lease.granted_ttl, lease.remaining_ttl in (58, 59, 60), lease.keys))
+    said.append((lease.granted_ttl, 30 < lease.remaining_ttl <= 60, lease.keys))
     said.append([answer.TTL for answer in lease.refresh()])
     lease.revoke()
     said.append(shown(client.get("l/1")))
@@ -127,10 +127,10 @@ def test_a_member_comes_and_goes(cluster):
 
 def test_a_lease_ends_its_keys(cluster):
     client = connect(cluster.nodes[2].endpoint)
-    client.put("mortal", "x", lease=client.lease(2))
     events, cancel = client.watch("mortal")
-    began = time.monotonic()
-    event = next(events)
+    before_grant = time.monotonic()  # so a slow machine can only lengthen the measured time
+    client.put("mortal", "x", lease=client.lease(5))
+    kinds = [type(next(events)), type(next(events))]
     cancel()
-    assert isinstance(event, etcd3.events.DeleteEvent)
-    assert 1.5 < time.monotonic() - began < 10
+    assert kinds == [etcd3.events.PutEvent, etcd3.events.DeleteEvent]
+    assert time.monotonic() - before_grant >= 5

@@ -101,12 +101,14 @@ def test_no_request_passes_after_its_right_was_withdrawn(cluster):
         wait_for(lambda: len(began) > 50, 20, "requests pass")
         auth(root, "RoleRevokePermission", pb.AuthRoleRevokePermissionRequest(role="r", key=b"a", range_end=b"b"))
         answered = time.monotonic()
-        time.sleep(0.5)
-        stop.set()
+        try:
+            wait_for(lambda: ("PERMISSION_DENIED", "etcdserver: permission denied") in errors, 20, "a request is denied")
+            time.sleep(0.5)
+        finally:
+            stop.set()
         for thread in threads:
             thread.join()
         passed += [start - answered for start in began if start > answered]
-        assert ("PERMISSION_DENIED", "etcdserver: permission denied") in errors
     assert not passed, f"requests that began so many seconds after the withdrawal passed: {passed}"
 
 

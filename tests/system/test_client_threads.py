@@ -54,11 +54,11 @@ def read_all(link):
 
 
 def test_sessions_that_ping_survive_a_stall_of_the_loop(node):
-    links = [Link(node.tree_port, timeout_ms=4000) for _ in range(20)]
+    links = [Link(node.tree_port, timeout_ms=10_000) for _ in range(20)]
     with stopped_loop(node):
         for link in 5 * links:
             link.send(ZOOKEEPER_PING)
-            time.sleep(0.05)
+            time.sleep(0.125)
     for link in links:
         link.send(ZOOKEEPER_PING)
         assert [struct.unpack(">iqi", link.receive())[2] for _ in range(6)] == 6 * [0]

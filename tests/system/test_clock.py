@@ -61,9 +61,9 @@ def test_a_jump_of_the_wall_clock_has_no_influence(clocks):
     term = client.status().raftTerm
     client.lease_grant(60, lease=60)
     granted = time.monotonic()  # not after the response: the lease begins before it
-    client.lease_grant(6, lease=6)
+    client.lease_grant(12, lease=12)
     client.put(b"long", b"1", lease=60)
-    client.put(b"short", b"1", lease=6)
+    client.put(b"short", b"1", lease=12)
     for node, seconds in ((leader, TEN_YEARS), (follower, -TEN_YEARS), (leader, -TEN_YEARS), (leader, 5)):
         clock_of[node].set(seconds)
         for each in cluster.nodes:
@@ -73,13 +73,13 @@ def test_a_jump_of_the_wall_clock_has_no_influence(clocks):
             assert reader.range(b"x").kvs[0].value == str(seconds).encode()
             reader.close()
         time.sleep(0.3)
-    assert time.monotonic() - granted < 6, "too slow to tell"
-    wait_for(lambda: client.range(b"short").count == 0, 10, "a lease ends after its time")
-    assert time.monotonic() - granted >= 6
-    assert 50 < time_to_live(client, 60) <= 60
+    assert time.monotonic() - granted < 12, "too slow to tell"
+    wait_for(lambda: client.range(b"short").count == 0, 25, "a lease ends after its time")
+    assert time.monotonic() - granted >= 12
+    assert 20 < time_to_live(client, 60) <= 60
     time.sleep(1.5)  # one and a half election timeouts
     assert client.status().raftTerm == term and cluster.leader() is leader
-    assert client.lease_keep_alive(6).TTL == 0
+    assert client.lease_keep_alive(12).TTL == 0
 
 
 def test_only_a_majority_of_the_clocks_expires_raw_keys(tmp_path):

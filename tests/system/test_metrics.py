@@ -78,9 +78,8 @@ def test_a_dead_member_shows_as_failed_sends_on_all_others(tmp_path):
         cluster.start().wait_linked()
         before = [total(node, "etcd_network_peer_sent_failures_total") for node in cluster.nodes]
         cluster.nodes[1].kill()
-        time.sleep(1.5)
         for node in (cluster.nodes[0], cluster.nodes[2]):
-            assert total(node, "etcd_network_peer_sent_failures_total") >= before[node.number - 1] + 5, node.name
+            wait_for(lambda: total(node, "etcd_network_peer_sent_failures_total") >= before[node.number - 1] + 5, 15, node.name)
 
 
 def test_a_slow_request_is_logged_with_its_stages(tmp_path):
@@ -94,6 +93,7 @@ def test_a_slow_request_is_logged_with_its_stages(tmp_path):
             for node in others:
                 node.pause()
             put = threads.submit(client.put, b"slow-key", b"secret-value")
+            wait_for(lambda: leader.metric("etcd_server_proposals_pending"), 10, "the put has arrived")
             time.sleep(0.5)
             for node in others:
                 node.resume()

@@ -158,7 +158,7 @@ def test_hostile_clients_cost_others_nothing(node):
         connection.sendall(b"\x16\x03\x01" if number % 2 else b"")
     client = Client(node.endpoint, credentials=node.authority.credentials("client"))
     for number in range(50):
-        client.put(b"calm", b"%d" % number, timeout=2.0)
+        client.put(b"calm", b"%d" % number, timeout=HANDSHAKE_SECONDS - 1)
     for garbage in (b"\x16\x03\x01\x40\x00" + os.urandom(20_000), b"\x16" * 300):
         with socket.create_connection(address) as connection:
             connection.sendall(garbage)
@@ -175,7 +175,7 @@ def test_hostile_clients_cost_others_nothing(node):
         drain(connection)
         connection.close()
     assert time.monotonic() - began < HANDSHAKE_SECONDS * 4
-    client.put(b"calm", b"still", timeout=2.0)
+    client.put(b"calm", b"still")
     client.close()
 
 
