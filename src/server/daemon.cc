@@ -37,6 +37,9 @@ const std::string kQuarantined = "engine.damaged-";
 constexpr Duration kConnectTime = std::chrono::seconds(1);              // to dial a peer, plus an election timeout
 constexpr Duration kStopCheckInterval = std::chrono::milliseconds(50);  // how often a node checks whether to stop
 constexpr Duration kStopStep = std::chrono::milliseconds(10);           // polling interval during a graceful stop
+// A stopping node stays this long after it has led, to reject the writes that followers have already forwarded to it.
+// With Multi-Paxos, they cannot resend a write without that rejection.
+constexpr Duration kLeaderLinger = std::chrono::milliseconds(500);
 
 // This file exists if the last start used --force-new-cluster. It holds the cluster id, so it is ignored after a
 // restore, which changes that id.
@@ -591,7 +594,10 @@ void Daemon::begin_graceful_stop() {
 void Daemon::end_when_drained(std::uint64_t) {
   const Duration passed = loop_.now() - stop_began_;
   const bool has_clients = std::ranges::any_of(frontends_, &ServiceFrontend::has_clients);
-  if ((node_->leads_others() && passed < kTransferTimeout) ||
+  if (node_->leads_others()) {
+    lingers_until_ = loop_.now() + kLeaderLinger;
+  }
+  if ((loop_.now() < lingers_until_ && passed < kTransferTimeout) ||
       (node_->has_pending_requests() && passed < kDrainTimeout) || (has_clients && passed < kCloseTimeout)) {
     (void)loop_.arm(loop_.now() + kStopStep, Callback<>::to<&Daemon::end_when_drained>(this));
     return;

@@ -120,6 +120,7 @@ class Daemon final : private node::NodeEvents, private TraceSink {
   Status ended_;
   std::atomic<bool> stop_requested_{false};
   Instant stop_began_{};
+  Instant lingers_until_{};  ///< of a former leader that is stopping
   Instant next_eviction_log_{};
   NextAction next_action_ = NextAction::exit;
   bool forces_new_cluster_ = false;

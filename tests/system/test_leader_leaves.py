@@ -1,6 +1,7 @@
 """K-09, O-08: when the leader hangs, or a member is stopped with SIGTERM, clients see a delay but no error."""
 
 import concurrent.futures
+import contextlib
 import threading
 import time
 
@@ -8,7 +9,8 @@ import grpc
 import pytest
 
 from etcd_client import Client, pb
-from processes import consensus, wait_for
+from network import Relay
+from processes import Cluster, consensus, free_ports, wait_for
 
 pytestmark = pytest.mark.fixed_timeout
 
@@ -68,10 +70,10 @@ def test_a_write_that_has_begun_is_answered_before_the_node_stops(cluster):
 
 
 class Load:
-    """Puts by clients that know all members. Like a client library, each waits for a connection and sends a request once."""
+    """Puts by clients that know these members. Like a client library, each waits for a connection and sends a request once."""
 
-    def __init__(self, cluster, threads=4):
-        target = "ipv4:" + ",".join(node.endpoint for node in cluster.nodes)
+    def __init__(self, nodes, threads=4):
+        target = "ipv4:" + ",".join(node.endpoint for node in nodes)
         self.channel = grpc.insecure_channel(target, options=[
             ("grpc.enable_http_proxy", 0), ("grpc.lb_policy_name", "round_robin"), ("grpc.use_local_subchannel_pool", 1),
             ("grpc.initial_reconnect_backoff_ms", 50), ("grpc.max_reconnect_backoff_ms", 200)])
@@ -106,9 +108,27 @@ class Load:
         return self.failures
 
 
+def test_writes_on_their_way_to_a_leader_that_stops_succeed(tmp_path):
+    """The links are slow, and the leader has no clients of its own to wait for."""
+    with Cluster(tmp_path / "cluster") as cluster, contextlib.ExitStack() as relays:
+        for node, port in zip(cluster.nodes, free_ports(3)):
+            node.peer_listen = f"http://127.0.0.1:{port}"
+            relay = Relay([], f"127.0.0.1:{node.peer_port}", ("127.0.0.1", port))
+            relays.callback(relay.end)
+            relay.order("delay 0.02")
+            relay.order("jitter 0.03")
+        for _ in range(3):
+            leader = cluster.start().leader()
+            load = Load([node for node in cluster.nodes if node is not leader], threads=16)
+            load.goes_on()
+            assert leader.stop() == 0
+            load.goes_on()
+            assert not load.finish()
+
+
 def test_a_rolling_restart_fails_no_write(cluster):
     """The leader is stopped first, so at least two of the stops are stops of a leader."""
-    load = Load(cluster)
+    load = Load(cluster.nodes)
     leader = cluster.leader()
     for node in [leader, *(node for node in cluster.nodes if node is not leader)]:
         load.goes_on()
