@@ -4,8 +4,10 @@ import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.function.BooleanSupplier;
 
 import org.apache.curator.framework.CuratorFramework;
@@ -20,15 +22,22 @@ import org.apache.curator.x.discovery.ServiceInstance;
 
 /**
  * Curator's lock, leader latch, cache and service discovery on servers whose leaders are killed by the caller. Prints a line when all
- * of them work, goes on until its input ends, and prints "passed" if everything was right until then.
+ * of them work, and again for each byte of input. When the input ends, it prints "passed" if everything was right until then.
+ *
+ * The caller must wait for that line before each kill. In Curator 5.9, a protected create that loses its connection twice returns null and
+ * leaks its znode, because the nested search for the znode completes the thread's shared RetryLoop.
  */
 class CuratorRecipes {
     private final List<CuratorFramework> clients = new ArrayList<>();
     private final AtomicBoolean isOver = new AtomicBoolean();
     private final AtomicInteger holders = new AtomicInteger();
-    private final AtomicInteger turns = new AtomicInteger();
+    private final AtomicIntegerArray turns = new AtomicIntegerArray(3); // of each client
 
     public static void main(String[] arguments) throws Exception {
+        Thread.currentThread().setUncaughtExceptionHandler((thread, error) -> {
+            error.printStackTrace();
+            System.exit(1); // the other threads may wait forever
+        });
         new CuratorRecipes(arguments[0]).run();
         System.out.println("passed");
         System.exit(0);
@@ -57,13 +66,15 @@ class CuratorRecipes {
             work.add(threads.submit(() -> takeLock(client)));
         }
         work.add(threads.submit(this::lead));
-        await("the lock is taken", () -> turns.get() > 10);
-        System.out.println("all recipes work");
-        while (System.in.read() >= 0) {
-        }
+        do {
+            for (int i = 0; i < 3; i++) {
+                awaitTurns(i, work);
+            }
+            System.out.println("all recipes work");
+        } while (System.in.read() >= 0);
         isOver.set(true);
         for (Future<?> done : work) {
-            done.get();
+            done.get(120, TimeUnit.SECONDS);
         }
 
         for (int i = 0; i < 20; i++) {
@@ -81,6 +92,17 @@ class CuratorRecipes {
         await("three services are listed", () -> count(discovery) == 3);
         services.get(2).close();
         await("two services are listed", () -> count(discovery) == 2);
+    }
+
+    /** Waits until this client has taken the lock twice more. Throws the failure of any recipe. */
+    private void awaitTurns(int client, List<Future<?>> work) throws Exception {
+        int wanted = turns.get(client) + 2;
+        await("the lock is taken", () -> turns.get(client) >= wanted || work.stream().anyMatch(Future::isDone));
+        for (Future<?> recipe : work) {
+            if (recipe.isDone()) {
+                recipe.get();
+            }
+        }
     }
 
     private static ServiceDiscovery<Void> discovery(CuratorFramework client) throws Exception {
@@ -103,7 +125,7 @@ class CuratorRecipes {
             lock.acquire();
             check(holders.incrementAndGet() == 1, "two holders of the lock");
             client.getData().forPath("/curator/lock");
-            turns.incrementAndGet();
+            turns.incrementAndGet(clients.indexOf(client));
             holders.decrementAndGet();
             lock.release();
         }

@@ -18,4 +18,6 @@ def test_curators_recipes_work_while_leaders_are_killed(tmp_path):
             assert recipes.stdout.readline() == "all recipes work\n"
             for _ in range(3):
                 tree.lose_leader()
+                print(file=recipes.stdin, flush=True)
+                assert recipes.stdout.readline() == "all recipes work\n"
             assert recipes.communicate()[0] == "passed\n"
