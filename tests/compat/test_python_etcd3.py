@@ -82,9 +82,10 @@ def watches(client):
 
 def leases_and_locks(client):
     said = []
+    before_grant = time.monotonic()
     lease = client.lease(60)
     client.put("l/1", "x", lease=lease)
-    said.append((lease.granted_ttl, 30 < lease.remaining_ttl <= 60, lease.keys))
+    said.append((lease.granted_ttl, 60 >= lease.remaining_ttl > 58 - (time.monotonic() - before_grant), lease.keys))
     said.append([answer.TTL for answer in lease.refresh()])
     lease.revoke()
     said.append(shown(client.get("l/1")))

@@ -59,8 +59,8 @@ def test_a_jump_of_the_wall_clock_has_no_influence(clocks):
     follower = next(node for node in cluster.nodes if node is not leader)
     client = Client(leader.endpoint)
     term = client.status().raftTerm
-    client.lease_grant(60, lease=60)
     granted = time.monotonic()  # not after the response: the lease begins before it
+    client.lease_grant(60, lease=60)
     client.lease_grant(12, lease=12)
     client.put(b"long", b"1", lease=60)
     client.put(b"short", b"1", lease=12)
@@ -76,7 +76,7 @@ def test_a_jump_of_the_wall_clock_has_no_influence(clocks):
     assert time.monotonic() - granted < 12, "too slow to tell"
     wait_for(lambda: client.range(b"short").count == 0, 25, "a lease ends after its time")
     assert time.monotonic() - granted >= 12
-    assert 20 < time_to_live(client, 60) <= 60
+    assert 60 >= time_to_live(client, 60) > 58 - (time.monotonic() - granted)
     time.sleep(1.5)  # one and a half election timeouts
     assert client.status().raftTerm == term and cluster.leader() is leader
     assert client.lease_keep_alive(12).TTL == 0
