@@ -31,7 +31,6 @@
 #include "server/command_line/command_line.h"
 #include "server/command_line/completion.h"
 #include "server/command_line/help.h"
-#include "server/command_line/old_spellings.h"
 #include "server/command_line/output.h"
 #include "server/serve.h"
 #include "ui/command.h"
@@ -235,7 +234,6 @@ int run_quorate(std::vector<std::string> args) {
     std::fputs(help_text(usage_of_quorate()).c_str(), args.empty() ? stderr : stdout);
     return args.empty() ? 2 : 0;
   }
-  args = in_current_spelling(args);
   const MainCommand* const command = find_main_command(args[0]);
   return command == nullptr ? unknown_command(args) : command->run(std::span(args).subspan(1));
 }

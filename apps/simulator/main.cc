@@ -1,11 +1,13 @@
 // The entry point of quorate-sim. It takes the same arguments as `quorate`, but has only the command `sim`.
 
-#include "server/command_line/old_spellings.h"
+#include <string>
+#include <vector>
+
 #include "server/command_line/output.h"
 #include "sim_command.h"
 
 int main(int argc, char** argv) {
-  const std::vector<std::string> args = quorate::in_current_spelling({argv + 1, argv + argc});
+  const std::vector<std::string> args(argv + 1, argv + argc);
   if (args.empty() || args.front() != "sim") {
     return quorate::print_error("quorate-sim", "this program is started by `quorate sim`", 2);
   }

@@ -21,11 +21,7 @@ SLOW_DISK_SECONDS = 180  # a wait that outlasts the warning about a slow disk, w
 
 def protocols(binary=BINARY, flags=()):
     """The consensus protocols that the binary's clusters can run; the first is the default."""
-    listed = subprocess.run([binary, "protocol", "list", *flags], capture_output=True, text=True)
-    if listed.returncode == 2:  # 0.4, in a test of an upgrade
-        listed = subprocess.run([binary, "protocols", *flags], capture_output=True, text=True)
-    listed.check_returncode()
-    return listed.stdout.split()
+    return subprocess.run([binary, "protocol", "list", *flags], check=True, capture_output=True, text=True).stdout.split()
 
 
 def consensus():

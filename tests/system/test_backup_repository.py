@@ -210,7 +210,7 @@ def test_two_histories_are_never_mixed(tmp_path, repository):
         shutil.rmtree(node.data_dir)  # a reinstallation with the same flags
         assert "has no backup in the timeline" in repository.run("undo", "--prefix=1", at=old.start(), code=1)
         assert "deleted" not in repository.run("create", "--keep=1", at=old)
-        assert output_of(old, "backup", "--keep=1", repository.location, "--key-spaces=raw").count("deleted") == 1  # as in 0.4
+        assert repository.run("create", "--keep=1", at=old).count("deleted") == 1
         with repository.archiver(old, "--keep=1"):
             repository.wait_until_archived()
             repository.run("prune", "--backup", repository.windows()[-1]["backup"])

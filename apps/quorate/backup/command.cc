@@ -110,9 +110,6 @@ void add_writers(CLI::App& app, Options& options) {
   }
   create.add_flag("--without-quorum", options.lacks_quorum,
                   "save etcd's keys and the tree from the best survivor; recent writes may be missing");
-  for (const char* needless_since_0_4 : {"--key-spaces", "--zookeeper-admin"}) {
-    create.add_option(needless_since_0_4)->take_last()->group("");
-  }
   add_duration(run, "--interval", options.interval, "time between uploads of the log (default: 1s)");
   add_duration(run, "--snapshot-interval", options.snapshot_interval, "time between new backups (default: 1h)");
 }

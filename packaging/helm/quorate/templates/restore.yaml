@@ -49,9 +49,6 @@ containers:
 {{- if and .Values.restore.folder .Values.standby (not .Values.restore.claim) }}
 {{- fail "a standby needs restore.claim" }}
 {{- end }}
-{{- if regexMatch "^[0-9]{8}T[0-9]{6}Z$" (.Values.restore.folder | default "") }}
-{{- fail "restore.folder names a backup of 0.4: restore it with the chart of 0.4, and then upgrade" }}
-{{- end }}
 {{- if and .Values.restore.folder (include "quorate.usesHooks" .) }}
 {{ include "quorate.job" (dict "root" . "purpose" "no-rollback-to-restore" "spec" (include "quorate.noRollbackJob" .) "hook" "pre-rollback" "wave" -3) }}
 {{- end }}

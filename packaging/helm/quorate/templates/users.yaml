@@ -2,8 +2,7 @@
 containers:
   - name: quorate
     {{- include "quorate.jobContainer" . | nindent 4 }}
-    # The old spelling of `user apply`, because image.tag may be set back to 0.4.
-    command: [quorate, users, /etc/quorate/users/users, --passwords=/etc/quorate/passwords, --wait=3600]
+    command: [quorate, user, apply, /etc/quorate/users/users, --passwords=/etc/quorate/passwords, --wait=3600]
     env: {{- include "quorate.clientEnv" (list . (include "quorate.clientHost" .)) | nindent 6 }}
     volumeMounts:
       - {name: users, mountPath: /etc/quorate/users, readOnly: true}
