@@ -20,8 +20,6 @@ void run(ByteView input) {
   QUORATE_ROUND_TRIP(input, decode_range_list, encode_call);
   QUORATE_ROUND_TRIP(input, decode_admin_command, encode_call);
   QUORATE_ROUND_TRIP(input, decode_recovery_plan, encode_call);
-  QUORATE_ROUND_TRIP(input, decode_load_piece, encode_call);
-  QUORATE_ROUND_TRIP(input, decode_pairs, encode_pairs);
   QUORATE_ROUND_TRIP(input, decode_service_safe_point_command, encode_call);
   QUORATE_ROUND_TRIP(input, decode_page_query, encode_call);
   QUORATE_ROUND_TRIP(input, decode_transactions_report, encode_call);
@@ -37,7 +35,6 @@ void run(ByteView input) {
 
 Seeds seeds() {
   const Step step{.range = RangeId(2), .voters = {NodeId(1)}, .reason = "why"};
-  const std::vector<Pair> pairs{{Buffer::copy_of("key"), Buffer::copy_of("value"), 5}};
   return {encode_call(NodeList{.nodes = {NodeTotals{}}, .replicas = 3, .ranges = 2}),
           encode_call(ListQuery{.from = "a", .limit = 10}),
           encode_call(RangeList{.ranges = {{.descriptor = kRange, .step = step}}, .next = "m"}),
@@ -46,7 +43,6 @@ Seeds seeds() {
           encode_call(AdminCommand(StepCommand{step})),
           encode_call(AdminCommand(RecoverCommand{RangeId(2), {NodeId(1)}})),
           encode_call(RecoveryPlan{RangeId(2), {{.start = "a", .node = NodeId(1)}}}),
-          encode_call(LoadPiece{.upload = 1, .bytes = encode_pairs(pairs)}),
           encode_call(TransactionsReport{
               .reason = "why", .service_safe_points = {ServiceSafePoint{}}, .old_locks = {OldLock{}}}),
           health::encode_report({}),

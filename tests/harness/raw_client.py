@@ -68,6 +68,10 @@ class _Client:
         with _connect(address) as channel:
             return decode(channel.unary_unary(path)(encode(fields), timeout=20))
 
+    def inspect(self, call):
+        """Makes an admin call through the method that is open to all users. Returns the error's text."""
+        return b"".join(self._call_once(self.cluster.running[0].endpoint, "/quorate.v1.Operator/Inspect", [(1, call)])[3]).decode()
+
     def known_addresses(self):
         """The addresses of all stores and of all members of PD."""
         pd = self.cluster.addresses_of(self.key_space)[0]
@@ -144,7 +148,7 @@ class TxnClient(_Client):
         return wait_for(ask, 60, "a timestamp")
 
     def continue_above(self, timestamp):
-        """As a restore does."""
+        """Makes all later timestamps greater."""
         self._call_once(self.cluster.running[0].endpoint, "/quorate.v1.Operator/Command", [(1, b"txn-ranges/timestamp"), (2, encode([(1, timestamp)]))])
 
     def raise_safe_point(self, to):

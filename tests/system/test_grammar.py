@@ -23,7 +23,7 @@ FORMS = {"noun verb", "noun verb target", "verb", "verb target", "verb target ve
 SWITCHES = """accept-data-loss all apply assume-stopped digits dry-run ephemeral follow full hex insecure-skip-tls-verify insecure-transport
               keep-revisions mark-compacted no-wait overwrite peer-skip-client-san-verification remove skip-hash-check stages trace ui-write
               unreduced without-quorum yes"""
-NOT_IN_HELP = {("range", "backup"), ("range", "restore"), ("group", "backup")}  # two hidden commands, and the first line of a file
+NOT_IN_HELP = {("group", "backup")}  # the first line of a file
 
 
 @pytest.fixture(scope="module")

@@ -9,9 +9,10 @@ import threading
 import pytest
 
 from certificates import Authority
-from processes import BINARY, Cluster, file_sizes, free_ports, wait_for
+from processes import BINARY, Cluster, free_ports, wait_for
 from ranges import RangeCluster, RawAndTxnNode
 from raw_client import RawClient, TxnClient
+from repository import Repository
 from test_auth import PASSWORD, add_user, enable
 
 FOR_EVERY_PROTOCOL = False
@@ -96,38 +97,36 @@ def test_a_backup_has_each_key_once_while_ranges_change_and_a_node_fails(tmp_pat
                 cluster.range("merge", range_of(cluster, key)["id"])
                 changes += 2
 
-        file = tmp_path / "backup"
+        repository = Repository(tmp_path / "repository")
         with concurrent.futures.ThreadPoolExecutor() as threads:
             changing = threads.submit(change_ranges)
             try:
-                for _ in range(5):
-                    assert json.loads(cluster.range("backup", file, "-w", "json"))["keys"] == len(pairs)
+                backups = [repository.create(cluster, "--services=ranges") for _ in range(5)]
             finally:
                 done.set()
             changing.result()
 
-        # The first range has several pages. After one of them its leader fails, which is also the node that the command asks.
+        # The first range grows larger than a chunk of the backup. After one chunk its leader fails, which is also the node that the command asks.
+        added = {b"big%d" % number: random.randbytes(1 << 20) for number in range(8)}
+        for key, value in added.items():
+            client.put(key, value)
         leader = cluster.node(range_of(cluster, "")["leader"])
-        backup = subprocess.Popen([BINARY, "range", "backup", file, f"--endpoints={leader.endpoint}"], stdout=subprocess.DEVNULL)
-        while backup.poll() is None and sum(file_sizes(tmp_path, "backup.*.part").values()) < 1000:
+        backup = subprocess.Popen([BINARY, "backup", "create", repository.location, "--services=ranges", f"--endpoints={leader.endpoint}"],
+                                  stdout=subprocess.DEVNULL)
+        while backup.poll() is None and len({chunk.parent for chunk in repository.location.glob("data/*/*")}) == len(backups):
             pass
         leader.kill()
         assert backup.wait(120) == 0
 
-        other.start()
-        whole = file.read_bytes()
-        for damaged in (whole[:-1], whole[:len(whole) // 2], whole[:5000] + bytes([whole[5000] ^ 1]) + whole[5001:]):
-            (tmp_path / "damaged").write_bytes(damaged)
-            assert "is damaged or incomplete" in refusal(other, "restore", tmp_path / "damaged")
-        other.range("restore", file)
-        restored = RawClient(other)
-        assert restored.everything() == pairs
+        for number, backup_id in enumerate(backups):
+            with RangeCluster(tmp_path / f"earlier{number}", 1, STILL) as earlier:
+                repository.restore(earlier, "--backup", backup_id)
+                assert RawClient(earlier.start()).everything() == pairs
+        repository.restore(other)
+        restored = RawClient(other.start())
+        assert restored.everything() == pairs | added
         assert 3000 < restored.ttl(b"key07") <= 3601 and restored.ttl(b"key08") == 0
         assert [(one["start"], one["is_split_by_hand"]) for one in other.ranges()] == [("", False), ("l", True)]
-        restored.put(b"key00", b"changed")
-        assert "is not empty" in refusal(other, "restore", file)
-        other.range("restore", file, "--overwrite")
-        assert restored.everything() == pairs
 
 
 def test_a_range_without_majority_is_reported_and_recovered_only_on_demand(tmp_path):
@@ -243,8 +242,7 @@ def test_with_authentication_only_root_changes_ranges_and_reads_their_keys(tmp_p
     for name in ("node", "root", "guest"):
         authority.issue(name, name)
     with RangeCluster(tmp_path / "c", 1, ["--bcrypt-cost=4"], tls_flags=[*authority.flags("node"), *authority.flags("node", "peer-")]) as cluster:
-        cluster.start().range("backup", tmp_path / "backup")
-        add_user(enable(cluster), "guest", "guests")
+        add_user(enable(cluster.start()), "guest", "guests")
 
         def certificate(name):
             return [f"--cacert={authority.path('ca')}", f"--cert={authority.path(name)}", f"--key={authority.path(f'{name}-key')}"]
@@ -252,9 +250,10 @@ def test_with_authentication_only_root_changes_ranges_and_reads_their_keys(tmp_p
         assert "log in with --user" in refusal(cluster, "list")
         for guest in (["--user", f"guest:{PASSWORD}"], certificate("guest")):
             cluster.range(*guest, "list")
-            for words in (["split", "a"], ["backup", tmp_path / "stolen"], ["restore", tmp_path / "backup"], ["undrain", "n1"]):
+            for words in (["split", "a"], ["undrain", "n1"]):
                 assert "needs the root role" in refusal(cluster, *guest, *words)
-        assert not list(tmp_path.glob("stolen*"))
+            assert "permission denied" in Repository(tmp_path / "stolen").run("create", "--services=ranges", *guest, at=cluster, code=1)
+        assert not list(tmp_path.glob("stolen/*/*"))
         cluster.range("--user", f"root:{PASSWORD}", "split", "a")
         cluster.range(*certificate("root"), "split", "b")
         assert len(cluster.ask(*certificate("root"), "list")) == 3
@@ -280,14 +279,15 @@ def test_client_urls_open_no_keys_that_need_a_certificate(tmp_path, authority_na
               f"--tikv-raw-listen=127.0.0.1:{raw_port}", f"--tikv-txn-listen=127.0.0.1:{txn_port}"]
 
     def run(*words):
-        return quorate("range", *words, f"--endpoints={url}", *login)
+        return quorate(*words, f"--endpoints={url}", *login)
 
     with subprocess.Popen([BINARY, "serve", *flags], stderr=subprocess.DEVNULL) as server:
         try:
-            wait_for(lambda: run("list-nodes").returncode == 0, 60, "the node answers")
-            for space in ("raw", "txn"):
-                for words in (["backup", tmp_path / space], ["split", "m"], ["list"]):
-                    ended = run(*words, "--key-space", space)
+            wait_for(lambda: run("range", "list-nodes").returncode == 0, 60, "the node answers")
+            for space, service in (("raw", "ranges"), ("txn", "transactions")):
+                for words in (["backup", "create", tmp_path / space, "--services", service], ["range", "split", "m", "--key-space", space],
+                              ["range", "list", "--key-space", space]):
+                    ended = run(*words)
                     assert why in ended.stderr and ended.returncode == 1 if why else ended.returncode == 0, ended.stderr
         finally:
             server.kill()

@@ -2,7 +2,6 @@
 
 import contextlib
 import json
-import os
 import random
 import signal
 import subprocess
@@ -10,6 +9,7 @@ import subprocess
 from processes import BINARY, wait_for
 from ranges import RangeCluster, RawAndTxnNode, TxnNode
 from raw_client import RawClient, TxnClient
+from repository import Repository
 from test_auth import PASSWORD, add_user, enable
 from test_range_command import STILL, findings, range_of, refusal, wait_until_well
 
@@ -24,9 +24,9 @@ def state_of(cluster):
 
 
 @contextlib.contextmanager
-def running(cluster, *words):
-    """A command in the background."""
-    command = subprocess.Popen([BINARY, "range", *map(str, words), f"--endpoints={cluster.endpoints}"],
+def running_backup(cluster, repository, *flags):
+    """`quorate backup create` in the background."""
+    command = subprocess.Popen([BINARY, "backup", "create", repository.location, *map(str, flags), f"--endpoints={cluster.endpoints}"],
                                stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
     try:
         yield command
@@ -40,7 +40,7 @@ def test_the_commands_know_both_key_spaces_and_a_node_leaves_both(tmp_path):
         raw, txn = RawClient(cluster.start()), TxnClient(cluster)
         raw.put(b"key", b"raw")
         txn.put(b"key", b"txn")
-        for words in (["split", "m"], ["show", "--at", "m"], ["backup", tmp_path / "backup"]):
+        for words in (["split", "m"], ["show", "--at", "m"]):
             assert "add --key-space raw or --key-space txn" in refusal(cluster, *words)
         cluster.range("split", "12345678", r"m\x00", "p", *TXN)
         assert [(one["key_space"], one["start"], one["end"]) for one in cluster.ranges()] == [
@@ -62,7 +62,7 @@ def test_the_commands_know_both_key_spaces_and_a_node_leaves_both(tmp_path):
 
 
 def test_a_backup_is_one_moment_and_is_restored_into_another_cluster(tmp_path):
-    file = tmp_path / "backup"
+    repository = Repository(tmp_path / "repository")
     with RangeCluster(tmp_path / "c", 3, STILL, node_type=TxnNode) as cluster, \
             RangeCluster(tmp_path / "other", 1, [*STILL, "--bcrypt-cost=4"], node_type=RawAndTxnNode) as other:
         client = TxnClient(cluster.start())
@@ -78,43 +78,29 @@ def test_a_backup_is_one_moment_and_is_restored_into_another_cluster(tmp_path):
         client.commit(b"a primary", start, client.timestamp())
         client.prewrite(b"none", b"never committed", client.timestamp(), ttl_ms=1)
         client.prewrite(b"b", b"too late", start := client.timestamp(), ttl_ms=LONG_TTL_MS)
-        with running(cluster, "backup", file, "-w", "json") as backup:
+        with running_backup(cluster, repository) as backup:
             (hold,) = wait_for(lambda: state_of(cluster)["holds"], 60, "the backup's hold")
             client.put(b"large", b"too late")
             cluster.range("split", "key05")
             cluster.node(range_of(cluster, "")["leader"]).kill()
             client.commit(b"b", start, client.timestamp())
-            assert json.loads(backup.communicate(timeout=120)[0])["timestamp"] == hold["timestamp"]
+            assert backup.wait(120) == 0, backup.stderr.read()
+        assert [one["version"] for one in repository.windows("transactions")] == [hold["timestamp"]]
         wait_for(lambda: not state_of(cluster)["holds"], 10, "the hold is released")
 
-        other.start().range("backup", tmp_path / "raw", "--key-space", "raw")
-        assert "is a backup of a raw key space" in refusal(cluster, "restore", tmp_path / "raw")
-        assert "is a backup of a transactional key space" in refusal(other, "restore", file, "--key-space", "raw")
-        whole = file.read_bytes()
-        for damaged in (whole[:-1], whole[:30] + bytes([whole[30] ^ 1]) + whole[31:]):
-            (tmp_path / "damaged").write_bytes(damaged)
-            assert "is damaged or incomplete" in refusal(other, "restore", tmp_path / "damaged")
-
-        # A lock stops the restore in the middle.
-        restored = TxnClient(other)
-        restored.prewrite(b"large", b"in the way", start := restored.timestamp(), ttl_ms=LONG_TTL_MS)
-        assert "may contain some of the backup's keys" in refusal(other, "restore", file, "--overwrite", "--wait", 1)
-        restored.commit(b"large", start, restored.timestamp())
-        restored.prewrite(b"none", b"of a dead client", restored.timestamp(), ttl_ms=1)
-        restored.lock(b"secondary", restored.timestamp(), primary=b"lost", ttl_ms=1)
-        assert "is not empty" in refusal(other, "restore", file)
-        other.range("restore", file, "--overwrite")
-        assert restored.everything() == pairs
+        repository.restore(other)
+        assert TxnClient(other.start()).everything() == pairs
         assert [one["start"] for one in other.ask("list", *TXN)] == ["", "key05", "l"]
 
+        for call in (b"ranges/dump", b"txn-ranges/page", b"txn-ranges/hold", b"txn-ranges/timestamp"):
+            assert "needs the method /quorate.v1.Operator/Command" in TxnClient(other).inspect(call)
         add_user(enable(other), "guest", "guests")
         other.range("show-transactions", "--user", f"guest:{PASSWORD}")
-        for words in (["backup", tmp_path / "stolen", *TXN], ["restore", file], ["restore", file, "--overwrite"]):
-            assert "needs the root role" in refusal(other, *words, "--user", f"guest:{PASSWORD}")
+        assert "permission denied" in repository.run("create", "--services=transactions", f"--user=guest:{PASSWORD}", at=other, code=1)
 
 
 def test_holds_and_old_locks_are_reported_and_a_backup_leaves_no_hold(tmp_path):
-    file = tmp_path / "backup"
+    repository = Repository(tmp_path / "repository")
     with RangeCluster(tmp_path / "c", 1, [*STILL, "--tikv-txn-retention=0s"], node_type=TxnNode) as cluster:
         client = TxnClient(cluster.start())
         now = client.timestamp()
@@ -122,18 +108,15 @@ def test_holds_and_old_locks_are_reported_and_a_backup_leaves_no_hold(tmp_path):
         client.prewrite(b"key", b"old", start := now - 150 * SECOND, ttl_ms=LONG_TTL_MS)  # each backup waits for it
         client.raise_safe_point(now)
 
-        os.mkfifo(tmp_path / "fifo")
-        assert "is not a regular file" in refusal(cluster, "backup", tmp_path / "fifo")
-
         def holds_of_backups():
             return [hold["timestamp"] for hold in state_of(cluster)["holds"] if hold["name"].startswith("backup-")]
 
-        with running(cluster, "backup", file) as backup:
+        with running_backup(cluster, repository) as backup:
             wait_for(holds_of_backups, 60, "the hold")
             backup.terminate()
-            assert "interrupted. Nothing was saved" in backup.communicate(timeout=60)[1]
-        assert not holds_of_backups() and not list(tmp_path.glob("backup*"))
-        with running(cluster, "backup", file, "--wait", 5):
+            assert "interrupted. No backup was created" in backup.communicate(timeout=60)[1]
+        assert not holds_of_backups() and not list(repository.location.glob("data/*/*"))
+        with running_backup(cluster, repository, "--wait", 5):
             wait_for(holds_of_backups, 60, "the hold")
         wait_for(lambda: not holds_of_backups(), 60, "the hold of the killed command expires")
 
@@ -142,7 +125,7 @@ def test_holds_and_old_locks_are_reported_and_a_backup_leaves_no_hold(tmp_path):
         assert [(lock["key"], lock["start_timestamp"]) for lock in state_of(cluster)["old_locks"]] == [("key", start)]
         assert cluster.running[0].metric("quorate_txn_safe_point_overdue_seconds") > 0
 
-        with running(cluster, "backup", file, "--wait", 600, "-w", "json") as backup:
+        with running_backup(cluster, repository, "--wait", 600) as backup:
             (at,) = wait_for(holds_of_backups, 60, "the hold")
             backup.send_signal(signal.SIGSTOP)
             client.commit(b"key", start, at)
@@ -151,9 +134,12 @@ def test_holds_and_old_locks_are_reported_and_a_backup_leaves_no_hold(tmp_path):
             client.raise_safe_point(now := client.timestamp())
             wait_for(lambda: state_of(cluster)["safe_point"] == at, 60, "the safe point stops at the backup")
             backup.send_signal(signal.SIGCONT)
-            assert json.loads(backup.communicate(timeout=60)[0])["bytes"] == len("key" "old")
+            assert backup.wait(60) == 0, backup.stderr.read()
         wait_for(lambda: state_of(cluster)["safe_point"] == now, 60, "the safe point goes on")
         assert not {"old_locks", "safe_point_stands_still"} & set(findings(cluster))
+    with RangeCluster(tmp_path / "other", 1, STILL, node_type=TxnNode) as other:
+        repository.restore(other)
+        assert TxnClient(other.start()).everything() == {b"key": b"old"}
 
 
 def test_timestamps_ahead_of_the_clocks_are_reported(tmp_path):

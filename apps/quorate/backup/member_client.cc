@@ -94,8 +94,7 @@ Result<archive::Response> MemberClient::call(std::size_t member, const std::stri
   }
   const Result<std::string> bytes = service::decode_operator_response(*sent);
   if (!bytes && bytes.error().code == ErrorCode::foreign && request.kind != archive::Request::Kind::log) {
-    return fail(ErrorCode::busy, endpoints()[member] + " does not run " + service +
-                                     ", or runs 0.4, which needs its own `quorate backup`");
+    return fail(ErrorCode::busy, endpoints()[member] + " does not run " + service);
   }
   if (!bytes) {
     return std::unexpected(bytes.error().with_context(endpoints()[member]));

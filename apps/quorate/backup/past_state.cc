@@ -44,11 +44,8 @@ Result<archive::Catalog> select_backups(archive::ObjectStore& store, const Optio
     const std::string which = (backup.empty() ? "" : " " + backup) +
                               (options.services.empty() ? "" : " of " + join(options.services, " or ")) +
                               (timeline.empty() ? "" : " in the timeline " + timeline + " (see --timeline)");
-    const std::string hint = which.empty() && catalog->damaged.empty()
-                                 ? ". For a backup by 0.4, use `quorate snapshot restore` or `quorate import zookeeper`"
-                                 : "";
     return fail(ErrorCode::not_found, (catalog->damaged.empty() ? "" : catalog->damaged.rbegin()->second.text + "; ") +
-                                          "'" + options.repository + "' has no backup" + which + hint);
+                                          "'" + options.repository + "' has no backup" + which);
   }
   return catalog;
 }

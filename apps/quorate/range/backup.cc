@@ -1,4 +1,4 @@
-// Reads a key space for `quorate backup`, and for `quorate range backup`, its spelling in 0.4.
+// Reads a key space for `quorate backup`.
 //
 // A backup iterates over keys, not over ranges. It requests the range that contains the next key, reads it, and
 // continues at the end that the range had then. So splits and merges cause no gap and no overlap. Each raw range is
@@ -10,10 +10,8 @@
 
 #include "base/text.h"
 #include "env/posix/entropy.h"
-#include "range/backup_file.h"
+#include "range/backup_sink.h"
 #include "range/paged_reader.h"
-#include "range/subcommands.h"
-#include "server/command_line/output.h"
 
 namespace quorate::range_cli {
 namespace {
@@ -149,23 +147,6 @@ class Saver {
 Status read_key_space(RangeClient& client, BackupSink& sink) {
   Saver saver(client, sink);
   return client.kind() == ranges::KeySpaceKind::raw ? saver.save_raw() : saver.save_transactional();
-}
-
-Status back_up(RangeClient& client, const Options& options) {
-  catch_interruptions();
-  BackupWriter file(options.file);
-  QUORATE_TRY(file.open());
-  const bool is_raw = client.kind() == ranges::KeySpaceKind::raw;
-  if (const Status saved = read_key_space(client, file); !saved) {
-    return fail(saved.error().code, saved.error().text + ". Nothing was saved");
-  }
-  QUORATE_TRY(file.finish());
-  const BackupTotals& totals = file.totals();
-  print_line(options.is_json() ? totals.as_json().done()
-                               : "saved " + totals.text() + " to " + options.file +
-                                     (is_raw ? "; each range at its own point in time"
-                                             : "; all at the timestamp " + timestamp_text(totals.timestamp)));
-  return {};
 }
 
 }  // namespace quorate::range_cli

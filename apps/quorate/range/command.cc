@@ -86,17 +86,6 @@ void add_repairs(CLI::App& app, Options& options) {
   app.add_subcommand("release-safe-point", "release a service safe point; this may cause its owner's reads to fail")
       ->add_option("NAME", options.released_service_id, "as shown by `quorate range show-transactions`")
       ->required();
-  // Hidden: these two write and read the files of 0.4.
-  app.add_subcommand("backup", "back up all keys to a file (txn: at a single timestamp; raw: one range at a time)")
-      ->group("")
-      ->add_option("FILE", options.file, "output file; an existing file is replaced once the backup is complete")
-      ->required();
-  CLI::App* load =
-      app.add_subcommand("restore", "verify a backup and restore its keys to a running cluster")->group("");
-  load->add_option("FILE", options.file, "a file written by `quorate range backup`")->required();
-  load->add_flag("--overwrite", options.overwrites,
-                 "restore even if the cluster is not empty; keys not in the backup are kept");
-  load->add_flag("--dry-run", options.is_dry_run, "verify the file without connecting to a cluster");
 }
 
 /// Returns an error message if the command lacks required arguments; otherwise an empty string.
@@ -142,27 +131,17 @@ Status choose_key_space(const std::string& command, const std::string& flag, Opt
 }
 
 Status run_command(const std::string& name, RangeClient& client, const Options& options) {
-  if (name == "restore") {
-    return restore(client, options);
-  }
   QUORATE_TRY(client.connect(options.key_space));
-  if (client.key_spaces().size() > 1 && (name == "show" || name == "split" || name == "backup")) {
+  if (client.key_spaces().size() > 1 && (name == "show" || name == "split")) {
     return fail(ErrorCode::invalid, "the cluster has two key spaces: add --key-space raw or --key-space txn");
   }
   const std::map<std::string, Status (*)(RangeClient&, const Options&)> commands = {
-      {"list", list_ranges},
-      {"show", show_range},
-      {"list-nodes", list_nodes},
-      {"split", split_ranges},
-      {"merge", merge_range},
-      {"move", move_range},
-      {"drain", drain_node},
-      {"undrain", undrain_node},
-      {"recover", recover_ranges},
-      {"backup", back_up},
-      {"show-transactions", show_transactions},
-      {"gc", collect_garbage},
-      {"release-safe-point", release_safe_point}};
+      {"list", list_ranges},       {"show", show_range},
+      {"list-nodes", list_nodes},  {"split", split_ranges},
+      {"merge", merge_range},      {"move", move_range},
+      {"drain", drain_node},       {"undrain", undrain_node},
+      {"recover", recover_ranges}, {"show-transactions", show_transactions},
+      {"gc", collect_garbage},     {"release-safe-point", release_safe_point}};
   return commands.at(name)(client, options);
 }
 

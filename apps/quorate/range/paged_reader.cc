@@ -52,8 +52,8 @@ Result<ranges::Reply> read_page_at(RangeClient& client, ranges::mvcc::Timestamp 
   return fetch_page(client, ranges::kPageCall, ranges::encode_call(ranges::PageQuery{.from = from, .at = at}), from);
 }
 
-Result<ranges::mvcc::Timestamp> take_timestamp(RangeClient& client, ranges::mvcc::Timestamp floor) {
-  return fetch_timestamp(client, ranges::kTimestampCall, ranges::encode_timestamp_call(floor));
+Result<ranges::mvcc::Timestamp> take_timestamp(RangeClient& client) {
+  return fetch_timestamp(client, ranges::kTimestampCall, ranges::encode_timestamp_call(0));
 }
 
 Result<ranges::mvcc::Timestamp> set_service_safe_point(RangeClient& client,

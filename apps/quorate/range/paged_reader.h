@@ -1,5 +1,5 @@
 #pragma once
-// Reads a key space in pages, for a backup and before a restore. Each function is one attempt: see RangeClient::repeat.
+// Reads a key space in pages, for a backup. Each function is one attempt: see RangeClient::repeat.
 
 #include <cstdint>
 #include <string>
@@ -20,8 +20,8 @@ namespace quorate::range_cli {
 [[nodiscard]] Result<ranges::Reply> read_page_at(RangeClient& client, ranges::mvcc::Timestamp at,
                                                  const std::string& from);
 
-/// For a transactional key space: returns a new timestamp, which is also above `floor`.
-[[nodiscard]] Result<ranges::mvcc::Timestamp> take_timestamp(RangeClient& client, ranges::mvcc::Timestamp floor = 0);
+/// For a transactional key space: returns a new timestamp.
+[[nodiscard]] Result<ranges::mvcc::Timestamp> take_timestamp(RangeClient& client);
 /// For a transactional key space: holds back GC for a time; see ranges::Transactions::set_service_safe_point().
 [[nodiscard]] Result<ranges::mvcc::Timestamp> set_service_safe_point(RangeClient& client,
                                                                      const ranges::ServiceSafePointCommand& command);

@@ -93,26 +93,27 @@ Result<std::vector<NodeId>> choose_voters(const RangeClient& client, const Optio
   return voters;
 }
 
-}  // namespace
-
-Status split_at(RangeClient& client, const ranges::SplitCommand& all) {
+/// Splits in batches. The keys must be sorted.
+Status split_at(RangeClient& client, const std::vector<std::string>& keys) {
   Progress progress;
-  for (std::size_t done = 0; done < all.keys.size();) {
-    ranges::SplitCommand part{.is_manual = all.is_manual};
+  for (std::size_t done = 0; done < keys.size();) {
+    ranges::SplitCommand part;
     for (std::size_t bytes = 0;
-         done < all.keys.size() && part.keys.size() < kKeysPerCommand && bytes < ranges::kMaxCallBytes; ++done) {
-      bytes += part.keys.emplace_back(all.keys[done]).size();
+         done < keys.size() && part.keys.size() < kKeysPerCommand && bytes < ranges::kMaxCallBytes; ++done) {
+      bytes += part.keys.emplace_back(keys[done]).size();
     }
     QUORATE_TRY(client.run_admin_command(part));
-    progress.report("split at " + std::to_string(done) + " of " + std::to_string(all.keys.size()) + " keys");
+    progress.report("split at " + std::to_string(done) + " of " + std::to_string(keys.size()) + " keys");
   }
   return {};
 }
 
+}  // namespace
+
 Status split_ranges(RangeClient& client, const Options& options) {
   const Result<std::vector<std::string>> keys = collect_split_keys(options);
   QUORATE_TRY(keys);
-  QUORATE_TRY(split_at(client, {.keys = *keys}));
+  QUORATE_TRY(split_at(client, *keys));
   print_line(options.is_json()   ? json::Object().number("keys", keys->size()).done()
              : keys->size() == 1 ? "a range begins at " + ranges::key_text(keys->front())
                                  : "a range begins at each of the " + std::to_string(keys->size()) + " keys");

@@ -18,7 +18,7 @@ struct Options {
   std::string key;                                ///< the value of `show --at`, `list --from` or `split --prefix`
   std::uint64_t limit = ~0ULL;                    ///< list --limit
   std::vector<std::string> keys;                  ///< the KEY arguments of `split`
-  std::string file;                               ///< the file of `split --file`, `backup` or `restore`
+  std::string file;                               ///< the file of `split --file`
   std::uint32_t count = 0;                        ///< the value of `split --count`
   bool uses_digits = false;                       ///< set by `split --digits`
   std::string voters;                             ///< this field and the next three are options of `move`
@@ -33,8 +33,6 @@ struct Options {
   bool accepts_loss = false;
   std::string released_service_id;  ///< the NAME of `release-safe-point`
   std::uint32_t keep_s = 0;         ///< the value of `gc --keep`
-  bool overwrites = false;          ///< set by `restore --overwrite`
-  bool is_dry_run = false;          ///< for `restore`
 
   [[nodiscard]] bool is_json() const { return format == "json"; }
 };
@@ -53,8 +51,6 @@ struct Options {
 [[nodiscard]] Status split_ranges(RangeClient& client, const Options& options);
 [[nodiscard]] Status merge_range(RangeClient& client, const Options& options);
 [[nodiscard]] Status move_range(RangeClient& client, const Options& options);
-/// Splits at all keys of `all`, in batches. The keys must be sorted.
-[[nodiscard]] Status split_at(RangeClient& client, const ranges::SplitCommand& all);
 
 // These commands act on each key space in `client.key_spaces()`.
 [[nodiscard]] Status drain_node(RangeClient& client, const Options& options);
@@ -67,9 +63,5 @@ struct Options {
 [[nodiscard]] Status collect_garbage(RangeClient& client, const Options& options);
 /// Formats a timestamp as its number and its time in UTC.
 [[nodiscard]] std::string timestamp_text(ranges::mvcc::Timestamp ts);
-
-[[nodiscard]] Status back_up(RangeClient& client, const Options& options);
-/// Restores a backup. `client` must not be connected yet: this command checks the backup file first, and then connects.
-[[nodiscard]] Status restore(RangeClient& client, const Options& options);
 
 }  // namespace quorate::range_cli

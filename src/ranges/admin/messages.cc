@@ -72,15 +72,6 @@ constexpr auto kRecoveryPlanFields = [](auto& field, auto& recovery) {
   field(1, recovery.range);
   field.nested(2, recovery.copies, encode_copies, decode_copies);
 };
-constexpr auto kLoadPieceFields = [](auto& field, auto& piece) {
-  field.in_order(piece.upload, piece.offset, piece.bytes, piece.is_last);
-  field.if_set(5, piece.start_ts);
-};
-constexpr auto kPairFields = [](auto& field, auto& pair) {
-  field.in_order(pair.key, pair.value);
-  field.if_set(3, pair.ttl_s);
-};
-constexpr auto kPairsFields = [](auto& field, auto& pairs) { field(1, pairs, kPairFields); };
 
 }  // namespace
 
@@ -89,8 +80,6 @@ std::string encode_call(const ListQuery& query) { return codec::encode_message(q
 std::string encode_call(const RangeList& list) { return codec::encode_message(list, kRangeListFields); }
 std::string encode_call(const MapQuery& query) { return codec::encode_message(query, kMapQueryFields); }
 std::string encode_call(const RecoveryPlan& plan) { return codec::encode_message(plan, kRecoveryPlanFields); }
-std::string encode_call(const LoadPiece& piece) { return codec::encode_message(piece, kLoadPieceFields); }
-std::string encode_pairs(std::span<const Pair> pairs) { return codec::encode_message(pairs, kPairsFields); }
 
 std::optional<NodeList> decode_node_list(ByteView bytes) {
   return codec::decode_message<NodeList>(bytes, kNodeListFields);
@@ -106,12 +95,6 @@ std::optional<MapQuery> decode_map_query(ByteView bytes) {
 }
 std::optional<RecoveryPlan> decode_recovery_plan(ByteView bytes) {
   return codec::decode_message<RecoveryPlan>(bytes, kRecoveryPlanFields);
-}
-std::optional<LoadPiece> decode_load_piece(ByteView bytes) {
-  return codec::decode_message<LoadPiece>(bytes, kLoadPieceFields);
-}
-std::optional<std::vector<Pair>> decode_pairs(const Buffer& bytes) {
-  return codec::decode_message<std::vector<Pair>>(bytes.view(), kPairsFields, &bytes);
 }
 
 /// Encodes the command as a single field. The field number is its index in the AdminCommand variant plus 1.

@@ -27,7 +27,6 @@ inline constexpr std::string_view kMapCall = "map";      ///< request: MapQuery;
 inline constexpr std::string_view kAdminCommandCall = "order";  ///< request: AdminCommand
 inline constexpr std::string_view kPlanCall = "plan";           ///< request: RecoverCommand; response: RecoveryPlan
 inline constexpr std::string_view kDumpCall = "dump";           ///< raw only; request: Dump; response: Reply
-inline constexpr std::string_view kLoadCall = "load";           ///< request: LoadPiece
 
 /// The name under which a member serves one of the calls above.
 [[nodiscard]] inline std::string call_name(KeySpaceKind kind, std::string_view call) {
@@ -72,22 +71,11 @@ struct MapQuery {
   std::uint64_t columns = 0;
 };
 
-/// A chunk of the result of encode_pairs(). Uploads are chunked because a single value may exceed the request size
-/// limit of the client port.
-struct LoadPiece {
-  std::uint64_t upload = 0;  ///< a random id, the same for all chunks of one upload
-  std::uint64_t offset = 0;
-  ByteView bytes{};
-  bool is_last = true;           ///< true for the last chunk; the receiver then writes the uploaded pairs
-  mvcc::Timestamp start_ts = 0;  ///< transactional key space only; each attempt needs a new timestamp
-};
-
 [[nodiscard]] std::string encode_call(const NodeList& list);
 [[nodiscard]] std::string encode_call(const ListQuery& query);
 [[nodiscard]] std::string encode_call(const RangeList& list);
 [[nodiscard]] std::string encode_call(const MapQuery& query);
 [[nodiscard]] std::string encode_call(const AdminCommand& command);
-[[nodiscard]] std::string encode_call(const LoadPiece& piece);
 [[nodiscard]] std::string encode_call(const RecoveryPlan& plan);
 [[nodiscard]] std::optional<NodeList> decode_node_list(ByteView bytes);
 [[nodiscard]] std::optional<ListQuery> decode_list_query(ByteView bytes);
@@ -95,12 +83,5 @@ struct LoadPiece {
 [[nodiscard]] std::optional<MapQuery> decode_map_query(ByteView bytes);
 [[nodiscard]] std::optional<AdminCommand> decode_admin_command(ByteView bytes);
 [[nodiscard]] std::optional<RecoveryPlan> decode_recovery_plan(ByteView bytes);
-/// Decodes without copying: the result points into `bytes`.
-[[nodiscard]] std::optional<LoadPiece> decode_load_piece(ByteView bytes);
-
-/// Encodes key-value pairs. Backup files use the same encoding.
-[[nodiscard]] std::string encode_pairs(std::span<const Pair> pairs);
-/// The inverse of encode_pairs(). The decoded pairs share the memory block of `bytes`.
-[[nodiscard]] std::optional<std::vector<Pair>> decode_pairs(const Buffer& bytes);
 
 }  // namespace quorate::ranges

@@ -13,7 +13,6 @@ namespace {
 
 constexpr std::size_t kMaxListedRanges = 2000;
 constexpr std::size_t kMaxListedKeyBytes = 1U << 20;
-constexpr std::size_t kMaxUploadBytes = kMaxWriteBytes + kMaxCallBytes;
 
 /// Converts user keys into range bounds.
 Status encode_split_keys(KeySpaceKind kind, SplitCommand& command) {
@@ -47,7 +46,6 @@ void AdminRpcHandlers::add_to(service::OperatorCalls& calls) {
   add(kMapCall, false, &AdminRpcHandlers::serve_map);
   add(kAdminCommandCall, true, &AdminRpcHandlers::serve_admin_command);
   add(kPlanCall, true, &AdminRpcHandlers::serve_plan);
-  add(kLoadCall, true, &AdminRpcHandlers::serve_load);
   if (transactions_ == nullptr) {
     add(kDumpCall, true, &AdminRpcHandlers::serve_dump);
     return;
@@ -211,80 +209,6 @@ void AdminRpcHandlers::serve_dump(const Buffer& request, Done done) {
 void AdminRpcHandlers::on_dumped(std::uint64_t number, const Reply& reply) {
   waiting_.pass(number,
                 reply.code == ReplyCode::done ? Result<std::string>(encode_reply(reply).view()) : refusal_of(reply));
-}
-
-void AdminRpcHandlers::serve_load(const Buffer& request, Done done) {
-  const std::optional<LoadPiece> piece = decode_load_piece(request.view());
-  if (!piece || piece->offset > kMaxUploadBytes) {
-    done(malformed());
-    return;
-  }
-  if (piece->offset == 0) {
-    upload_ = piece->upload;
-    uploaded_.clear();
-  } else if (piece->upload != upload_ || piece->offset != uploaded_.size()) {
-    done(fail(ErrorCode::busy, "this node lacks the first part of the keys; is another restore running?"));
-    return;
-  }
-  uploaded_ += piece->bytes;
-  if (!piece->is_last) {
-    done("");
-  } else if (std::optional<std::vector<Pair>> pairs = decode_pairs(Buffer::adopt(std::exchange(uploaded_, {})))) {
-    load(std::move(*pairs), piece->start_ts, std::move(done));
-  } else {
-    done(malformed());
-  }
-}
-
-/// Groups the pairs by range, and writes to all these ranges in parallel.
-void AdminRpcHandlers::load(std::vector<Pair> pairs, mvcc::Timestamp start_ts, Done done) {
-  std::vector<Request> puts;
-  Descriptor range;
-  for (Pair& pair : pairs) {
-    if (transactions_ != nullptr && pair.ttl_s != 0) {
-      done(fail(ErrorCode::invalid, "a key of a transaction cannot expire"));
-      return;
-    }
-    if (puts.empty() || !range.contains(pair.key.view())) {
-      const Result<const Descriptor*> found = locate(pair.key.view());
-      if (!found) {
-        done(std::unexpected(found.error()));
-        return;
-      }
-      range = with_user_keys(**found);
-      puts.push_back({.range = range.id, .version = range.version, .operation = Put{}});
-    }
-    std::get<Put>(puts.back().operation).pairs.push_back(std::move(pair));
-  }
-  if (puts.empty()) {
-    done("");
-    return;
-  }
-  Waiting& call = wait(std::move(done));
-  call.outstanding = puts.size();
-  for (Request& put : puts) {
-    if (transactions_ != nullptr) {
-      put.operation = mvcc::Operation(as_transaction(std::get<Put>(put.operation), start_ts));
-    }
-    call.tickets.push_back(space_.route(std::move(put), call.deadline,
-                                        ReplyCallback::to<&AdminRpcHandlers::on_loaded>(this, call.ticket)));
-  }
-}
-
-/// Handles the reply to one write of a load call. The call ends only after its last write, so no write of a failed call
-/// is still pending here when the client retries.
-void AdminRpcHandlers::on_loaded(std::uint64_t number, const Reply& reply) {
-  Waiting& call = waiting_.at(number);
-  if (reply.code != ReplyCode::done) {
-    call.response = refusal_of(reply);
-    take_errors(call, reply.transactional());
-  } else if (transactions_ != nullptr && reply.transactional().commit_ts == 0) {
-    // The write left locks instead of committing. They are rolled back when the client retries.
-    call.response = fail(ErrorCode::busy, "a range has only locked the keys");
-  }
-  if (--call.outstanding == 0) {
-    resolve_and_finish(number);
-  }
 }
 
 }  // namespace quorate::ranges

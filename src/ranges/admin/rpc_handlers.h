@@ -5,7 +5,7 @@
 // Invariants:
 //   1. A call that changes something, or reads values, needs root.
 //   2. Each call ends within a few seconds. The command line tool retries calls, so the node keeps no state between
-//      calls, except the pieces of one chunked upload (LoadPiece).
+//      calls.
 // Owned by the hosted service, on the loop. Destroy it before the key space is closed.
 
 #include <chrono>
@@ -43,8 +43,6 @@ class AdminRpcHandlers {
 
   struct State {
     std::vector<Ticket> tickets{};
-    /// For a call that loads pairs into the key space: the number of writes that are still pending.
-    std::size_t outstanding = 0;
     Result<std::string> response{};
     Descriptor range{};               ///< for a transactional scan: the range being read, with user keys as bounds
     std::vector<mvcc::Lock> locks{};  ///< the locks that blocked the call
@@ -70,8 +68,6 @@ class AdminRpcHandlers {
   void serve_admin_command(const Buffer& request, Done done);
   void serve_plan(const Buffer& request, Done done);
   void serve_dump(const Buffer& request, Done done);
-  void serve_load(const Buffer& request, Done done);
-  void load(std::vector<Pair> pairs, mvcc::Timestamp start_ts, Done done);
 
   [[nodiscard]] Waiting& wait(Done done) {
     return waiting_.at(waiting_.add({}, Instant::max(), std::move(done)).ticket);
@@ -79,7 +75,6 @@ class AdminRpcHandlers {
   void on_command_done(std::uint64_t number, const Status& status);
   void on_planned(std::uint64_t number, const Result<RecoveryPlan>& plan);
   void on_dumped(std::uint64_t number, const Reply& reply);
-  void on_loaded(std::uint64_t number, const Reply& reply);
 
   // transaction_rpc_handlers.cc
   void serve_report(const Buffer& request, Done done);
@@ -87,7 +82,6 @@ class AdminRpcHandlers {
   void serve_service_safe_point(const Buffer& request, Done done);
   void serve_gc(const Buffer& request, Done done);
   void serve_backup_page(const Buffer& request, Done done);
-  [[nodiscard]] static mvcc::Prewrite as_transaction(const Put& put, mvcc::Timestamp start_ts);
   void on_timestamp(std::uint64_t number, const Result<mvcc::Timestamp>& ts);
   void read_page(Waiting& call);
   void on_page(std::uint64_t number, const Reply& reply);
@@ -105,8 +99,6 @@ class AdminRpcHandlers {
   StatisticsCache& statistics_;
   const NodeId self_;
   Table waiting_;
-  std::uint64_t upload_ = 0;  ///< id (LoadPiece::upload) of the upload being assembled in `uploaded_`
-  std::string uploaded_;
 };
 
 }  // namespace quorate::ranges

@@ -1,6 +1,5 @@
-// The calls of a transactional key space: its report, and the steps of a backup and a restore.
+// The calls of a transactional key space: its report, and the steps of a backup.
 
-#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <optional>
@@ -15,7 +14,6 @@ namespace quorate::ranges {
 namespace {
 
 constexpr std::uint64_t kMaxOperatorSafePointTtlMs = 3'600'000;
-constexpr std::uint64_t kRestoreLockTtlMs = 1000;
 constexpr std::size_t kMaxLocksOfCall = 1024;  ///< locks that one call resolves; a retry resolves the rest
 
 }  // namespace
@@ -127,22 +125,6 @@ void AdminRpcHandlers::on_pushed(std::uint64_t number, const Reply& reply) {
   call.scan.snapshot.resolved.push_back(call.locks.front().start_ts);
   call.locks.clear();
   read_page(call);
-}
-
-/// Turns a put into a one-phase commit, so that an interrupted restore leaves no locks. A delayed duplicate cannot
-/// overwrite later writes, because it conflicts with them.
-mvcc::Prewrite AdminRpcHandlers::as_transaction(const Put& put, mvcc::Timestamp start_ts) {
-  // Use the shortest key as the primary, because the request size limit counts the primary once for each key.
-  const Pair& shortest = *std::ranges::min_element(put.pairs, {}, [](const Pair& pair) { return pair.key.size(); });
-  mvcc::Prewrite prewrite{.primary = shortest.key,
-                          .start_ts = start_ts,
-                          .ttl_ms = kRestoreLockTtlMs,
-                          .txn_size = put.pairs.size(),
-                          .commit_ts = 1};
-  for (const Pair& pair : put.pairs) {
-    prewrite.mutations.push_back({.key = pair.key, .value = pair.value});
-  }
-  return prewrite;
 }
 
 void AdminRpcHandlers::take_errors(Waiting& call, const mvcc::Reply& reply) {

@@ -5,6 +5,7 @@ import itertools
 from processes import wait_for
 from range_faults import Faults, Operator
 from ranges import Bank, RangeCluster, TxnNode, figures_of
+from repository import Repository
 from under_faults import conclude
 
 RANGES = 100
@@ -30,11 +31,11 @@ def judge(bank):
     assert min(counts["snapshots"], counts["pessimistic"], counts["one_phase"], counts["async"]) >= 3, "too few to prove anything"
 
 
-def check_restored(directory, backup):
+def check_restored(directory, repository):
     cluster = RangeCluster(directory, 3, FLAGS, TxnNode)
     try:
-        cluster.start().range("restore", backup)
-        changed = Bank.audit(cluster)
+        repository.restore(cluster)
+        changed = Bank.audit(cluster.start())
         print(f"  a backup under load has the same sum in a new cluster of 3 nodes; {changed:.0f} accounts in it have had transfers")
         assert changed, "the backup is from before all transfers"
     finally:
@@ -43,7 +44,7 @@ def check_restored(directory, backup):
 
 def check_bank(directory, options):
     """client-go: transfers with all kinds of commit over 100 ranges, and a restored backup of them."""
-    backup = directory / "bank.backup"
+    repository = Repository(directory / "repository")
     with Faults(directory, 4 if options.quick else 5, FLAGS, options.seed, TxnNode) as faults:
         cluster = faults.cluster.start()
         Bank.split(cluster, RANGES)
@@ -52,8 +53,8 @@ def check_bank(directory, options):
         with Bank(cluster) as bank:
             with BankOperator(cluster, options.seed) as operator:
                 faults.inject(0 if options.quick else options.seconds, least=2 if options.quick else len(faults.kinds))
-                cluster.range("backup", backup)
+                repository.create(cluster)
                 wait_for(lambda: all(operator.seen.values()), 60, "a split, a merge and a move")
             judge(bank)
         conclude(faults, operator)
-    check_restored(directory / "restored", backup)
+    check_restored(directory / "restored", repository)
