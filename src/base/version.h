@@ -15,7 +15,12 @@ using Version = std::uint32_t;
 /// built with QUORATE_NEXT_VERSION. Such a program can run as the current version or as this one.
 inline constexpr Version kNextVersion = 5;
 
-/// The newest version that this program supports. Version 0 means a program that predates version numbers.
+/// The oldest version that a peer may run as, and the release that has it. The cluster version can be lower: it starts
+/// at 0 or 1, and rises once every member has started.
+inline constexpr Version kOldestVersion = 4;
+inline constexpr const char* kOldestRelease = "0.5";
+
+/// The newest version that this program supports.
 #ifdef QUORATE_NEXT_VERSION
 inline constexpr Version kNewestVersion = kNextVersion;
 #else

@@ -53,7 +53,7 @@ struct MemberChange {
   std::string caller{};
   NodeId replaced{};   ///< only for `replace`
   NodeId successor{};  ///< only for `demote`; may be none
-  /// Only for `follow`: nothing changes unless the group still has this membership. Version 0.4 omits and ignores it.
+  /// Only for `follow`: nothing changes unless the group still has this membership.
   std::optional<consensus::Membership> expected{};
 
   [[nodiscard]] bool adds_member() const {

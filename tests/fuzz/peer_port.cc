@@ -91,6 +91,7 @@ std::string good_hello() {
   hello.to = NodeId(2);
   hello.instance.incarnation = Incarnation(3);
   hello.attempt = 1;
+  hello.runs_as = kNewestVersion;
   return framed(FrameType::hello, 0, encode_hello(hello));
 }
 

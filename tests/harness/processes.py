@@ -115,7 +115,7 @@ def whole_lines(path):
     return text[:text.rfind("\n") + 1]
 
 
-#: The environment of nodes that compare their replicas all the time. A false alarm quarantines one. Older versions ignore it.
+#: The environment of nodes that compare their replicas all the time. A false alarm quarantines one.
 FREQUENT_COMPARISONS = {"ETCD_COMPARE_INTERVAL": "2s"}
 #: The environment of nodes whose loop reads the clients' sockets itself.
 NO_CLIENT_THREADS = {"ETCD_CLIENT_THREADS": "0"}
@@ -261,7 +261,7 @@ class Node:
         return 0.0
 
     def cluster_version(self):
-        """The cluster's version as this node knows it; 0 also if its program is from before versions were counted."""
+        """The cluster's version as this node knows it; 0 if it does not answer."""
         status, body = self.get("/version")
         return int(json.loads(body).get("quorate", 0)) if status == 200 else 0
 

@@ -58,7 +58,7 @@ std::string state_of(const MembershipView& view, const v1::MemberDescription& me
                                        : std::to_string(view.commit - member.match()) + " entries behind";
 }
 
-/// Scripts compare the JSON value, so it keeps the wording of version 0.2.
+/// Scripts compare the JSON value, so its wording must not change.
 static std::string json_state_of(const MembershipView& view, const v1::MemberDescription& member) {
   return member.unreachable() && !member.name().empty() ? "does not answer" : state_of(view, member);
 }

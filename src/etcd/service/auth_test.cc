@@ -161,10 +161,8 @@ TEST_F(AuthTest, tokens_end_with_their_user_with_a_snapshot_and_with_authenticat
   EXPECT_FALSE(is_valid("root"));
 }
 
-TEST_F(AuthTest, a_read_of_another_node_needs_no_user) {
+TEST_F(AuthTest, a_hash_needs_a_user) {
   service::Request request;
-  request.operation = operation_of_node(ReadKind::hash_kv);
-  EXPECT_EQ(check_read(*cluster[1].store, read_of(request)), store::Failure::none);
   request.operation = stored(ReadKind::hash_kv, {}, {}).operation;
   EXPECT_EQ(check_read(*cluster[1].store, read_of(request)), store::failure_of(AuthError::user_name_empty));
 }

@@ -257,13 +257,6 @@ void KvServiceImpl::serve(service::Request& request) {
   context_.finish(request, KvContext::response_of(std::move(reply)));
 }
 
-/// The only query is HashKV, which members before version 4 send for their corruption checks.
-bool KvServiceImpl::handle_member_query(service::Request& query) {
-  query.operation = operation_of_node(ReadKind::hash_kv);
-  serve(query);
-  return true;
-}
-
 Buffer KvServiceImpl::lease_list() const {
   std::vector<std::int64_t> ids;
   if (std::optional<std::vector<std::int64_t>> in_order = engine_.expiry().by_expiry(); in_order && !is_standby()) {

@@ -109,7 +109,6 @@ class KvServiceImpl final : public KvService, private service::ServiceState {
   // ServiceState
   [[nodiscard]] std::int64_t revision() const override { return context_.store->revision(); }
   void serve(service::Request& read) override;
-  bool handle_member_query(service::Request& query) override;
   [[nodiscard]] std::optional<Version> first_version_of(std::uint8_t kind, ByteView request) const override {
     return store::first_version_of(kind, request);
   }

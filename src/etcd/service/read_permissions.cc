@@ -14,8 +14,6 @@ using store::Failure;
 
 constexpr std::uint8_t kHasCaller = 0x80;  ///< flag in the operation byte: the bytes begin with the caller
 
-constexpr std::uint8_t kOfNode = 0x40;  ///< flag in the operation byte: the caller is another node
-
 /// Checks that the caller may list the leases. As in etcd, that requires permission to read every leased key.
 Failure check_lease_list(const store::Store& store, const auth::Caller& caller) {
   Failure failure = store::failure_of(store.auth().check_user(caller));
@@ -41,12 +39,7 @@ StoredRead stored(ReadKind kind, Buffer request, const auth::Caller& caller) {
           auth::encode({.caller = caller, .kind = kHasCaller, .request = request.view()})};
 }
 
-std::uint8_t operation_of_node(ReadKind kind) { return static_cast<std::uint8_t>(std::to_underlying(kind) | kOfNode); }
-
 ReadRequest read_of(const service::Request& request) {
-  if ((request.operation & kOfNode) != 0) {
-    return {static_cast<ReadKind>(request.operation & ~kOfNode), request.bytes.view(), auth::Caller::node()};
-  }
   if ((request.operation & kHasCaller) == 0) {
     return {static_cast<ReadKind>(request.operation), request.bytes.view(), {}};
   }

@@ -37,9 +37,6 @@ struct StoredRead {
   Buffer bytes;
 };
 [[nodiscard]] StoredRead stored(ReadKind kind, Buffer request, const auth::Caller& caller);
-/// Returns the StoredRead::operation for a read that comes from another node rather than from a client. For such a
-/// read, StoredRead::bytes holds only the request, without an auth::Caller.
-[[nodiscard]] std::uint8_t operation_of_node(ReadKind kind);
 [[nodiscard]] ReadRequest read_of(const service::Request& request);
 
 /// Returns `none` if the caller currently has permission for this read.

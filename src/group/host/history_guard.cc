@@ -14,6 +14,7 @@ constexpr int kElectionTimeoutsBetweenSaves = 2;
 constexpr int kElectionTimeoutsForAbsentWitness = 30;
 constexpr int kAttemptsOfUnknownWitness = 5;          // it is forgotten when it has missed so many
 constexpr std::size_t kGroupsPerTickInterval = 1000;  // a tick visits all groups, so many groups make it rarer
+constexpr Version kUniqueIncarnationsVersion = 4;
 
 }  // namespace
 
@@ -85,9 +86,8 @@ void HistoryGuard::on_log_written() {
   }
 }
 
-/// Older versions expect incarnations to rise, also across a downgrade.
 void HistoryGuard::on_cluster_version() {
-  if (config_.checks_history && node_.cluster_version >= peer::kFirstVersionWithHistory &&
+  if (config_.checks_history && node_.cluster_version >= kUniqueIncarnationsVersion &&
       !std::exchange(state_.has_unique_incarnations, true) && node_.mesh != nullptr) {
     disk_.save(NodeId());
   }

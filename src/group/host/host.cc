@@ -488,7 +488,6 @@ Result<std::unique_ptr<Host>> Host::open(HostConfig config, Environment environm
   if (config.mesh.self.is_none() || config.mesh.instance.incarnation.is_none()) {
     return fail(ErrorCode::invalid, "a node needs an id and an incarnation, neither of them 0");
   }
-  config.mesh.checks_history &= config.mesh.version >= peer::kFirstVersionWithHistory;
   fit_to_disk(config, environment.files.space(config.log_directory));
   config.log.recovered_kind = static_cast<std::uint8_t>(consensus::EntryKind::configuration);
   wal::Recovery recovery;

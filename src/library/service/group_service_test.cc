@@ -335,21 +335,6 @@ TEST_F(UsersGroup, AnIdleGroupQuiescesAndStillReplacesItsLeader) {
   EXPECT_EQ(submit(after(first), "b").value(), "ab");
 }
 
-TEST_F(UsersGroup, AFollowerThatIsTooOldToQuiesceKeepsItsLeader) {
-  configure = [](std::uint64_t number, MemberConfig& config) {
-    config.group.first_quiescing_group = number == 3 ? 2 : 1;
-    config.node.host.mesh.version = number == 3 ? 2 : kNewestVersion;
-  };
-  start_all(state_machine_type<Text>());
-  Awaited<void> transferred;
-  process(1).member->transfer_leadership(1, "1", transferred.done());
-  ASSERT_TRUE(await(transferred));
-  EXPECT_TRUE(submit(3, "a"));
-  const std::size_t before = process(3).leader_changes;
-  run(1000);
-  EXPECT_EQ(process(3).leader_changes, before);
-}
-
 TEST_F(UsersGroup, ANewLeaderIsAnnouncedOnlyAfterItHasAppliedTheEarlierCommands) {
   start_all(state_machine_type<Text>());
   const std::uint64_t next = after(leader());

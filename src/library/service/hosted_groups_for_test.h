@@ -41,6 +41,7 @@ class NewMembers : public TestMembers {
       config.group.bootstraps_with_majority = member == impatient;
       config.node.core.campaigns_at_once = starts == 1;
       config.node.core.version = config.node.service.version = config.node.host.mesh.version = version;
+      config.node.host.mesh.oldest_peer_version = version;
       config.node.host.mesh.gossips = gossips;
     };
   }

@@ -12,7 +12,6 @@ namespace quorate::library {
 namespace {
 
 constexpr int kSweepsPerElectionTimeout = 10;
-constexpr Version kFirstVersionThatQuiesces = 3;
 
 }  // namespace
 
@@ -42,9 +41,6 @@ void LeaderTasks::on_changed() {
   if (!is_stopped_ && must_poll()) {
     poll_timer_.arm(context_.clock.now());
   }
-  if (!is_stopped_ && has_old_followers()) {
-    reassure_timer_.arm(context_.clock.now());
-  }
   transfers_.sweep_at(context_.clock.now());
 }
 
@@ -61,19 +57,6 @@ void LeaderTasks::poll_members(std::uint64_t) {
   }
   if (must_poll()) {
     poll_timer_.arm_no_later_than(next_poll_);
-  }
-}
-
-bool LeaderTasks::has_old_followers() const {
-  return context_.leadership.is_leader() && config_.may_quiesce(number_of(context_.group)) &&
-         context_.replica->cluster_version() < kFirstVersionThatQuiesces;
-}
-
-void LeaderTasks::reassure_old_followers(std::uint64_t) {
-  if (has_old_followers()) {
-    const Instant next = context_.clock.now() + context_.config.election_timeout / 4;
-    engine_.barrier_read(service::RequestEngine::ReadConsistency::linearizable, next, {});
-    reassure_timer_.arm(next);
   }
 }
 
@@ -110,7 +93,6 @@ void LeaderTasks::advance(std::uint64_t, Transfers::Call& transfer, service::Cal
 void LeaderTasks::shut_down() {
   is_stopped_ = true;
   poll_timer_.cancel();
-  reassure_timer_.cancel();
   transfers_.shut_down();
 }
 

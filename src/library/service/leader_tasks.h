@@ -6,7 +6,6 @@
 //     the leadership would keep moving if all state machines had stopped.
 //   - A leader whose state machine has a higher version than the group polls all members for their versions. When all
 //     are higher than the group's, it proposes the lowest of them as the group's new version.
-//   - A quiesced leader sends no heartbeats. While a member may be too old to quiesce, read rounds take their place.
 //
 // Timers run only while one of these tasks is in progress. Owned by the group's service, on the loop.
 
@@ -46,8 +45,6 @@ class LeaderTasks {
 
   [[nodiscard]] bool must_poll() const;
   void poll_members(std::uint64_t);
-  [[nodiscard]] bool has_old_followers() const;
-  void reassure_old_followers(std::uint64_t);
   void advance(std::uint64_t, Transfers::Call& transfer, service::CallStatus status);
   void send_query(NodeId member, NodeId successor);
   void on_response(std::uint64_t member, const service::Response& response);
@@ -65,7 +62,6 @@ class LeaderTasks {
   bool has_acted_ = false;  ///< the leader has acted on the responses to this poll
   bool is_stopped_ = false;
   env::Timer poll_timer_{context_.loop, Callback<>::to<&LeaderTasks::poll_members>(this)};
-  env::Timer reassure_timer_{context_.loop, Callback<>::to<&LeaderTasks::reassure_old_followers>(this)};
 };
 
 }  // namespace quorate::library

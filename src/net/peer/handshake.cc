@@ -17,7 +17,7 @@ constexpr std::size_t kMaxRefusalText = 256;
 // responds immediately.
 constexpr std::uint8_t kOffersLink = '\n';
 constexpr std::uint8_t kHasHistory = 1;
-constexpr std::string_view kDefaultProtocol = "raft";  // the only protocol of the versions that do not send this field
+constexpr std::string_view kDefaultProtocol = "raft";  // sent as an empty name
 
 std::string versions(std::uint16_t oldest, std::uint16_t newest) {
   return oldest == newest ? std::to_string(newest) : std::to_string(oldest) + " to " + std::to_string(newest);
@@ -260,6 +260,12 @@ Refusal quarantine_refusal(NodeId self, const Divergence& divergence) {
 Refusal timeline_refusal(NodeId node, NodeId self) {
   return {RefusalCode::wrong_cluster, "wrong cluster: the clusters of node " + hex(node.value()) + " and node " +
                                           hex(self.value()) + " have the same id, but were founded separately"};
+}
+
+Refusal unsupported_release_refusal(NodeId node) {
+  return {RefusalCode::old_program, "old program: node " + hex(node.value()) + " runs a release before " +
+                                        kOldestRelease + ", which is not supported; upgrade it to " + kOldestRelease +
+                                        " first"};
 }
 
 std::optional<Refusal> validate_version(const Hello& hello, Version cluster_version) {

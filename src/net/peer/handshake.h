@@ -59,8 +59,7 @@ struct Hello {
   NodeId to;
   ProcessInstance instance;   ///< the sender's process
   std::uint64_t attempt = 0;  ///< increases with each connection from this instance of `from` to `to`
-  /// The consensus protocol of the sender's groups. Empty means "raft", the only protocol of versions that predate this
-  /// field.
+  /// The consensus protocol of the sender's groups. Empty means "raft".
   std::string consensus;
   quorum::PhaseSizes quorum_sizes{};  ///< the quorum sizes of the sender's groups
   /// The format version that the sender runs as (base/version.h). 0 if the hello does not have this field.
@@ -97,7 +96,7 @@ enum class RefusalCode : std::uint8_t {
 
 struct Refusal {
   RefusalCode code = RefusalCode::version;
-  std::string text;         ///< for logs. Version 0.4 parses it, so its wording must not change
+  std::string text;         ///< for logs
   Divergence divergence{};  ///< only for `forked` and `quarantined`
 
   [[nodiscard]] bool has_divergence() const { return code == RefusalCode::forked || code == RefusalCode::quarantined; }
@@ -141,6 +140,8 @@ struct LinkError {
 [[nodiscard]] Refusal quarantine_refusal(NodeId self, const Divergence& divergence);
 /// The refusal that `self` sends to a node of another founding with the same cluster id.
 [[nodiscard]] Refusal timeline_refusal(NodeId node, NodeId self);
+/// The refusal of a node whose release is no longer supported.
+[[nodiscard]] Refusal unsupported_release_refusal(NodeId node);
 
 /// Checks the hello of a known node: it must not run as a version older than the cluster version.
 [[nodiscard]] std::optional<Refusal> validate_version(const Hello& hello, Version cluster_version);

@@ -186,6 +186,9 @@ void Link::handle_refusal(const Frame& frame) {
 }
 
 std::optional<Refusal> Link::validate_known_peer(const Hello& hello) const {
+  if (hello.runs_as < context_.config.oldest_peer_version) {
+    return unsupported_release_refusal(hello.from);
+  }
   if (const std::optional<Divergence>& own = context_.known_incarnations.own().quarantine) {
     return quarantine_refusal(context_.config.self, *own);
   }

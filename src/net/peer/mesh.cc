@@ -17,7 +17,6 @@ constexpr Duration kArrivalLimit = std::chrono::seconds(5);  ///< timeout for th
 constexpr Duration kRefusedLimit = std::chrono::seconds(1);  ///< time for the peer to read the refusal and close
 constexpr std::size_t kRememberedRejections = 16;
 constexpr std::size_t kMaxUnsentEchoBytes = 64U << 10;
-constexpr Version kFirstVersionWithGossip = 3;
 constexpr std::size_t kPeersPerGossipSlowdown = 16;  ///< see MeshContext::gossip_slowdown
 
 Status check_config(const MeshConfig& config) {
@@ -529,7 +528,6 @@ Result<std::unique_ptr<Mesh>> Mesh::start(MeshConfig config, env::Loop& loop, co
                                           KnownIncarnations& known_incarnations, MeshEvents& events,
                                           TraceSink& traces) {
   QUORATE_TRY(check_config(config));
-  config.gossips = config.gossips && config.version >= kFirstVersionWithGossip;
   auto mesh = std::make_unique<NodeMesh>(std::move(config), loop, clock, entropy, transport, known_incarnations, events,
                                          traces);
   QUORATE_TRY(mesh->start());

@@ -40,9 +40,6 @@ namespace quorate::peer {
 /// A keepalive means that the peer's event loop is busy, not dead. It is valid for this many heartbeat intervals.
 inline constexpr int kHeartbeatsPerKeepalive = 3;
 
-/// The first version that supports MeshConfig::checks_history.
-inline constexpr Version kFirstVersionWithHistory = 4;
-
 /// Identifies the component of the receiving node that a message is for.
 enum class Channel : std::uint8_t {
   consensus = 1,  ///< messages of the consensus cores
@@ -69,8 +66,10 @@ struct MeshConfig {
   ProcessInstance instance;
   std::string consensus;  ///< see Hello::consensus
   quorum::PhaseSizes quorum_sizes{};
-  Version version = kNewestVersion;           ///< this node's running version
-  Version cluster_version = 0;                ///< the cluster's version at the start; see set_cluster_version()
+  Version version = kNewestVersion;  ///< this node's running version
+  Version cluster_version = 0;       ///< the cluster's version at the start; see set_cluster_version()
+  /// Older peers are refused. Tests lower it, together with `version`, to keep the cluster version low.
+  Version oldest_peer_version = kOldestVersion;
   std::vector<std::string> listen_addresses;  ///< "host:port"
   std::vector<Peer> peers;                    ///< all members except this node
   std::vector<NodeId> removed;                ///< former members, which can never be members again

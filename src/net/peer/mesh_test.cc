@@ -53,7 +53,8 @@ std::string frame_bytes(FrameType type, Incarnation sender, std::string_view bod
   return std::string(batch.chunks()[0].view());
 }
 
-std::string hello_bytes(const Hello& hello) {
+std::string hello_bytes(Hello hello) {
+  hello.runs_as = kNewestVersion;
   return frame_bytes(FrameType::hello, hello.instance.incarnation, encode_hello(hello));
 }
 
@@ -266,17 +267,34 @@ TEST_F(MeshTest, AVersionThatDoesNotFitIsRefusedNamingBoth) {
 }
 
 TEST_F(MeshTest, EachSideKnowsAsWhichVersionTheOtherRuns) {
-  MeshConfig older = config(NodeId(1), 11, {NodeId(2)});
-  older.version = 0;
-  one = start(older);
-  two = start(config(NodeId(2), 22, {NodeId(1)}));
+  constexpr Version kLater = kNewestVersion + 1;
+  MeshConfig newer = config(NodeId(2), 22, {NodeId(1)});
+  newer.version = kLater;
+  one = start(config(NodeId(1), 11, {NodeId(2)}));
+  two = start(newer);
   network.run(seconds(1));
-  EXPECT_EQ(one->link(NodeId(2)).version, kNewestVersion);
-  EXPECT_EQ(two->link(NodeId(1)).version, 0U);
-  EXPECT_EQ(lowest_version(1, two->mesh->links()), 0U);
+  EXPECT_EQ(one->link(NodeId(2)).version, kLater);
+  EXPECT_EQ(two->link(NodeId(1)).version, kNewestVersion);
+  EXPECT_EQ(lowest_version(kLater, two->mesh->links()), kNewestVersion);
   one.reset();
   network.run(seconds(2));
-  EXPECT_EQ(lowest_version(1, two->mesh->links()), 1U) << "a peer without a link does not count";
+  EXPECT_EQ(lowest_version(kLater, two->mesh->links()), kLater) << "a peer without a link does not count";
+}
+
+TEST_F(MeshTest, AnUnsupportedReleaseIsRefusedAtAnyClusterVersion) {
+  for (const std::uint64_t old : {1U, 2U}) {
+    const NodeId newer(3 - old);
+    MeshConfig older = config(NodeId(old), 11, {newer});
+    older.version = kOldestVersion - 1;
+    one = start(older);
+    two = start(config(newer, 22, {NodeId(old)}));
+    network.run(seconds(10));
+    const std::string text = unsupported_release_refusal(NodeId(old)).text;
+    EXPECT_EQ(one->log, std::vector<std::string>{"rejected " + std::to_string(newer.value()) + ": " + text});
+    EXPECT_EQ(two->log, std::vector<std::string>{"rejected " + std::to_string(old) + ": " + text});
+    one.reset();
+    two.reset();
+  }
 }
 
 // A member may run an older program until the cluster's version is raised. After that it is refused on either side.
@@ -284,26 +302,26 @@ TEST_F(MeshTest, AnOldProgramIsRefusedWhenTheClustersVersionIsRaised) {
   for (const std::uint64_t old : {1U, 2U}) {
     const NodeId newer(3 - old);
     MeshConfig older = config(NodeId(old), 11, {newer});
-    older.version = 0;
+    older.version = 4;
     one = start(older);
     two = start(config(newer, 22, {NodeId(old)}));
     network.run(seconds(2));
     ASSERT_TRUE(one->mesh->is_up(newer));
-    two->mesh->set_cluster_version(1);
+    two->mesh->set_cluster_version(5);
     EXPECT_TRUE(two->mesh->is_up(NodeId(old))) << "only handshakes are checked";
     one.reset();
     older.instance.incarnation = Incarnation(12);
     one = start(older);
     network.run(seconds(10));
     const std::string text = "old program: node " + std::to_string(old) +
-                             " runs as version 0, and the cluster has version 1 since all its members had it; start "
+                             " runs as version 4, and the cluster has version 5 since all its members had it; start "
                              "node " +
                              std::to_string(old) + " with the newer program again";
     EXPECT_EQ(one->log, std::vector<std::string>{"rejected " + std::to_string(newer.value()) + ": " + text});
     EXPECT_EQ(two->log.back(), "rejected " + std::to_string(old) + ": " + text);
     one.reset();
     older.instance.incarnation = Incarnation(13);
-    older.version = 1;
+    older.version = 5;
     one = start(older);
     network.run(seconds(10));
     EXPECT_TRUE(one->mesh->is_up(newer));

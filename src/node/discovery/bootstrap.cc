@@ -138,7 +138,7 @@ std::vector<Bootstrap::PeerResponse> Bootstrap::read_responses() {
     const consensus::Membership& members = response->configuration.membership;
     PeerResponse& reported = responses.emplace_back(
         PeerResponse{.outcome = &outcome, .join_status = response->join_status, .voters = members.voters.size()});
-    // Version 0.4 sends no recovery id, and expects the cluster id.
+    // A server without a members file sends no recovery id.
     reported.recovery_id = response->listed_urls.empty() ? hex(response->cluster.value()) : response->listed_urls;
     for (const consensus::MemberUrls& member : response->configuration.member_urls) {
       if (!members.contains(member.node)) {

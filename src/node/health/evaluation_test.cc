@@ -179,7 +179,6 @@ TEST_F(RulesTest, each_refusal_of_a_link_has_its_own_finding) {
   const auto kinds_after = [this](const std::optional<peer::Refusal>& refusal) {
     cut_off_third({"any text", refusal.value().code, NodeId(3)});
     EXPECT_EQ(first().member, NodeId(3)) << refusal->text;
-    EXPECT_EQ(parse_old_link_error(refusal->text).refusal, refusal->code) << "version 0.4 reads the text";
     return kinds();
   };
   const auto with = [](auto change) {

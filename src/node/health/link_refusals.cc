@@ -1,7 +1,6 @@
 #include "node/health/link_refusals.h"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
 namespace quorate::health {
@@ -10,28 +9,24 @@ namespace {
 using peer::RefusalCode;
 
 constexpr RefusalCause kRefusalCauses[] = {
-    {RefusalCode::other_data_dir, "lost data", true, "member_lost_data",
-     "has lost its data, so the other members reject it",
+    {RefusalCode::other_data_dir, true, "member_lost_data", "has lost its data, so the other members reject it",
      "restore its data directory (is its disk mounted?). If the data is lost, remove the member and add a new one: "
      "`quorate member remove`, `quorate member add`; see docs/operating/membership.md#lost-disk"},
-    {RefusalCode::older_incarnation, "same node id twice, or", true, "member_old_copy",
+    {RefusalCode::older_incarnation, true, "member_old_copy",
      "is running twice or has a stale data directory, so the other members reject it",
      "stop the process with the older data. If only the old copy is left, remove the member and add a new one: "
      "docs/operating/membership.md#lost-disk"},
-    {RefusalCode::old_program, "old program", true, "member_old_program",
-     "runs an older version than the cluster allows", "restart it with the newer binary: docs/operating/upgrades.md"},
-    {RefusalCode::wrong_cluster, "wrong cluster", false, "member_of_other_cluster",
+    {RefusalCode::old_program, true, "member_old_program", "runs an older version than the cluster allows",
+     "restart it with the newer binary: docs/operating/upgrades.md"},
+    {RefusalCode::wrong_cluster, false, "member_of_other_cluster",
      "belongs to another cluster: it has a different --initial-cluster-token, --initial-cluster or backup",
      "compare these on all members, and find out which have the right data. Stop the others, move their data "
      "directories away, and start them with the right values"},
-    {RefusalCode::wrong_consensus, "wrong consensus protocol", false, "member_other_protocol",
-     "has a different --consensus or binary",
+    {RefusalCode::wrong_consensus, false, "member_other_protocol", "has a different --consensus or binary",
      "stop the member that differs, move its data directory away, and start it with the same value as the others"},
-    {RefusalCode::wrong_quorums, "wrong quorum sizes", false, "member_other_quorums",
-     "has a different --phase-1-quorum or --phase-2-quorum",
+    {RefusalCode::wrong_quorums, false, "member_other_quorums", "has a different --phase-1-quorum or --phase-2-quorum",
      "stop the member that differs, move its data directory away, and start it with the same values as the others"},
-    {RefusalCode::wrong_node, "wrong node", false, "member_wrong_address",
-     "is not at its peer URL: another member listens there",
+    {RefusalCode::wrong_node, false, "member_wrong_address", "is not at its peer URL: another member listens there",
      "check --listen-peer-urls and the names of both machines, or correct the URL: `quorate member update`"},
 };
 
@@ -56,20 +51,6 @@ const RefusalCause* find_refusal_cause(RefusalCode code) {
   code = code == RefusalCode::duplicate ? RefusalCode::older_incarnation : code;  // they share a finding
   const auto found = std::ranges::find(kRefusalCauses, code, &RefusalCause::code);
   return found == std::end(kRefusalCauses) ? nullptr : found;
-}
-
-peer::LinkError parse_old_link_error(const std::string& text) {
-  const auto found = std::ranges::find_if(
-      kRefusalCauses, [&text](const RefusalCause& cause) { return text.starts_with(cause.begins); });
-  if (found == std::end(kRefusalCauses)) {
-    return {text.ends_with("not connected yet") ? "" : text};
-  }
-  constexpr std::string_view kBefore = ": node ";
-  std::uint64_t refused = 0;
-  if (const std::size_t at = text.find(kBefore); at != std::string::npos && found->blames_refused) {
-    std::from_chars(text.data() + at + kBefore.size(), text.data() + text.size(), refused, 16);
-  }
-  return {text, found->code, NodeId(refused)};
 }
 
 std::string cause_of(const PeerReport* peer) {

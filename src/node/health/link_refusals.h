@@ -10,7 +10,6 @@ namespace quorate::health {
 
 struct RefusalCause {
   peer::RefusalCode code;
-  std::string_view begins;  ///< the prefix of its text in version 0.4
   /// True if the refused node is at fault. If false, the error only says that the two sides differ.
   bool blames_refused;
   std::string_view kind;
@@ -20,11 +19,9 @@ struct RefusalCause {
 
 /// Null if there is no finding for this refusal.
 [[nodiscard]] const RefusalCause* find_refusal_cause(peer::RefusalCode code);
-/// Translates a link's error from a report of version 0.4, which has only the text.
-[[nodiscard]] peer::LinkError parse_old_link_error(const std::string& text);
 /// The link's error as a suffix, such as ": refused". Empty if there is none, or if `peer` is null.
 [[nodiscard]] std::string cause_of(const PeerReport* peer);
-/// `link_error` as it is shown to users. Version 0.4 parses the texts on the wire, so those cannot change.
+/// `link_error` as it is shown to users. The text may come from a peer of another release.
 [[nodiscard]] std::string display_text_of(std::string_view link_error);
 
 }  // namespace quorate::health

@@ -14,7 +14,7 @@ TEST(LinkRefusals, TheTextOnTheWireIsRewordedForDisplay) {
   EXPECT_EQ(display_text_of("timed out"), "timed out");
 }
 
-TEST(LinkRefusals, OnlyAnErrorWithoutACodeIsParsed) {
+TEST(LinkRefusals, AReportCarriesTheCodeOfAnError) {
   using peer::LinkError;
   using peer::RefusalCode;
   const auto received = [](const LinkError& sent) {
@@ -23,9 +23,6 @@ TEST(LinkRefusals, OnlyAnErrorWithoutACodeIsParsed) {
     return decode_report(encode_report(report)).value().peers.at(0).link_error;
   };
   const std::string lost = "lost data: node a was here before with another data directory";
-  EXPECT_EQ(received({lost}), (LinkError{lost, RefusalCode::other_data_dir, NodeId(0xa)}));
-  EXPECT_EQ(received({"wrong cluster: node 1 belongs to cluster 7"}).refusal, RefusalCode::wrong_cluster);
-  EXPECT_EQ(received({"has not connected yet"}), LinkError());
   EXPECT_EQ(received({"timed out"}), LinkError{"timed out"});
   const LinkError with_code{lost, RefusalCode::duplicate, NodeId(2)};
   EXPECT_EQ(received(with_code), with_code);

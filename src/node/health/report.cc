@@ -4,7 +4,6 @@
 
 #include "codec/field_writer.h"
 #include "codec/proto_fields.h"
-#include "node/health/link_refusals.h"
 
 namespace quorate::health {
 namespace {
@@ -212,11 +211,6 @@ std::optional<NodeReport> decode_report(ByteView message) {
   NodeReport report;
   if (!decode_message(message, report) || report.self.is_none() || report.services.empty()) {
     return std::nullopt;
-  }
-  for (PeerReport& peer : report.peers) {
-    if (peer.link_error.refused.is_none()) {
-      peer.link_error = parse_old_link_error(peer.link_error.text);
-    }
   }
   return report;
 }

@@ -58,8 +58,7 @@ void add_network(Metrics& metrics, const NodeMetricSources& sources) {
                     static_cast<double>(link.damaged_frames), from);
     metrics.histogram("etcd_network_peer_round_trip_time_seconds", "Round-Trip-Time histogram between peers",
                       link.round_trips, kNsPerSecond, to);
-    metrics.gauge("quorate_peer_version",
-                  "Quorate format version used by the peer, or 0 if the peer predates version 1.", link.version, to);
+    metrics.gauge("quorate_peer_version", "Quorate format version used by the peer.", link.version, to);
     metrics.gauge("quorate_peer_timeout_seconds",
                   "Effective election timeout. A peer that is silent for this long is suspected to have failed.",
                   std::chrono::duration<double>(link.timeout).count(), to);

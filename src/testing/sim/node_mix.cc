@@ -5,22 +5,14 @@
 namespace quorate::sim {
 namespace {
 
-/// Draws the version that the nodes are upgraded from. A build that includes the test-only kNextVersion always uses the
-/// version before that one; a normal build draws any earlier version. `random` is passed by value, so that the rest of
-/// the run is the same in both builds.
-Version draw_old_version(Random random) {
-  return kNewestVersion == kNextVersion
-             ? kNewestVersion - 1
-             : static_cast<Version>(random.split("old version").between(0, kNewestVersion - 1));
-}
+/// The version that the nodes are upgraded from. If only one version is supported, nodes differ only in a build that
+/// includes the test-only kNextVersion.
+constexpr Version kOldVersion = std::max(kOldestVersion, kNewestVersion - 1);
 
 }  // namespace
 
 NodeMix::NodeMix(const NodeSettings& settings, Random random)
-    : settings_(settings),
-      random_(random),
-      old_version_(draw_old_version(random)),
-      versions_(settings.node_count + 1, old_version_) {
+    : settings_(settings), random_(random), is_upgraded_(settings.node_count + 1, false) {
   if (settings_.mix.versions && random_.chance(1, 2)) {
     last_node_ = static_cast<std::uint32_t>(random_.between(1, settings_.node_count));
   }
@@ -42,12 +34,12 @@ NodeSettings NodeMix::begin(std::uint32_t node) {
 Version NodeMix::draw_version(std::uint32_t node) {
   bool is_old = last_node_ != 0 && random_.chance(1, 3);
   if (node == last_node_) {
-    const auto upgraded = static_cast<std::uint32_t>(std::ranges::count(versions_, kNewestVersion));
+    const auto upgraded = static_cast<std::uint32_t>(std::ranges::count(is_upgraded_, true));
     is_old = is_old || upgraded + 1 < settings_.node_count;
     last_node_ = is_old ? last_node_ : 0;
   }
-  versions_[node] = is_old ? old_version_ : kNewestVersion;
-  return versions_[node];
+  is_upgraded_[node] = !is_old;
+  return is_old ? kOldVersion : kNewestVersion;
 }
 
 /// Randomizes the settings that an operator can set per node. Each product randomizes its own.

@@ -20,6 +20,8 @@ class NodeMix {
 
   /// The settings of an incarnation of `node` that begins now.
   [[nodiscard]] NodeSettings begin(std::uint32_t node);
+  /// True if the last incarnation of `node` has the new binary, which may have the same version as the old one.
+  [[nodiscard]] bool is_upgraded(std::uint32_t node) const { return is_upgraded_[node]; }
   /// Makes all later starts use the newest version. Returns true if a node still runs an older one.
   bool finish_upgrade() { return std::exchange(last_node_, 0) != 0; }
 
@@ -29,8 +31,7 @@ class NodeMix {
 
   const NodeSettings& settings_;
   Random random_;
-  const Version old_version_;
-  std::vector<Version> versions_;  ///< the version of each node's last incarnation
+  std::vector<bool> is_upgraded_;  ///< by node
   std::uint32_t last_node_ = 0;    ///< the node that is upgraded last; 0 once the upgrade is complete
 };
 

@@ -1,8 +1,5 @@
 #include "testing/sim/node_mix.h"
 
-#include <algorithm>
-#include <set>
-
 #include <gtest/gtest.h>
 
 namespace quorate::sim {
@@ -17,17 +14,17 @@ TEST(NodeMixTest, NoNodeGoesBackAfterTheLastHasTheNewVersion) {
     const NodeSettings settings{.node_count = 3, .mix = {.versions = true}};
     NodeMix mix(settings, Random(seed));
     Random starts(seed);
-    std::vector<Version> versions(4, kNewestVersion - 1);
-    std::set<std::uint32_t> started;
+    const auto are_all_new = [&mix] { return mix.is_upgraded(1) && mix.is_upgraded(2) && mix.is_upgraded(3); };
     for (int i = 0; i < 40; ++i) {
       const auto node = static_cast<std::uint32_t>(i < 3 ? i + 1 : starts.between(1, 3));
-      started.insert(node);
-      const bool all_were_new = std::count(versions.begin() + 1, versions.end(), kNewestVersion) == 3;
-      const Version before = std::exchange(versions[node], mix.begin(node).version);
-      went_back += before == kNewestVersion && versions[node] < before ? 1 : 0;
-      EXPECT_FALSE(all_were_new && versions[node] < before) << seed;
+      const bool all_were_new = are_all_new();
+      const bool was_new = mix.is_upgraded(node);
+      const Version version = mix.begin(node).version;
+      EXPECT_GE(version, mix.is_upgraded(node) ? kNewestVersion : kOldestVersion);
+      went_back += was_new && !mix.is_upgraded(node) ? 1 : 0;
+      EXPECT_TRUE(!all_were_new || are_all_new()) << seed;
     }
-    finished += std::count(versions.begin() + 1, versions.end(), kNewestVersion) == 3 ? 1 : 0;
+    finished += are_all_new() ? 1 : 0;
   }
   EXPECT_GT(went_back, 100);
   EXPECT_GT(finished, 150);

@@ -121,6 +121,7 @@ struct TestDaemon final : Daemon {
     options.published.client_urls = {"http://clients"};
     options.service.strict_reconfiguration = is_strict;
     options.core.version = options.service.version = options.host.mesh.version = version;
+    options.host.mesh.oldest_peer_version = kNewestVersion - 1;
     is_removed = false;
     QUORATE_TRY(open_node(std::move(options)));
     return node().start();

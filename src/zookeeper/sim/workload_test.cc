@@ -15,16 +15,15 @@ TEST_P(ZnodeRuns, GiveClientsWhatZooKeeperPromises) {
   constexpr std::uint64_t kRuns = 20;
   SearchStats search;
   std::uint64_t events = 0;
-  std::uint64_t with_batches = 0, without_batches = 0;
-  for (std::uint64_t seed = 1; seed <= (without_batches == 0 ? 10 * kRuns : kRuns); ++seed) {
+  std::uint64_t with_batches = 0;
+  for (std::uint64_t seed = 1; seed <= kRuns; ++seed) {
     const RunResult result = run(draw_settings(seed, GetParam()->cores, {zookeeper_product()}));
     search.add(result);
     events += result.watch_events;
     EXPECT_EQ(result.violation, "") << "seed " << seed;
-    ++(result.trace_points.contains("service.writes_batched") ? with_batches : without_batches);
+    with_batches += result.trace_points.contains("service.writes_batched") ? 1 : 0;
   }
   EXPECT_GT(with_batches, kRuns / 4);
-  EXPECT_GT(without_batches, 0U) << "in some runs a node has version 1 until the end";
   EXPECT_GT(search.count_of("sim.znode_write"), kRuns * 100);
   EXPECT_GT(events, kRuns * 5);
   EXPECT_GT(search.count_of("sim.znode_read_only"), kRuns / 4);

@@ -11,7 +11,6 @@ import re
 import shlex
 import shutil
 import signal
-import subprocess
 import sys
 import tempfile
 import time
@@ -21,7 +20,7 @@ sys.path[:0] = [str(pathlib.Path(__file__).resolve().parent), str(pathlib.Path(_
 import grpc  # noqa: E402
 
 from etcd_client import Client  # noqa: E402
-from loads import KvLoad, RegisterLoad  # noqa: E402
+from loads import RegisterLoad  # noqa: E402
 from processes import FREQUENT_COMPARISONS, Cluster, protocols, wait_for  # noqa: E402
 from saved_index import check_saved_index  # noqa: E402
 from tree_load import TreeLoad  # noqa: E402
@@ -29,8 +28,8 @@ from tree_load import TreeLoad  # noqa: E402
 REGISTER = "paxos"  # the protocol without a log; its clusters serve the register and not etcd's API
 SERVING_SECONDS = 60
 NEW_WRITES = 20
-#: The trace points that a node counts when it cannot read a message of another node. In 0.2.0 the label was `branch`.
-DISCARDED = re.compile(r'^quorate_trace_total\{(?:trace_point|branch)="([^"]*(?:malformed|critical_field|damaged_(?:frame|handshake))[^"]*)"\}'
+#: The trace points that a node counts when it cannot read a message of another node.
+DISCARDED = re.compile(r'^quorate_trace_total\{trace_point="([^"]*(?:malformed|critical_field|damaged_(?:frame|handshake))[^"]*)"\}'
                        r" ([1-9]\d*)", re.M)
 LOG_END = 1500
 
@@ -61,10 +60,6 @@ class Program:
         node.extra_flags = [*own_flags, *self.flags]
         node.environment = self.environment
 
-    def serves_zookeeper(self):
-        """False also for a program that is older than --help-all."""
-        return b"--zookeeper-consensus" in subprocess.run([self.binary, "serve", "--help-all"], check=False, capture_output=True).stdout
-
     def protocols(self):
         """The protocols that a cluster can run, with that of the register."""
         return [*protocols(self.binary), *([REGISTER] if REGISTER in protocols(self.binary, ["--all"]) else [])]
@@ -79,8 +74,7 @@ class Upgrade:
         self.new = new
         self.seconds = seconds
         self.is_register = cluster.consensus == REGISTER
-        has_tree = old.serves_zookeeper() and new.serves_zookeeper()
-        self.load = (RegisterLoad if self.is_register else TreeLoad if has_tree else KvLoad)(cluster)
+        self.load = (RegisterLoad if self.is_register else TreeLoad)(cluster)
         self.own_flags = {node: node.extra_flags for node in cluster.nodes}  # set by the load
         self.began = time.monotonic()
         self.has_one_version = False  # known after run()

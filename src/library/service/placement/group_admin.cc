@@ -108,8 +108,7 @@ v1::Result<void> GroupAdmin::advance(Call& call) {
   const GroupView group(node_.member_group()->table(), call.number);
   const bool is_plain = call.kind == Kind::place && (!group.is_deleted() || call.placement.voters.empty());
   if (group.table.version() < (is_plain ? MemberGroup::kPlacementVersion : MemberGroup::kReplacementVersion)) {
-    return waiting_for(std::string("it needs every member to have started once, and none with Quorate ") +
-                       (is_plain ? "0.3" : "0.4") + " or older; see docs/library/operating.md");
+    return waiting_for("it needs every member to have started once; see docs/library/operating.md");
   }
   switch (call.kind) {
     case Kind::place: return advance_placement(call, group);

@@ -37,9 +37,8 @@ class LastingFault {
   }
 
   void run() {
-    const auto is_new = [](const Server* one) {
-      return one->is_member() && one->node().options().host.mesh.uses_detours &&
-             one->node().options().host.mesh.version >= 3;
+    const auto uses_detours = [](const Server* one) {
+      return one->is_member() && one->node().options().host.mesh.uses_detours;
     };
     // After several earlier transfers, the next one may wait for longer than the fault lasts.
     const auto backs_off = [](const Server* one) {
@@ -47,7 +46,7 @@ class LastingFault {
       return std::max(conditions.move_penalty(group::MoveReason::disk),
                       conditions.move_penalty(group::MoveReason::links)) > group::kPenaltyOfAMove;
     };
-    if (all_.size() < 3 || !std::ranges::all_of(cluster_.servers(), is_new) || !settle() ||
+    if (all_.size() < 3 || !std::ranges::all_of(cluster_.servers(), uses_detours) || !settle() ||
         std::ranges::any_of(cluster_.servers(), backs_off)) {
       return;
     }
