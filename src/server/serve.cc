@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "env/posix/data_directory.h"
 #include "env/posix/process_limits.h"
 #include "server/config/flag_parser.h"
 #include "server/config/server_flags.h"
@@ -119,6 +120,9 @@ int serve(const Program& program, const ServerOptions& options, EventLog& log) {
   // PID 1 ignores signals that have no handler. Install one now, so that SIGTERM can end a slow startup.
   if (::getpid() == 1) {
     std::signal(SIGTERM, [](int) { std::_Exit(0); });
+  }
+  if (const Status supported = posix::DataDirectory::check_release(options.member.data_dir); !supported) {
+    return end_with(supported.error(), log);  // before a product changes the directory
   }
   // The first product may replace the data directory, so it runs last, after the others had a chance to fail.
   for (Product* product : std::views::reverse(program.products)) {

@@ -317,14 +317,8 @@ def test_refuses_a_folder_with_other_files(directory):
     assert [path.name for path in directory.iterdir()] == ["notes.txt"]
 
 
-@pytest.mark.parametrize("version", ["this", "before"])
-def test_reset_deletes_only_what_dev_made(directory, version):
-    """The previous version wrote only the nodes into the mark, and also used folders with other files."""
+def test_reset_deletes_only_what_dev_made(directory):
     assert dev(directory, "up").returncode == 0
-    if version == "before":
-        mark = directory / "cluster"
-        mark.write_text(mark.read_text().removeprefix("quorate-dev 1\n"))
-        assert leader_of(directory)
     mine = [directory / "notes.txt", directory / "backups" / "monday", directory / "n1" / "copy", directory / "n4"]
     for path in mine:
         path.parent.mkdir(exist_ok=True)

@@ -1,107 +1,147 @@
-"""A data directory of every earlier format opens: the first version with format N wrote tests/system/formats/N.tar.xz.base64.
+"""The stored data of every supported release opens, and older data is refused.
 
-    tests/system/test_formats.py make N     writes the fixture for a new format with the present binary
+formats/RELEASE.tar.xz.base64 has a data directory with all four services, and a backup repository of it. That release wrote both:
 
-refused/three_stores.tar.xz.base64 is the directory of a node that ran with --groups=3.
+    QUORATE_BINARY=PROGRAM PYTHONPATH=tests/harness python3 tests/system/test_formats.py make RELEASE
+
+formats/refused has data directories from before 0.5, named after the format of their identity file.
 """
 
 import base64
 import io
 import pathlib
-import shutil
 import subprocess
 import sys
 import tarfile
+import tempfile
 
 import pytest
+from kazoo.security import make_acl
+
+from etcd_client import Client
+from processes import wait_for
+from ranges import RangeCluster, RawAndTxnNode
+from raw_client import RawClient, TxnClient
+from repository import Repository
+from zookeeper_tree import Tree
 
 FOR_EVERY_PROTOCOL = False
 
 FORMATS = pathlib.Path(__file__).resolve().parent / "formats"
-ADVERTISED = "http://127.0.0.1:2380"  # part of the member's identity; nobody listens there
+RELEASES = ["0.5"]
+ADVERTISED = "http://127.0.0.1:2380"  # part of the member's identity; never connected to
+PARTS = ("engine", "log")  # the first is written before a clean stop, and the second before a kill
+ACL = [make_acl("world", "anyone", read=True, create=True)]
 
 
-def open_node(directory, data_dir):
-    from processes import Cluster
-    cluster = Cluster(directory, size=1, consensus="")  # the directory knows
-    node = cluster.nodes[0]
-    listen = node.peer_url
-    node.data_dir = data_dir
-    cluster.token = "formats"
-    cluster.extra_flags = [f"--listen-peer-urls={listen}", f"--initial-advertise-peer-urls={ADVERTISED}",
-                           f"--initial-cluster=n1={ADVERTISED}"]
+def single_node(directory):
+    cluster = RangeCluster(directory / "cluster", 1, node_type=RawAndTxnNode, consensus="", data_dirs=[directory / "data"])
+    cluster.token, cluster.founders = "formats", f"n1={ADVERTISED}"
+    cluster.extra_flags = [f"--initial-advertise-peer-urls={ADVERTISED}"]
     return cluster
 
 
-def write_contents(client):
-    """Puts, a transaction's worth of revisions, a delete, a lease and a compaction."""
-    for i in range(20):
-        client.put(b"key%d" % (i % 7), b"value%d" % i)
-    client.delete(b"key3")
-    client.lease_grant(100_000, 77)
-    client.put(b"leased", b"x", lease=77)
-    client.compact(5)
+def write_part(cluster, tree, part, lease):
+    key = part.encode()
+    etcd = Client(cluster.nodes[0].endpoint)
+    etcd.put(key + b"/deleted", b"")
+    etcd.delete(key + b"/deleted")
+    etcd.lease_grant(10**9, lease)
+    etcd.put(key, b"first")
+    etcd.put(key, b"second", lease=lease)
+    with tree.client() as client:
+        client.create(f"/{part}", b"tree", acl=ACL)
+        client.create(f"/{part}/child", sequence=True)
+    for client in (RawClient(cluster), TxnClient(cluster)):
+        client.put(key, b"first")
+        client.put(key, client.key_space.encode())
+        cluster.split_at([key], key_space=client.key_space)
 
 
-def check_contents(client):
-    assert client.range(b"key6").kvs[0].value == b"value13"
-    assert client.range(b"key5").kvs[0].version == 3
-    assert not client.range(b"key3").kvs
-    assert client.range(b"leased").kvs[0].lease == 77
-    assert client.range(b"key0", revision=10).kvs[0].value == b"value7"
-    client.put(b"key3", b"again")
+def check_parts(cluster, tree, parts):
+    etcd = Client(cluster.nodes[0].endpoint)
+    for lease, part in enumerate(parts, 1):
+        key = part.encode()
+        (pair,) = etcd.range(key).kvs
+        assert (pair.value, pair.version, pair.lease) == (b"second", 2, lease)
+        assert etcd.range(key, revision=pair.create_revision).kvs[0].value == b"first"
+        assert not etcd.range(key + b"/deleted").kvs
+        with tree.client() as client:
+            assert (client.get(f"/{part}")[0], client.get_acls(f"/{part}")[0]) == (b"tree", ACL)
+            assert client.get_children(f"/{part}") == ["child0000000000"]
+    for client in (RawClient(cluster), TxnClient(cluster)):
+        assert client.everything() == {part.encode(): client.key_space.encode() for part in parts}
+    assert [one["start"] for one in cluster.ranges()] == 2 * ["", *parts]
 
 
-def unpack(fixture, directory):
-    with tarfile.open(fileobj=io.BytesIO(base64.b64decode(fixture.read_text())), mode="r:xz") as archive:
+def check_and_extend(cluster, tree):
+    check_parts(cluster, tree, PARTS)
+    write_part(cluster, tree, "new", len(PARTS) + 1)
+    check_parts(cluster, tree, [*PARTS, "new"])
+
+
+def unpack(name, directory):
+    packed = base64.b64decode((FORMATS / f"{name}.tar.xz.base64").read_text())
+    with tarfile.open(fileobj=io.BytesIO(packed), mode="r:xz") as archive:
         archive.extractall(directory)
     (directory / "data").chmod(0o700)
-    return directory / "data"
+    return directory
 
 
-@pytest.mark.parametrize("fixture", sorted(FORMATS.glob("*.base64")), ids=lambda path: path.name)
-def test_a_data_directory_of_this_format_opens(tmp_path, fixture):  # O-03, F-U2
-    from etcd_client import Client
-    with open_node(tmp_path / "cluster", unpack(fixture, tmp_path)) as cluster:
-        cluster.start()
-        check_contents(Client(cluster.nodes[0].endpoint))
+@pytest.mark.parametrize("release", RELEASES)
+def test_the_data_directory_of_a_release_opens(tmp_path, release):  # O-03, F-U2
+    with single_node(unpack(release, tmp_path)) as cluster:
+        tree = Tree(cluster)
+        check_and_extend(cluster.start(), tree)
+
+
+@pytest.mark.parametrize("release", RELEASES)
+def test_the_backup_of_a_release_is_restored(tmp_path, release):
+    with RangeCluster(tmp_path / "cluster", 1, node_type=RawAndTxnNode) as cluster:
+        tree = Tree(cluster)
+        Repository(unpack(release, tmp_path) / "repository").restore(cluster, "--keep-revisions")
+        check_and_extend(cluster.start(), tree)
 
 
 def contents_of(directory):
     return {path: path.is_file() and path.read_bytes() for path in directory.rglob("*")}
 
 
-@pytest.mark.parametrize("has_marker", [False, True])
-def test_a_data_directory_with_multiple_stores_is_refused(tmp_path, has_marker):
-    """Version 0.2 did not create the marker folder. Builds between it and the next release did."""
-    data = unpack(FORMATS / "refused" / "three_stores.tar.xz.base64", tmp_path)
-    if not has_marker:
-        shutil.rmtree(data / "member")
-    before = contents_of(data)
-    with open_node(tmp_path / "cluster", data) as cluster:
+@pytest.mark.parametrize("name", ["format_2", "format_4"])
+def test_an_older_data_directory_is_refused_and_left_untouched(tmp_path, name):
+    with single_node(unpack(f"refused/{name}", tmp_path)) as cluster:
+        before = contents_of(tmp_path / "data")
         ended = subprocess.run(cluster.nodes[0].arguments(), capture_output=True, text=True, timeout=60)
-    assert ended.returncode == 1 and "has multiple key-value stores" in ended.stderr and "Start Quorate 0.2" in ended.stderr
-    assert has_marker or contents_of(data) == before
+    assert ended.returncode == 1 and "is from a release before Quorate 0.5" in ended.stderr, ended.stderr
+    assert contents_of(tmp_path / "data") == before
 
 
-def make(number):
-    import tempfile
-    sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "harness"))
-    from etcd_client import Client
-    with tempfile.TemporaryDirectory() as directory:
-        directory = pathlib.Path(directory)
-        with open_node(directory / "cluster", directory / "data") as cluster:
-            cluster.start()
-            write_contents(Client(cluster.nodes[0].endpoint))
-            cluster.nodes[0].stop()
-            packed = io.BytesIO()
-            with tarfile.open(fileobj=packed, mode="w:xz") as archive:
-                archive.add(directory / "data", "data")
-    FORMATS.mkdir(exist_ok=True)
-    text = base64.encodebytes(packed.getvalue()).decode()
-    (FORMATS / f"{number}.tar.xz.base64").write_text(text)
-    print(f"{len(text)} bytes")
+def without_local_details(member):
+    """Drops the owner, and RocksDB's text logs."""
+    member.uid, member.gid, member.uname, member.gname = 0, 0, "", ""
+    return None if member.name.startswith("data/engine/LOG") else member
+
+
+def make(release):
+    packed = io.BytesIO()
+    with tempfile.TemporaryDirectory() as name, single_node(directory := pathlib.Path(name)) as cluster:
+        tree, node = Tree(cluster), cluster.nodes[0]
+        cluster.start()
+        wait_for(lambda: node.cluster_version() == node.metric("quorate_version"), 60, "the cluster version")
+        write_part(cluster, tree, PARTS[0], 1)
+        Client(node.endpoint).compact(3)
+        assert node.stop() == 0
+        cluster.start()
+        repository = Repository(directory / "repository")
+        repository.create(cluster)  # the parent of the next backup's transactional keys
+        write_part(cluster, tree, PARTS[1], 2)
+        repository.create(cluster)
+        node.kill()
+        with tarfile.open(fileobj=packed, mode="w:xz") as archive:
+            for folder in ("data", "repository"):
+                archive.add(directory / folder, folder, filter=without_local_details)
+    (FORMATS / f"{release}.tar.xz.base64").write_bytes(base64.encodebytes(packed.getvalue()))
 
 
 if __name__ == "__main__" and sys.argv[1:2] == ["make"]:
-    make(int(sys.argv[2]))
+    make(sys.argv[2])

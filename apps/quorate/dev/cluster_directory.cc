@@ -63,12 +63,7 @@ std::optional<std::vector<NodePlan>> parse_nodes(const std::string& text) {
 /// The nodes that the marker file lists, or nullopt if there is no marker file.
 std::optional<std::vector<NodePlan>> read_mark(const std::string& folder) {
   const std::string text = read_text(folder + "/cluster");
-  if (text.starts_with(kMark)) {
-    return parse_nodes(text.substr(kMark.size()));
-  }
-  // Marker files of the previous version lack the kMark header line.
-  std::optional<std::vector<NodePlan>> nodes = parse_nodes(text);
-  return nodes && !nodes->empty() ? nodes : std::nullopt;
+  return text.starts_with(kMark) ? parse_nodes(text.substr(kMark.size())) : std::nullopt;
 }
 
 std::vector<std::string> names_in(const std::string& folder) {

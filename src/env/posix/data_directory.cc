@@ -24,10 +24,7 @@ namespace {
 
 constexpr std::string_view kMagic = "quorate-data";
 constexpr std::size_t kLargestIdentity = 1U << 20;
-constexpr std::uint64_t kVersionWithSizes = 3;  // the first format version that stores quorum sizes
-constexpr std::uint64_t kVersionWithDataDirId = 4;
-// The placeholder file in kMarkerFolder. Older versions ignore a file of this name, but would mistake most other files
-// in that folder for part of a restore.
+// The placeholder file in kMarkerFolder. Most other files in that folder would be mistaken for part of a restore.
 constexpr std::string_view kMarkerFile = "restore.log";
 
 std::unexpected<Error> refused(const std::string& what, int number) {
@@ -47,7 +44,7 @@ struct Identity {
   std::uint64_t version = 0;
   DataIdentity who;
   DataOrigin origin;
-  std::uint64_t data_dir_id = 0;  ///< 0: the file is from a version that did not store it
+  std::uint64_t data_dir_id = 0;
   std::uint64_t incarnation = 0;
   std::uint64_t marked_at = 0;  ///< the incarnation that recorded that kMarkerFolder exists; 0: none did
   std::string later_lines{};    ///< lines that a later version added; this version keeps them
@@ -121,7 +118,7 @@ std::optional<std::uint64_t> take_number(std::string_view& text, std::string_vie
   return line ? parse_number(*line, base) : std::nullopt;
 }
 
-/// Parses the "quorums" line, which format version 3 added. Returns false if it is missing or malformed.
+/// Parses the "quorums" line. Returns false if it is missing or malformed.
 bool take_quorums(std::string_view& text, quorum::PhaseSizes& sizes) {
   const std::optional<std::string_view> line = take_line(text, "quorums");
   if (!line) {
@@ -136,7 +133,7 @@ bool take_quorums(std::string_view& text, quorum::PhaseSizes& sizes) {
   return second.ec == std::errc() && second.ptr == end;
 }
 
-/// Parses the "origin" and "known" lines, which format version 2 added. Returns false if they are malformed.
+/// Parses the "origin" and "known" lines. Returns false if they are malformed.
 bool take_origin(std::string_view& text, DataOrigin& origin) {
   const std::optional<std::string_view> kind = take_line(text, "origin");
   if (kind != "founded" && kind != "joined") {
@@ -182,7 +179,7 @@ void take_added_lines(std::string_view& text, Identity& identity) {
   }
 }
 
-/// Parses the identity file; nullopt if it is damaged. If it has a newer format, only the result's version is set.
+/// Parses the identity file; nullopt if it is damaged. If it has another format, only the result's version is set.
 std::optional<Identity> decode(std::string_view text) {
   const std::string_view whole = text;
   Identity identity;
@@ -191,25 +188,22 @@ std::optional<Identity> decode(std::string_view text) {
     return std::nullopt;
   }
   identity.version = *version;
-  if (identity.version > kDataDirectoryVersion) {
+  if (identity.version != kDataDirectoryVersion) {
     return identity;
   }
   const auto cluster = take_number(text, "cluster", 16);
   const auto member = take_number(text, "member", 16);
   const auto protocol = take_line(text, "protocol");
   quorum::PhaseSizes sizes;
-  const bool has_sizes =
-      identity.version == kVersionWithSizes || (identity.version > kVersionWithSizes && text.starts_with("quorums "));
-  if (has_sizes && !take_quorums(text, sizes)) {
+  if (text.starts_with("quorums ") && !take_quorums(text, sizes)) {
     return std::nullopt;
   }
-  if (identity.version >= 2 && !take_origin(text, identity.origin)) {
+  if (!take_origin(text, identity.origin)) {
     return std::nullopt;
   }
-  const bool is_restored = identity.version >= 2 && text.starts_with("restored ");
+  const bool is_restored = text.starts_with("restored ");
   const auto restored = is_restored ? take_number(text, "restored", 16) : std::optional<std::uint64_t>(0);
-  const auto data_dir_id =
-      identity.version >= kVersionWithDataDirId ? take_number(text, "birth", 16) : std::optional<std::uint64_t>(0);
+  const auto data_dir_id = take_number(text, "birth", 16);
   const auto incarnation = take_number(text, "incarnation", 10);
   take_added_lines(text, identity);
   const std::string_view summed = whole.substr(0, whole.size() - text.size());
@@ -266,12 +260,31 @@ bool holds_data(const std::string& path, bool ignores_foreign) {
   return found;
 }
 
+std::unexpected<Error> unsupported_release(const std::string& path) {
+  const std::string oldest = kOldestRelease;
+  return fail(ErrorCode::invalid,
+              "data directory '" + path + "' is from a release before Quorate " + oldest + ", which is not supported",
+              "upgrade all members to " + oldest + " first: docs/operating/upgrades.md");
+}
+
+/// True if both copies in the file of known incarnations have format 1. Every start of a supported release writes
+/// format 2 (docs/internals/formats/known_incarnations.md). The identity file does not tell the releases 0.2 to 0.5
+/// apart.
+bool has_unsupported_incarnations(std::string_view file) {
+  constexpr std::string_view kHead("quorlife\1\0\0\0", 12);
+  constexpr std::size_t kSecondCopy = 16U << 10;
+  return file.size() > kSecondCopy && file.starts_with(kHead) && file.substr(kSecondCopy).starts_with(kHead);
+}
+
 Result<Identity> read_identity(std::string_view text, const std::string& path) {
   std::optional<Identity> found = decode(text);
   if (!found.has_value()) {
     return fail(ErrorCode::corrupt, "'" + path + "/identity' is damaged",
                 "restore the directory from a copy taken "
                 "while the node was stopped, or let the node rejoin as a new member");
+  }
+  if (found->version < kDataDirectoryVersion) {
+    return unsupported_release(path);
   }
   if (found->version > kDataDirectoryVersion) {
     return fail(ErrorCode::newer_format,
@@ -306,7 +319,20 @@ ClusterId DataIdentity::effective_cluster() const {
   return mixed.is_none() ? cluster : mixed;
 }
 
+Status DataDirectory::check_release(const std::string& path) {
+  const Descriptor directory(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  const auto content_of = [&](const char* name) {
+    return read_small(directory.get(), name, path).value_or(std::nullopt).value_or("");
+  };
+  const std::optional<Identity> found = decode(content_of("identity"));
+  if (found && (found->version < kDataDirectoryVersion || has_unsupported_incarnations(content_of("met_lives")))) {
+    return unsupported_release(path);
+  }
+  return {};
+}
+
 Result<std::optional<StoredIdentity>> DataDirectory::look(const std::string& path) {
+  QUORATE_TRY(check_release(path));
   const Descriptor directory(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!directory.is_open()) {
     return errno == ENOENT ? Result<std::optional<StoredIdentity>>(std::nullopt)
@@ -352,6 +378,7 @@ Result<std::string> DataDirectory::process_using(const std::string& path) {
 Result<DataDirectory> DataDirectory::open(const std::string& path, const DataIdentity& identity,
                                           const DataOrigin& origin, const std::function<bool()>& is_unused,
                                           DataSharing sharing) {
+  QUORATE_TRY(check_release(path));
   DataDirectory directory;
   directory.sharing_ = sharing;
   directory.path_ = path;

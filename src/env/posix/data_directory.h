@@ -57,7 +57,7 @@ struct DataOrigin {
     friend bool operator==(const Member&, const Member&) = default;
   };
   Kind kind = Kind::bootstrapped;
-  std::vector<Member> members;  ///< empty if the file was written by an older version that did not store the members
+  std::vector<Member> members;
   /// The weights of the initial voters of the ZooKeeper service. Empty: majority quorums.
   std::vector<quorum::VoterWeight> weights{};
 };
@@ -85,6 +85,10 @@ struct DataSharing {
 
 class DataDirectory {
  public:
+  /// Fails with ErrorCode::invalid if a release before kOldestRelease was the last to use the directory. Changes
+  /// nothing, and leaves all other errors to look() and open(), which include this check.
+  [[nodiscard]] static Status check_release(const std::string& path);
+
   /// Reads the identity; returns nullopt if the directory is new. Takes no lock and changes nothing. Errors as for
   /// open().
   [[nodiscard]] static Result<std::optional<StoredIdentity>> look(const std::string& path);
@@ -100,7 +104,7 @@ class DataDirectory {
   /// Creates the directory if it is missing (its parent must exist), locks it, and checks or writes its identity. Each
   /// error names the path and what to do:
   /// - busy: another process uses the directory; the text has its pid.
-  /// - invalid: it is a data directory of etcd.
+  /// - invalid: it is a data directory of etcd, or of an unsupported release.
   /// - foreign: it belongs to another member, cluster or protocol, or has other quorum sizes.
   /// - newer_format: a later version wrote it; the text names both versions.
   /// - corrupt: its identity is damaged, or missing although there is data.

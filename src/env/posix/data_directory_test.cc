@@ -187,19 +187,26 @@ TEST_F(DataDirectoryTest, KnowsTheWeightsOfTheFirstVoters) {
   EXPECT_EQ((*DataDirectory::look(path_))->origin.weights, bootstrapped.weights);
 }
 
-TEST_F(DataDirectoryTest, ADirectoryOfTheFirstVersionIsTakenOver) {
+TEST_F(DataDirectoryTest, AnEarlierFormatIsRefusedBeforeAnyWrite) {
   ::mkdir(path_.c_str(), 0700);
-  std::ofstream(path_ + "/identity")
-      << "quorate-data 1\ncluster abcd\nmember 8e9e05c52164694d\nprotocol raft\nincarnation 12\n"
-         "checksum 3e6a9cb41e886b16\n";
-  const auto stored = DataDirectory::look(path_);
-  ASSERT_TRUE(stored.has_value() && stored->has_value()) << stored.error().text;
-  EXPECT_TRUE((*stored)->origin.members.empty());
+  std::ofstream(path_ + "/identity") << "quorate-data 3\nanything\n";
+  expect_refusal(ErrorCode::invalid, "before Quorate 0.5", me_);
+  EXPECT_FALSE(DataDirectory::look(path_).has_value());
+  EXPECT_FALSE(std::filesystem::exists(path_ + "/lock"));
+}
+
+TEST_F(DataDirectoryTest, TheKnownIncarnationsRevealAnUnsupportedRelease) {
+  const auto copy_of = [](char format) {
+    return std::string("quorlife") + format + std::string((16U << 10) - 9, '\0');
+  };
+  ASSERT_TRUE(DataDirectory::open(path_, me_, origin_).has_value());
+  std::ofstream(std::filesystem::path(path_) / "met_lives") << copy_of(1) << copy_of(1);
+  expect_refusal(ErrorCode::invalid, "before Quorate 0.5", me_);
+  EXPECT_FALSE(DataDirectory::look(path_).has_value());
+  std::ofstream(std::filesystem::path(path_) / "met_lives") << copy_of(1) << copy_of(2);
   const auto opened = DataDirectory::open(path_, me_, origin_);
-  ASSERT_TRUE(opened.has_value());
-  EXPECT_EQ(opened->incarnation(), Incarnation(13));
-  EXPECT_EQ(opened->origin().members, origin_.members);
-  EXPECT_NE(opened->data_dir_id(), 0U);
+  ASSERT_TRUE(opened.has_value()) << "one copy may be damaged";
+  EXPECT_EQ(opened->incarnation(), Incarnation(2));
 }
 
 TEST_F(DataDirectoryTest, LinesOfALaterVersionAreKeptOrNamed) {

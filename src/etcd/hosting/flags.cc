@@ -222,9 +222,6 @@ server::Flags refused_flags() {
   }
   flags.push_back(flag("discovery-insecure-transport", "true", kSecureDiscovery, server::FlagType::boolean));
   flags.push_back(flag("discovery-insecure-skip-tls-verify", "false", kSecureDiscovery, server::FlagType::boolean));
-  flags.push_back(flag("groups", "1",
-                       "multiple key-value stores are no longer supported; export them with Quorate 0.2: "
-                       "docs/operating/upgrades.md#migrating-from-multiple-stores"));
   return flags;
 }
 

@@ -142,12 +142,6 @@ TEST_F(FlagsTest, SecurityFlagsWithoutEffectAreRefused) {
             "accepted");
 }
 
-TEST_F(FlagsTest, MultipleStoresAreRefused) {
-  expect_text(refusal({"--groups=3"}), {"--groups=3", "no longer supported", "upgrades.md"});
-  expect_text(refusal_of_file("groups: 3"), {"--groups=3", "no longer supported"});
-  EXPECT_EQ(refusal({"--groups", "1"}), "accepted");
-}
-
 TEST_F(FlagsTest, OriginsAndTracesHaveTheirForms) {
   const Options options =
       parse({"--cors=https://ui.example:443, http://other.example:8080", "--host-whitelist=a,b"}).options;

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "etcd/files/legacy_groups_check.h"
 #include "etcd/files/member_folder_import.h"
 #include "etcd/files/member_folder_removal.h"
 #include "etcd/hosting/log_retention_limit.h"
@@ -32,7 +31,6 @@ class EtcdProduct final : public server::Product {
 
   [[nodiscard]] Status prepare(const server::ServerOptions& server, std::span<server::Product* const> all,
                                server::EventLog& log) override {
-    QUORATE_TRY(check_single_store_before_upgrade(server.member));
     const OtherServices others{.are_wanted = std::ranges::any_of(all, &server::Product::is_wanted),
                                .name_of = [all](GroupId group) {
                                  return server::describe(group, all).value_or(health::ServiceReport()).name;

@@ -8,7 +8,6 @@
 #include "env/posix/entropy.h"
 #include "env/posix/files.h"
 #include "etcd/api/reported_version.h"
-#include "etcd/files/legacy_groups_check.h"
 #include "etcd/gateway/gateway.h"
 #include "etcd/hosting/health_findings.h"
 #include "etcd/hosting/http_access.h"
@@ -90,7 +89,6 @@ EtcdService::~EtcdService() = default;
 // ---- start ----------------------------------------------------------------------------------------------
 
 Status EtcdService::open() {
-  QUORATE_TRY(check_single_store(context_.member.data_dir, node_.host().absent_groups()));
   posix::EventLoop& loop = *context_.resources.loop;
   const GroupId id = node::kFirstGroup;
   const NodeId self = node_.identity().self;

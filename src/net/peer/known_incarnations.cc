@@ -13,9 +13,7 @@ namespace quorate::peer {
 namespace {
 
 constexpr std::string_view kFileMagic = "quorlife";
-constexpr std::uint32_t kVersion = 1;
-// In this file version, added fields (codec/added_fields.h) precede the checksum.
-constexpr std::uint32_t kVersionWithAddedFields = 2;
+constexpr std::uint32_t kVersion = 2;
 constexpr std::uint64_t kDisksField = 1;
 constexpr std::uint64_t kVersionWithDisks = 4;
 constexpr std::size_t kFramingBytes = 32;  // for the sizes and the number of the added field, and the checksum
@@ -240,7 +238,7 @@ bool KnownIncarnations::decode_disks(ByteView bytes, Contents& kept) {
 std::string KnownIncarnations::encode(const Contents& kept) {
   codec::Writer writer;
   writer.bytes(kFileMagic);
-  writer.u32(kVersionWithAddedFields);
+  writer.u32(kVersion);
   writer.u32(static_cast<std::uint32_t>(kept.instances.size()));
   writer.u64(kept.sequence);
   for (const auto& [node, instance] : kept.instances) {
@@ -274,10 +272,9 @@ Result<KnownIncarnations::Contents> KnownIncarnations::decode(ByteView copy) {
     instance.data_dir_id = reader.u64();
     instance.start = reader.u64();
   }
-  codec::Reader fields(version == kVersionWithAddedFields ? reader.sized_bytes() : ByteView());
+  codec::Reader fields(reader.sized_bytes());
   const std::size_t summed = reader.offset();
-  if (!is_ours || (version != kVersion && version != kVersionWithAddedFields) ||
-      reader.u32() != codec::crc32c(copy.substr(0, summed)) || !reader.ok()) {
+  if (!is_ours || version != kVersion || reader.u32() != codec::crc32c(copy.substr(0, summed)) || !reader.ok()) {
     return fail(ErrorCode::corrupt, "a copy is damaged");
   }
   codec::AddedFields added;

@@ -189,7 +189,7 @@ class IncarnationsFile : public testing::Test {
   std::string& content() { return disk_.files.at("file").durable; }
 
   /// One copy with a valid checksum. It lists node 1 with the incarnation `sequence`.
-  static std::string copy_of(std::uint64_t sequence, std::uint32_t version = 1, ByteView magic = "quorlife",
+  static std::string copy_of(std::uint64_t sequence, std::uint32_t version = 2, ByteView magic = "quorlife",
                              ByteView fields = {}) {
     codec::Writer writer;
     writer.bytes(magic);
@@ -198,9 +198,7 @@ class IncarnationsFile : public testing::Test {
     for (const std::uint64_t value : std::vector<std::uint64_t>{sequence, 1, sequence, 0, 0}) {
       writer.u64(value);
     }
-    if (version == 2) {
-      writer.sized_bytes(fields);
-    }
+    writer.sized_bytes(fields);
     writer.u32(codec::crc32c(writer.view()));
     std::string copy = writer.take();
     copy.resize(kFileBytes / 2, '\0');
@@ -220,7 +218,7 @@ TEST_F(IncarnationsFile, TheNewestValidCopyCountsAndReplacesTheOther) {
   const std::pair<const char*, std::string> rows[] = {
       {"the first is newer", copy_of(5) + copy_of(4)},
       {"the second is newer", copy_of(4) + copy_of(5)},
-      {"another kind of file", copy_of(6, 1, "whatever") + copy_of(5)},
+      {"another kind of file", copy_of(6, 2, "whatever") + copy_of(5)},
       {"an unknown version", copy_of(6, 3) + copy_of(5)},
       {"a truncated disk state", copy_of(6, 2, "quorlife", truncated.view()) + copy_of(5)},
   };

@@ -146,11 +146,6 @@ RpcStatus Api::accept(const rpc::Call& call) {
   if (is_shut_down_) {
     return kStopped;
   }
-  // Quorate 0.2 supported several stores, selected by this metadata key. A client that asks for another store must not
-  // write to this one.
-  if (const std::string_view store = call.metadata("quorate-group"); !store.empty() && store != "1") {
-    return {rpc::Code::invalid_argument, "quorate: the metadata key quorate-group is no longer supported"};
-  }
   const std::string_view client_version = call.metadata("client-api-version");
   if (!is_utf8(client_version)) {
     return kInvalidApiVersion;

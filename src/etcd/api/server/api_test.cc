@@ -136,14 +136,6 @@ TEST_F(ApiTest, AbandonsRequestsOfDisconnectedClients) {
   EXPECT_EQ(service.abandoned, (std::vector<Ticket>{1, 4}));
 }
 
-TEST_F(ApiTest, RefusesAClientOfAnotherStoreOfVersion02) {
-  const auto refused = unary("/etcdserverpb.KV/Put", pb::PutRequest(), {{"quorate-group", "2"}});
-  EXPECT_EQ(response(refused).status(), "3");
-  EXPECT_TRUE(service.submitted.empty());
-  unary("/etcdserverpb.KV/Put", pb::PutRequest(), {{"quorate-group", "1"}});
-  EXPECT_EQ(service.submitted.size(), 1U);
-}
-
 TEST_F(ApiTest, FailsAtOnceWithoutALeaderIfTheClientRequiresOne) {
   service.without_leader = std::chrono::seconds(1);
   const auto stream = unary("/etcdserverpb.KV/Range", pb::RangeRequest(), {{"hasleader", "true"}});
