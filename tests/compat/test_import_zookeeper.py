@@ -63,10 +63,18 @@ def everything(client, path="/kept"):
     return found
 
 
-def run_import(*words, code=0):
-    done = subprocess.run([BINARY, "import", "zookeeper", *map(str, words)], capture_output=True, text=True, timeout=60)
+def run_quorate(*words, code):
+    done = subprocess.run([BINARY, *map(str, words)], capture_output=True, text=True, timeout=60)
     assert done.returncode == code, done.stdout + done.stderr
     return done.stdout + done.stderr
+
+
+def run_import(*words, code=0):
+    return run_quorate("import", "zookeeper", *words, code=code)
+
+
+def start_migration(*words, code):
+    return run_quorate("migrate", "zookeeper", "start", *words, code=code)
 
 
 def test_the_tree_and_its_sessions_go_on(tmp_path):
@@ -162,7 +170,7 @@ def test_sessions_of_server_255_are_refused(tmp_path):
         server.config.write_text(server.config.read_text().replace("server.2=", "server.255=").replace("extendedTypes", "#"))
     (old[1].data / "myid").write_text("255")
     with running(*old):
-        assert "server.255" in run_import(f"--from=127.0.0.1:{old[0].port}", f"--data-dir={tmp_path / 'new'}", code=1)
+        assert "server.255" in start_migration(f"--from=127.0.0.1:{old[0].port}", f"--data-dir={tmp_path / 'new'}", code=1)
         link = Link(old[1].port)
     link.socket.close()
     assert "1 sessions were created on server.255" in run_import(old[1].data, f"--data-dir={tmp_path / 'new'}", code=1)
@@ -172,9 +180,9 @@ def test_a_member_tries_its_directories_before_it_follows(tmp_path):
     (tmp_path / "full").mkdir()
     (tmp_path / "full" / "file").write_text("not ours")
     nobody = f"--from=127.0.0.1:{free_ports(1)[0]}"
-    assert "a tree runs on" in run_import(nobody, "--zookeeper-consensus=zabb", f"--data-dir={tmp_path / 'new'}", code=2)
-    assert "missing/new" in run_import(nobody, f"--data-dir={tmp_path / 'missing' / 'new'}", code=1)
-    assert "is not empty" in run_import(nobody, f"--data-dir={tmp_path / 'new'}", f"--wal-dir={tmp_path / 'full'}", code=1)
+    assert "a tree runs on" in start_migration(nobody, "--zookeeper-consensus=zabb", f"--data-dir={tmp_path / 'new'}", code=2)
+    assert "missing/new" in start_migration(nobody, f"--data-dir={tmp_path / 'missing' / 'new'}", code=1)
+    assert "is not empty" in start_migration(nobody, f"--data-dir={tmp_path / 'new'}", f"--wal-dir={tmp_path / 'full'}", code=1)
     assert sorted(path.name for path in tmp_path.rglob("*")) == ["file", "full"]
 
 
