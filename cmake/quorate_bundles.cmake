@@ -17,18 +17,21 @@ endmacro()
 if(QUORATE_UNITY)
   quorate_bundle(base codec env consensus/quorum consensus/contract consensus/leadership consensus/replicated_log consensus/raft
     consensus/paxos consensus/multipaxos consensus/zab consensus/protocols group/state_machine)
-  quorate_bundle(env/memory net/peer wal group service node/history node/health node)
+  # The first edit of a source compiles the rest of its bundle again. So group and service, which change often, are in no bundle.
+  quorate_bundle(env/memory net/peer wal)
+  quorate_bundle(node/history node/health node)
+  quorate_bundle(testing/world testing/sim)
   quorate_bundle(env/posix net/tls)
   quorate_bundle(library/state library/service)
   # No bundle has both a folder that the library needs and one that it does not need (quorate_public.cmake).
   quorate_bundle(env/rocksdb net/rpc net/kerberos net/client)
-  quorate_bundle(server/ui server)
+  quorate_bundle(server/ui server server/command_line)
   # The products. No bundle has both platform and product, so a program links only the products that it lists.
   quorate_bundle(etcd/wire etcd/auth etcd/store etcd/files/bbolt etcd/files/backup etcd/service)
   quorate_bundle(zookeeper/tree zookeeper/files/format zookeeper/service register/store register/service)
   quorate_bundle(ranges/mvcc ranges/store ranges/range_table ranges/placement ranges/service ranges/transactions ranges/admin)
   quorate_bundle(etcd/api etcd/gateway etcd/http zookeeper/api register/api ranges/tikv)
-  quorate_bundle(server/command_line etcd/files etcd/hosting zookeeper/migration zookeeper/config zookeeper/files zookeeper/hosting
+  quorate_bundle(etcd/files etcd/hosting zookeeper/migration zookeeper/config zookeeper/files zookeeper/hosting
     register/client register/hosting ranges/hosting)
 endif()
 

@@ -17,6 +17,9 @@ if(QUORATE_LINE_TABLES)
   string(APPEND CMAKE_CXX_FLAGS_RELEASE " -g1")
 endif()
 set(CMAKE_CXX_FLAGS_DEBUG "-O0 -g")
+if(QUORATE_SANITIZE)
+  set(CMAKE_CXX_FLAGS_DEBUG "-O0 -g1") # a report needs only line numbers
+endif()
 set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O1 -g1")
 # For code whose speed does not matter: a third less compile time in the release build, and half with sanitizers.
 set(QUORATE_COLD $<IF:$<CONFIG:Release>,-O1,-O0>)

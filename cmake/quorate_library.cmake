@@ -1,7 +1,7 @@
 # quorate_libraries(): a library for each folder of tools/layers.toml, except the programs.
 #
-# Its sources are the *.cc of the folder and its subfolders. The *_test.cc become one GoogleTest executable <library>_test, which
-# ctest runs in the folder itself, so that a test finds testdata/ by that name. Without sources it is an INTERFACE library.
+# Its sources are the *.cc of the folder and its subfolders, except the *_test.cc (quorate_tests.cmake). Without sources it is an
+# INTERFACE library.
 #
 # A library's sources are compiled together (QUORATE_UNITY), because headers take most of the compile time. So a name in an
 # anonymous namespace must be unique within the library; see also quorate_bundles.cmake.
@@ -119,53 +119,9 @@ function(quorate_library first)
   endif()
 
   if(QUORATE_TESTS AND tests)
-    quorate_directory(directory ${first})
     quorate_names(for_tests ${test})
-    quorate_test(${name}_test ${directory} SOURCES ${tests} LINK ${name} ${link} ${for_tests})
+    quorate_tests(${first} SOURCES ${tests} LINK ${name} ${link} ${for_tests})
   endif()
-endfunction()
-
-# quorate_test(<name> <directory> SOURCES <file>... LINK <target>...): unit tests that ctest runs in this directory.
-function(quorate_test name directory)
-  cmake_parse_arguments(PARSE_ARGV 2 arg "" "" "SOURCES;LINK")
-  add_executable(${name} ${arg_SOURCES})
-  target_link_libraries(${name} PRIVATE ${arg_LINK} ${QUORATE_TEST_LINK})
-  target_compile_options(${name} PRIVATE ${QUORATE_WARNINGS})
-  quorate_unity(${name} 8)
-  # Test code is not optimised, which saves a third of its compile time, unless it would then run much longer.
-  string(REGEX REPLACE "^.*/src/" "" folder ${directory})
-  if(folder_${folder}_long_tests AND NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
-    target_compile_options(${name} PRIVATE -O1)
-  else()
-    target_compile_options(${name} PRIVATE -O0 -U_FORTIFY_SOURCE)
-    quorate_reuse_test_headers(${name})
-  endif()
-  add_test(NAME ${name} COMMAND ${name} WORKING_DIRECTORY ${directory})
-  if(NOT CMAKE_CROSSCOMPILING) # an emulator is ten times slower
-    if(QUORATE_SANITIZE)
-      set(supp suppressions=${PROJECT_SOURCE_DIR}/tests)
-      set_tests_properties(${name} PROPERTIES TIMEOUT 3000
-        ENVIRONMENT "TSAN_OPTIONS=${supp}/tsan.supp;LSAN_OPTIONS=${supp}/lsan.supp")
-    else()
-      set_tests_properties(${name} PROPERTIES TIMEOUT 300)
-    endif()
-  endif()
-endfunction()
-
-# quorate_reuse_test_headers(<target>): GoogleTest and the standard library are parsed once for all unoptimised tests.
-function(quorate_reuse_test_headers target)
-  if(NOT QUORATE_UNITY OR NOT CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-    return()
-  endif()
-  if(NOT TARGET quorate_test_headers)
-    file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/empty.cc CONTENT "")
-    add_executable(quorate_test_headers ${PROJECT_BINARY_DIR}/empty.cc)
-    target_link_libraries(quorate_test_headers PRIVATE ${QUORATE_TEST_LINK})
-    target_compile_options(quorate_test_headers PRIVATE ${QUORATE_WARNINGS} -O0 -U_FORTIFY_SOURCE)
-    target_precompile_headers(quorate_test_headers PRIVATE <gtest/gtest.h> <algorithm> <chrono> <deque> <expected> <ranges> <span>)
-  endif()
-  target_precompile_headers(${target} REUSE_FROM quorate_test_headers)
-  target_compile_options(${target} PRIVATE -Wno-error=invalid-pch) # with other flags, gcc parses the headers as usual
 endfunction()
 
 # quorate_unity(<target> <count>): compiles so many of the target's sources together (0: all), unless QUORATE_UNITY is off.
@@ -183,7 +139,7 @@ endfunction()
 # quorate_executable(<name> [DEPS <target>...]): a program from the *.cc of the current folder, left at the top of the build
 # directory. A folder that is not in tools/layers.toml names its libraries in DEPS.
 #
-# If the folder has tests (*_test.cc), everything but main.cc is a library <name>_parts, which the program and <name>_test link.
+# If the folder has tests (*_test.cc), everything but main.cc is a library <name>_parts, which the program and its tests link.
 function(quorate_executable name)
   cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "DEPS")
   file(RELATIVE_PATH folder ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR})
@@ -199,7 +155,7 @@ function(quorate_executable name)
     target_link_libraries(${name} PRIVATE ${name}_parts)
     if(QUORATE_TESTS)
       quorate_names(for_tests ${test})
-      quorate_test(${name}_test ${CMAKE_CURRENT_SOURCE_DIR} SOURCES ${tests} LINK ${name}_parts ${for_tests})
+      quorate_tests(${folder} SOURCES ${tests} LINK ${name}_parts ${for_tests})
     endif()
     list(APPEND targets ${name}_parts)
   else()

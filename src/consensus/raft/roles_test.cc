@@ -62,15 +62,15 @@ std::string read_file(const char* name) {
 }
 
 TEST(raft_roles, the_readme_shows_the_table) {
-  const std::string readme = read_file("README.md");
+  const std::string readme = read_file("raft/README.md");
   const std::size_t begin = readme.find(kBegin);
   const std::size_t end = readme.find(kEnd);
-  ASSERT_NE(begin, std::string::npos) << "run this test in src/consensus/raft";
+  ASSERT_NE(begin, std::string::npos) << "run this test in src/consensus";
   ASSERT_NE(end, std::string::npos);
   const std::string should_be = readme.substr(0, begin + kBegin.size()) + drawn_transitions() + readme.substr(end);
   const char* rewrite = std::getenv("QUORATE_REWRITE");
   if (rewrite != nullptr && *rewrite != '\0') {
-    std::ofstream("README.md", std::ios::binary) << should_be;
+    std::ofstream("raft/README.md", std::ios::binary) << should_be;
   } else {
     EXPECT_EQ(readme, should_be) << "QUORATE_REWRITE=1 draws it again";
   }

@@ -25,9 +25,9 @@ TEST(ZookeeperProtocolTest, AnExistingTreeKeepsItsProtocol) {
   const GroupId stored[] = {keys, zookeeper_group_of(*protocols::find("raft"))};
   EXPECT_EQ((*choose_zookeeper_protocol("", stored))->name(), "raft");
   EXPECT_EQ((*choose_zookeeper_protocol("raft", stored))->name(), "raft");
-  EXPECT_EQ(choose_zookeeper_protocol("zab", stored).error().code, ErrorCode::foreign);
+  EXPECT_EQ(choose_zookeeper_protocol("zab", stored).error().code, quorate::ErrorCode::foreign);
   const GroupId unknown{999'999};
-  EXPECT_EQ(choose_zookeeper_protocol("", {&unknown, 1}).error().code, ErrorCode::foreign);
+  EXPECT_EQ(choose_zookeeper_protocol("", {&unknown, 1}).error().code, quorate::ErrorCode::foreign);
 }
 
 }  // namespace

@@ -117,7 +117,7 @@ class Migration final : private env::Transport {
     schedule_step();
     const Result<CutoverResult> result = migrator.run();
     if (!result) {
-      note(result.error().code == ErrorCode::invalid ? "> refuses" : "> fails");
+      note(result.error().code == quorate::ErrorCode::invalid ? "> refuses" : "> fails");
     } else if (!is_interrupted_) {
       const auto& nodes = result->state->tree.nodes();
       EXPECT_EQ(nodes.find(kRoot), tree::kNoNode);
@@ -152,7 +152,7 @@ class Migration final : private env::Transport {
   }
   Status listen(std::string_view address, env::AcceptEvents& events) override {
     relay_ = &events;
-    return address == "relay:1" ? Status() : fail(ErrorCode::io, "the address is in use");
+    return address == "relay:1" ? Status() : fail(quorate::ErrorCode::io, "the address is in use");
   }
 
   void note(std::string line) {

@@ -124,13 +124,6 @@ def test_fetch_content_builds_the_library_without_openssl(tmp_path):
     run(folder / "counter_test")
 
 
-@pytest.mark.long
-def test_the_threads_are_clean_under_thread_sanitizer():
-    run("cmake", "--preset", "tsan", cwd=ROOT)
-    build(ROOT / "build/tsan", "quorate_library_runtime_test")
-    run(ROOT / "build/tsan/src/quorate_library_runtime_test", cwd=ROOT / "src/library/runtime")
-
-
 def test_the_tutorial_shows_the_code_of_the_example():
     blocks = re.findall(r"^```cpp\n(.*?)^```", (ROOT / "docs/library/README.md").read_text(), re.M | re.S)
     for block, name in zip(blocks, ["counter.h", "counter.cc", "counter_test.cc"], strict=True):

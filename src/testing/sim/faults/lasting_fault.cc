@@ -380,7 +380,7 @@ class LastingFault {
   }
 
   void require(const Servers& members, Access access, AccessResult wanted) {
-    constexpr std::string_view kNames[] = {"a write", "a deletion", "a read"};
+    constexpr std::string_view kAccessNames[] = {"a write", "a deletion", "a read"};
     for (const TryAccess& product : products_) {
       for (const std::uint32_t host : members) {
         const Instant limit = cluster_.now() + kTimeToServe * timeout();
@@ -390,7 +390,7 @@ class LastingFault {
             break;
           }
           if (cluster_.now() >= limit) {
-            fail(std::string(kNames[std::to_underlying(access)]) + " through " + server(host).name() +
+            fail(std::string(kAccessNames[std::to_underlying(access)]) + " through " + server(host).name() +
                  (wanted == AccessResult::served ? " is not served" : " is not refused for lack of space"));
           }
           cluster_.run_for(timeout());
