@@ -60,8 +60,7 @@ def _is_free(port):
 
 
 def wait_for(condition, seconds, what):
-    """Returns condition()'s first true value; fails after `seconds`, but never within a minute: a machine may be busy."""
-    seconds = max(seconds, 60)
+    """Returns condition()'s first true value; fails after `seconds`."""
     deadline = time.monotonic() + seconds
     while True:
         value = condition()

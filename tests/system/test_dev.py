@@ -272,7 +272,7 @@ def test_a_killed_node_stays_down_until_asked(directory):
     name = leader_of(directory)
     pid, _, endpoint = status(directory)[name]
     os.kill(pid, signal.SIGKILL)
-    wait_for(lambda: status(directory)[name][1] == "down", 5, "the killed node is down")
+    wait_for(lambda: status(directory)[name][1] == "down", 20, "the killed node is down")
     assert leader_of(directory) != name
     other = next(row[2] for other, row in status(directory).items() if other != name)
     Client(other).put(b"x", b"while it was down")

@@ -69,7 +69,7 @@ def test_every_metric_that_operators_watch(tmp_path):
             assert total(node, name + "_count") > 0, name
             buckets = [value for _, value in series[name + "_bucket"]]
             assert len(buckets) >= 12
-        wait_for(lambda: total(node, "etcd_disk_backend_commit_duration_seconds_count") > 0, 15, "the store was flushed")
+        wait_for(lambda: total(node, "etcd_disk_backend_commit_duration_seconds_count") > 0, 30, "the store was flushed")
 
 
 def test_a_dead_member_shows_as_failed_sends_on_all_others(tmp_path):
@@ -103,7 +103,7 @@ def test_a_slow_request_is_logged_with_its_stages(tmp_path):
             lines = [json.loads(text) for text in leader.log().splitlines() if "request stats" in text]
             return next((each for each in lines if "slow-key" in each["request content"]), None)
 
-        found = wait_for(line, 5, "the line of the slow put")
+        found = wait_for(line, 20, "the line of the slow put")
         assert found["level"] == "warn" and "secret" not in json.dumps(found)
         assert re.fullmatch(r"[4-9]\d\d(\.\d+)?ms|\d\.\d+s", found["consensus"]), found
 
