@@ -15,6 +15,7 @@ def pytest_addoption(parser):
 
 def pytest_configure(config):
     config.addinivalue_line("markers", "fixed_timeout: the test needs a leader that stays even if the machine stalls")
+    config.addinivalue_line("markers", "only_with(protocol): the test is deselected when clusters run another protocol")
     Cluster.mixes_client_threads = True
     try:
         choose_consensus(config.getoption("--consensus"))
@@ -27,11 +28,19 @@ def pytest_runtest_setup(item):
     Cluster.has_fixed_timeout = item.get_closest_marker("fixed_timeout") is not None
 
 
+def protocol_of(item, default):
+    """The only protocol with which a test runs, or None if it runs with each."""
+    if mark := item.get_closest_marker("only_with"):
+        return mark.args[0]
+    if not getattr(item.module, "FOR_EVERY_PROTOCOL", True):
+        return default
+    return None
+
+
 def pytest_collection_modifyitems(config, items):
     """A module with FOR_EVERY_PROTOCOL = False does not depend on the protocol. It runs only with the default one."""
-    if consensus() == protocols()[0]:
-        return
-    left_out = [item for item in items if not getattr(item.module, "FOR_EVERY_PROTOCOL", True)]
+    chosen, default = consensus(), protocols()[0]
+    left_out = [item for item in items if protocol_of(item, default) not in (None, chosen)]
     config.hook.pytest_deselected(items=left_out)
     items[:] = [item for item in items if item not in left_out]
 

@@ -8,7 +8,7 @@ import subprocess
 import pytest
 
 from etcd_client import Client, pb
-from processes import BINARY, Cluster, Node, consensus, wait_for
+from processes import BINARY, Cluster, Node, wait_for
 
 
 def test_the_last_member_goes_on_with_its_data(tmp_path):
@@ -58,7 +58,7 @@ def test_a_flag_that_was_left_in_place_makes_no_second_cluster(tmp_path):
         assert id_after_restart("--force-new-cluster") != forced
 
 
-@pytest.mark.skipif(consensus() != "multipaxos", reason="only multipaxos has them")
+@pytest.mark.only_with("multipaxos")
 def test_flexible_quorums_refuse_it(tmp_path):
     with Cluster(tmp_path / "c", 3, ["--phase-1-quorum=3", "--phase-2-quorum=1"]) as cluster:
         node = cluster.nodes[0]
@@ -86,7 +86,7 @@ class ListedNode(Node):
         return [*words, f"--members-file={self.cluster.directory}/members", "--election-timeout=300", "--heartbeat-interval=30"]
 
 
-@pytest.mark.skipif(consensus() != "raft", reason="one protocol is enough")
+@pytest.mark.only_with("raft")  # one protocol is enough
 def test_a_line_in_the_members_file_is_valid_for_one_founding(tmp_path):
     with Cluster(tmp_path / "c", node_type=ListedNode) as cluster:
         first, *others = cluster.nodes
@@ -120,7 +120,7 @@ def test_a_line_in_the_members_file_is_valid_for_one_founding(tmp_path):
         assert not is_forced_at_restart()
 
 
-@pytest.mark.skipif(consensus() != "raft", reason="one protocol is enough")
+@pytest.mark.only_with("raft")  # one protocol is enough
 def test_a_members_file_that_becomes_invalid_is_reported(tmp_path):
     with Cluster(tmp_path / "c", size=1, node_type=ListedNode) as cluster:
         node, file = cluster.nodes[0], cluster.directory / "members"

@@ -3,8 +3,6 @@
 import re
 import subprocess
 
-import pytest
-
 from etcd_client import Client
 from processes import Cluster, consensus, protocols, wait_for
 
@@ -55,8 +53,6 @@ def test_a_directory_of_another_protocol_is_refused(tmp_path):
 
 def test_members_with_another_protocol_are_refused(tmp_path):
     others = [name for name in protocols() if name != consensus()]
-    if not others:
-        pytest.skip("there is one protocol")
     with Cluster(tmp_path / "c", consensus=consensus()) as cluster:
         stranger = cluster.nodes[2]
         stranger.extra_flags = [f"--consensus={others[0]}"]  # the last one counts

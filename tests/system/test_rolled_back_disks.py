@@ -9,7 +9,7 @@ import grpc
 import pytest
 
 from etcd_client import Client
-from processes import BINARY, Cluster, consensus, free_ports, protocols, wait_for
+from processes import BINARY, Cluster, free_ports, wait_for
 from ranges import RangeCluster, RangeNode
 from raw_client import RawClient
 from register_client import Register
@@ -17,7 +17,7 @@ from test_members import etcdctl, grow, id_of
 from zookeeper_servers import Ensemble, ask, client
 
 ROLLED_BACK = "this member's disk was rolled back"
-once = pytest.mark.skipif(consensus() != protocols()[0], reason="it does not depend on the protocol")
+once = pytest.mark.only_with("raft")  # the test does not depend on the protocol
 
 
 class FullNode(RangeNode):

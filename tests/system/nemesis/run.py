@@ -41,6 +41,7 @@ def parse(arguments):
     parser.add_argument("--nodes", type=int, default=3, choices=(3, 5), help="of the cluster (3)")
     parser.add_argument("--kinds", default=",".join(kinds), help="only these, separated by commas: " + ", ".join(kinds))
     parser.add_argument("--restores", type=int, default=50, help="points to restore from a continuous backup; 0: no backup (50)")
+    parser.add_argument("--no-skips", action="store_true", help="fail if this machine cannot inject one of the kinds")
     parser.add_argument("--keep", action="store_true", help="logs and history stay, also of a clean run")
     parser.add_argument("--binary", type=pathlib.Path, default=BINARY)
     parser.add_argument("--consensus", help="the protocol of the cluster, of those of `quorate protocol list`")
@@ -69,6 +70,8 @@ class Nemesis:
         for kind in self.options.kinds:
             if kind not in kinds:
                 print(f"skipped: {kind.name} ({self.field.missing[kind.needs]})")
+        if self.options.no_skips:
+            assert kinds == self.options.kinds, "this machine cannot inject every kind of fault"
         began = time.monotonic()
         for strike in strikes(self.options.seed, kinds, self.field.names):
             at = time.monotonic() - began

@@ -215,6 +215,7 @@ class GoClient:
 
 
 def attached_clients(cluster, recording):
-    """The clients that this machine has. They are not started yet."""
-    kinds = [Etcdctl, PythonEtcd3, *([GoClient] if build("go") else [])]
+    """The clients, which are not started yet."""
+    assert build("go"), "the client for Go cannot be built"
+    kinds = [Etcdctl, PythonEtcd3, GoClient]
     return [kind(cluster, recording, 400 + number) for number, kind in enumerate(kinds)]
