@@ -63,7 +63,7 @@ KEPT = ['"met_lives"', '"met_lives.new"', "`met_lives`"]  # the file's name in a
 SUBJECT_WORDS = r"(What|Who|Whoever|Those|Whose) [a-z][^?]*$"
 SUBJECT = re.compile(r"^\s*(//[/!]?<?|#:?|/?\*+|\"\"\")\s*(\d+\. )?" + SUBJECT_WORDS + r"|^\s*(//|#|/?\*).*[.] " + SUBJECT_WORDS)
 SUBJECT_IN_DOCUMENT = re.compile(r"^\s*([-*] |\d+\. )?" + SUBJECT_WORDS)
-HAS_COMMENTS = re.compile(r"\.(h|cc|js|css|py|sh|proto|java|go|rs)$|^dev$|^tools/verify$|CMakeLists\.txt$")
+HAS_COMMENTS = re.compile(r"\.(h|cc|js|css|py|sh|proto|java|go|rs)$|^dev$|^tests/verify/(run|steps)$|CMakeLists\.txt$")
 
 RULES = [(re.compile(what), re.compile(where), write) for what, where, write in WORDS]
 

@@ -23,22 +23,28 @@ jobs:
       options: --privileged --init # the tests create network namespaces and mount file systems
     steps:
       - uses: actions/checkout@v4
-        with:
-          fetch-depth: 0 # the upgrade test builds the last release
       - uses: actions/setup-go@v5
         with:
           go-version: "1.26"
           cache: false
+      - if: github.ref_type != 'tag' # a release is compiled from nothing
+        uses: actions/cache@v4
+        with:
+          path: ~/.cache/ccache
+          key: ccache-${{ github.sha }}
+          restore-keys: ccache-
       - run: .ci/run
+        env:
+          CCACHE_MAXSIZE: 1G
       - if: github.ref_type == 'tag'
-        run: ./dev package --arm64
+        run: ./dev package --arm64 && ./dev site
         env:
           QUORATE_IMAGE_REPOSITORY: ghcr.io/${{ github.repository }} # for the chart
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
           name: logs
-          path: build/verify/*.log
+          path: build/verify/logs
       - if: github.ref_type == 'tag'
         uses: actions/upload-artifact@v4
         with:

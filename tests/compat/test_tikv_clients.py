@@ -9,11 +9,11 @@ import pytest
 
 from certificates import Authority
 from processes import wait_for
-from ranges import RangeCluster, RawAndTxnNode, go_program
+from ranges import RangeCluster, go_program
 
 FOR_EVERY_PROTOCOL = False  # ranges always use Raft
 CLIENTS = os.environ.get("QUORATE_PEER_TIKV")
-needs_clients = pytest.mark.skipif(CLIENTS is None, reason="./dev verify clients fetches TiKV's clients")
+needs_clients = pytest.mark.skipif(CLIENTS is None, reason="./dev test NAME fetches TiKV's clients")
 
 
 @pytest.fixture(scope="module")
@@ -48,15 +48,6 @@ def test_go_client(nodes):
     before = stale_routes(nodes)
     assert_passes(run(go_program("rawcheck"), "-pd", ",".join(nodes.tikv_addresses)))
     assert stale_routes(nodes) > before
-
-
-@pytest.mark.skipif("QUORATE_OLDEST_GO_CLIENT" not in os.environ, reason="fetches client-go v2.0.4; set QUORATE_OLDEST_GO_CLIENT=1")
-def test_oldest_go_client(tmp_path):
-    program = go_program("check", pathlib.Path(__file__).with_name("tikv") / "oldest_go")
-    with RangeCluster(tmp_path / "cluster", 3, node_type=RawAndTxnNode) as cluster:
-        cluster.start().split_at([b"m"], key_space="txn")
-        wait_for(lambda: all(node.cluster_version() >= 3 for node in cluster.nodes), 20, "all members know async commit")
-        assert_passes(run(program, *(",".join(cluster.addresses_of(name)) for name in ("raw", "txn"))))
 
 
 @needs_clients

@@ -28,7 +28,7 @@ def nodes(tmp_path_factory):
 @pytest.fixture
 def client(nodes, monkeypatch):
     if CLIENTS is None:
-        pytest.skip("./dev verify clients fetches TiKV's clients")
+        pytest.skip("./dev test NAME fetches TiKV's clients")
     monkeypatch.syspath_prepend(f"{CLIENTS}/python")
     return importlib.import_module("tikv_client").TransactionClient.connect(nodes.tikv_addresses)
 

@@ -1,6 +1,6 @@
 """Sends random and mutated bytes to the ports of live nodes: no crash, bounded memory, no harm to other clients.
 
-With QUORATE_BINARY=build/asan/quorate (`./dev verify asan sanitizers`) there must also be no invalid memory access and no leak.
+With QUORATE_BINARY=build/asan/quorate (`./dev verify asan`) there must also be no invalid memory access and no leak.
 The nodes end by SIGTERM, so that the sanitizers report. The test checks their exit code and output.
 """
 

@@ -1,4 +1,4 @@
-"""Debian's Chromium without a window. Playwright drives it; ./dev verify page installs that."""
+"""Debian's Chromium without a window. Playwright drives it; ./dev verify web installs that."""
 
 import contextlib
 import os
@@ -48,6 +48,6 @@ def set_screen(tab, width, height, scheme="light"):
 
 
 def findings_of_axe(tab):
-    """Problems that make the page hard to use: names of controls, contrast, keyboard, landmarks. `./dev verify page` installs axe-core."""
+    """Problems that make the page hard to use: names of controls, contrast, keyboard, landmarks. `./dev verify web` installs axe-core."""
     tab.evaluate((ROOT / "build/axe/node_modules/axe-core/axe.min.js").read_text())
     return [(one["id"], [node["html"] for node in one["nodes"]]) for one in tab.evaluate("axe.run()")["violations"]]

@@ -1,0 +1,38 @@
+# Runs every step of `./dev verify` on main each night, including simulations with new seeds.
+name: Nightly
+
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+defaults:
+  run:
+    shell: bash
+
+jobs:
+  verify-all:
+    runs-on: ubuntu-latest
+    timeout-minutes: 360
+    container:
+      image: rust:1-bookworm # Debian 12, with the Rust that some test clients need
+      options: --privileged --init # the tests create network namespaces and mount file systems
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # the upgrade test builds the last release
+      - uses: actions/setup-go@v5
+        with:
+          go-version: "1.26"
+          cache: false
+      - run: .ci/run --all
+      - if: always()
+        uses: actions/upload-artifact@v4
+        with:
+          name: logs
+          path: |
+            build/verify/logs
+            build/verify/times.txt

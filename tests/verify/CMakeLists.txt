@@ -1,0 +1,207 @@
+# The steps of `./dev verify`. step.cmake explains the notation, and docs/internals/decisions/one-gate.md the rules.
+cmake_minimum_required(VERSION 3.25)
+project(verify LANGUAGES NONE)
+enable_testing()
+include(step.cmake)
+
+set(python /usr/bin/python3)
+set(other_protocols multipaxos zab) # besides Raft, the default
+set(log_protocols raft ${other_protocols})
+set(protocols ${log_protocols} paxos)
+
+# The gate runs these modules with the other protocols too. --all runs every module that depends on the protocol.
+set(short_list system/kill system/leader_leaves system/pause system/power_loss compat/etcdctl compat/kazoo)
+# Only --all runs these modules, so that the gate ends in time with an empty compiler cache.
+set(slow_modules
+  system/dev system/saved_index
+  compat/follow_etcd compat/import_etcd compat/import_zookeeper compat/tikv_oldest_client compat/zookeeper_config
+  compat/zookeeper_replacement
+  packages/chart packages/compose
+  web/accessibility web/learn web/operate web/play web/without_server)
+
+# ---- Checks of the sources, downloads and builds. No test that depends on time runs beside a compiler.
+
+phase(45)
+step(setup     gate RUN install_packages)
+step(format    gate RUN verify_format)
+step(layers    gate RUN verify_layers)
+step(tree      gate RUN verify_tree)
+step(documents gate RUN verify_documents)
+
+step(fetch/peers         gate RUN provide_peers)
+step(fetch/browser-tools all  RUN fetch_browser_tools)
+step(fetch/chart-tools   gate NEEDS fetch/peers RUN fetch_chart_tools)
+step(build/go-clients    gate RUN build_go_clients)
+
+# One build at a time, because each starts as many compilers as the machine can bear.
+step(build/server        gate LOCK compiler RUN build_server ${protocols})
+step(build/tests         gate LOCK compiler NEEDS build/server RUN ninja -C build/release)
+step(build/library       gate LOCK compiler NEEDS build/server RUN build_library_programs)
+step(build/packages      gate LOCK compiler NEEDS build/server RUN ./dev package)
+step(build/injected-bugs gate LOCK compiler RUN build_program injected-bugs quorate-sim)
+step(build/asan-debug    gate LOCK compiler RUN build_binary asan-debug)
+step(build/wasm          all  LOCK compiler RUN build_wasm)
+step(build/site          all  LOCK compiler NEEDS build/wasm RUN ./dev site)
+step(build/asan          all  LOCK compiler RUN build_program asan quorate-sim quorate-fuzz)
+step(build/tsan          all  LOCK compiler RUN build_program tsan quorate)
+step(build/asan-tests    all  LOCK compiler NEEDS build/asan RUN build_tests asan)
+step(build/tsan-tests    all  LOCK compiler NEEDS build/tsan RUN build_tests tsan)
+step(build/next-version  all  LOCK compiler NEEDS build/injected-bugs RUN build_binary injected-bugs)
+step(build/etcd-client   all  LOCK compiler RUN ${python} tests/compat/full_speed/client_programs.py go)
+step(build/other-clients all  LOCK compiler NEEDS build/go-clients RUN build_other_clients)
+step(build/last-release  all  LOCK compiler RUN build_last_release)
+
+# ---- Unit tests. Some use real threads and clocks.
+
+phase(45)
+step(unit      gate ALONE LIMIT 15 NEEDS build/tests RUN ./dev test)
+step(unit-asan all  ALONE NEEDS build/asan-tests RUN ./dev test asan)
+step(unit-tsan all  ALONE NEEDS build/tsan-tests RUN ./dev test tsan)
+
+# ---- Checks that compute or compile. Their results do not depend on time.
+
+phase(20 SLOTS 2)
+
+# simulate(<service> <runs> <protocol>...): the gate searches from seed 1, and --all also three times as many new seeds.
+function(simulate service runs)
+  math(EXPR new_runs "3 * ${runs}")
+  foreach(protocol IN LISTS ARGN)
+    set(cluster --service ${service} --consensus ${protocol})
+    step(simulator/${service}/${protocol} gate NEEDS build/server RUN build/release/quorate sim run ${cluster} --runs ${runs})
+    step(new-seeds/${service}/${protocol} all  NEEDS build/server RUN search_new_seeds ${cluster} --runs ${new_runs})
+  endforeach()
+endfunction()
+simulate(etcd         100 ${protocols}) # with Basic Paxos this is the register
+simulate(zookeeper    100 zab) # `both` has the tree with the other protocols
+simulate(both          40 ${log_protocols})
+simulate(helm          40 ${log_protocols})
+simulate(follow        60 ${log_protocols})
+simulate(ranges       200 raft)
+simulate(transactions 100 raft)
+simulate(all           40 raft)
+simulate(library      100 ${log_protocols})
+step(model-checker gate NEEDS build/server RUN build/release/quorate sim explore zab --bounds small)
+
+set(injected NEEDS build/injected-bugs RUN)
+# Only this build has a second version, so that nodes can be upgraded and downgraded during a run. No bug is active here.
+step(simulator/mixed-versions    gate ${injected} build/injected-bugs/quorate-sim sim run --runs 100)
+step(injected-bugs/quick         gate LONG ${injected} tests/model/sim/injected_bugs build/injected-bugs --only quick)
+step(injected-bugs/rare          all  ALONE LIMIT 45 ${injected} tests/model/sim/injected_bugs build/injected-bugs --only rare)
+step(injected-bugs/shrinking     gate ${injected} tests/model/sim/shrunk_runs build/injected-bugs/quorate-sim)
+step(injected-bugs/model-checker gate ${injected} tests/model/explore/injected_bugs build/injected-bugs/quorate-sim)
+
+# simulate_with_asan(<flag> <value>...): one run for each value in the gate, and more with the faster build of --all.
+function(simulate_with_asan flag)
+  foreach(value IN LISTS ARGN)
+    step(asan/simulator/${value} gate NEEDS build/asan-debug RUN with_sanitizer asan-debug simulate_seeds 1 1 ${flag} ${value})
+    step(asan-optimised/simulator/${value} all NEEDS build/asan RUN with_sanitizer asan simulate_seeds 2 10 ${flag} ${value})
+  endforeach()
+endfunction()
+simulate_with_asan(--consensus ${protocols})
+simulate_with_asan(--service both ranges transactions all library)
+step(asan-optimised/fuzz-seeds all NEEDS build/asan RUN tests/fuzz/run build/asan 0)
+
+step(wasm              all  NEEDS build/server build/wasm RUN compare_wasm 5)
+step(runner            gate RUN run_pytest --noconftest tests/verify)
+step(history-checkers  gate NEEDS build/go-clients RUN verify_history_checkers)
+step(library/projects  gate NEEDS build/library RUN run_pytest -m "not long" tests/system/library/test_projects.py)
+step(packages/packages gate LONG NEEDS build/packages RUN in_own_network run_pytest --noconftest tests/packages/test_packages.py)
+step(clangd            all  NEEDS build/server RUN verify_clangd)
+step(clang-tidy        all  ALONE LIMIT 45 RUN verify_clang_tidy)
+
+# ---- Checks with real processes
+
+phase(20 PREFIX in_own_network)
+set(clients fetch/peers build/go-clients)
+
+# The step `unit` is the README's `./dev test`.
+step(readme gate LONG LOCK local-cluster NEEDS build/server RUN run_document README.md --without "./dev test")
+step(guides gate LONG LOCK local-cluster NEEDS build/server fetch/peers RUN with_peers verify_guides)
+
+set(nemesis NEEDS build/server ${clients} RUN ${python} tests/system/nemesis/run.py --minutes 1.2 --restores 4 --no-skips)
+step(nemesis gate LONG ${nemesis})
+foreach(protocol IN LISTS other_protocols)
+  step(${protocol}/nemesis all LONG ${nemesis} --consensus ${protocol})
+endforeach()
+
+foreach(part history growth bank)
+  step(ranges/${part} gate LONG NEEDS build/server build/go-clients RUN ${python} tests/system/ranges/run.py --quick ${part})
+endforeach()
+
+# These modules need more than the others of their folders.
+set(needs_of_compat/tikv_oldest_client build/other-clients)
+set(needs_of_web/without_server build/wasm)
+
+# module_step(<name> <argument>...): a step for a pytest module, unless it has one above.
+function(module_step name)
+  if(TEST ${name})
+    return()
+  elseif(name IN_LIST slow_modules)
+    step(${name} all LONG NEEDS ${needs_of_${name}} ${ARGN})
+  else()
+    step(${name} gate NEEDS ${needs_of_${name}} ${ARGN})
+  endif()
+endfunction()
+
+foreach(folder system compat)
+  modules_of(modules ${folder})
+  foreach(module IN LISTS modules)
+    set(name ${folder}/${module})
+    set(file tests/${folder}/test_${module}.py)
+    set(command NEEDS build/server ${clients} RUN with_peers run_pytest ${file})
+    module_step(${name} ${command})
+
+    file(STRINGS ${root}/${file} ignores_protocol REGEX "^FOR_EVERY_PROTOCOL = False")
+    foreach(protocol IN LISTS other_protocols)
+      if(name IN_LIST short_list)
+        step(${protocol}/${name} gate ${command} --consensus ${protocol})
+      elseif(NOT ignores_protocol)
+        step(${protocol}/${name} all ${command} --consensus ${protocol})
+      endif()
+    endforeach()
+  endforeach()
+endforeach()
+
+modules_of(modules system/library)
+foreach(module IN LISTS modules)
+  module_step(library/${module} NEEDS build/library RUN run_pytest -m "not long" tests/system/library/test_${module}.py)
+endforeach()
+
+modules_of(modules web)
+foreach(module IN LISTS modules)
+  module_step(web/${module} NEEDS build/server fetch/browser-tools RUN run_pytest tests/web/test_${module}.py)
+endforeach()
+
+modules_of(modules packages)
+foreach(module IN LISTS modules)
+  module_step(packages/${module} NEEDS build/packages fetch/chart-tools RUN run_pytest --noconftest tests/packages/test_${module}.py)
+endforeach()
+
+# sanitize(<name> <preset> gate|all <module>...): these modules again, with nodes of that build.
+function(sanitize name preset scope)
+  foreach(module IN LISTS ARGN)
+    string(REPLACE / /test_ file ${module})
+    step(${name}/${module} ${scope} NEEDS build/${preset} ${clients} RUN with_sanitizer ${preset} with_peers run_pytest tests/${file}.py)
+  endforeach()
+endfunction()
+sanitize(asan asan-debug gate system/hostile_bytes  system/websockets compat/python_etcd3 compat/kazoo compat/tikv_clients)
+sanitize(tsan tsan       all  system/client_threads system/websockets compat/python_etcd3 compat/kazoo compat/tikv_clients)
+
+foreach(protocol IN LISTS protocols)
+  step(upgrade/last-release/${protocol} all NEEDS build/server build/etcd-client build/last-release RUN upgrade_from_last_release ${protocol})
+  step(upgrade/next-version/${protocol} all NEEDS build/server build/etcd-client build/next-version RUN upgrade_to_next_version ${protocol})
+endforeach()
+step(upgrade/stored-data all NEEDS build/server build/last-release ${clients} RUN with_peers upgrade_stored_data)
+
+require_steps(${short_list} ${slow_modules})
+
+# ---- Suites that load the whole machine. Each fetches and builds its programs before it starts.
+
+phase(45)
+step(conformance/etcd      all ALONE NEEDS build/server RUN verify_etcd_conformance)
+step(conformance/zookeeper all ALONE NEEDS build/server RUN ./dev check conformance zookeeper --quick)
+step(full-speed            all ALONE NEEDS build/server build/other-clients RUN ./dev check full-speed --minutes 1)
+step(kubernetes            all ALONE NEEDS build/server RUN ./dev check kubernetes --quick --peer none)
+
+phase(1)
+step(untouched gate RUN verify_untouched)
