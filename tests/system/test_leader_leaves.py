@@ -14,6 +14,10 @@ from processes import Cluster, consensus, free_ports, wait_for
 
 pytestmark = pytest.mark.fixed_timeout
 
+#: A member takes a detour if a peer's Relay is not listening yet, or drops a connection. The end of a detour breaks the link between two
+#: running members, and the writes on a broken link time out, as in etcd.
+DIRECT_LINKS = "--peer-detours=false"
+
 
 def test_writes_and_streams_survive_a_leader_that_hangs(cluster):
     """The leader hangs for 3 s. The next leader takes over its writes; with Multi-Paxos some outcomes stay unknown."""
@@ -110,7 +114,7 @@ class Load:
 
 def test_writes_on_their_way_to_a_leader_that_stops_succeed(tmp_path):
     """The links are slow, and the leader has no clients of its own to wait for."""
-    with Cluster(tmp_path / "cluster") as cluster, contextlib.ExitStack() as relays:
+    with Cluster(tmp_path / "cluster", extra_flags=[DIRECT_LINKS]) as cluster, contextlib.ExitStack() as relays:
         for node, port in zip(cluster.nodes, free_ports(3)):
             node.peer_listen = f"http://127.0.0.1:{port}"
             relay = Relay([], f"127.0.0.1:{node.peer_port}", ("127.0.0.1", port))
@@ -118,7 +122,7 @@ def test_writes_on_their_way_to_a_leader_that_stops_succeed(tmp_path):
             relay.order("delay 0.02")
             relay.order("jitter 0.03")
         for _ in range(3):
-            leader = cluster.start().leader()
+            leader = cluster.start().wait_linked().leader()
             load = Load([node for node in cluster.nodes if node is not leader], threads=16)
             load.goes_on()
             assert leader.stop() == 0
