@@ -107,7 +107,7 @@ step(history-checkers  gate NEEDS build/go-clients RUN verify_history_checkers)
 step(library/projects  gate NEEDS build/library RUN run_pytest -m "not long" tests/system/library/test_projects.py)
 step(packages/packages gate LONG NEEDS build/packages RUN in_own_network run_pytest --noconftest tests/packages/test_packages.py)
 step(clangd            all  NEEDS build/server RUN verify_clangd)
-step(clang-tidy        all  ALONE LIMIT 45 RUN verify_clang_tidy)
+step(clang-tidy        all  ALONE LIMIT 45 NEEDS build/tsan-tests RUN verify_clang_tidy)
 
 # ---- Checks with real processes
 
@@ -131,6 +131,8 @@ endforeach()
 # These modules need more than the others of their folders.
 set(needs_of_compat/tikv_oldest_client build/other-clients)
 set(needs_of_web/without_server build/wasm)
+# This one counts allocations, which depend on the size of batches, and so on how the nodes are scheduled.
+set(options_of_system/allocations ALONE)
 
 # module_step(<name> <argument>...): a step for a pytest module, unless it has one above.
 function(module_step name)
@@ -148,7 +150,7 @@ foreach(folder system compat)
   foreach(module IN LISTS modules)
     set(name ${folder}/${module})
     set(file tests/${folder}/test_${module}.py)
-    set(command NEEDS build/server ${clients} RUN with_peers run_pytest ${file})
+    set(command ${options_of_${name}} NEEDS build/server ${clients} RUN with_peers run_pytest ${file})
     module_step(${name} ${command})
 
     file(STRINGS ${root}/${file} ignores_protocol REGEX "^FOR_EVERY_PROTOCOL = False")
