@@ -59,7 +59,7 @@ std::string result_line(const sim::RunSettings& settings, const sim::RunResult& 
   }
   char trace[17];
   std::snprintf(trace, sizeof trace, "%016llx", static_cast<unsigned long long>(result.trace_hash));
-  return line + "trace " + trace;
+  return line + sim::rounded_time(result.time) + " simulated, trace " + trace;
 }
 
 }  // namespace

@@ -10,6 +10,7 @@
 #include "etcd/sim/check_history.h"
 #include "etcd/sim/check_leases.h"
 #include "etcd/sim/client.h"
+#include "etcd/sim/long_lease.h"
 #include "etcd/sim/model_client.h"
 #include "etcd/sim/repeated_elections.h"
 #include "etcd/sim/saved_index.h"
@@ -140,6 +141,10 @@ class EtcdWorkload final : public Workload, private StoreEvents {
            : outcome == service::Outcome::no_space ? AccessResult::no_space
                                                    : AccessResult::failed;
   }
+
+  bool write_long_lived(Server& member, std::chrono::seconds ttl) override { return long_lease_.grant(member, ttl); }
+  std::optional<bool> has_long_lived(Server& member) override { return long_lease_.exists(member); }
+  bool outlast_long_lived() override { return long_lease_.outlast(); }
 
   void repeat_elections(Random random) override {
     const bool may_kill = settings_.products.size() == 1 && settings_.operator_kind == OperatorKind::none;
@@ -504,6 +509,7 @@ class EtcdWorkload final : public Workload, private StoreEvents {
   std::optional<UnauthorizedClients> unauthorized_;
   std::optional<ModelClient> model_client_;
   BlockingCall call_{cluster_};
+  LongLease long_lease_{cluster_};
   std::optional<Backup> backup_;  ///< the last backup that was taken
   bool has_ended_ = false;
 };
@@ -537,6 +543,7 @@ RunResult run_restored(RunSettings settings, const RestorePoint& restore_point) 
   settings.nodes.mix.versions = false;  // the newest binary has restored the data, and an older one may refuse it
   settings.faults.schedule = FaultSchedule();
   settings.operator_kind = OperatorKind::none;
+  settings.skips_time = false;
   settings.groups = 1;
   settings.clients = kRestoredClients;
   settings.safety_phase = kRestoredPhase;

@@ -202,7 +202,7 @@ void RangeObserver::on_command_applied(Server& server, const AppliedCommand& app
   if (is_new) {
     check_copies_soon(applied.after.descriptor.id);
   }
-  if (shortens_ttl(applied, sim::wall_time_at(cluster_.now()))) {
+  if (is_new && shortens_ttl(applied, sim::wall_time_at(cluster_.now()))) {
     cluster_.fail("RG-10: " + text_of(applied.request) + " has the time of the one clock that is wrong");
   }
   cluster_.check(judge.on_command_applied(applied));

@@ -136,6 +136,7 @@ RunSettings draw_settings(std::uint64_t seed, consensus::CoreFactory factory, st
   for (const Product& product : settings.products) {
     product.adapt(settings, Random(seed).split(product.name));
   }
+  settings.skips_time = factory.commits_by_quorum && random.chance(1, 4);
   settings.operator_kind = operator_kind.value_or(settings.operator_kind);
   if (settings.operator_kind != OperatorKind::none) {
     adapt_to_operator(settings);

@@ -8,6 +8,7 @@
 #include "testing/runs/member_operator.h"
 #include "testing/runs/server_list_operator.h"
 #include "testing/runs/stateful_set_operator.h"
+#include "testing/runs/time_skips.h"
 #include "testing/sim/core_checks.h"
 #include "testing/sim/faults/rolled_back_disks.h"
 
@@ -58,6 +59,9 @@ class Run {
     }
     if (const std::optional<std::uint64_t> choice = faults_.rollback_choice()) {
       roll_back_disks(cluster_, Random(*choice), products, /*may_lose_writes=*/settings_.nodes.factory.keeps_log());
+    }
+    if (settings_.skips_time && !faults_.clone_choice() && !faults_.rollback_choice()) {
+      run_time_skips(cluster_, workloads_, random_.split("time skips"));
     }
     cluster_.record_event_totals();
     return result_;

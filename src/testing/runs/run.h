@@ -53,6 +53,7 @@ struct RunSettings {
   Duration safety_phase{};
   /// The time limit for each step of the liveness phase, such as a write through every server.
   Duration liveness_bound = std::chrono::seconds(4);
+  bool skips_time = false;  ///< the run ends with the phase of time_skips.h, unless it copies or rolls back disks
   const TimelinePrinter* scenario = nullptr;  ///< prints what happens; not owned
   /// The group whose roles the timeline's lanes show. None: the run prints plain lines.
   GroupId lane_group = node::kFirstGroup;

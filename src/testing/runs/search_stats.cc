@@ -21,6 +21,8 @@ void SearchStats::add(const RunResult& result) {
   crashes_ += result.crashes;
   power_losses_ += result.power_losses;
   events_ += result.events;
+  time_ += result.time;
+  longest_time_ = std::max(longest_time_, result.time);
   possible_faults_ |= result.possible_faults;
   restored_ += result.was_restored ? 1 : 0;
   for (std::size_t i = 0; i < kFaultCount; ++i) {
@@ -44,7 +46,8 @@ std::string SearchStats::summary() const {
   return "per run: " + decimal_text(per_run(acknowledged_)) + " acknowledged, " + decimal_text(per_run(unknown_)) +
          " unknown, " + decimal_text(per_run(watch_events_)) + " watch events, " +
          decimal_text(per_run(leader_changes_)) + " leader changes, " + decimal_text(per_run(crashes_)) + " crashes, " +
-         decimal_text(per_run(power_losses_)) + " power losses, " + decimal_text(per_run(events_)) + " events";
+         decimal_text(per_run(power_losses_)) + " power losses, " + decimal_text(per_run(events_)) +
+         " events; simulated time: " + rounded_time(time_) + ", the longest run " + rounded_time(longest_time_);
 }
 
 std::string SearchStats::report() const {

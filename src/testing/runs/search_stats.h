@@ -16,7 +16,7 @@ class SearchStats {
  public:
   void add(const RunResult& result);
 
-  /// Returns one line with the averages per run.
+  /// Returns one line with the averages per run, and the simulated time.
   [[nodiscard]] std::string summary() const;
   /// Returns several lines that say how often each fault and each trace point occurred.
   [[nodiscard]] std::string report() const;
@@ -41,6 +41,8 @@ class SearchStats {
   std::uint64_t power_losses_ = 0;
   std::uint64_t restored_ = 0;
   std::uint64_t events_ = 0;
+  std::chrono::duration<double> time_{};
+  Duration longest_time_{};
   FaultCounts faults_{};
   FaultSet possible_faults_;
   std::map<std::string, std::uint64_t, std::less<>> trace_points_;

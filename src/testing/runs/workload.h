@@ -4,7 +4,9 @@
 // The constructor adds the product's service to Cluster::services. Functions that are marked as blocking run the
 // simulation until they are done. Owned by the run.
 
+#include <chrono>
 #include <cstdint>
+#include <optional>
 
 #include "testing/sim/cluster.h"
 #include "testing/sim/faults/lasting_fault.h"
@@ -30,6 +32,16 @@ class Workload : public ClusterObserver {
   virtual void finish() = 0;
   /// Called after finish(), in runs with a lasting fault. See TryAccess.
   [[nodiscard]] virtual AccessResult try_access(Server& member, Access access, bool is_connected) = 0;
+
+  // ---- for runs that skip time (time_skips.h). All are blocking, and make one attempt
+
+  /// Writes the one value that has a long TTL. False if that fails, or the product has no TTLs.
+  [[nodiscard]] virtual bool write_long_lived(Server& /*member*/, std::chrono::seconds /*ttl*/) { return false; }
+  /// Whether that value exists; nullopt if the read fails.
+  [[nodiscard]] virtual std::optional<bool> has_long_lived(Server& /*member*/) { return std::nullopt; }
+  /// Called when its TTL has passed by the wall clocks. If the product counts time in another way, it skips the rest.
+  /// Returns false if the value may still stay.
+  [[nodiscard]] virtual bool outlast_long_lived() { return true; }
 
   // ---- for the operators that change the servers
 

@@ -321,6 +321,7 @@ void Cluster::record_event_totals() {
     }
   }
   result_.events += queue_.happened();
+  result_.time += now().time_since_epoch() + queue_.wall_clock_lead();
   result_.trace_hash = hasher_.value();
 }
 

@@ -177,7 +177,7 @@ class Cluster final : public TraceSink {
   void trace(const TraceEvent& event) override;
   /// Adds a value to RunResult::trace_hash.
   void add_to_hash(std::uint64_t value) { hasher_.add(value); }
-  /// Writes the number and the hash of all events into the result.
+  /// Writes the number and the hash of all events, and the simulated time, into the result.
   void record_event_totals();
 
   // ---- called from inside a server's process, so these functions never destroy that process synchronously

@@ -47,16 +47,20 @@ class EventQueue {
   Event pop() {
     Event event = heap_.top();
     heap_.pop();
-    now_ = event.at;
+    advance_to(event.at);
     ++happened_;
     return event;
   }
-  /// Advances time to `at`. No event may be due before that.
+  /// Advances time to `at`. Events that are due before that happen late, in their order.
   void advance_to(Instant at) {
     if (at > now_) {
       now_ = at;
     }
   }
+  /// Moves the wall clocks of all nodes forward. Their monotonic clocks and timers are not affected.
+  void advance_wall_clocks(Duration time) { wall_clock_lead_ += time; }
+  /// The sum of all such moves.
+  [[nodiscard]] Duration wall_clock_lead() const { return wall_clock_lead_; }
   [[nodiscard]] std::uint64_t happened() const { return happened_; }
 
  private:
@@ -65,6 +69,7 @@ class EventQueue {
   };
   std::priority_queue<Event, std::vector<Event>, Later> heap_;
   Instant now_{};
+  Duration wall_clock_lead_{};
   std::uint64_t scheduled_ = 0;
   std::uint64_t happened_ = 0;
 };

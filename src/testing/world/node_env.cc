@@ -35,7 +35,9 @@ Instant NodeEnv::world_time(Instant local) const {
 
 WallTime wall_time_at(Instant world) { return {kWallEpochMs + world.time_since_epoch().count() / kMillion}; }
 
-WallTime NodeEnv::wall() const { return {wall_time_at(queue_.now()).unix_ms + clock_.wall_offset_ms}; }
+WallTime NodeEnv::wall() const {
+  return {wall_time_at(queue_.now() + queue_.wall_clock_lead()).unix_ms + clock_.wall_offset_ms};
+}
 
 env::TimerId NodeEnv::arm(Instant deadline, Callback<> fired) {
   const env::TimerId timer = next_timer_++;

@@ -1,6 +1,7 @@
 #pragma once
 // The result and statistics of one run. Plain value types.
 
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <set>
@@ -26,6 +27,7 @@ struct RunResult {
   std::string checker;
   std::uint64_t trace_hash = 0;  ///< the hash of all events, and of the replicas and stores at the end
   std::uint64_t events = 0;
+  Duration time{};  ///< the simulated time, including the skipped parts
   std::uint64_t acknowledged = 0;
   std::uint64_t unknown = 0;
   std::uint64_t watch_events = 0;
@@ -39,5 +41,8 @@ struct RunResult {
   std::set<RoleChange> role_changes;                       ///< every distinct role change that any replica made
   std::set<std::string_view> invariants;                   ///< IDs of the invariants that checked every step
 };
+
+/// Such as "2.5 s", "12.0 min", "3.5 h" or "9.1 days".
+[[nodiscard]] std::string rounded_time(std::chrono::duration<double> time);
 
 }  // namespace quorate::sim

@@ -207,7 +207,10 @@ void ZnodeTestClient::do_something() {
 void ZnodeTestClient::write_by_flags() {
   const std::string child = std::string(kLimited) + "/" + std::to_string(random_.between(1, 4));
   switch (random_.between(0, 3)) {
-    case 0: send_request(Purpose::other, zookeeper::tree::Operation::create_ttl, create_ttl_body(child)); break;
+    case 0:
+      send_request(Purpose::other, zookeeper::tree::Operation::create_ttl,
+                   create_ttl_body(child, std::chrono::seconds(1)));
+      break;
     case 1: send_request(Purpose::other, zookeeper::tree::Operation::create, create_body(child, kPersistent)); break;
     case 2: send_request(Purpose::other, zookeeper::tree::Operation::erase, delete_body(child)); break;
     default: send_request(Purpose::guarded, zookeeper::tree::Operation::set_data, set_body(kGuarded, "x", -1)); break;

@@ -24,12 +24,11 @@ std::string create_body(std::string_view path, std::int32_t mode, std::string_vi
   return out.take();
 }
 
-std::string create_ttl_body(std::string_view path) {
+std::string create_ttl_body(std::string_view path, std::chrono::milliseconds ttl) {
   constexpr std::int32_t kPersistentWithTtl = 5;
-  constexpr std::int64_t kTtlMs = 1000;
   zookeeper::tree::JuteWriter out;
   out.encoded(create_body(path, kPersistentWithTtl));
-  out.int64(kTtlMs);
+  out.int64(ttl.count());
   return out.take();
 }
 

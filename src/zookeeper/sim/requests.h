@@ -3,6 +3,7 @@
 //
 // Pure functions.
 
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <span>
@@ -22,8 +23,7 @@ inline constexpr std::int32_t kEphemeralSequential = 3;
 [[nodiscard]] std::string path_body(std::string_view path, std::optional<bool> watch = std::nullopt);
 [[nodiscard]] std::string create_body(std::string_view path, std::int32_t mode, std::string_view data = "0",
                                       const zookeeper::tree::Identity& owner = {"world", "anyone"});
-/// Creates a node with a TTL of one second.
-[[nodiscard]] std::string create_ttl_body(std::string_view path);
+[[nodiscard]] std::string create_ttl_body(std::string_view path, std::chrono::milliseconds ttl);
 [[nodiscard]] std::string set_body(std::string_view path, std::string_view data, std::int32_t version);
 [[nodiscard]] std::string delete_body(std::string_view path);
 /// The body of a multi with these operations and their bodies.

@@ -6,6 +6,7 @@
 #include <optional>
 #include <vector>
 
+#include "testing/runs/time_skips.h"
 #include "zookeeper/sim/client.h"
 #include "zookeeper/sim/model_client.h"
 #include "zookeeper/sim/requests.h"
@@ -119,6 +120,31 @@ class ZnodeWorkload final : public Workload {
     return !error                                                ? AccessResult::failed
            : error == zookeeper::tree::ErrorCode::quota_exceeded ? AccessResult::no_space
                                                                  : AccessResult::served;
+  }
+
+  bool write_long_lived(Server& member, std::chrono::seconds ttl) override {
+    const std::string body = create_ttl_body("/long-lived", ttl);
+    return OneRequest().send(cluster_, member, zookeeper::tree::Operation::create_ttl, body) ==
+           zookeeper::tree::ErrorCode::ok;
+  }
+
+  /// Opening the session is a write, so the read is not stale.
+  std::optional<bool> has_long_lived(Server& member) override {
+    const std::optional<zookeeper::tree::ErrorCode> error =
+        OneRequest().send(cluster_, member, zookeeper::tree::Operation::exists, path_body("/long-lived", false));
+    return error ? std::optional(error != zookeeper::tree::ErrorCode::no_node) : std::nullopt;
+  }
+
+  /// The leader deletes TTL nodes at its next scan. A new leader waits for a whole interval again.
+  bool outlast_long_lived() override {
+    const Server* const leader = cluster_.leader_of(TreeService::kGroup);
+    if (leader == nullptr) {
+      return false;
+    }
+    const Term term = leader->host().status(TreeService::kGroup).term;
+    skip_time(cluster_, 2 * zookeeper::ZnodeConfig().container_check_interval);
+    cluster_.run_for(5 * cluster_.election_timeout());
+    return cluster_.leader_of(TreeService::kGroup) == leader && leader->host().status(TreeService::kGroup).term == term;
   }
 
   void on_process_ended(Server& server) override {

@@ -29,6 +29,7 @@ struct PhaseTimes {
 
 constexpr std::string_view kRanges = "ranges";
 constexpr std::string_view kTransactions = "transactions";
+constexpr std::string_view kLongLivedKey = "z";  ///< after all keys and intervals of the clients
 
 /// The phase lengths of a run. With transactions they are shorter, especially the phases in which ranges are idle.
 PhaseTimes times_of(const sim::RunSettings& settings) {
@@ -194,15 +195,21 @@ class RangeWorkload final : public sim::Workload {
     } else {
       return sim::AccessResult::not_promised;
     }
-    if (is_raw) {
-      ranges_.checker().allow_repeats(ranges_.checker().on_request(request));
+    const std::optional<Reply> reply = call(key_space, std::move(request));
+    if (reply && reply->code == ReplyCode::no_space) {
+      return sim::AccessResult::no_space;
     }
-    reply_.reset();
-    key_space.route(std::move(request), Instant::max(), ReplyCallback::to<&RangeWorkload::on_access>(this, accesses_));
-    cluster_.run_until(kTimeForLeaders * timeout(), [this] { return reply_.has_value(); });
-    return reply_ == ReplyCode::done       ? sim::AccessResult::served
-           : reply_ == ReplyCode::no_space ? sim::AccessResult::no_space
-                                           : sim::AccessResult::failed;
+    return reply && reply->code == ReplyCode::done ? sim::AccessResult::served : sim::AccessResult::failed;
+  }
+
+  bool write_long_lived(Server& member, std::chrono::seconds ttl) override {
+    const Buffer key = Buffer::copy_of(kLongLivedKey);
+    return access_long_lived(member, Put{{{key, key, static_cast<std::uint64_t>(ttl.count())}}}).has_value();
+  }
+
+  std::optional<bool> has_long_lived(Server& member) override {
+    const std::optional<Reply> reply = access_long_lived(member, Get{{Buffer::copy_of(kLongLivedKey)}});
+    return reply ? std::optional(!reply->pairs.empty()) : std::nullopt;
   }
 
   void reorganize(Duration time) override { operator_.start(time); }
@@ -241,8 +248,33 @@ class RangeWorkload final : public sim::Workload {
  private:
   [[nodiscard]] Duration timeout() const { return cluster_.election_timeout(); }
 
-  void on_access(std::uint64_t number, const Reply& reply) {
-    reply_ = number == accesses_ ? std::optional(reply.code) : reply_;
+  /// Blocking. Returns nullopt on timeout.
+  std::optional<Reply> call(KeySpace& key_space, Request request) {
+    if (key_space.options().kind == KeySpaceKind::raw) {
+      ranges_.checker().allow_repeats(ranges_.checker().on_request(request));
+    }
+    reply_.reset();
+    key_space.route(std::move(request), Instant::max(), ReplyCallback::to<&RangeWorkload::on_reply>(this, ++calls_));
+    cluster_.run_until(kTimeForLeaders * timeout(), [this] { return reply_.has_value(); });
+    return reply_;
+  }
+
+  /// Blocking. Returns nullopt unless the operation succeeds. Only raw keys have a TTL.
+  std::optional<Reply> access_long_lived(Server& member, Operation operation) {
+    KeySpace& key_space = *key_spaces_of(member).front();
+    const std::optional<RangeView> range = key_space.locate(kLongLivedKey);
+    if (key_space.options().kind != KeySpaceKind::raw || !range) {
+      return std::nullopt;
+    }
+    const std::optional<Reply> reply =
+        call(key_space, {range->descriptor->id, range->descriptor->version, std::move(operation)});
+    return reply && reply->code == ReplyCode::done ? reply : std::nullopt;
+  }
+
+  void on_reply(std::uint64_t number, const Reply& reply) {
+    if (number == calls_) {
+      reply_ = reply;
+    }
   }
 
   void audit_later(std::uint64_t) {
@@ -289,7 +321,8 @@ class RangeWorkload final : public sim::Workload {
   Operator operator_;
   Instant end_;  ///< when the clients stop
   std::uint64_t accesses_ = 0;
-  std::optional<ReplyCode> reply_;  ///< to the last try_access()
+  std::uint64_t calls_ = 0;
+  std::optional<Reply> reply_;  ///< to the last call()
 };
 
 void adapt_to_ranges(sim::RunSettings& settings, sim::Random random) {
