@@ -14,6 +14,7 @@
 #include <thread>
 
 #include <gtest/gtest.h>
+#include <pthread.h>
 #include <unistd.h>
 
 #include "net/tls/certificates_for_test.h"
@@ -54,6 +55,17 @@ struct CounterOnDisk {
   std::uint64_t last = 0;
   Counter counter;
 };
+
+struct PooledOnDisk : CounterOnDisk {
+  using CounterOnDisk::CounterOnDisk;
+  static constexpr bool own_thread = false;
+};
+
+std::string thread_name() {
+  char name[16] = {};
+  ::pthread_getname_np(::pthread_self(), name, sizeof name);
+  return name;
+}
 
 long value_in(const Counter& counter) { return counter.value; }
 
@@ -455,6 +467,89 @@ TEST_F(NodeThreads, TheCallsOfOneGroupNeverOverlapInThePool) {
   EXPECT_TRUE(eventually([&] { return ended == kGroups * kEach; }));
   EXPECT_TRUE(node.close());
   EXPECT_EQ(replies, std::vector(kGroups, kEach));
+}
+
+TEST_F(NodeThreads, AStateMachineRunsOnTheThreadThatItAsksFor) {
+  const auto thread_of = [](const auto& group) {
+    return patiently([&] { return group.value().read([](const auto& /*state*/) { return thread_name(); }); });
+  };
+  common_.members = {member("a")};
+  Node& node = open(options_of("a"));
+  EXPECT_EQ(thread_of(node.group<Counter>(1)), "quorate-machine");
+  EXPECT_EQ(thread_of(node.group<CounterOnDisk>(2)), "machine-2");
+  EXPECT_EQ(thread_of(node.group<PooledOnDisk>(3)), "quorate-machine");
+  nodes_.clear();
+  common_.apply_on_loop = true;
+  EXPECT_EQ(thread_of(open(options_of("a")).group<Counter>(1)), "quorate-loop");
+}
+
+TEST_F(NodeThreads, TwoFrozenStatesAreWrittenAtOnceAndBlockNoCommand) {
+  struct SlowWriter : Counter {
+    explicit SlowWriter(std::function<void(std::ostream&)> writer) : write(std::move(writer)) {}
+    [[nodiscard]] std::function<void(std::ostream&)> freeze() const { return write; }
+    std::function<void(std::ostream&)> write;
+  };
+  common_.members = {member("a")};
+  common_.state_machine_threads = 1;
+  common_.save_after_bytes = 1;
+  std::promise<void> release;
+  const auto writers = std::make_shared<std::atomic<GroupNumber>>(0);
+  const auto write = [writers, released = release.get_future().share()](std::ostream& /*out*/) {
+    ++*writers;
+    released.wait();
+  };
+  Node& node = open(options_of("a"));
+  for (const GroupNumber number : {1U, 2U}) {
+    const Group<SlowWriter> group = node.group<SlowWriter>(number, write).value();
+    EXPECT_EQ(add_once(group, "1"), "1");
+    EXPECT_TRUE(eventually([&] { return *writers == number; }));
+    EXPECT_EQ(add_once(group, "1"), "2");
+  }
+  release.set_value();
+}
+
+TEST_F(NodeThreads, WhileAGroupHangsGetTimesOutAndCallbacksWait) {
+  common_.members = {member("a")};
+  common_.timeout = 300ms;
+  const Group<Counter> group = open_all().front();
+  ASSERT_TRUE(eventually([&] { return static_cast<bool>(group.read(value_in).get()); }));
+  std::atomic<bool> is_hanging = false;
+  std::atomic<bool> was_called = false;
+  std::promise<void> release;
+  group.read(value_in).then([&](const Result<long>& /*value*/) {
+    is_hanging = true;
+    release.get_future().wait();
+  });
+  EXPECT_TRUE(eventually([&] { return is_hanging.load(); }));
+  group.submit("1").then([&](const Result<std::string>& /*reply*/) { was_called = true; });
+  EXPECT_FALSE(group.submit("1").get());
+  EXPECT_FALSE(was_called);
+  release.set_value();
+  nodes_.clear();
+  EXPECT_TRUE(was_called);
+}
+
+TEST_F(NodeThreads, GetFailsInACallbackButItsCommandIsApplied) {
+  common_.members = {member("a")};
+  common_.timeout = 60s;
+  const Group<Counter> group = open_all().front();
+  group.read(value_in).then([group](const Result<long>& /*value*/) {
+    const Result<std::string> reply = group.submit("1").get();
+    ASSERT_EQ(code_of(reply), ErrorCode::unknown);
+    EXPECT_TRUE(reply.error().text.contains("cannot wait"));
+  });
+  EXPECT_TRUE(eventually([&] { return value_of(group) == 1; }));
+}
+
+TEST_F(NodeThreads, TheMetricsShowAStoppedGroup) {
+  common_.members = {member("a")};
+  common_.timeout = 60s;
+  const Group<Counter> group = open_all().front();
+  const Node& node = nodes_.at("a");
+  EXPECT_TRUE(node.metrics().contains("quorate_group_stopped{group=\"1\"} 0\n"));
+  EXPECT_FALSE(group.submit("no number").get());
+  EXPECT_TRUE(node.metrics().contains("quorate_group_stopped{group=\"1\"} 1\n"));
+  EXPECT_TRUE(node.metrics().contains("quorate_group_backlog_entries{group=\"1\"} "));
 }
 
 TEST_F(NodeThreads, ACallbackMayDestroyItsNode) {
