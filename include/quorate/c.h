@@ -147,6 +147,8 @@ typedef struct quorate_options {
 
   uint64_t state_machine_threads;
   uint64_t close_timeout_ms;
+  uint32_t (*max_version)(void* context, uint32_t group);
+  const uint64_t* compare_interval_ms;
 } quorate_options;
 
 typedef struct quorate_node quorate_node;
@@ -196,6 +198,7 @@ quorate_pending* quorate_group_submit_once(quorate_group* group, const void* com
                                            uint64_t number);
 quorate_pending* quorate_group_read(quorate_group* group, const void* query, size_t size);
 quorate_pending* quorate_group_read_local(quorate_group* group, const void* query, size_t size);
+quorate_pending* quorate_group_read_stale(quorate_group* group, const void* query, size_t size);
 
 // The session ID or the index is in the result's `number`.
 quorate_pending* quorate_group_open_session(quorate_group* group);

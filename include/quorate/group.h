@@ -28,6 +28,9 @@ struct Once {
 
 namespace detail {
 
+// See Group::read, Group::read_local and Group::read_stale.
+enum class ReadKind { linearizable, local, stale };
+
 // A read. The library calls run() or fail() once, on the state machine thread. If run() throws, it then calls fail().
 class Query {
  public:
@@ -60,7 +63,7 @@ class AnyGroup {
   virtual ~AnyGroup() = default;
   [[nodiscard]] virtual std::shared_ptr<Executor> executor() const = 0;
   virtual Pending<std::string> submit(std::string command, std::optional<Once> once) = 0;
-  virtual void read(std::unique_ptr<Query> query, bool is_linearizable) = 0;
+  virtual void read(std::unique_ptr<Query> query, ReadKind kind) = 0;
   virtual Pending<std::uint64_t> open_session() = 0;
   virtual Pending<void> close_session(std::uint64_t session) = 0;
   virtual Pending<void> transfer_leadership(std::string member) = 0;
@@ -96,13 +99,23 @@ class Group {
   /// Errors: `not_done`, `stopped`, or `refused` if the function throws.
   template <class Function>
   [[nodiscard]] auto read(Function function) const {
-    return run_query(std::move(function), true);
+    return run_query(std::move(function), detail::ReadKind::linearizable);
   }
 
-  /// Like `read`, but reads only this member's local state. It does not require a majority and may return stale data.
+  /// Like `read`, but reads this member's state without any messages, so it may miss recent commands. It never goes
+  /// back: it sees everything that an earlier call on this member saw, even before a restart. For that, the member must
+  /// catch up with a majority once after each start. Until then the call waits, and fails with `not_done` on timeout.
   template <class Function>
   [[nodiscard]] auto read_local(Function function) const {
-    return run_query(std::move(function), false);
+    return run_query(std::move(function), detail::ReadKind::local);
+  }
+
+  /// Like `read_local`, but does not wait for the member to catch up after a start. It may then see a much older state
+  /// than an earlier call: that of the last snapshot, or the empty state. It still needs a majority of the cluster
+  /// once if the group is placed, or if its members were changing when this member stopped.
+  template <class Function>
+  [[nodiscard]] auto read_stale(Function function) const {
+    return run_query(std::move(function), detail::ReadKind::stale);
   }
 
   /// Opens a session and returns its ID for use in Once::session. The session is valid on all members. See
@@ -122,7 +135,8 @@ class Group {
   Pending<std::uint64_t> backup(Path file) const { return group_->backup(std::move(file)); }
 
   /// Takes a snapshot on this member now, so that it can discard its log and restart faster. An on-disk state machine
-  /// commits. The result is the Step::index of the last command in the snapshot. The call never times out.
+  /// commits. The call succeeds once the snapshot is durable, so the next start begins there or later. The result is
+  /// the Step::index of the last command in the snapshot. The call never times out.
   Pending<std::uint64_t> save() const { return group_->save(); }
 
   /// Returns this member's current view of the group. Never blocks on the state machine or on other members.
@@ -130,10 +144,10 @@ class Group {
 
  private:
   template <class Function>
-  auto run_query(Function function, bool is_linearizable) const {
+  auto run_query(Function function, detail::ReadKind kind) const {
     using Query = detail::QueryOf<M, Function>;
     auto promise = std::make_shared<detail::Promise<typename Query::Value>>(group_->executor());
-    group_->read(std::make_unique<Query>(std::move(function), promise), is_linearizable);
+    group_->read(std::make_unique<Query>(std::move(function), promise), kind);
     return Pending<typename Query::Value>(std::move(promise));
   }
 

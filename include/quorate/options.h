@@ -72,7 +72,7 @@ struct Options {
   /// Without TLS, peer connections are neither encrypted nor authenticated. To use TLS, build the library with OpenSSL.
   std::optional<Tls> tls{};
 
-  /// The timeout for each call. Backups never time out.
+  /// The timeout for each call. Saves and backups never time out.
   std::chrono::milliseconds timeout{10'000};
   /// How long a follower waits to hear from a leader before starting an election. Must be between 50 ms and 50 s.
   std::chrono::milliseconds election_timeout{1'000};
@@ -118,6 +118,10 @@ struct Options {
   bool bootstrap_with_majority = false;
   /// How often a group's leader compares the members' state machines, if they have `replica_digest`. 0 means never.
   std::chrono::milliseconds compare_interval{600'000};
+  /// Returns the highest Step::version that this member allows for a group, or 0 for no limit. While any member holds
+  /// the old version, you can roll all members back to the old program. A limit never lowers the version. Node::group
+  /// calls it once, on the calling thread, and fails with `refused` if it throws.
+  std::function<std::uint32_t(GroupNumber group)> max_version{};
 };
 
 }  // namespace quorate::v1

@@ -94,8 +94,9 @@ class Promise {
 
 /// The result of an asynchronous call. The result can be retrieved only once, from any thread, using `get()`,
 /// `then(callback)` or (in C++20) `co_await`. Destroying a Pending does not cancel the call.
-/// `get()` never blocks past the call's timeout or node shutdown. `then` and `co_await` can take longer if the state
-/// machine is busy.
+/// `get()` returns by the call's timeout or node shutdown. It waits longer only for a read function that has started,
+/// or for code that blocks the consensus thread (Options::apply_on_loop). `then` and `co_await` also wait while the
+/// state machine is busy.
 template <class T>
 class Pending {
  public:

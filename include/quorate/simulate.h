@@ -7,6 +7,9 @@
 /// join and leave. Messages are lost, duplicated and reordered. Disks hang, fill up and lose data. Clients use sessions
 /// to retry commands. Each run is fully determined by its seed, so every failure is reproducible.
 ///
+/// In half of the runs, seconds to weeks of Step::time pass between some commands. So your leases and
+/// timeouts expire with their real durations.
+///
 /// All members must return the same reply to each command and be in the same state afterward. States are compared using
 /// `digest()` if it is defined, or the output of `save` otherwise. The state must also be unchanged by a `save` and
 /// `load` round trip or by a restart, and a restored state machine must behave the same in the commands that follow.
@@ -29,6 +32,7 @@
 /// The simulator cannot detect dependencies on environment variables, the time zone or other files. It also tests only
 /// the commands that your workload generates.
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -65,6 +69,16 @@ class Random {
 /// source of randomness.
 using Workload = std::function<std::string(Random& random)>;
 
+/// The extent of a simulation, without the commands that a simulated restore has discarded. See
+/// Simulation::on_coverage.
+struct Coverage {
+  std::uint32_t runs = 0;                   ///< The number of runs, including a failed one.
+  std::uint64_t commands = 0;               ///< The commands that one group of each run has applied, in total.
+  std::chrono::milliseconds time{};         ///< The Step::time from each run's first command to its last, in total.
+  std::chrono::milliseconds longest_run{};  ///< The same for the longest run. It should exceed your timers.
+  std::string description{};                ///< The same as one line of text.
+};
+
 /// Options for `simulate` that do not depend on the state machine class.
 struct Simulation {
   /// The seed for the first run. Each subsequent run uses the next seed.
@@ -84,6 +98,11 @@ struct Simulation {
   /// The number of groups, from 1 to 16. Each has its own state machines and model, and gets its commands from the
   /// workload. With several, most runs create, move and delete groups during the faults, as a sharded service does.
   std::uint32_t groups = 1;
+  /// The longest idle period that a run skips at once. It skips about twenty. Lower it if your `apply` loops over the
+  /// time that has passed; with 0, a run covers only some seconds. Must be from 0 to 30 days.
+  std::chrono::seconds max_idle_time = std::chrono::hours(30 * 24);
+  /// Called once after the last run, with the number of commands and the time that the simulation has covered.
+  std::function<void(const Coverage& coverage)> on_coverage{};
 };
 
 /// Options for simulating a state machine of class `M`.
@@ -148,8 +167,9 @@ template <class M, class... Arguments>
 }
 
 /// Like `simulate`, but tests a rolling upgrade: members start with `Old` and are restarted one at a time with `New`.
-/// Both classes must return the same replies, and each must be able to load state saved by the other. States are
-/// compared only between instances of the same class.
+/// Some runs hold the version for a while, and roll members back to `Old` meanwhile. Both classes must return the same
+/// replies, and each must be able to load state saved by the other. States are compared only between instances of the
+/// same class.
 template <class Old, class New, class... Arguments>
 [[nodiscard]] std::string simulate_upgrade(const Workload& workload, const SimulateOptions<New>& options = {},
                                            Arguments... arguments) {

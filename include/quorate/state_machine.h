@@ -65,8 +65,8 @@ struct Step {
   std::chrono::system_clock::time_point time{};
   /// 64 random bits, generated for each command. Do not use them as a secret.
   std::uint64_t random = 0;
-  /// The version whose behavior your state machine must follow for this command. It increases once all members are
-  /// running a newer version, and never decreases.
+  /// The version whose behavior your state machine must follow for this command. It increases once all members of the
+  /// cluster have opened the group with a newer version, unless Options::max_version holds it. It never decreases.
   std::uint32_t version = 1;
 };
 
@@ -98,6 +98,12 @@ struct StateMachineType {
   std::string (*check)(std::string_view command) = nullptr;                     // may run on any thread
   bool has_own_thread = false;
   bool has_replica_digest = false;
+  std::uint32_t max_version = 0;  // see Options::max_version
+
+  // The highest Step::version to which this member agrees.
+  [[nodiscard]] std::uint32_t allowed_version() const {
+    return max_version != 0 && max_version < version ? max_version : version;
+  }
 };
 
 // True if the expression Use<M> is valid.

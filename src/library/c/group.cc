@@ -59,6 +59,10 @@ quorate_pending* quorate_group_read_local(quorate_group* group, const void* quer
   return make_handle([&] { return group->group.read_local(reader_of(query, size)); });
 }
 
+quorate_pending* quorate_group_read_stale(quorate_group* group, const void* query, size_t size) {
+  return make_handle([&] { return group->group.read_stale(reader_of(query, size)); });
+}
+
 quorate_pending* quorate_group_open_session(quorate_group* group) {
   return make_handle([&] { return group->group.open_session(); });
 }

@@ -40,6 +40,9 @@ void set_callbacks(v1::Options& options, const quorate_options& given) {
       given.on_leader(given.context, group, std::string(leader).c_str());
     };
   }
+  if (given.max_version != nullptr) {
+    options.max_version = [given](v1::GroupNumber group) { return given.max_version(given.context, group); };
+  }
   if (given.frees_space != nullptr) {
     options.frees_space = [given](v1::GroupNumber group, std::string_view command) {
       return given.frees_space(given.context, group, command.data(), command.size());
@@ -69,6 +72,9 @@ v1::Options options_of(const quorate_options& given) {
   set_unless_zero(options.close_timeout, given.close_timeout_ms);
   if (given.leader_priority != nullptr) options.leader_priority = *given.leader_priority;
   if (given.disk_reserve_bytes != nullptr) options.disk_reserve_bytes = *given.disk_reserve_bytes;
+  if (given.compare_interval_ms != nullptr) {
+    options.compare_interval = std::chrono::milliseconds(*given.compare_interval_ms);
+  }
   set_callbacks(options, given);
   return options;
 }

@@ -37,9 +37,9 @@ v1::Pending<std::string> GroupHandle::submit(std::string command, std::optional<
   return v1::Pending<std::string>(std::move(promise));
 }
 
-void GroupHandle::read(std::unique_ptr<v1::detail::Query> query, bool is_linearizable) {
-  inbox_->call_group(number_, 0, [query = std::move(query), is_linearizable](v1::Result<GroupService*> group) mutable {
-    group ? (*group)->query(std::move(query), is_linearizable) : query->fail(group.error());
+void GroupHandle::read(std::unique_ptr<v1::detail::Query> query, ReadKind kind) {
+  inbox_->call_group(number_, 0, [query = std::move(query), kind](v1::Result<GroupService*> group) mutable {
+    group ? (*group)->query(std::move(query), kind) : query->fail(group.error());
   });
 }
 

@@ -49,7 +49,7 @@ class GroupHandle final : public v1::detail::AnyGroup {
 
   [[nodiscard]] std::shared_ptr<v1::detail::Executor> executor() const override { return executor_; }
   v1::Pending<std::string> submit(std::string command, std::optional<v1::Once> once) override;
-  void read(std::unique_ptr<v1::detail::Query> query, bool is_linearizable) override;
+  void read(std::unique_ptr<v1::detail::Query> query, ReadKind kind) override;
   v1::Pending<std::uint64_t> open_session() override;
   v1::Pending<void> close_session(std::uint64_t session) override;
   v1::Pending<void> transfer_leadership(std::string member) override;

@@ -160,6 +160,13 @@ v1::Result<std::shared_ptr<v1::detail::AnyGroup>> Runtime::open_group(v1::GroupN
   if (const Status checked = check_group_number(number); !checked) {
     return public_error(checked.error());
   }
+  if (options_.max_version) {
+    const Status called =
+        call_state_machine("Options::max_version", [&] { type.max_version = options_.max_version(number); });
+    if (!called) {
+      return v1::Error{v1::ErrorCode::refused, called.error().text};
+    }
+  }
   const GroupHandle::Check check = std::exchange(type.check, nullptr);
   std::shared_ptr<v1::detail::Executor> executor = inbox_;
   const auto begin = [&](Member& member, Done<void> done) {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "group/state_machine/command.h"
+#include "library/state/group_number.h"
 
 namespace quorate::library {
 namespace {
@@ -38,7 +39,7 @@ ApplyQueue::ApplyQueue(const service::GroupContext& context, const GroupConfig& 
 Result<LogIndex> ApplyQueue::recover(Generation generation) {
   const Result<Manifest> manifest = read_manifest(records_, {group_, generation});
   QUORATE_TRY(manifest);
-  generation_ = generation;
+  durable_generation_ = generation_ = generation;
   manifest_ = *manifest;
   if (manifest_.is_damaged) {
     // Check the state files again, because an operator may have restored them. This blocks the loop, but happens only
@@ -138,6 +139,9 @@ void ApplyQueue::stop(const v1::Error& reason) {
     for (SaveCallback& on_saved_state : std::exchange(*save_callbacks, {})) {
       on_saved_state(nullptr);
     }
+  }
+  for (PendingSave& pending : std::exchange(pending_saves_, {})) {
+    pending.done(v1::Error{v1::ErrorCode::stopped, reason.text});
   }
   on_changed_();
   if (opened_) {
@@ -277,11 +281,33 @@ void ApplyQueue::save_soon(SaveCallback on_saved_state) {
 }
 
 void ApplyQueue::save(Done<std::uint64_t> done) {
+  ++unwritten_saves_;
   next_save_callbacks_.push_back([this, done = std::move(done)](std::shared_ptr<const SavedState> state) mutable {
-    done(state != nullptr ? v1::Result<std::uint64_t>(state->command_index)
-                          : v1::Error{v1::ErrorCode::stopped, status_.stopped->text});
+    --unwritten_saves_;
+    if (state == nullptr) {
+      done(v1::Error{v1::ErrorCode::stopped, status_.stopped->text});
+    } else if (is_sealed_) {  // the state may have uncommitted commands, and no manifest will point to it
+      done(v1::Error{v1::ErrorCode::stopped, group_text(group_) + " is being recovered"});
+    } else {
+      pending_saves_.push_back({manifest_.index, state->command_index, std::move(done)});
+      complete_durable_saves();
+    }
   });
   policy_.request_save();
+}
+
+/// A start reads the generation from the log, and the state's index from the manifest of that generation. A stopped
+/// replica updates neither.
+bool ApplyQueue::is_durable(const PendingSave& pending) const {
+  return owner_ != nullptr && durable_generation_ == generation_ && flushed_index_ >= pending.manifest_index;
+}
+
+void ApplyQueue::complete_durable_saves() {
+  while (!pending_saves_.empty() && is_durable(pending_saves_.front())) {
+    PendingSave durable = std::move(pending_saves_.front());
+    pending_saves_.pop_front();
+    durable.done(durable.command_index);
+  }
 }
 
 SavedState ApplyQueue::last_saved() const {
@@ -312,12 +338,14 @@ LogIndex ApplyQueue::collect(LogIndex durable, env::RecordBatch& batch) {
   return manifest_index_;
 }
 
-/// Removes older state files. A failure is ignored: a leftover file does no harm, and the next purge retries.
+/// The manifest is durable, so older state files can go. A failure to remove them is ignored: a leftover file does no
+/// harm, and the next purge retries.
 void ApplyQueue::on_saved(LogIndex index) {
-  if (index > purged_before_) {
-    purged_before_ = index;
+  if (index > flushed_index_) {
+    flushed_index_ = index;
     workers_.post(Worker::saving,
                   [this, name = StateName{generation_, index}] { std::ignore = files_.remove_states_before(name); });
+    complete_durable_saves();
   }
 }
 
@@ -325,7 +353,7 @@ void ApplyQueue::on_saved(LogIndex index) {
 
 void ApplyQueue::adopt_restored() {
   std::tie(generation_, manifest_) = snapshots_.take_received();
-  manifest_index_ = purged_before_ = replayed_ = enqueued_ = manifest_.index;
+  manifest_index_ = flushed_index_ = replayed_ = enqueued_ = manifest_.index;
   policy_.on_state_replaced();
   resume_ = {};
   engine_.on_state_replaced();
@@ -336,9 +364,11 @@ void ApplyQueue::adopt_restored() {
   }
 }
 
-/// Deletes the files of all other generations. Older ones are deleted through the job queue, so that the old state
-/// machine has closed its files by then.
+/// Called once the log durably names the present generation. Deletes the files of all others. Older ones are deleted
+/// through the job queue, so that the old state machine has closed its files by then.
 void ApplyQueue::drop_other_generations() {
+  durable_generation_ = generation_;
+  complete_durable_saves();
   snapshots_.remove_stale_snapshots(generation_);
   if (generation_ > group::kFirstGeneration) {
     queue_.add([this, last = generation_.previous()] {

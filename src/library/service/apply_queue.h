@@ -9,10 +9,12 @@
 //   1. Entries enter the queue only while the state machine runs and the queue is not full. The others stay in the log.
 //   2. A save enters the queue only when the log is durable up to the last enqueued entry. Until then no further entry
 //      is enqueued.
+//   3. save() succeeds only when the next start would find the saved state, or a later one.
 // Owned by the group's service, on the loop.
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -45,6 +47,8 @@ class ApplyQueue final : public group::FileStateMachine, private RunnerEvents, p
   void after_queued_jobs(Job job);
   [[nodiscard]] Snapshots& snapshots() { return snapshots_; }
   [[nodiscard]] std::size_t backups() const { return snapshots_.backups(); }
+  /// The calls of save() that have no result yet.
+  [[nodiscard]] std::size_t saves() const { return unwritten_saves_ + pending_saves_.size(); }
   [[nodiscard]] bool is_running() const { return status_.is_open && !status_.stopped; }
   /// True if the state machine has applied no command, and the group's version is below `version`.
   [[nodiscard]] bool is_unused_and_below(std::uint32_t version) const {
@@ -93,6 +97,13 @@ class ApplyQueue final : public group::FileStateMachine, private RunnerEvents, p
   void persist_restore(LogIndex index, Callback<Status> done) override { snapshots_.settle_receiving(index, done); }
 
  private:
+  /// A call of save() whose state file is durable, but perhaps not the manifest that points to it.
+  struct PendingSave {
+    LogIndex manifest_index;
+    std::uint64_t command_index = 0;
+    Done<std::uint64_t> done;
+  };
+
   // RunnerEvents
   void on_loaded(std::uint64_t size_bytes) override;
   void on_state_durable(std::shared_ptr<const SavedState> state) override;
@@ -108,6 +119,8 @@ class ApplyQueue final : public group::FileStateMachine, private RunnerEvents, p
   /// Schedules advance() for the end of the loop iteration, if apply() is blocked on an entry or a save is due.
   void schedule(std::uint64_t = 0);
   void advance(std::uint64_t);
+  [[nodiscard]] bool is_durable(const PendingSave& pending) const;
+  void complete_durable_saves();
   void on_manifest_flushed(std::uint64_t, Status);
   void on_slice_ended(std::uint64_t, Status read);
   void stop(const v1::Error& reason);
@@ -134,17 +147,20 @@ class ApplyQueue final : public group::FileStateMachine, private RunnerEvents, p
   v1::Error damage_;  ///< the error to report once the manifest durably records the damage
 
   Generation generation_;
-  Manifest manifest_;        ///< the manifest of the last saved state
-  LogIndex manifest_index_;  ///< the index in the stored manifest
-  LogIndex purged_before_;   ///< the state files before this index were removed
-  LogIndex enqueued_;        ///< the last entry that was enqueued
-  Callback<> resume_;        ///< set while apply() is blocked on an entry; resumes the replica
+  Generation durable_generation_;  ///< the one that a restart would use
+  Manifest manifest_;              ///< the manifest of the last saved state
+  LogIndex manifest_index_;        ///< the index in the stored manifest
+  LogIndex flushed_index_;         ///< the index in the durable manifest; the state files before it were removed
+  LogIndex enqueued_;              ///< the last entry that was enqueued
+  Callback<> resume_;              ///< set while apply() is blocked on an entry; resumes the replica
   bool is_scheduled_ = false;
 
   std::size_t queued_bytes_ = 0;                      ///< an upper bound for the bytes in the queue
   std::size_t unreported_bytes_ = 0;                  ///< bytes queued since the last job that reports progress
   std::vector<SaveCallback> next_save_callbacks_;     ///< called when the next state machine save completes
   std::vector<SaveCallback> current_save_callbacks_;  ///< waiting for the save in progress
+  std::size_t unwritten_saves_ = 0;                   ///< the calls of save() among these callbacks
+  std::deque<PendingSave> pending_saves_;
   std::uint64_t copies_ = 0;
   bool needs_copy_ = false;             ///< one of `next_save_callbacks_` reads the files of an on-disk state machine
   std::uint64_t bytes_since_stop_ = 0;  ///< the entries that have arrived since the state machine stopped

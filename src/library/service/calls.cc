@@ -54,12 +54,19 @@ void Calls::submit(const Operation& operation, Done<std::string> done) {
   }
 }
 
-void Calls::query(std::unique_ptr<v1::detail::Query> query, bool is_linearizable) {
+void Calls::query(std::unique_ptr<v1::detail::Query> query, ReadKind kind) {
   if (has_room(kCallBytes)) {
-    open_batch(is_linearizable ? Kind::linearizable : Kind::local, kCallBytes).queries->add(std::move(query));
+    open_batch(needs_read_index(kind) ? Kind::linearizable : Kind::local, kCallBytes).queries->add(std::move(query));
   } else {
     query->fail(no_room());
   }
+}
+
+/// A restarted member begins at its last snapshot, which may be older than what it has served before. So a local read
+/// is linearizable until the member has caught up (service/engine/catch_up_after_restart.h).
+bool Calls::needs_read_index(ReadKind kind) const {
+  const bool may_go_back = context_.catch_up_state() != service::Outcome::ok;
+  return kind == ReadKind::linearizable || (kind == ReadKind::local && may_go_back);
 }
 
 bool Calls::lacks_space(const Operation& operation) const {

@@ -38,7 +38,7 @@ class Calls {
         std::function<void(std::shared_ptr<Queries>)> run_queries);
 
   void submit(const Operation& operation, Done<std::string> done);
-  void query(std::unique_ptr<v1::detail::Query> query, bool is_linearizable);
+  void query(std::unique_ptr<v1::detail::Query> query, ReadKind kind);
   /// Delays new commands while `is_so` returns true, for at most two election timeouts.
   void hold_commands_while(std::function<bool()> is_so) { must_hold_ = std::move(is_so); }
   /// Called when the committed entry with this origin is queued for applying. Returns the calls that wait for the
@@ -89,6 +89,7 @@ class Calls {
     Ticket batch = 0;
   };
 
+  [[nodiscard]] bool needs_read_index(ReadKind kind) const;
   [[nodiscard]] bool lacks_space(const Operation& operation) const;
   [[nodiscard]] bool has_room(std::size_t bytes);
   [[nodiscard]] v1::Error no_room() const;

@@ -47,7 +47,7 @@ class GroupServiceImpl final : public GroupService, private service::ServiceStat
         calls_(config_, context_, engine_,
                [this](std::shared_ptr<Queries> queries) { apply_queue_.run_queries(std::move(queries)); }),
         apply_queue_(context, config_, environment_, calls_, engine_, [this] { on_group_changed(); }),
-        leader_tasks_(config_, context_, engine_, apply_queue_),
+        leader_tasks_(config_, context_, engine_, apply_queue_, environment_.versions),
         announcer_(context_, engine_, apply_queue_, [this] { on_group_changed(); }) {}
 
   // service::ReplicatedService
@@ -59,7 +59,7 @@ class GroupServiceImpl final : public GroupService, private service::ServiceStat
   }
   void abandon(Ticket ticket) override { engine_.abandon(ticket); }
   [[nodiscard]] std::size_t pending() const override {
-    return (calls_.is_empty() ? 0 : 1) + leader_tasks_.transfers() + apply_queue_.backups();
+    return (calls_.is_empty() ? 0 : 1) + leader_tasks_.transfers() + apply_queue_.backups() + apply_queue_.saves();
   }
   void shut_down() override { stop_serving({v1::ErrorCode::stopped, "the node has stopped"}); }
 
@@ -67,13 +67,17 @@ class GroupServiceImpl final : public GroupService, private service::ServiceStat
   void open_state_machine(v1::detail::StateMachineType type, Done<void> done) override;
   void submit(std::string_view command, std::optional<v1::Once> once, std::uint64_t after,
               Done<std::string> done) override;
-  void query(std::unique_ptr<v1::detail::Query> query, bool is_linearizable) override;
+  void query(std::unique_ptr<v1::detail::Query> query, ReadKind kind) override;
   void open_session(Done<std::uint64_t> done) override;
   void close_session(std::uint64_t session, Done<void> done) override;
   void transfer_leadership(NodeId to, Done<void> done) override;
   void backup(v1::Path file, Done<std::uint64_t> done) override;
   void save(Done<std::uint64_t> done) override {
     apply_queue_.is_running() ? apply_queue_.save(std::move(done)) : done(stopped_error());
+  }
+  void on_member_version(NodeId member, std::uint32_t version) override { leader_tasks_.on_version(member, version); }
+  [[nodiscard]] std::vector<NodeId> members_blocking_version() const override {
+    return leader_tasks_.members_blocking_version();
   }
   void reconfigure(consensus::Membership target) override { engine_.reconfigure(std::move(target)); }
   void confirm(Instant deadline, service::ResponseCallback to) override {
@@ -160,10 +164,11 @@ void GroupServiceImpl::open_state_machine(v1::detail::StateMachineType type, Don
     done(v1::Error{v1::ErrorCode::refused, group_text(context_.group) + " is already open"});
   } else {
     check_ = type.check;
-    leader_tasks_.set_version(type.version);
+    leader_tasks_.set_version(type.allowed_version());
     // In a new group, hold commands back until the group's state machine version has been raised, so that even the
     // first command sees the version that all members support.
-    calls_.hold_commands_while([this, version = type.version] { return apply_queue_.is_unused_and_below(version); });
+    calls_.hold_commands_while(
+        [this, version = type.allowed_version()] { return apply_queue_.is_unused_and_below(version); });
     apply_queue_.open_state_machine(std::move(type), std::move(done));
   }
 }
@@ -204,9 +209,9 @@ void GroupServiceImpl::submit(std::string_view command, std::optional<v1::Once> 
   }
 }
 
-void GroupServiceImpl::query(std::unique_ptr<v1::detail::Query> query, bool is_linearizable) {
+void GroupServiceImpl::query(std::unique_ptr<v1::detail::Query> query, ReadKind kind) {
   if (apply_queue_.is_running()) {
-    calls_.query(std::move(query), is_linearizable);
+    calls_.query(std::move(query), kind);
   } else {
     query->fail(stopped_error());
   }
@@ -249,7 +254,7 @@ void GroupServiceImpl::backup(v1::Path file, Done<std::uint64_t> done) {
           : apply_queue_.snapshots().finish_backup(number, confirmed.error());
     });
   };
-  calls_.query(std::make_unique<Barrier>(std::move(begin)), /*is_linearizable=*/true);
+  calls_.query(std::make_unique<Barrier>(std::move(begin)), ReadKind::linearizable);
 }
 
 void GroupServiceImpl::seed(GroupId successor, Done<std::uint64_t> done) {

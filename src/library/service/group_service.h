@@ -19,6 +19,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/result.h"
 #include "env/entropy.h"
@@ -30,14 +31,27 @@
 
 namespace quorate::library {
 
+using v1::detail::ReadKind;
+
 template <class T>
 using Done = std::move_only_function<void(v1::Result<T>)>;
+
+/// Reaches the members of the cluster that do not host a group, so that its leader can ask them for their versions.
+class VersionSurvey {
+ public:
+  virtual ~VersionSurvey() = default;
+  /// All members of the cluster; empty while this member's list may be outdated.
+  [[nodiscard]] virtual std::vector<NodeId> cluster_members() const = 0;
+  /// If `member` responds, GroupService::on_member_version() is called later.
+  virtual void ask_for_version(GroupId group, NodeId member) = 0;
+};
 
 /// The dependencies of a GroupService. The referenced objects must outlive the service.
 struct GroupEnvironment {
   env::FileSystem& files;  ///< its blocking calls may be made on any worker thread, but never on the loop
   env::Entropy& entropy;
   Workers& workers;
+  VersionSurvey& versions;
   /// Called on the loop when the leader, the members or StateMachineStatus::stopped may have changed. May be empty.
   std::function<void()> on_changed{};
   /// While it returns false, the replica is fenced: it neither votes, nor acknowledges, nor proposes commands.
@@ -69,13 +83,19 @@ class GroupService : public service::ReplicatedService {
   /// `after` is the result of SessionOrder::begin().
   virtual void submit(std::string_view command, std::optional<v1::Once> once, std::uint64_t after,
                       Done<std::string> done) = 0;
-  virtual void query(std::unique_ptr<v1::detail::Query> query, bool is_linearizable) = 0;
+  virtual void query(std::unique_ptr<v1::detail::Query> query, ReadKind kind) = 0;
   virtual void open_session(Done<std::uint64_t> done) = 0;
   virtual void close_session(std::uint64_t session, Done<void> done) = 0;
   virtual void transfer_leadership(NodeId to, Done<void> done) = 0;
   /// Writes a backup to `file`, a path in the real file system. See restore_group() in library/state/backup.h.
   virtual void backup(v1::Path file, Done<std::uint64_t> done) = 0;
   virtual void save(Done<std::uint64_t> done) = 0;
+
+  // ---- upgrades, on the leader
+  /// `version` is the highest that `member` allows for this group; 0 if it has not opened the group.
+  virtual void on_member_version(NodeId member, std::uint32_t version) = 0;
+  /// The members that keep the group from the version that this member allows, as of the last poll.
+  [[nodiscard]] virtual std::vector<NodeId> members_blocking_version() const = 0;
 
   // ---- moves, on the leader
   virtual void reconfigure(consensus::Membership target) = 0;

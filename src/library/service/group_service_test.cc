@@ -55,8 +55,29 @@ struct TextOnDisk {
   std::string text;
 };
 
+class ReadText final : public v1::detail::Query {
+ public:
+  explicit ReadText(Done<std::string> done) : done_(std::move(done)) {}
+  void run(const void* state_machine) override { done_(static_cast<const Text*>(state_machine)->text); }
+  void fail(v1::Error error) override { done_(std::move(error)); }
+
+ private:
+  Done<std::string> done_;
+};
+
 class UsersGroup : public TestMembers {
  protected:
+  Awaited<std::string> begin_read(std::uint64_t number, ReadKind kind) {
+    Awaited<std::string> call;
+    group(number).query(std::make_unique<ReadText>(call.done()), kind);
+    return call;
+  }
+  Awaited<std::uint64_t> begin_save(std::uint64_t number) {
+    Awaited<std::uint64_t> call;
+    group(number).save(call.done());
+    return call;
+  }
+
   /// Enough commands for several saves, and time to discard the log. Returns the text.
   std::string fill(std::uint64_t number) {
     std::string text;
@@ -296,6 +317,65 @@ TEST_F(UsersGroup, TheVersionRisesWhenAllMembersHaveIt) {
   start(3, state_machine_type<Text>());
   run_until([this] { return status(3).stopped.has_value(); });
   EXPECT_TRUE(status(3).stopped->text.contains("needs version 2")) << status(3).stopped->text;
+}
+
+TEST_F(UsersGroup, TheVersionWaitsForAMemberThatDoesNotHostTheGroup) {
+  start_all(state_machine_type<Text>());
+  Awaited<void> placed;
+  process(1).member->groups().admin().place(1, {{"1"}}, placed.done());
+  ASSERT_TRUE(await(placed));
+  start(1, state_machine_type<NewerText>());
+  start(2, state_machine_type<NewerText>());
+  run(6500);
+  EXPECT_EQ(submit(1, "version").value(), "1");
+  EXPECT_TRUE(std::ranges::any_of(process(1).log, [](const std::string& line) {
+    return line.starts_with("a group keeps its old version") && line.ends_with("group=1 members=3");
+  }));
+  start(1, state_machine_type<Text>());
+  EXPECT_EQ(submit(1, "version").value(), "1");
+  start_all(state_machine_type<NewerText>());
+  run_until([this] { return status(1).version == 2; });
+}
+
+TEST_F(UsersGroup, OneMemberCanHoldTheVersionButNotLowerIt) {
+  v1::detail::StateMachineType held = state_machine_type<NewerText>();
+  held.max_version = 1;
+  start(1, held);
+  start(2, state_machine_type<NewerText>());
+  start(3, state_machine_type<NewerText>());
+  run(1500);
+  EXPECT_EQ(submit(2, "version").value(), "1");
+  start(1, state_machine_type<NewerText>());
+  run_until([this] { return status(1).version == 2; });
+  start_all(held);
+  EXPECT_EQ(submit(1, "version").value(), "2");
+}
+
+TEST_F(UsersGroup, AfterARestartALocalReadWaitsForAMajorityOnce) {
+  start_all(state_machine_type<Text>());
+  EXPECT_TRUE(submit(1, "a"));
+  run(500);
+  network.cut = {1};
+  start(1, state_machine_type<Text>());
+  EXPECT_EQ(await(begin_read(1, ReadKind::stale)).value(), "");
+  const v1::Result<std::string> alone = await(begin_read(1, ReadKind::local));
+  ASSERT_FALSE(alone);
+  EXPECT_EQ(alone.error().code, v1::ErrorCode::not_done);
+  const Awaited<std::string> waiting = begin_read(1, ReadKind::local);
+  network.cut = {};
+  EXPECT_EQ(await(waiting).value(), "a");
+  network.cut = {1};
+  EXPECT_EQ(await(begin_read(1, ReadKind::local)).value(), "a");
+}
+
+TEST_F(UsersGroup, ACrashRightAfterASaveKeepsItsSnapshot) {
+  start_all(state_machine_type<Text>());
+  EXPECT_TRUE(submit(1, "a"));
+  EXPECT_EQ(await(begin_save(1)).value(), 1U);
+  network.cut = {1};
+  start(1, state_machine_type<Text>());
+  EXPECT_EQ(await(begin_read(1, ReadKind::stale)).value(), "a");
+  EXPECT_EQ(await(begin_save(1)).value(), 1U) << "a save without new entries needs no majority";
 }
 
 TEST_F(UsersGroup, TheFirstCommandOfANewGroupSeesTheVersionOfAllMembers) {

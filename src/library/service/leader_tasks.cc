@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <chrono>
+#include <iterator>
+#include <ranges>
 #include <string>
 #include <utility>
 
@@ -16,11 +18,12 @@ constexpr int kSweepsPerElectionTimeout = 10;
 }  // namespace
 
 LeaderTasks::LeaderTasks(const GroupConfig& config, service::EngineContext& context, service::RequestEngine& engine,
-                         const ApplyQueue& apply_queue)
+                         const ApplyQueue& apply_queue, VersionSurvey& survey)
     : config_(config),
       context_(context),
       engine_(engine),
       apply_queue_(apply_queue),
+      survey_(survey),
       transfers_({.clock = context.clock,
                   .loop = context.loop,
                   .timeout = config.timeout,
@@ -48,16 +51,26 @@ void LeaderTasks::poll_members(std::uint64_t) {
   const Instant now = context_.clock.now();
   if (must_poll() && now >= next_poll_) {
     next_poll_ = now + context_.config.election_timeout / 2;
-    versions_.clear();
-    has_acted_ = false;
-    for (const NodeId member : context_.replica->status().membership.all_nodes()) {
-      send_query(member, NodeId());
-    }
-    raise_version();
+    begin_poll();
   }
   if (must_poll()) {
     poll_timer_.arm_no_later_than(next_poll_);
   }
+}
+
+void LeaderTasks::begin_poll() {
+  previous_versions_ = versions_of_others();
+  versions_.clear();
+  has_acted_ = false;
+  const consensus::Membership hosts = context_.replica->status().membership;
+  for (const NodeId member : std::views::keys(previous_versions_)) {
+    if (hosts.contains(member)) {
+      send_query(member, NodeId());
+    } else if (apply_queue_.is_running()) {
+      survey_.ask_for_version(context_.group, member);
+    }
+  }
+  raise_version();
 }
 
 void LeaderTasks::advance(std::uint64_t, Transfers::Call& transfer, service::CallStatus status) {
@@ -117,12 +130,17 @@ void LeaderTasks::respond(service::Request& query) {
   context_.finish(query, service::Response{.body = version.take_buffer()});
 }
 
-void LeaderTasks::on_response(std::uint64_t number, const service::Response& response) {
-  if (response.outcome != service::Outcome::ok || is_stopped_ || has_acted_ || !must_poll()) {
+void LeaderTasks::on_response(std::uint64_t member, const service::Response& response) {
+  if (response.outcome == service::Outcome::ok) {
+    on_version(NodeId(member), codec::Reader(response.body.view()).u32());
+  }
+}
+
+void LeaderTasks::on_version(NodeId member, std::uint32_t version) {
+  if (is_stopped_ || has_acted_ || !must_poll()) {
     return;
   }
-  const NodeId member(number);
-  const std::uint32_t version = versions_[member] = codec::Reader(response.body.view()).u32();
+  versions_[member] = version;
   if (apply_queue_.is_running()) {
     raise_version();
   } else if (version != 0 && context_.replica->status().membership.is_voter(member)) {
@@ -132,12 +150,39 @@ void LeaderTasks::on_response(std::uint64_t number, const service::Response& res
   }
 }
 
-void LeaderTasks::raise_version() {
-  std::uint32_t lowest = apply_queue_.is_running() ? version_ : 0;
-  for (const NodeId member : context_.replica->status().membership.all_nodes()) {
-    if (member != context_.self) {
-      lowest = std::min(lowest, versions_.contains(member) ? versions_.at(member) : 0);
+// ---- the group's version --------------------------------------------------------------------------------------
+
+std::map<NodeId, std::uint32_t> LeaderTasks::versions_of_others() const {
+  std::vector<NodeId> members = context_.replica->status().membership.all_nodes();
+  std::ranges::copy(survey_.cluster_members(), std::back_inserter(members));
+  std::erase(members, context_.self);
+  std::map<NodeId, std::uint32_t> versions;
+  for (const NodeId member : members) {
+    versions[member] = versions_.contains(member) ? versions_.at(member) : 0;
+  }
+  return versions;
+}
+
+std::vector<NodeId> LeaderTasks::members_blocking_version() const {
+  std::vector<NodeId> members;
+  if (must_poll() && apply_queue_.is_running()) {
+    for (const auto& [member, version] : previous_versions_) {
+      if (version < version_) {
+        members.push_back(member);
+      }
     }
+  }
+  return members;
+}
+
+void LeaderTasks::raise_version() {
+  const bool knows_all_members = !survey_.cluster_members().empty();
+  if (!apply_queue_.is_running() || !knows_all_members) {
+    return;
+  }
+  std::uint32_t lowest = version_;
+  for (const auto& [member, version] : versions_of_others()) {
+    lowest = std::min(lowest, version);
   }
   if (lowest > apply_queue_.status().version) {
     has_acted_ = true;

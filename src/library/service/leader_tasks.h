@@ -4,13 +4,15 @@
 //   - A member asks the leader to transfer its leadership.
 //   - A leader without a running state machine transfers its leadership, but only to a member that has one. Otherwise
 //     the leadership would keep moving if all state machines had stopped.
-//   - A leader whose state machine has a higher version than the group polls all members for their versions. When all
-//     are higher than the group's, it proposes the lowest of them as the group's new version.
+//   - A leader that allows a higher version than the group's polls all members of the cluster for the versions that
+//     they allow. When all are higher than the group's, it proposes the lowest of them. Members that do not host the
+//     group count too: the group may move to them, and an upgrade of only its hosts must be reversible.
 //
 // Timers run only while one of these tasks is in progress. Owned by the group's service, on the loop.
 
 #include <cstdint>
 #include <map>
+#include <vector>
 
 #include "env/timer.h"
 #include "library/service/apply_queue.h"
@@ -22,14 +24,17 @@ namespace quorate::library {
 class LeaderTasks {
  public:
   LeaderTasks(const GroupConfig& config, service::EngineContext& context, service::RequestEngine& engine,
-              const ApplyQueue& apply_queue);
+              const ApplyQueue& apply_queue, VersionSurvey& survey);
 
-  /// Sets the version of this program's state machine.
+  /// Sets the highest version of the state machine that this member allows.
   void set_version(std::uint32_t version) { version_ = version; }
+  /// See GroupService::on_member_version() and GroupService::members_blocking_version().
+  void on_version(NodeId member, std::uint32_t version);
+  [[nodiscard]] std::vector<NodeId> members_blocking_version() const;
   void transfer(NodeId to, Done<void> done);
   /// Call when the leader, the members or the state machine's status may have changed.
   void on_changed();
-  /// Responds to another member with the state machine's version (0 if it is not running). If the query names a
+  /// Responds to another member with the allowed version (0 if no state machine is running). If the query names a
   /// successor and this member leads, also transfers leadership to it.
   void respond(service::Request& query);
   [[nodiscard]] std::size_t transfers() const { return transfers_.size(); }
@@ -45,19 +50,24 @@ class LeaderTasks {
 
   [[nodiscard]] bool must_poll() const;
   void poll_members(std::uint64_t);
+  void begin_poll();
   void advance(std::uint64_t, Transfers::Call& transfer, service::CallStatus status);
   void send_query(NodeId member, NodeId successor);
   void on_response(std::uint64_t member, const service::Response& response);
+  /// The versions that the other members of the group and the cluster allow; 0 for those without a response.
+  [[nodiscard]] std::map<NodeId, std::uint32_t> versions_of_others() const;
   void raise_version();
 
   const GroupConfig& config_;
   service::EngineContext& context_;
   service::RequestEngine& engine_;
   const ApplyQueue& apply_queue_;
+  VersionSurvey& survey_;
   std::uint32_t version_ = 1;
   Transfers transfers_;
-  /// The state machine version of each member that responded to the last poll; 0 if it runs no state machine.
+  /// The allowed version of each member that responded to the last poll; 0 if it runs no state machine.
   std::map<NodeId, std::uint32_t> versions_;
+  std::map<NodeId, std::uint32_t> previous_versions_;  ///< versions_of_others() at the end of the previous poll
   Instant next_poll_;
   bool has_acted_ = false;  ///< the leader has acted on the responses to this poll
   bool is_stopped_ = false;

@@ -125,8 +125,12 @@ void Clients::make_call(Server& server) {
                       /*repeats=*/choice % 3 == 0 && !session->commands.empty());
   } else if (choice < 155) {
     choice % 4 == 0 ? open_session(server) : submit_new(server);
+  } else if (choice < 179) {
+    read(server, ReadKind::linearizable);
+  } else if (choice < 192) {
+    read(server, choice < 189 ? ReadKind::local : ReadKind::stale);
   } else if (choice < 194) {
-    read(server, /*is_linearizable=*/choice < 188);
+    save(server);
   } else if (choice < 196) {
     transfer_leadership(server);
   } else if (choice < 198) {
@@ -190,10 +194,11 @@ void Clients::submit(Server& server, CommandId command, Session* session, std::u
   if (is_too_late) {
     history_.on_ruled_out(command, "its session was closed before");
   }
-  Done<std::string> done = [=, this](const v1::Result<std::string>& result) {
+  Done<std::string> done = [=, this, &server](const v1::Result<std::string>& result) {
     if (result) {
       const std::uint64_t ordinal = history_.on_completed(command, *result);
       seen_ = std::max(seen_, ordinal);
+      note_seen_at(server, ordinal);
       if (session != nullptr) {
         check_order(*session, number, ordinal);
       }
@@ -231,11 +236,16 @@ void Clients::check_order(Session& session, std::uint64_t number, std::uint64_t 
   }
 }
 
+/// Half of a long timeout is more than the run itself and the jumps of single clocks can add.
+bool Clients::may_have_timed_out_sessions() const {
+  const Plan& plan = supervisor_.plan();
+  return plan.has_short_sessions || cluster_.queue().wall_clock_lead() > plan.session_timeout / 2;
+}
+
 void Clients::on_error(CommandId command, Session* session, std::uint64_t number, const v1::Error& error) {
   using v1::ErrorCode;
   const bool is_forgotten = session != nullptr && number + Sessions::kWindow <= session->commands.size();
-  const bool may_expire =
-      session != nullptr && (is_forgotten || session->is_closing || supervisor_.plan().has_short_sessions);
+  const bool may_expire = session != nullptr && (is_forgotten || session->is_closing || may_have_timed_out_sessions());
   if (error.code == ErrorCode::refused || error.code == ErrorCode::io) {
     cluster_.fail("LB-6: a correct command fails with " + text_of(error));
   } else if (error.code == ErrorCode::session_expired && !may_expire) {
@@ -280,7 +290,7 @@ void Clients::close_session(Server& server, Session& session) {
       [&session](const v1::Result<void>& closed) { session.is_closed = session.is_closed || closed; });
 }
 
-// ---- reads, transfers and backups -----------------------------------------------------------------------
+// ---- reads, saves, transfers and backups ----------------------------------------------------------------
 
 class Clients::Read final : public v1::detail::Query {
  public:
@@ -301,23 +311,58 @@ class Clients::Read final : public v1::detail::Query {
   const bool compares_;
 };
 
-void Clients::read(Server& server, bool is_linearizable, bool compares) {
+void Clients::read(Server& server, ReadKind kind, bool compares) {
+  static constexpr std::array kNames = {"read", "local read", "stale read"};
   call<std::uint64_t>(
-      server, is_linearizable ? "read" : "local read",
+      server, kNames[static_cast<std::size_t>(kind)],
       [=](GroupService& service, Done<std::uint64_t> end) {
-        service.query(std::make_unique<Read>(std::move(end), compares), is_linearizable);
+        service.query(std::make_unique<Read>(std::move(end), compares), kind);
       },
-      [this, is_linearizable, min = seen_, who = server.name()](const v1::Result<std::uint64_t>& ordinal) {
-        if (!ordinal && ordinal.error().code != v1::ErrorCode::not_done &&
-            ordinal.error().code != v1::ErrorCode::stopped) {
-          cluster_.fail("LB-6: a read fails with " + text_of(ordinal.error()));
-        } else if (ordinal && is_linearizable) {
+      [this, kind, &server, min = seen_, local_min = seen_at_[server.id()]](const v1::Result<std::uint64_t>& ordinal) {
+        if (!ordinal) {
+          if (ordinal.error().code != v1::ErrorCode::not_done && ordinal.error().code != v1::ErrorCode::stopped) {
+            cluster_.fail("LB-6: a read fails with " + text_of(ordinal.error()));
+          }
+          return;
+        }
+        note_seen_at(server, *ordinal);
+        if (kind == ReadKind::linearizable) {
           seen_ = std::max(seen_, *ordinal);
           if (*ordinal < min) {
-            history_.fail("LB-7", min, "a client knew of it, and a later read at " + who + " does not see it");
+            history_.fail("LB-7", min,
+                          "a client knew of it, and a later read at " + server.name() + " does not see it");
           }
+        } else if (kind == ReadKind::local && *ordinal < local_min) {
+          history_.fail("LB-11", local_min, server.name() + " has served it, and a later local read does not see it");
         }
       });
+}
+
+void Clients::note_seen_at(const Server& server, std::uint64_t ordinal) {
+  std::uint64_t& seen = seen_at_[server.id()];
+  seen = std::max(seen, ordinal);
+}
+
+void Clients::save(Server& server) {
+  call<std::uint64_t>(
+      server, "save", [](GroupService& service, Done<std::uint64_t> end) { service.save(std::move(end)); },
+      [this, &server](const v1::Result<std::uint64_t>& index) {
+        if (!index) {
+          return;
+        }
+        history_.count("sim.saved");
+        server.on_saved(group_, *index);
+        if (random_.chance(1, 4)) {
+          cluster_.queue().schedule(cluster_.now(), server.process(),
+                                    Callback<>::to<&Clients::kill_after_save>(this, server.number()));
+        }
+      });
+}
+
+void Clients::kill_after_save(std::uint64_t host) {
+  if (supervisor_.has_faults()) {
+    supervisor_.take_down(cluster_.server<Server>(host), /*loses_power=*/false);
+  }
 }
 
 void Clients::transfer_leadership(Server& server) {

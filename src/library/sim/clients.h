@@ -1,11 +1,12 @@
 #pragma once
-// The clients of a group. They send commands with and without sessions, retries, reads, transfers and backups to any
-// server.
+// The clients of a group. They send commands with and without sessions, retries, reads, transfers, saves and backups to
+// any server.
 //
 //   LB-6 each call gets exactly one result, unless its process ends; and its error code is valid for that call
 //   LB-7 a linearizable read, and a backup, see every command that was completed or read before they began
 //   LB-8 a session expires only for a valid reason, and applies nothing after it was closed
 //   LB-9 the commands that one process submits through one session are applied in that order, also after errors
+//   LB-11 a local read sees every command that an earlier call on that server saw, also after a restart
 // A command takes effect between its call and its reply (LB-3). So these rules make all calls linearizable.
 // Owned by the run.
 
@@ -36,7 +37,7 @@ class Clients {
   /// submit_new(), read() and take_backup() each make one call on `server`, which must have opened the group.
   void submit_new(Server& server);
   /// If `compares` is true, the read also checks the state machine's state against the history.
-  void read(Server& server, bool is_linearizable, bool compares = false);
+  void read(Server& server, ReadKind kind, bool compares = false);
   void take_backup(Server& server);
 
   [[nodiscard]] bool is_idle() const { return calls_.empty(); }
@@ -72,12 +73,16 @@ class Clients {
   [[nodiscard]] std::optional<CommandId> new_command();
   void submit(Server& server, CommandId command, Session* session, std::uint64_t number);
   void on_error(CommandId command, Session* session, std::uint64_t number, const v1::Error& error);
+  [[nodiscard]] bool may_have_timed_out_sessions() const;
   void check_order(Session& session, std::uint64_t number, std::uint64_t ordinal);
   void submit_in_session(Server& server, Session& session, bool repeats);
   void submit_wrong(Server& server);
   void open_session(Server& server);
   void close_session(Server& server, Session& session);
   void transfer_leadership(Server& server);
+  void save(Server& server);
+  void kill_after_save(std::uint64_t host);
+  void note_seen_at(const Server& server, std::uint64_t ordinal);
 
   /// Makes a call. `invoke` starts it, given the group's service and a completion callback; `done` receives the result.
   template <class T, class Invoke>
@@ -98,6 +103,7 @@ class Clients {
   std::vector<bool> has_result_;               ///< indexed by call number
   std::map<std::uint64_t, Session> sessions_;  ///< keyed by the order in which they were opened
   std::uint64_t seen_ = 0;                     ///< the highest command ordinal that any client has observed
+  std::map<NodeId, std::uint64_t> seen_at_;    ///< the same for the calls on each server
   std::optional<Backup> last_backup_;
   bool has_last_call_succeeded_ = false;
 };

@@ -40,14 +40,24 @@ std::string explained(const Outcome& outcome) {
          "\nUsual causes: " + std::string(outcome.broken->usual_causes) + "\n";
 }
 
+/// Such as " (3.5 h later)"; empty for a short pause.
+std::string pause_between(const v1::Step& first, const v1::Step& second) {
+  const auto pause = second.time - first.time;
+  return pause < std::chrono::seconds(1) ? "" : " (" + sim::rounded_time(pause) + " later)";
+}
+
 std::string listed(const std::vector<AppliedCommand>& commands) {
   std::string text = commands.empty() ? "" : "These commands are enough to cause it, starting from an empty state:\n";
   const std::size_t omitted = commands.size() - std::min(commands.size(), kMaxListedCommands);
   if (omitted > 0) {
     text += "  (" + std::to_string(omitted) + " earlier commands)\n";
   }
-  for (const AppliedCommand& command : std::span(commands).subspan(omitted)) {
-    text += "  index " + std::to_string(command.step.index) + ": " + shown(command.bytes) + "\n";
+  for (std::size_t i = omitted; i < commands.size(); ++i) {
+    text += "  index " + std::to_string(commands[i].step.index) + ": " + shown(commands[i].bytes);
+    if (i > 0) {
+      text += pause_between(commands[i - 1].step, commands[i].step);
+    }
+    text += "\n";
   }
   return text;
 }

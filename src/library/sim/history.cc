@@ -167,6 +167,14 @@ void History::on_read(const std::string& who, std::size_t kind, std::uint64_t or
   }
 }
 
+void History::on_digest(const std::string& who, std::size_t kind, std::uint64_t ordinal, std::uint64_t digest) {
+  const std::string text = std::to_string(digest);
+  const State& first = digests_.try_emplace({ordinal, kind}, State{text, who}).first->second;
+  if (first.bytes != text) {
+    fail(kSameDigests, ordinal, contrast(first.who, first.bytes, " has the digest ", who, text));
+  }
+}
+
 std::optional<std::uint64_t> History::position_of_commit(std::uint64_t index) const {
   const auto found = commits_.find(index);
   return found == commits_.end() ? std::nullopt : std::optional(found->second);
@@ -180,8 +188,9 @@ void History::go_back_to(std::uint64_t index) {
     command.attempts = command.ordinal == 0 ? 0 : command.attempts;
     command.last_error = "its cluster was lost";
   }
-  states_.erase(states_.lower_bound({size() + 1, 0}), states_.end());
-  reads_.erase(reads_.lower_bound({size() + 1, 0}), reads_.end());
+  for (States* states : {&states_, &reads_, &digests_}) {
+    states->erase(states->lower_bound({size() + 1, 0}), states->end());
+  }
   std::erase_if(commits_, [this](const auto& commit) { return commit.second > size(); });
 }
 

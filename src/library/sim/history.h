@@ -75,6 +75,8 @@ class History {
   void on_state(const std::string& who, std::size_t kind, std::uint64_t ordinal, std::string state);
   /// Like on_state(), for the result of the user's read.
   void on_read(const std::string& who, std::size_t kind, std::uint64_t ordinal, const std::string& result);
+  /// Like on_state(), for the result of the user's replica_digest().
+  void on_digest(const std::string& who, std::size_t kind, std::uint64_t ordinal, std::uint64_t digest);
   /// Records that an on-disk state machine committed `index` after applying `ordinal` commands.
   void on_committed(std::uint64_t index, std::uint64_t ordinal) { commits_[index] = ordinal; }
   [[nodiscard]] std::optional<std::uint64_t> position_of_commit(std::uint64_t index) const;
@@ -129,6 +131,7 @@ class History {
   std::vector<Entry> entries_;      ///< by ordinal, from 1
   States states_;
   States reads_;
+  States digests_;
   std::map<std::uint64_t, std::uint64_t> commits_{{0, 0}};
   std::size_t last_state_bytes_ = 0;
   std::size_t commands_without_state_ = 0;

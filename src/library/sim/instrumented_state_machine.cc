@@ -100,15 +100,20 @@ std::optional<std::string> InstrumentedStateMachine::state() const {
 }
 
 /// The ordinal makes the digest depend on the log index, even if the user's state machine has no digest.
-std::uint64_t InstrumentedStateMachine::replica_digest() {
+std::uint64_t InstrumentedStateMachine::replica_digest() { return users_digest() + ordinal_; }
+
+std::uint64_t InstrumentedStateMachine::users_digest() const {
   std::uint64_t digest = 0;
   checker_.call(*host_, "replica_digest()", ordinal_, [&] { digest = state_machine_->replica_digest(); });
-  return digest + ordinal_;
+  return digest;
 }
 
 void InstrumentedStateMachine::compare_state() const {
   if (std::optional<std::string> now = state()) {
     checker_.history().on_state(who_, kind(), ordinal_, std::move(*now));
+  }
+  if (checker_.kinds()[kind()].type.has_replica_digest) {
+    checker_.history().on_digest(who_, kind(), ordinal_, users_digest());
   }
 }
 

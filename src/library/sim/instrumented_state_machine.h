@@ -67,6 +67,7 @@ class InstrumentedStateMachine final : public v1::detail::AnyStateMachine {
 
  private:
   void maybe_throw() const;
+  [[nodiscard]] std::uint64_t users_digest() const;
   /// The digest, or else the saved bytes. Nullopt for an on-disk state machine without digest().
   [[nodiscard]] std::optional<std::string> state() const;
 

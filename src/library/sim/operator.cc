@@ -158,8 +158,6 @@ v1::Placement Operator::draw_placement(const Server* left_out) {
 }
 
 void Operator::place(v1::GroupNumber group, const v1::Placement& placement, bool must_succeed) {
-  while (upgrade_one()) {  // a member with an older state machine would stop the group
-  }
   placed_.insert(group);
   for (Server* server : cluster_.servers<Server>()) {
     server->may_have_tombstones = true;
@@ -296,11 +294,32 @@ bool Operator::upgrade_one() {
   }
   Server& server = *old[random_.between(0, old.size() - 1)];
   cluster_.log_event("the operator upgrades " + server.name());
-  server.kind = newest;
+  restart_with(server, newest);
+  return true;
+}
+
+void Operator::roll_back_one() {
+  if (Server* const server = cluster_.any<Server>(random_, [](const Server& one) { return one.kind > 0; })) {
+    cluster_.log_event("the operator rolls " + server->name() + " back");
+    cluster_.trace({"sim.rolled_back_program"});
+    restart_with(*server, 0);
+  }
+}
+
+void Operator::release_version() {
+  cluster_.log_event("the operator releases the version");
+  supervisor_.held_version = 0;
+  for (Server* server : cluster_.servers<Server>()) {
+    restart_with(*server, server->kind);
+    cluster_.run_for(cluster_.election_timeout());
+  }
+}
+
+void Operator::restart_with(Server& server, std::size_t kind) {
+  server.kind = kind;
   if (server.is_running()) {
     supervisor_.take_down(server, false);
   }
-  return true;
 }
 
 }  // namespace quorate::library::simulated

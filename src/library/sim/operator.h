@@ -23,6 +23,10 @@ class Operator {
   void change_members();
   /// Restarts one server that runs an old state machine class, with the newest class. False if there is none.
   bool upgrade_one();
+  /// Restarts one server with the oldest class. The version must be held.
+  void roll_back_one();
+  /// Restarts all servers without the hold on the version.
+  void release_version();
   /// Restarts one server at a new address, or all at once.
   void move_addresses();
   /// Creates, deletes or moves a group. It may not wait for a move to end, or cancel it.
@@ -45,6 +49,7 @@ class Operator {
 
  private:
   [[nodiscard]] v1::Placement draw_placement(const Server* left_out);
+  void restart_with(Server& server, std::size_t kind);
   void request_deletion(v1::GroupNumber group);
   /// Asks one random member whether `leaving` may stop, without retrying.
   [[nodiscard]] bool can_stop(const Server& leaving);

@@ -1,9 +1,22 @@
 #include "library/sim/plan.h"
 
+#include <algorithm>
+#include <array>
 #include <chrono>
 #include <utility>
 
 namespace quorate::library::simulated {
+namespace {
+
+/// A timer is tested best if the idle periods are about as long as it is, so the runs have very different scales. These
+/// take turns, so that any 14 consecutive seeds have all of them.
+Duration max_idle_time_of(std::uint64_t seed) {
+  using namespace std::chrono_literals;
+  static constexpr std::array<Duration, 7> kScales = {1min, 48h, 2h, 30 * 24h, 10s, 15min, 12h};
+  return seed % 2 == 0 ? Duration() : kScales[seed / 2 % kScales.size()];
+}
+
+}  // namespace
 
 Plan draw_plan(std::uint64_t seed, std::optional<v1::Protocol> protocol, std::uint32_t groups) {
   sim::Random random = sim::Random(seed).split("plan");
@@ -17,7 +30,9 @@ Plan draw_plan(std::uint64_t seed, std::optional<v1::Protocol> protocol, std::ui
   const bool may_be_alone = plan.kind == Plan::Kind::changing_members;
   plan.initial_members = random.chance(1, 8) ? 5 : may_be_alone && random.chance(1, 5) ? 1 : 3;
   plan.has_short_sessions = random.chance(1, 5);
-  plan.session_timeout = plan.has_short_sessions ? 3 * plan.election_timeout : std::chrono::hours(1);
+  plan.max_idle_time = max_idle_time_of(seed);
+  plan.session_timeout = plan.has_short_sessions ? 3 * plan.election_timeout
+                                                 : std::max<Duration>(std::chrono::hours(1), plan.max_idle_time);
   plan.opens_late = random.chance(1, 3);
   plan.interrupts_jobs = random.chance(1, 2);
   plan.has_exceptions = random.chance(1, 4);
@@ -29,6 +44,7 @@ Plan draw_plan(std::uint64_t seed, std::optional<v1::Protocol> protocol, std::ui
   plan.moves_group = plan.kind == Plan::Kind::changing_members && (groups > 1 || random.chance(1, 2));
   plan.ends_with_recovery = plan.kind != Plan::Kind::damaged_disks && random.chance(1, groups > 1 ? 3 : 6);
   plan.ends_with_deletion = random.chance(1, 6);
+  plan.holds_version = random.chance(1, 4);
   return plan;
 }
 

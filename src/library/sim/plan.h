@@ -28,6 +28,8 @@ struct Plan {
   std::uint32_t initial_members = 3;
   std::uint32_t groups = 1;
   Duration election_timeout{};
+  /// The longest idle period that the run skips at once, by moving all wall clocks forward; zero if it skips none.
+  Duration max_idle_time{};
   Duration session_timeout{};
   bool has_short_sessions = false;  ///< sessions may expire during the run
   bool opens_late = false;          ///< a member may run for a while before it opens the group
@@ -41,6 +43,7 @@ struct Plan {
   bool moves_group = false;         ///< the groups are placed on changing members, created and deleted
   bool ends_with_recovery = false;  ///< at the end all members but one are lost, and return after its recovery
   bool ends_with_deletion = false;
+  bool holds_version = false;  ///< during the faults, so that upgraded members can be rolled back
   /// Log2 of the minimum block and chunk size. Lower it only for small states; otherwise snapshots take too long.
   std::uint32_t min_block_bits = 9;
 };

@@ -47,6 +47,9 @@ inline constexpr Rule kReadOnly = {
 inline constexpr Rule kSameReads = {
     "LB-2", "A read must return the same result on all members that have applied the same commands.",
     "it uses a clock, the order of an unordered container, or a value that save() and load() lose or round."};
+inline constexpr Rule kSameDigests = {
+    "LB-2", "Equal states must have the same replica_digest(), because a member with another one stops.",
+    "it uses an address or the order of an unordered container, or load() does not rebuild a running hash."};
 
 // ---- One replica is enough to break these.
 

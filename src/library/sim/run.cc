@@ -77,11 +77,15 @@ class ClusterRun {
   [[nodiscard]] Clients& clients(v1::GroupNumber group = kGroup) { return clients_[group - 1]; }
 
   void found(const Clients::Backup* backup) {
+    const std::vector<v1::detail::Subject>& kinds = supervisor_.checker().kinds();
+    if (supervisor_.plan().holds_version && kinds.size() > 1 && backup == nullptr) {
+      supervisor_.held_version = kinds.front().type.version;
+    }
     const std::vector<NodeId> initial_members = cluster_.initial_members();
     for (std::size_t i = 0; i < initial_members.size() && !cluster_.has_failed(); ++i) {
       Server& server = supervisor_.add_server(initial_members, true);
       if (backup != nullptr) {
-        server.kind = supervisor_.checker().kinds().size() - 1;
+        server.kind = kinds.size() - 1;
         server.restore(backup->file);
       }
     }
@@ -93,7 +97,9 @@ class ClusterRun {
     while (supervisor_.has_faults() && !cluster_.has_failed()) {
       cluster_.run_until(timeout() * static_cast<int>(random_.between(1, 8)),
                          [this] { return !supervisor_.has_faults(); });
-      operator_.upgrade_one();
+      if (!operator_.upgrade_one() && supervisor_.held_version != 0) {
+        operator_.roll_back_one();
+      }
       if (supervisor_.plan().kind == Plan::Kind::changing_members && supervisor_.has_faults()) {
         operator_.change_members();
       }
@@ -107,6 +113,9 @@ class ClusterRun {
     operator_.place_everywhere();
     while (operator_.upgrade_one()) {
       cluster_.run_for(timeout());
+    }
+    if (supervisor_.held_version != 0) {
+      operator_.release_version();
     }
   }
 
@@ -124,7 +133,8 @@ class ClusterRun {
       }
       for (Server* server : cluster_.servers<Server>()) {
         retry_until_success(
-            *server, group, "a read, and its vote", [&] { clients(group).read(*server, true, /*compares=*/true); },
+            *server, group, "a read, and its vote",
+            [&] { clients(group).read(*server, ReadKind::linearizable, /*compares=*/true); },
             [&] { return server->member()->status().is_ready; });
       }
     }
@@ -254,7 +264,7 @@ class ClusterRun {
     }
     limit_ = cluster_.now() + kTimeToRecover * timeout();
     const std::uint64_t refused_before = writes_refused_for_space();
-    access == sim::Access::read ? clients().read(server, true) : clients().submit_new(server);
+    access == sim::Access::read ? clients().read(server, ReadKind::linearizable) : clients().submit_new(server);
     await_results();
     if (!clients().has_last_call_succeeded() && writes_refused_for_space() > refused_before) {
       return access == sim::Access::erase ? sim::AccessResult::not_promised : sim::AccessResult::no_space;

@@ -98,6 +98,8 @@ std::vector<std::string> untested(std::uint64_t runs, const std::function<std::u
                                                                           {"sim.unknown", 1},
                                                                           {"sim.state_loaded", 1},
                                                                           {"sim.backup", 3},
+                                                                          {"sim.saved", 3},
+                                                                          {"sim.rolled_back_program", 100},
                                                                           {"sim.transfer", 3},
                                                                           {"sim.machine_replaced", 3},
                                                                           {"sim.session_expired", 5},

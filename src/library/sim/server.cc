@@ -161,10 +161,26 @@ void Server::open_group(v1::GroupNumber group) {
   };
   auto host = std::make_shared<ProcessState>(
       ProcessState{name(), running_kind_, FakeProcessEnv(number(), random_.split("surroundings")), throws});
-  // The callback ignores the result, because stop_reason() reports any failure.
-  member_->groups().open_group(group, supervisor_.checker(group).type_for(std::move(host)),
-                               [](const v1::Result<void>&) {});
+  v1::detail::StateMachineType type = supervisor_.checker(group).type_for(std::move(host));
+  type.max_version = supervisor_.held_version;
+  member_->groups().open_group(group, std::move(type), [this, group](const v1::Result<void>& opened) {
+    if (opened) {  // stop_reason() reports any failure
+      check_loaded_state(group);
+    }
+  });
   opened_[group] = std::make_shared<SessionOrder>();
+}
+
+void Server::check_loaded_state(v1::GroupNumber group) {
+  const Plan& plan = supervisor_.plan();
+  const bool may_lose_files = plan.kind == Plan::Kind::damaged_disks || plan.moves_group;
+  if (may_lose_files || !supervisor_.has_faults()) {  // the later phases delete groups and replace disks
+    return;
+  }
+  if (const std::uint64_t loaded = member_->groups().state_machine_status(group).applied; loaded < saved_[group]) {
+    cluster_.fail("LB-12: " + name() + " has saved index " + std::to_string(saved_[group]) + " of group " +
+                  std::to_string(group) + ", but starts from index " + std::to_string(loaded));
+  }
 }
 
 // ---- running --------------------------------------------------------------------------------------------

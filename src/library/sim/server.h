@@ -2,8 +2,10 @@
 // A simulated server whose process runs a library::Member, as v1::Node does.
 //
 // The library's own files are on the simulated disk. An on-disk state machine has a real directory. When the process
-// ends, that directory keeps its files as they are, without anything that a destructor would write. Owned by the
-// cluster.
+// ends, that directory keeps its files as they are, without anything that a destructor would write.
+//
+// Checks LB-12: after save() has succeeded, the next process starts from that state or a later one.
+// Owned by the cluster.
 
 #include <cstddef>
 #include <cstdint>
@@ -57,6 +59,9 @@ class Server final : public sim::Server, private MemberOwner {
   /// For `time` from now, the state machines are busy, as in a slow load(), and a new process opens no group.
   void stall(Duration time);
 
+  /// Records the result of a successful save().
+  void on_saved(v1::GroupNumber group, std::uint64_t index) { saved_[group] = index; }
+
   struct Stop {
     enum class Cause : std::uint8_t { unexplained, removal, injected_fault, damage };
     Cause cause = Cause::unexplained;
@@ -103,6 +108,7 @@ class Server final : public sim::Server, private MemberOwner {
   void on_joined(std::uint64_t);
   [[nodiscard]] Status start_member();
   void open_group(v1::GroupNumber group);
+  void check_loaded_state(v1::GroupNumber group);
   void run_job(Worker worker, Job job);
 
   Supervisor& supervisor_;
@@ -119,6 +125,7 @@ class Server final : public sim::Server, private MemberOwner {
   std::unique_ptr<Member> member_;
   std::size_t running_kind_ = 0;
   std::map<v1::GroupNumber, std::shared_ptr<SessionOrder>> opened_;
+  std::map<v1::GroupNumber, std::uint64_t> saved_;
   bool is_closed_ = false;
 };
 

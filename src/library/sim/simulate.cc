@@ -1,5 +1,6 @@
 #include "quorate/simulate.h"
 
+#include <algorithm>
 #include <map>
 #include <mutex>
 #include <typeinfo>
@@ -22,13 +23,30 @@ std::string identify_call(const detail::Subject& subject) {
   return name + "." + std::to_string(++calls[name]);
 }
 
-std::string run_and_diagnose(std::uint64_t seed, const Workload& workload, const simulated::Replayer& replayer) {
+void add_run(Coverage& coverage, const simulated::Outcome& run) {
+  ++coverage.runs;
+  coverage.commands += run.commands.size();
+  if (!run.commands.empty()) {
+    const auto time = std::chrono::duration_cast<std::chrono::milliseconds>(run.commands.back().step.time -
+                                                                            run.commands.front().step.time);
+    coverage.time += time;
+    coverage.longest_run = std::max(coverage.longest_run, time);
+  }
+  coverage.description = std::to_string(coverage.runs) + (coverage.runs == 1 ? " run" : " runs") + " with " +
+                         std::to_string(coverage.commands) + " commands covered " + sim::rounded_time(coverage.time) +
+                         ", the longest " + sim::rounded_time(coverage.longest_run);
+}
+
+std::string run_and_diagnose(std::uint64_t seed, const Workload& workload, const simulated::Replayer& replayer,
+                             Coverage& coverage) {
   const std::string how_to_repeat = "To repeat it, set SimulateOptions::seed to " + std::to_string(seed) +
                                     ". SimulateOptions::on_event reports the events of the run.\n";
   const simulated::CrashReport crash_report(how_to_repeat);
   simulated::Outcome outcome;
-  simulated::run(seed, simulated::draw_plan(seed, replayer.options.protocol, replayer.options.groups), replayer.kinds,
-                 workload, replayer.options, &outcome);
+  simulated::Plan plan = simulated::draw_plan(seed, replayer.options.protocol, replayer.options.groups);
+  plan.max_idle_time = std::min<Duration>(plan.max_idle_time, replayer.options.max_idle_time);
+  simulated::run(seed, plan, replayer.kinds, workload, replayer.options, &outcome);
+  add_run(coverage, outcome);
   if (outcome.broken == nullptr && replayer.second_process != nullptr) {
     outcome = replayer.replay(simulated::Trial::second_process, outcome.commands);
   }
@@ -54,6 +72,10 @@ std::string detail::simulate(const std::vector<Subject>& versions, const Workloa
   if (options.groups < 1 || options.groups > 16) {
     return "SimulateOptions::groups is " + std::to_string(options.groups) + "; it must be from 1 to 16";
   }
+  if (options.max_idle_time.count() < 0 || options.max_idle_time > Simulation().max_idle_time) {
+    return "SimulateOptions::max_idle_time is " + std::to_string(options.max_idle_time.count()) +
+           " s; it must be from 0 to 30 days";
+  }
   if (versions.front().type.version > versions.back().type.version) {
     return "simulate_upgrade needs a new state machine whose version is not below that of the old one";
   }
@@ -69,12 +91,15 @@ std::string detail::simulate(const std::vector<Subject>& versions, const Workloa
   if (!call.empty()) {
     replayer.second_process = &second_process.emplace(call);
   }
-  for (std::uint64_t seed = options.seed; seed != options.seed + options.runs; ++seed) {
-    if (std::string failure = run_and_diagnose(seed, workload, replayer); !failure.empty()) {
-      return failure;
-    }
+  Coverage coverage;
+  std::string failure;
+  while (coverage.runs < options.runs && failure.empty()) {
+    failure = run_and_diagnose(options.seed + coverage.runs, workload, replayer, coverage);
   }
-  return {};
+  if (options.on_coverage) {
+    options.on_coverage(coverage);
+  }
+  return failure;
 }
 
 }  // namespace quorate::v1

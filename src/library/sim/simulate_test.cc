@@ -84,6 +84,13 @@ TEST(Simulate, FindsAnAddress) {
              "has the state");
 }
 
+TEST(Simulate, BlamesAWrongReplicaDigestOnTheStateMachine) {
+  struct HashesItsAddress : Sum {
+    std::uint64_t replica_digest() const { return reinterpret_cast<std::uintptr_t>(this); }
+  };
+  EXPECT_HAS(simulate<HashesItsAddress>(digit), "Equal states must have the same replica_digest()");
+}
+
 TEST(Simulate, LeavesTheRestOfTheProgramAlone) {
   const auto real = std::pair(getpid(), std::time(nullptr));
   std::srand(7);
@@ -172,6 +179,56 @@ TEST(Simulate, ExplainsUnorderedContainersAndAcceptsSortedOnes) {
     }
   };
   EXPECT_EQ(simulate<Sorted>(digit, runs<Sorted>(3)), "");
+}
+
+/// Each command takes a lock, except that "9" frees the first expired one, in the order of `Map`.
+template <class Map>
+struct Leases {
+  explicit Leases(std::chrono::seconds lease) : lease_s(lease.count()) {}
+  std::string apply(Step step, std::string_view command) {
+    const long now_s = step.time.time_since_epoch() / std::chrono::seconds(1);
+    if (command != "9") {
+      return deadlines.emplace(command, now_s + lease_s).second ? "taken" : "busy";
+    }
+    const auto expired = std::ranges::find_if(deadlines, [now_s](const auto& lock) { return lock.second < now_s; });
+    return expired == deadlines.end() ? "" : deadlines.extract(expired).key();
+  }
+  void save(std::ostream& out) const {
+    for (const auto& [name, deadline] : std::map(deadlines.begin(), deadlines.end())) {
+      out << name << ' ' << deadline << ' ';
+    }
+  }
+  void load(std::istream& in) {
+    for (std::string name; in >> name;) {
+      in >> deadlines[name];
+    }
+  }
+  long lease_s;
+  Map deadlines;
+};
+
+TEST(Simulate, FindsABugThatNeedsALongLeaseToExpire) {
+  using namespace std::chrono_literals;
+  for (const std::chrono::seconds lease : {30s, 3'600s, 86'400s}) {
+    const std::string failure = simulate<Leases<std::unordered_map<std::string, long>>>(digit, {}, lease);
+    EXPECT_HAS(failure, "must behave like the one that saved it") << lease.count();
+    EXPECT_HAS(failure, " later)");
+  }
+}
+
+TEST(Simulate, ReportsTheTimeThatItHasCovered) {
+  using Ordered = Leases<std::map<std::string, long>>;
+  Coverage coverage;
+  SimulateOptions<Ordered> options = runs<Ordered>(3);
+  options.on_coverage = [&coverage](const Coverage& reported) { coverage = reported; };
+  EXPECT_EQ(simulate<Ordered>(digit, options, std::chrono::seconds(30)), "");
+  EXPECT_EQ(coverage.runs, 3U);
+  EXPECT_GT(coverage.longest_run, std::chrono::hours(48));
+  EXPECT_GT(coverage.time, coverage.longest_run);
+  EXPECT_HAS(coverage.description, " days, the longest ");
+  options.max_idle_time = {};
+  EXPECT_EQ(simulate<Ordered>(digit, options, std::chrono::seconds(30)), "");
+  EXPECT_LT(coverage.longest_run, std::chrono::minutes(5));
 }
 
 TEST(Simulate, FindsAFrozenStateThatChanges) {

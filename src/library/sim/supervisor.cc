@@ -86,11 +86,42 @@ void Supervisor::take_down(Server& server, bool loses_power) {
 
 void Supervisor::on_tick(std::uint64_t) {
   cluster_.schedule(cluster_.election_timeout() / 4, Callback<>::to<&Supervisor::on_tick>(this));
+  if (plan_.max_idle_time > Duration() && has_faults() && random_.chance(1, 5)) {
+    skip_idle_time();
+  }
   for (Server* server : cluster_.servers<Server>(&Server::member)) {
+    check_versions(*server);
     if (server->stop_reason() && random_.chance(1, 3)) {
       handle_stop(*server);
     } else if (server->has_group() && !cluster_.is_paused(*server)) {
       server->open_groups();
+    }
+  }
+}
+
+/// State machines and sessions know only the wall clocks. So the monotonic clocks stay, and no call times out.
+void Supervisor::skip_idle_time() {
+  const auto max_ms = static_cast<std::uint64_t>(plan_.max_idle_time / std::chrono::milliseconds(1));
+  const std::uint64_t halvings = random_.between(0, 3);
+  const std::chrono::milliseconds idle_time(random_.between(0, max_ms >> halvings));
+  cluster_.log_event("all wall clocks advance by " + sim::rounded_time(idle_time));
+  cluster_.queue().advance_wall_clocks(idle_time);
+}
+
+void Supervisor::check_versions(const Server& host) {
+  for (const v1::GroupNumber group : groups) {
+    const std::uint32_t version = host.member()->groups().state_machine_status(group).version;
+    const auto fail = [&](const std::string& fact) {
+      cluster_.fail("LB-13: group " + std::to_string(group) + " has version " + std::to_string(version) + ", but " +
+                    fact);
+    };
+    if (held_version != 0 && version > held_version) {
+      fail("the members hold an older one");
+    }
+    for (const Server* member : cluster_.servers<Server>()) {
+      if (!member->is_leaving && version > checker().kinds()[member->kind].type.version) {
+        fail(member->name() + " cannot run it");
+      }
     }
   }
 }

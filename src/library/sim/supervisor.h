@@ -2,6 +2,7 @@
 // Sets up the simulated cluster for one run of the library, and supervises its processes: a process or a group that has
 // stopped for a simulated reason is started again. Any other stop is a violation.
 //
+// Checks LB-13: no group has a version that a member of the cluster cannot run, or above the one that they hold.
 // Owned by the run.
 
 #include <cstdint>
@@ -48,12 +49,15 @@ class Supervisor final : private sim::ClusterObserver {
   /// Called before the objects of a process are destroyed.
   std::function<void(const Server&)> on_process_ends;
   bool is_after_recovery = false;
+  std::uint32_t held_version = 0;    ///< v1::Options::max_version of each process that starts now
   std::set<v1::GroupNumber> groups;  ///< those that exist; each process opens them
 
  private:
   [[nodiscard]] bool has_spare_replicas() const override;
   [[nodiscard]] std::string describe(const sim::Server& member) const override;
   void on_tick(std::uint64_t);
+  void skip_idle_time();
+  void check_versions(const Server& host);
   void handle_stop(Server& server);
 
   const Plan& plan_;

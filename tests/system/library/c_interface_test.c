@@ -110,6 +110,8 @@ static void on_leader(void* context, uint32_t group, const char* leader) {
   if (group == 1 && strcmp(leader, "a") == 0) sem_post(&elected);
 }
 
+static uint32_t max_version(void* context, uint32_t group) { return group == 3 ? 1 : 0; }
+
 static void on_result(void* context, quorate_code code, const quorate_result* reply) {
   assert(code == QUORATE_OK && strcmp(reply->data, context) == 0);
   sem_post(&called);
@@ -128,7 +130,8 @@ static quorate_options options_of(int first, int own) {
                            .max_command_bytes = 10,
                            .context = (void*)members[own].name,
                            .on_log = on_log,
-                           .on_leader = on_leader};
+                           .on_leader = on_leader,
+                           .max_version = max_version};
 }
 
 typedef struct {
@@ -187,6 +190,7 @@ static void commands_and_reads_reach_the_state_machines(Member a) {
   EXPECT_WAIT(quorate_group_submit(a.in_memory, "far too long", 12), QUORATE_REFUSED, "");
   EXPECT_WAIT(quorate_group_read(a.in_memory, "fail", 4), QUORATE_REFUSED, "a bad query");
   EXPECT_WAIT(quorate_group_read_local(a.in_memory, NULL, 0), QUORATE_OK, "4");
+  EXPECT_WAIT(quorate_group_read_stale(a.in_memory, NULL, 0), QUORATE_OK, "4");
 }
 
 static void a_session_applies_a_command_once(Member a) {
@@ -207,6 +211,7 @@ static void a_failure_stops_only_its_group(Member a) {
   const quorate_group_status* status;
   while ((status = quorate_group_get_status(group))->stopped == NULL) quorate_group_status_free(status);
   assert(strstr(status->stopped, "a bad command") != NULL);
+  assert(status->version == 1);  // max_version holds this group
   quorate_group_status_free(status);
   EXPECT_WAIT(quorate_node_delete_group(a.node, 3), QUORATE_OK, "");
   quorate_group_free(group);

@@ -23,7 +23,7 @@ def run(*command, **options):
 def test_the_library_exports_exactly_the_functions_of_the_header():
     declared = re.findall(r"^\w[\w *]* (quorate_\w+)\(", (PREFIX / "include/quorate/c.h").read_text(), re.M)
     exported = {line.split()[-1] for line in run("nm", "-D", "--defined-only", LIBRARY).splitlines()}
-    assert {re.sub(r"@+QUORATE_1(\.1)?$", "", name) for name in exported - {"QUORATE_1", "QUORATE_1.1"}} == set(declared)
+    assert {re.sub(r"@+QUORATE_1(\.\d+)?$", "", name) for name in exported if not name.startswith("QUORATE_1")} == set(declared)
     assert re.search(r"SONAME\s+libquorate_c\.so\.1$", run("objdump", "-p", LIBRARY), re.M)
 
 

@@ -217,6 +217,18 @@ def test_without_a_majority_only_local_reads_work(members):
     assert leader.call("read_local").split()[0] == "1"
 
 
+def test_a_member_that_restarts_alone_has_its_snapshot_but_serves_only_stale_reads(members):
+    start(members)
+    leader, *others = leader_first(members)
+    Session(leader).submit(leader)
+    assert int(leader.call("save")) >= 1
+    for member in (leader, *others):
+        member.kill()
+    leader.start(members=listed(members), timeout_ms=2_000)
+    assert leader.call("read_stale").split()[0] == "1"
+    assert leader.attempt("read_local")[0] == "not_done"
+
+
 @pytest.mark.parametrize("mib", [40, pytest.param(1024, marks=pytest.mark.long)])
 def test_a_new_member_gets_a_large_state_under_load(members, mib, tmp_path):
     """The cluster begins from a backup. So no log has the command that made the state, and only a snapshot can bring it."""

@@ -39,8 +39,11 @@ MemberGroups::MemberGroups(node::Node& node, GroupConfig config, Hooks hooks)
 
 Status MemberGroups::open() {
   node_.member_group()->watch([this] { schedule_tick(Duration()); });
-  node_.member_group()->serve_queries([this](ByteView query) { return survey_.respond(query); });
-  report_backlogs(0);
+  node_.member_group()->serve_queries([this](ByteView query) {
+    const std::optional<Buffer> version = versions_.respond(query);
+    return version ? *version : survey_.respond(query);
+  });
+  report_problems(0);
   replicas_.open([](GroupId id) { return id > group_of(0); });
   // A crash may have left files behind: while they were deleted, or while they were written for a recovery.
   std::vector<GroupId> ended = node_.host().retired_groups();
@@ -117,7 +120,7 @@ Status MemberGroups::start_replica(GroupId id) {
   context.config.first_sequence = last_sequences_[id];
   replica.service =
       GroupService::make(context, config_,
-                         {node_.environment().files, node_.environment().entropy, hooks_.workers_of(number),
+                         {node_.environment().files, node_.environment().entropy, hooks_.workers_of(number), versions_,
                           [this, id] { on_changed(id); }, [this, id] { return is_timeline_confirmed(id); }});
   replica.is_following = true;
   if (Status started = node_.start_following_group(*this, spec, *replica.service); !started) {
@@ -298,6 +301,7 @@ void MemberGroups::open_group(v1::GroupNumber number, v1::detail::StateMachineTy
         v1::Error{v1::ErrorCode::refused, "group " + std::to_string(number) + " is already open"}));
     return;
   }
+  versions_.allow(number, groups_.at(number).type.allowed_version());
   const GroupView group = view_of(number);
   if (running_service(group.id) == nullptr || !group.is_host(node_.identity().self)) {
     schedule_tick(Duration());
@@ -355,23 +359,28 @@ std::uint64_t MemberGroups::backlog(v1::GroupNumber number) const {
 
 /// Warns if a state machine is far behind its log. The log then keeps growing, because it must retain all unapplied
 /// entries, and the other members do not slow down for this one.
-void MemberGroups::report_backlogs(std::uint64_t) {
+void MemberGroups::report_backlog(GroupId id) const {
   constexpr std::uint64_t kManyEntries = 10'000;
-  constexpr int kElectionTimeoutsBetweenWarnings = 60;
-  const node::NodeContext& context = node_.context();
-  for (const GroupId id : replicas_.groups()) {
-    const v1::GroupNumber number = number_of(id);
-    const bool runs = replica_of(id).machine == Replica::Machine::open && !state_machine_status(number).stopped;
-    if (const std::uint64_t entries = backlog(number);
-        entries >= (runs ? kManyEntries : 1) && id == view_of(number).id) {
-      context.notify({node::Severity::warning,
-                      runs                       ? "the log is growing because a state machine is slower than its group"
-                      : groups_.contains(number) ? "the log is growing because a state machine is not running"
-                                                 : "the log is growing because a group was not opened on this member",
-                      {{"group", std::to_string(group_of(number).value())}, {"entries", std::to_string(entries)}}});
-    }
+  const v1::GroupNumber number = number_of(id);
+  const bool runs = replica_of(id).machine == Replica::Machine::open && !state_machine_status(number).stopped;
+  if (const std::uint64_t entries = backlog(number); entries >= (runs ? kManyEntries : 1) && id == view_of(number).id) {
+    node_.context().notify(
+        {node::Severity::warning,
+         runs                       ? "the log is growing because a state machine is slower than its group"
+         : groups_.contains(number) ? "the log is growing because a state machine is not running"
+                                    : "the log is growing because a group was not opened on this member",
+         {{"group", std::to_string(group_of(number).value())}, {"entries", std::to_string(entries)}}});
   }
-  backlog_timer_.arm(context.clock.now() + kElectionTimeoutsBetweenWarnings * context.election_timeout);
+}
+
+void MemberGroups::report_problems(std::uint64_t) {
+  constexpr int kElectionTimeoutsBetweenWarnings = 60;
+  for (const GroupId id : replicas_.groups()) {
+    report_backlog(id);
+    versions_.report_blocked_upgrade(id);
+  }
+  const node::NodeContext& context = node_.context();
+  report_timer_.arm(context.clock.now() + kElectionTimeoutsBetweenWarnings * context.election_timeout);
 }
 
 void MemberGroups::on_changed(GroupId id) {
@@ -488,7 +497,7 @@ void MemberGroups::shut_down() {
 }
 
 void MemberGroups::close() {
-  backlog_timer_.cancel();
+  report_timer_.cancel();
   is_stopped_ = true;
   timer_.cancel();
   mover_.close();

@@ -29,6 +29,7 @@
 
 #include "env/timer.h"
 #include "library/service/group_service.h"
+#include "library/service/member/member_versions.h"
 #include "library/service/placement/group_admin.h"
 #include "library/service/placement/group_mover.h"
 #include "library/state/group_number.h"
@@ -107,6 +108,7 @@ class MemberGroups final : public node::Service, private LocalReplicas {
   // LocalReplicas
   [[nodiscard]] GroupService* running_service(GroupId id) const override;
   [[nodiscard]] bool has_data(GroupId id) const override;
+  [[nodiscard]] bool is_table_current() const override { return is_table_current_; }
 
   [[nodiscard]] const node::MemberTable& table() const { return node_.member_group()->table(); }
   /// An empty replica if none has started.
@@ -136,13 +138,15 @@ class MemberGroups final : public node::Service, private LocalReplicas {
   void release(std::uint64_t, HeldCalls::Call& call, service::CallStatus status);
   void on_changed(GroupId id);
   void report_leader(v1::GroupNumber number);
-  void report_backlogs(std::uint64_t);
+  void report_problems(std::uint64_t);
+  void report_backlog(GroupId id) const;
   void report_stop(GroupId id);
 
   node::Node& node_;
   const GroupConfig config_;
   const Hooks hooks_;
   std::map<v1::GroupNumber, Group> groups_;
+  MemberVersions versions_{node_, *this};
   node::ReplicaSet<Replica> replicas_{node_};
   const Replica no_replica_{};
   std::vector<std::unique_ptr<Replica>> failed_starts_;  ///< the workers may still have their jobs
@@ -153,7 +157,7 @@ class MemberGroups final : public node::Service, private LocalReplicas {
   GroupAdmin admin_{node_, survey_, config_.timeout};
   HeldCalls held_;
   env::Timer timer_{node_.context().loop, Callback<>::to<&MemberGroups::on_tick>(this)};
-  env::Timer backlog_timer_{node_.context().loop, Callback<>::to<&MemberGroups::report_backlogs>(this)};
+  env::Timer report_timer_{node_.context().loop, Callback<>::to<&MemberGroups::report_problems>(this)};
   v1::Error stop_reason_{v1::ErrorCode::stopped, "the node has stopped"};
   bool is_table_current_ = false;  ///< see invariants 4 and 6
   bool is_stopped_ = false;

@@ -101,7 +101,7 @@ class PlacedGroup : public TestMembers {
     Awaited<void> call;
     auto read = std::make_unique<Read>();
     read->done = call.done();
-    group(member).query(std::move(read), /*is_linearizable=*/true);
+    group(member).query(std::move(read), ReadKind::linearizable);
     return static_cast<bool>(await(call));
   }
 };

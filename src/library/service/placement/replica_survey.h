@@ -24,6 +24,8 @@ class LocalReplicas {
   [[nodiscard]] virtual GroupService* running_service(GroupId group) const = 0;
   /// False once this member is sure that it has no replica of the group.
   [[nodiscard]] virtual bool has_data(GroupId group) const = 0;
+  /// True once the member table has everything that was committed before this member's start.
+  [[nodiscard]] virtual bool is_table_current() const = 0;
 };
 
 struct ReplicaReport {

@@ -105,6 +105,7 @@ std::string call_group(const quorate::Group<M>& group, const std::string& verb, 
   }
   if (verb == "read") return line_of(group.read(&M::describe).get());
   if (verb == "read_local") return line_of(group.read_local(&M::describe).get());
+  if (verb == "read_stale") return line_of(group.read_stale(&M::describe).get());
   if (verb == "open_session") return line_of(group.open_session().get());
   if (verb == "close_session") return line_of(group.close_session(next<std::uint64_t>(words)).get());
   if (verb == "transfer") return line_of(group.transfer_leadership(next(words)).get());
