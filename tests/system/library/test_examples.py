@@ -199,7 +199,7 @@ def test_a_backup_of_the_queue_begins_a_new_cluster(queues, tmp_path):
     assert list(queues[0].jobs()) == [first, third, list(added)[-1]], "Step::index goes on rising"
 
 
-@pytest.mark.parametrize("example", ["counter", "queue", "sharded"])
+@pytest.mark.parametrize("example", ["counter", "locks", "queue", "sharded"])
 def test_the_simulation_finds_nothing(example):
     subprocess.run([BUILT / example / f"{example}_test"], check=True)
 
