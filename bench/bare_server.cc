@@ -140,6 +140,7 @@ int start_follower(int listener, const char* directory) {
   const int one = 1;
   checked(::setsockopt(leader, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one), "setsockopt");
   checked(::connect(leader, reinterpret_cast<sockaddr*>(&place), place_size), "connect");
+  // NOLINTNEXTLINE(bugprone-infinite-loop): the condition declares `size` anew in each iteration
   for (Request request; const std::size_t size = receive(leader, request);) {
     log.append(request, size);
     checked(::send(leader, request.data(), size, MSG_NOSIGNAL), "send");
@@ -158,6 +159,7 @@ int start_follower(int listener, const char* directory) {
   std::array<std::size_t, 2> synced_bytes{};
   while (true) {
     const int client = checked(::accept(listener, nullptr, nullptr), "accept");
+    // NOLINTNEXTLINE(bugprone-infinite-loop): the condition declares `size` anew in each iteration
     for (Request request; const std::size_t size = receive(client, request);) {
       for (const pollfd& follower : followers) {
         checked(::send(follower.fd, request.data(), size, MSG_NOSIGNAL), "send");
