@@ -14,7 +14,7 @@ from processes import Cluster, consensus, free_ports, wait_for
 
 pytestmark = pytest.mark.fixed_timeout
 
-#: A member takes a detour if a peer's Relay is not listening yet, or drops a connection. The end of a detour breaks the link between two
+#: A member takes a detour if a peer's Relay is not listening yet. The end of a detour breaks the link between two
 #: running members, and the writes on a broken link time out, as in etcd.
 DIRECT_LINKS = "--peer-detours=false"
 
