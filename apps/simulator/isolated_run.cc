@@ -39,7 +39,7 @@ void on_assert_failed(std::string_view report) {
   _exit(0);
 }
 
-void run_child(sim::RunSettings settings, int out, double cpu_limit, const sim::TimelinePrinter* printer) {
+void run_child(sim::RunSettings settings, int out, double cpu_limit, const sim::RunPrinter* printer) {
   g_report_pipe = fdopen(out, "w");
   const int null = open("/dev/null", O_WRONLY);
   dup2(null, STDERR_FILENO);
@@ -48,7 +48,7 @@ void run_child(sim::RunSettings settings, int out, double cpu_limit, const sim::
   setrlimit(RLIMIT_CPU, &limit);
   set_assert_hook(&on_assert_failed);
   settings.faults.on_fault = [](const sim::FaultEvent& event) { send_to_parent(kFault, sim::to_text(event)); };
-  sim::TimelinePrinter scenario;
+  sim::RunPrinter scenario;
   if (printer != nullptr) {
     scenario = *printer;
     scenario.print = [](std::string_view line) { send_to_parent(kScenario, line); };
@@ -63,7 +63,7 @@ void run_child(sim::RunSettings settings, int out, double cpu_limit, const sim::
   _exit(0);
 }
 
-void note(IsolatedResult& result, std::string_view line, const sim::TimelinePrinter* printer) {
+void note(IsolatedResult& result, std::string_view line, const sim::RunPrinter* printer) {
   const std::string_view text = line.substr(1);
   switch (line[0]) {
     case kFault:
@@ -78,7 +78,7 @@ void note(IsolatedResult& result, std::string_view line, const sim::TimelinePrin
   }
 }
 
-void read_all(int in, IsolatedResult& result, const sim::TimelinePrinter* printer) {
+void read_all(int in, IsolatedResult& result, const sim::RunPrinter* printer) {
   std::FILE* reported = fdopen(in, "r");
   char* line = nullptr;
   std::size_t capacity = 0;
@@ -91,7 +91,7 @@ void read_all(int in, IsolatedResult& result, const sim::TimelinePrinter* printe
 
 }  // namespace
 
-IsolatedResult run_isolated(sim::RunSettings settings, double cpu_limit, const sim::TimelinePrinter* printer) {
+IsolatedResult run_isolated(sim::RunSettings settings, double cpu_limit, const sim::RunPrinter* printer) {
   int ends[2];
   QUORATE_ASSERT(pipe2(ends, O_CLOEXEC) == 0, "a pipe to the run");
   std::fflush(stdout);

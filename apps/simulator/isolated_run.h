@@ -22,6 +22,6 @@ struct IsolatedResult {
 /// Performs the run in a child process, which is stopped after `cpu_limit` CPU seconds. If `printer` is not null, it
 /// formats the run's events, and its `print` receives the lines.
 [[nodiscard]] IsolatedResult run_isolated(sim::RunSettings settings, double cpu_limit,
-                                          const sim::TimelinePrinter* printer = nullptr);
+                                          const sim::RunPrinter* printer = nullptr);
 
 }  // namespace quorate

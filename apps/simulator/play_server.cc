@@ -6,10 +6,10 @@
 #include "base/embedded_text.h"
 #include "env/address.h"
 #include "env/posix/loop.h"
+#include "narrated_run.h"
 #include "server/command_line/output.h"
 #include "server/command_line/page_server.h"
 #include "server/ui/static_files.h"
-#include "timeline_run.h"
 
 namespace quorate {
 
@@ -17,7 +17,7 @@ std::span<const EmbeddedText> page_files();  // written by cmake/embed_texts.cma
 
 namespace {
 
-constexpr std::string_view kTimelinePath = "/told/";
+constexpr std::string_view kNarrationPath = "/told/";
 constexpr std::string_view kPolicy =
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none'; "
     "form-action 'none'; frame-ancestors 'none'";
@@ -38,15 +38,15 @@ rpc::HttpResponse PlayServer::make_response(const rpc::HttpRequest& request) {
   }
   const std::string_view target = request.target;
   const std::string_view path = target.substr(0, target.find('?'));
-  const bool is_timeline = path.starts_with(kTimelinePath);
-  if (path == "/scenarios" || path.starts_with("/play/") || is_timeline) {
+  const bool is_narration = path.starts_with(kNarrationPath);
+  if (path == "/scenarios" || path.starts_with("/play/") || is_narration) {
     const std::string_view site = request.header("sec-fetch-site");
     if (!site.empty() && site != "same-origin" && site != "none") {
       return refusal(403, "Cross-site requests are not allowed.");
     }
     std::optional<std::string> response =
-        is_timeline ? timeline_of_run(path.substr(kTimelinePath.size())) : plays_.respond(target.substr(1));
-    return response ? rpc::HttpResponse{.content_type = is_timeline ? "text/plain" : "application/json; charset=utf-8",
+        is_narration ? narration_of_run(path.substr(kNarrationPath.size())) : plays_.respond(target.substr(1));
+    return response ? rpc::HttpResponse{.content_type = is_narration ? "text/plain" : "application/json; charset=utf-8",
                                         .body = std::move(*response)}
                     : refusal(404, "There is no such run.");
   }

@@ -64,7 +64,7 @@ std::string result_line(const sim::RunSettings& settings, const sim::RunResult& 
 
 }  // namespace
 
-sim::TimelinePrinter scenario_of(const consensus::Protocol& protocol, PrintLine print) {
+sim::RunPrinter scenario_of(const consensus::Protocol& protocol, PrintLine print) {
   return {.describe_message =
               [describe = protocol.describe_message](ByteView message) {
                 std::string text = describe(message);
@@ -77,7 +77,7 @@ sim::TimelinePrinter scenario_of(const consensus::Protocol& protocol, PrintLine 
 
 bool print_run(sim::RunSettings settings, const consensus::Protocol& protocol, bool is_verbose,
                const PrintLine& print) {
-  const sim::TimelinePrinter scenario = scenario_of(protocol, print);
+  const sim::RunPrinter scenario = scenario_of(protocol, print);
   settings.scenario = is_verbose ? &scenario : nullptr;
   sim::FaultSchedule faults;
   settings.faults.on_fault = [&faults](const sim::FaultEvent& fault) { faults.push_back(fault); };

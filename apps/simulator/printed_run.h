@@ -11,8 +11,8 @@ namespace quorate {
 
 using PrintLine = scenarios::SequenceDiagram::Print;
 
-/// Returns a printer for the protocol's timeline. Heartbeats are omitted.
-[[nodiscard]] sim::TimelinePrinter scenario_of(const consensus::Protocol& protocol, PrintLine print);
+/// Returns a printer for the protocol's narration. Heartbeats are omitted.
+[[nodiscard]] sim::RunPrinter scenario_of(const consensus::Protocol& protocol, PrintLine print);
 
 /// Runs the simulation and prints its result. With `is_verbose`, first prints all events, the faults and the checks.
 /// Returns true if there was no violation.

@@ -19,11 +19,11 @@ constexpr std::size_t kScenarioLines = 120;
 
 unsigned long long count(std::size_t value) { return value; }
 
-/// Prints the last lines of the timeline, which end with the violation.
+/// Prints the last lines of the narration, which end with the violation.
 void print_end(const sim::RunSettings& settings, const std::string& command) {
   std::deque<std::string> lines;
   std::size_t total = 0;
-  const sim::TimelinePrinter scenario =
+  const sim::RunPrinter scenario =
       scenario_of(*find_simulated(settings.nodes.factory.protocol), [&](std::string_view line) {
         ++total;
         lines.emplace_back(line);

@@ -79,7 +79,7 @@ struct HistoryContext {
   Duration election_timeout{};
   bool is_listening = false;  ///< the node has restarted, and has not tried all of its peers yet
   bool is_quarantined = false;
-  std::set<NodeId> late_witnesses{};  ///< see LogSummary::has_served_unaware
+  std::set<NodeId> late_provers{};  ///< see LogSummary::has_served_unaware
 };
 
 struct HostContext {

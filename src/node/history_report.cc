@@ -41,7 +41,7 @@ health::Finding fork_finding(const Node& node, NodeId peer, const peer::Divergen
           .is_server_advice = true};
 }
 
-health::Finding rollback_finding(const Node& node, NodeId witness) {
+health::Finding rollback_finding(const Node& node, NodeId prover) {
   std::vector<std::string> absent;
   for (const peer::LinkStatus& link : node.host().links()) {
     if (!link.up) {
@@ -51,7 +51,7 @@ health::Finding rollback_finding(const Node& node, NodeId witness) {
   return {.urgency = absent.empty() ? health::Urgency::soon : health::Urgency::now,
           .kind = std::string(health::kRollbackFinding),
           .headline = "the disk of member " + node.name_of(node.identity().self) +
-                      " was rolled back: " + node.name_of(witness) + " has seen a later state of it",
+                      " was rolled back: " + node.name_of(prover) + " has seen a later state of it",
           .impact =
               "it neither votes nor serves until it has heard from all voters. Then it is repaired from the most "
               "recent log",
@@ -68,8 +68,8 @@ std::vector<health::Finding> history_findings(const Node& node) {
   std::vector<health::Finding> findings;
   if (status.quarantine) {
     findings.push_back(quarantine_finding(node, node.identity().self, *status.quarantine));
-  } else if (!status.witnesses.empty()) {
-    findings.push_back(rollback_finding(node, status.witnesses.front()));
+  } else if (!status.provers.empty()) {
+    findings.push_back(rollback_finding(node, status.provers.front()));
   }
   for (const auto& [peer, refusal] : status.diverged_peers) {
     findings.push_back(refusal.code == peer::RefusalCode::forked ? fork_finding(node, peer, refusal.divergence)

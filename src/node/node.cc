@@ -409,12 +409,12 @@ void Node::on_refusal(NodeId /*peer*/, const peer::Refusal& refusal, bool is_our
   events_.on_refusal(refusal.code, is_ours);
 }
 
-void Node::on_history_event(group::HistoryEvent event, NodeId witness) {
+void Node::on_history_event(group::HistoryEvent event, NodeId prover) {
   switch (event) {
     case group::HistoryEvent::rolled_back:
       context_.notify({Severity::error,
                        "this member's disk was rolled back",
-                       {{"witness", name_of(witness)},
+                       {{"witness", name_of(prover)},
                         {"means", "it waits for all voters, and is then repaired from the most recent log"}}});
       return;
     case group::HistoryEvent::repaired:

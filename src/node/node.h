@@ -229,7 +229,7 @@ class Node final : public NodeView, private group::HostEvents {
   void on_stopped(const Error& reason) override { events_.on_failed(reason); }
   void on_peer_rejected(NodeId peer, std::string_view reason) override;
   void on_refusal(NodeId peer, const peer::Refusal& refusal, bool is_ours) override;
-  void on_history_event(group::HistoryEvent event, NodeId witness) override;
+  void on_history_event(group::HistoryEvent event, NodeId prover) override;
   [[nodiscard]] bool has_all_groups() const override;
   void on_link_event(NodeId peer, peer::LinkEvent event) override;
   void on_leader_moved(GroupId group, NodeId to, std::string_view reason) override;

@@ -165,7 +165,7 @@ def test_a_session_moves_to_another_server_when_the_leader_is_killed(tree):  # E
     others = [number for number in range(len(tree.ports)) if number != leader]
     states, values = queue.Queue(), queue.Queue()
     # The client begins at the leader, and then has the others to go to.
-    with tree.client(leader, *others, randomize_hosts=False) as client, tree.client(*others) as witness:
+    with tree.client(leader, *others, randomize_hosts=False) as client, tree.client(*others) as other_client:
         client.add_listener(states.put)
         session = client.client_id
         client.create("/alive", b"", ephemeral=True)
@@ -176,9 +176,9 @@ def test_a_session_moves_to_another_server_when_the_leader_is_killed(tree):  # E
         assert states.get(timeout=30) == KazooState.SUSPENDED
         assert states.get(timeout=30) == KazooState.CONNECTED
         assert client.client_id == session
-        witness.retry(witness.sync, "/alive")
-        assert witness.retry(witness.exists, "/alive").ephemeralOwner == session[0]
-        witness.retry(witness.set, "/announced", b"new")
+        other_client.retry(other_client.sync, "/alive")
+        assert other_client.retry(other_client.exists, "/alive").ephemeralOwner == session[0]
+        other_client.retry(other_client.set, "/announced", b"new")
         assert values.get(timeout=30) == b"new"
     tree.cluster.nodes[leader].start()
     tree.cluster.wait_healthy()

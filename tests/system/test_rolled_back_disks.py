@@ -1,4 +1,4 @@
-"""C-13, F-D12: disks go back in time, as with volume snapshots. If a witness is reachable, nothing is lost. Otherwise the histories
+"""C-13, F-D12: disks go back in time, as with volume snapshots. If a prover is reachable, nothing is lost. Otherwise the histories
 fork, and the minority is quarantined with its data. Each node runs etcd's store, ZooKeeper's tree and ranges."""
 
 import contextlib
@@ -125,7 +125,7 @@ def says(*words):
 
 
 @pytest.mark.parametrize("running", [False, True])
-def test_a_stale_majority_is_repaired_from_the_witness(full, running):
+def test_a_stale_majority_is_repaired_from_the_prover(full, running):
     n1, n2, n3 = full.nodes
     take_copies(n1, n2, running=running)
     full.range("split", "k5")
@@ -133,7 +133,7 @@ def test_a_stale_majority_is_repaired_from_the_witness(full, running):
     roll_back(n1, n2)
     start(n1, n2)
     assert_all_serve(full, names("k", 20))
-    # The evidence is retired, so the two need no witness for their next start.
+    # The evidence is retired, so the two need no prover for their next start.
     wait_for(lambda: n3.get("/can-stop", 10)[0] == 200, 60, "n3 may stop")
     for node in full.nodes:
         node.stop()
@@ -177,7 +177,7 @@ def test_a_disk_that_predates_a_member_is_repaired(cluster):
     assert etcd_keys(n1) == {"before", "after"}
 
 
-def test_the_only_witness_has_replaced_a_member(cluster):
+def test_the_only_prover_has_replaced_a_member(cluster):
     n1, n2, n3 = cluster.wait_linked().nodes
     take_copies(n1, n2)
     removed = id_of(cluster, n3)
@@ -190,7 +190,7 @@ def test_the_only_witness_has_replaced_a_member(cluster):
     put(n4, "after")
     roll_back(n1, n2)
     n1.start()
-    wait_for(lambda: ROLLED_BACK in n1.log(), 60, "the witness has connected")
+    wait_for(lambda: ROLLED_BACK in n1.log(), 60, "the prover has connected")
     wait_until_repaired(n1, n2.start(), n4)
     assert etcd_keys(n1) == {"before", "after"}
 
@@ -213,7 +213,7 @@ def test_a_learner_repairs_all_voters(cluster, is_known):
     roll_back(*voters)
     for voter in voters:
         voter.start()
-        wait_for(lambda: ROLLED_BACK in voter.log()[voter.log_start:], 60, "the witness has connected")
+        wait_for(lambda: ROLLED_BACK in voter.log()[voter.log_start:], 60, "the prover has connected")
     wait_until_repaired(*voters)
     assert etcd_keys(voters[0]) == {"key"}
 
@@ -264,7 +264,7 @@ def test_cold_backups_that_were_taken_in_turn_serve_again(tmp_path):
 
 def test_after_a_fork_the_minority_keeps_its_data_and_can_rejoin(full, tmp_path):
     n1, n2, n3 = full.nodes
-    for node in (n1, n2):  # at once, or each would be the other's witness
+    for node in (n1, n2):  # at once, or each would be the other's prover
         node.pause()
     for node in (n1, n2):
         node.kill()
@@ -374,7 +374,7 @@ def test_two_restores_of_one_backup_do_not_mix(cluster):
 
 
 @once
-def test_the_register_is_repaired_from_the_witness(tmp_path):
+def test_the_register_is_repaired_from_the_prover(tmp_path):
     with Cluster(tmp_path / "c", consensus="paxos") as cluster:
         n1, n2, n3 = cluster.start().nodes
         take_copies(n1, n2)

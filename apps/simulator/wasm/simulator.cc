@@ -31,11 +31,11 @@ std::optional<std::string> print_named_run(std::string_view name, bool is_verbos
 }
 
 std::optional<std::string> response_to(std::string_view question) {
-  constexpr std::string_view kTimelinePath = "told/";
+  constexpr std::string_view kNarrationPath = "told/";
   constexpr std::string_view kRun = "run/";
-  return question.starts_with(kTimelinePath) ? print_named_run(question.substr(kTimelinePath.size()), true)
-         : question.starts_with(kRun)        ? print_named_run(question.substr(kRun.size()), false)
-                                             : g_plays.respond(question);
+  return question.starts_with(kNarrationPath) ? print_named_run(question.substr(kNarrationPath.size()), true)
+         : question.starts_with(kRun)         ? print_named_run(question.substr(kRun.size()), false)
+                                              : g_plays.respond(question);
 }
 
 }  // namespace

@@ -27,7 +27,7 @@ struct Protocol {
   std::span<const std::string_view> all_trace_points;
 
   /// Describes a message in one line, without a newline. Returns "(no message)" for invalid bytes. The text of a
-  /// routine message begins with "heartbeat"; the timeline of a simulator run omits such messages.
+  /// routine message begins with "heartbeat"; the diagram of a simulator run omits such messages.
   std::string (*describe_message)(ByteView message) = nullptr;
   /// Used by the model checker; may be null. Returns true if the message can no longer have an effect: a replica with
   /// this status, whose writes are all durable, will neither change state nor respond to it, in any later role or

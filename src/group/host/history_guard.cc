@@ -11,8 +11,8 @@ namespace quorate::group {
 namespace {
 
 constexpr int kElectionTimeoutsBetweenSaves = 2;
-constexpr int kElectionTimeoutsForAbsentWitness = 30;
-constexpr int kAttemptsOfUnknownWitness = 5;          // it is forgotten when it has missed so many
+constexpr int kElectionTimeoutsForAbsentProver = 30;
+constexpr int kAttemptsOfUnknownProver = 5;           // it is forgotten when it has missed so many
 constexpr std::size_t kGroupsPerTickInterval = 1000;  // a tick visits all groups, so many groups make it rarer
 constexpr Version kUniqueIncarnationsVersion = 4;
 
@@ -48,7 +48,7 @@ HistoryGuard::HistoryGuard(const HostConfig& config, HostContext& node, const Ho
   if (is_forced_) {  // this disk is now the whole history
     state_.quarantine.reset();
     state_.member_urls.clear();
-    state_.witnesses.clear();
+    state_.provers.clear();
   }
 }
 
@@ -68,7 +68,7 @@ Status HistoryGuard::start() {
 HistoryStatus HistoryGuard::status() const {
   HistoryStatus status{.quarantine = state_.quarantine};
   if (!is_quarantined()) {
-    status.witnesses = state_.witnesses;
+    status.provers = state_.provers;
   }
   for (const auto& [node, diverged] : diverged_) {
     if (diverged.is_unknown || std::ranges::count(node_.owner.member_urls(), node, &consensus::MemberUrls::node) != 0) {
@@ -100,10 +100,10 @@ void HistoryGuard::on_save_timer(std::uint64_t) {
   }
   save_timer_.arm(node_.clock.now() + kElectionTimeoutsBetweenSaves * config_.silence_limit);
   disk_.save_progress();
-  std::erase_if(node_.history.late_witnesses, [this](NodeId witness) {  // the leaders have contacted it by now
-    return node_.mesh->up_since(witness).value_or(Instant::max()) < node_.clock.now() - config_.silence_limit;
+  std::erase_if(node_.history.late_provers, [this](NodeId prover) {  // the leaders have contacted it by now
+    return node_.mesh->up_since(prover).value_or(Instant::max()) < node_.clock.now() - config_.silence_limit;
   });
-  const Instant long_ago = node_.clock.now() - kAttemptsOfUnknownWitness * config_.reconnect_max;
+  const Instant long_ago = node_.clock.now() - kAttemptsOfUnknownProver * config_.reconnect_max;
   std::erase_if(diverged_, [=](const auto& one) { return one.second.is_unknown && one.second.heard_at < long_ago; });
   for (auto at = groups_.all().begin(); at != groups_.all().end() && !is_range(at->first); ++at) {
     if (at->second.replica != nullptr) {
@@ -120,22 +120,22 @@ void HistoryGuard::on_replica_added(CoreDriver& replica) const {
   }
 }
 
-void HistoryGuard::on_rolled_back(NodeId witness, const peer::SeenStart& seen) {
+void HistoryGuard::on_rolled_back(NodeId prover, const peer::SeenStart& seen) {
   if (state_.ancestry.lacks(seen)) {
     state_.ancestry.begin_repair(seen);
-    add_witness(witness, seen);
+    add_prover(prover, seen);
   }
   if (state_.ancestry.has_served_without(seen)) {
-    node_.history.late_witnesses.insert(witness);
+    node_.history.late_provers.insert(prover);
   }
 }
 
-void HistoryGuard::add_witness(NodeId witness, const peer::SeenStart& seen) {
-  if (is_quarantined() || groups_.all().empty() || std::ranges::count(state_.witnesses, witness) != 0 ||
-      state_.witnesses.size() == peer::DiskState::kMaxWitnesses) {
+void HistoryGuard::add_prover(NodeId prover, const peer::SeenStart& seen) {
+  if (is_quarantined() || groups_.all().empty() || std::ranges::count(state_.provers, prover) != 0 ||
+      state_.provers.size() == peer::DiskState::kMaxProvers) {
     return;
   }
-  node_.traces.trace({"group.rolled_back", witness.value()});
+  node_.traces.trace({"group.rolled_back", prover.value()});
   if (!is_rolled_back()) {
     if (!groups_.all().begin()->second.runtime->core().status().leader.is_none()) {
       state_.ancestry.note_served_unaware();
@@ -143,14 +143,14 @@ void HistoryGuard::add_witness(NodeId witness, const peer::SeenStart& seen) {
     for (const auto& [group, hosted] : groups_.all()) {
       hosted.runtime->begin_rollback_recovery();
     }
-    events_.on_history_event(HistoryEvent::rolled_back, witness);
+    events_.on_history_event(HistoryEvent::rolled_back, prover);
   }
-  state_.witnesses.push_back(witness);
-  witnesses_linked_at_ = node_.clock.now();
+  state_.provers.push_back(prover);
+  provers_linked_at_ = node_.clock.now();
   repaired_at_frame_.reset();
   const bool repeats_incarnation = seen.incarnation >= node_.history.incarnation;
   state_.has_unique_incarnations |= repeats_incarnation;
-  disk_.save(witness);
+  disk_.save(prover);
   if (repeats_incarnation) {
     node_.owner.stop_replicas();
     save_and_restart();
@@ -158,10 +158,10 @@ void HistoryGuard::add_witness(NodeId witness, const peer::SeenStart& seen) {
   tick_timer_.arm_no_later_than(node_.clock.now() + config_.heartbeat_interval / 4);
 }
 
-/// The writes that such a witness misses here belong to its own branch. Waiting for it would stop the majority.
-void HistoryGuard::withdraw_witness(NodeId witness) {
-  if (std::erase(state_.witnesses, witness) != 0 && !is_rolled_back()) {
-    node_.traces.trace({"group.rollback_withdrawn", witness.value()});
+/// The writes that such a prover misses here belong to its own branch. Waiting for it would stop the majority.
+void HistoryGuard::withdraw_prover(NodeId prover) {
+  if (std::erase(state_.provers, prover) != 0 && !is_rolled_back()) {
+    node_.traces.trace({"group.rollback_withdrawn", prover.value()});
     state_.ancestry.note_served_unaware();
     for (const auto& [group, hosted] : groups_.all()) {
       hosted.runtime->cancel_rollback_recovery();
@@ -171,7 +171,7 @@ void HistoryGuard::withdraw_witness(NodeId witness) {
 }
 
 void HistoryGuard::end_rollback() {
-  state_.witnesses.clear();
+  state_.provers.clear();
   state_.ancestry.finish_repair();
   disk_.save(NodeId());
 }
@@ -198,28 +198,27 @@ bool HistoryGuard::awaits_only_diverged_voters(const CoreDriver& replica) const 
   return !absent.empty() && std::ranges::all_of(absent, [this](NodeId voter) { return diverged_.contains(voter); });
 }
 
-/// A witness may be a learner, or a voter that this disk does not know. The wait is limited, because the witness may
+/// A prover may be a learner, or a voter that this disk does not know. The wait is limited, because the prover may
 /// not have this group, or may have been removed. Ranges need no wait of their own: they wait for the range table.
-bool HistoryGuard::awaits_witness(const ReplicaImpl& replica) const {
+bool HistoryGuard::awaits_prover(const ReplicaImpl& replica) const {
   if (is_range(replica.group()) || !replica.has_untrusted_state() || !replica.status().leader.is_none()) {
     return false;
   }
-  return node_.history.is_listening || std::ranges::any_of(state_.witnesses, [&](NodeId witness) {
-           const Instant absent_limit =
-               witnesses_linked_at_ + kElectionTimeoutsForAbsentWitness * config_.silence_limit;
-           const std::optional<Instant> linked = node_.mesh->up_since(witness);
-           return !replica.has_compared_with(witness) &&
+  return node_.history.is_listening || std::ranges::any_of(state_.provers, [&](NodeId prover) {
+           const Instant absent_limit = provers_linked_at_ + kElectionTimeoutsForAbsentProver * config_.silence_limit;
+           const std::optional<Instant> linked = node_.mesh->up_since(prover);
+           return !replica.has_compared_with(prover) &&
                   node_.clock.now() < (linked ? *linked + config_.silence_limit : absent_limit);
          });
 }
 
 void HistoryGuard::check_repair() {
-  if (std::ranges::all_of(state_.witnesses, [this](NodeId witness) { return node_.mesh->is_up(witness); })) {
-    witnesses_linked_at_ = node_.clock.now();
+  if (std::ranges::all_of(state_.provers, [this](NodeId prover) { return node_.mesh->is_up(prover); })) {
+    provers_linked_at_ = node_.clock.now();
   }
   bool is_repaired = true;
   for (const auto& [group, hosted] : groups_.all()) {
-    if ((hosted.replica == nullptr || !awaits_witness(*hosted.replica)) &&
+    if ((hosted.replica == nullptr || !awaits_prover(*hosted.replica)) &&
         hosted.runtime->continue_rollback_recovery()) {
       continue;
     }
@@ -228,7 +227,7 @@ void HistoryGuard::check_repair() {
       state_.ancestry.note_served_unaware();
       hosted.runtime->cancel_rollback_recovery();
     } else if (hosted.replica != nullptr) {
-      hosted.replica->compare_with(state_.witnesses);  // they may have replaced the voters that this disk knows
+      hosted.replica->compare_with(state_.provers);  // they may have replaced the voters that this disk knows
     }
   }
   if (!is_repaired || (!repaired_at_frame_ && !is_complete_())) {
@@ -252,10 +251,10 @@ void HistoryGuard::check_repair() {
 
 // ---- a fork -------------------------------------------------------------------------------------------------
 
-/// A late witness may have replicas that were replaced here. It must compare them before it is told to delete them.
+/// A late prover may have replicas that were replaced here. It must compare them before it is told to delete them.
 void HistoryGuard::on_peer_up(NodeId peer) {
   diverged_.erase(peer);
-  if (node_.history.late_witnesses.contains(peer)) {
+  if (node_.history.late_provers.contains(peer)) {
     for (const auto& [group, hosted] : groups_.all()) {
       if (hosted.replica != nullptr && hosted.runtime->is_started()) {
         hosted.replica->compare_with({&peer, 1});
@@ -269,7 +268,7 @@ void HistoryGuard::on_fork(NodeId peer, const peer::Divergence& fork) {
   const peer::Refusal refusal = peer::fork_refusal(config_.self, peer, fork);
   diverged_[peer].refusal = refusal;
   node_.mesh->exclude(peer, refusal);
-  withdraw_witness(peer);
+  withdraw_prover(peer);
   tick_timer_.arm_no_later_than(node_.clock.now());
 }
 
@@ -281,16 +280,16 @@ void HistoryGuard::on_refused_by(NodeId peer, const peer::Refusal& refusal) {
   if (refusal.code == peer::RefusalCode::forked) {
     on_fork(peer, refusal.divergence);
   } else {
-    withdraw_witness(peer);
+    withdraw_prover(peer);
   }
 }
 
 /// A node that has caught up knows all members of its own history.
-std::optional<peer::Refusal> HistoryGuard::on_unknown_witness(NodeId witness, bool is_voter) {
+std::optional<peer::Refusal> HistoryGuard::on_unknown_prover(NodeId prover, bool is_voter) {
   if (!is_quarantined() && is_rolled_back() &&
       (groups_.all().begin()->second.runtime->core().status().leader.is_none() ||
        !std::ranges::all_of(node_.mesh->links(), &peer::LinkStatus::up))) {
-    node_.mesh->set_peer({witness, ""});  // it may have the most recent log. Its next connection is accepted
+    node_.mesh->set_peer({prover, ""});  // it may have the most recent log. Its next connection is accepted
   }
   if (is_quarantined() || is_rolled_back() || !events_.has_all_groups()) {
     return std::nullopt;
@@ -298,11 +297,11 @@ std::optional<peer::Refusal> HistoryGuard::on_unknown_witness(NodeId witness, bo
   const auto& [group, first] = *groups_.all().begin();
   const peer::Divergence fork{group, first.runtime->core().status().commit,
                               "disks were rolled back to before a member was added"};
-  const Diverged found{peer::fork_refusal(config_.self, witness, fork), true, true};
+  const Diverged found{peer::fork_refusal(config_.self, prover, fork), true, true};
   if (diverged_.size() >= peer::KnownIncarnations::kMaxNodes) {
     return found.refusal;
   }
-  Diverged& diverged = diverged_.try_emplace(witness, found).first->second;
+  Diverged& diverged = diverged_.try_emplace(prover, found).first->second;
   diverged.is_unknown_voter = is_voter;
   diverged.heard_at = node_.clock.now();
   tick_timer_.arm_no_later_than(node_.clock.now());

@@ -3,11 +3,11 @@
 //
 //             a peer proves a rollback
 //   sound  ------------------------------>  rolled back
-//     |    <------------------------------      |         all replicas are repaired, or all witnesses have forked
+//     |    <------------------------------      |         all replicas are repaired, or all provers have forked
 //     +------------> quarantined <--------------+         a quorum has another history; only an operator ends this
 //
 // Invariants:
-// 1. A rollback is durable before the link to its witness comes up. Until it is repaired, every replica without a
+// 1. A rollback is durable before the link to its prover comes up. Until it is repaired, every replica without a
 //    leader recovers from it, including those that are added later.
 // 2. Nodes with different histories have no link.
 // 3. A quarantined node has no link, and runs no replica.
@@ -43,8 +43,8 @@ class HistoryGuard {
   void on_log_written();
   void on_cluster_version();
   /// See peer::MeshEvents.
-  void on_rolled_back(NodeId witness, const peer::SeenStart& seen);
-  [[nodiscard]] std::optional<peer::Refusal> on_unknown_witness(NodeId witness, bool is_voter);
+  void on_rolled_back(NodeId prover, const peer::SeenStart& seen);
+  [[nodiscard]] std::optional<peer::Refusal> on_unknown_prover(NodeId prover, bool is_voter);
   void on_refused_by(NodeId peer, const peer::Refusal& refusal);
   void on_peer_up(NodeId peer);
   /// Called when a replica has found that `peer` has another history.
@@ -63,14 +63,14 @@ class HistoryGuard {
     bool is_unknown_voter = false;
   };
 
-  [[nodiscard]] bool is_rolled_back() const { return !state_.witnesses.empty(); }
+  [[nodiscard]] bool is_rolled_back() const { return !state_.provers.empty(); }
   void save_and_restart() { disk_.save(config_.self); }
-  void add_witness(NodeId witness, const peer::SeenStart& seen);
-  void withdraw_witness(NodeId witness);
+  void add_prover(NodeId prover, const peer::SeenStart& seen);
+  void withdraw_prover(NodeId prover);
   void end_rollback();
   void on_tick(std::uint64_t);
   [[nodiscard]] bool awaits_only_diverged_voters(const CoreDriver& replica) const;
-  [[nodiscard]] bool awaits_witness(const ReplicaImpl& replica) const;
+  [[nodiscard]] bool awaits_prover(const ReplicaImpl& replica) const;
   void check_repair();
   void check_forks();
   [[nodiscard]] bool is_outnumbered(const consensus::Membership& members) const;
@@ -86,8 +86,8 @@ class HistoryGuard {
   HostEvents& events_;
   const std::function<bool()> is_complete_;
   std::map<NodeId, Diverged> diverged_;
-  std::optional<std::uint64_t> repaired_at_frame_;   ///< the repair has finished once this log frame is durable
-  Instant witnesses_linked_at_ = node_.clock.now();  ///< the last time that no witness was absent
+  std::optional<std::uint64_t> repaired_at_frame_;  ///< the repair has finished once this log frame is durable
+  Instant provers_linked_at_ = node_.clock.now();   ///< the last time that no prover was absent
   env::Timer tick_timer_{node_.loop, Callback<>::to<&HistoryGuard::on_tick>(this)};
   env::Timer save_timer_{node_.loop, Callback<>::to<&HistoryGuard::on_save_timer>(this)};
 };

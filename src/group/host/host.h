@@ -78,7 +78,7 @@ struct GroupConfig {
 
 /// See history_guard.h.
 struct HistoryStatus {
-  std::vector<NodeId> witnesses{};  ///< the peers that have proved a rollback of this disk, until it is repaired
+  std::vector<NodeId> provers{};  ///< the peers that have proved a rollback of this disk, until it is repaired
   std::optional<peer::Divergence> quarantine{};
   std::vector<std::pair<NodeId, peer::Refusal>> diverged_peers{};  ///< those that have forked or are quarantined
 };
@@ -99,8 +99,8 @@ class HostEvents {
   virtual void on_peer_rejected(NodeId node, std::string_view reason) = 0;
   /// See peer::MeshEvents::on_refusal().
   virtual void on_refusal(NodeId /*node*/, const peer::Refusal& /*refusal*/, bool /*is_ours*/) {}
-  /// `witness` is set only for HistoryEvent::rolled_back.
-  virtual void on_history_event(HistoryEvent /*event*/, NodeId /*witness*/) {}
+  /// `prover` is set only for HistoryEvent::rolled_back.
+  virtual void on_history_event(HistoryEvent /*event*/, NodeId /*prover*/) {}
   /// False while the node may still add a group that it had before its log lost data.
   [[nodiscard]] virtual bool has_all_groups() const { return true; }
   virtual void on_link_event(NodeId /*node*/, peer::LinkEvent /*event*/) {}

@@ -72,9 +72,9 @@ void MessageRouter::on_refusal(NodeId node, const peer::Refusal& refusal, bool i
   events_.on_refusal(node, refusal, is_ours);
 }
 
-peer::Timeline MessageRouter::timeline() {
+peer::ClusterTimeline MessageRouter::timeline() {
   ReplicaImpl* const first = groups_.all().empty() ? nullptr : groups_.all().begin()->second.replica;
-  return first == nullptr ? peer::Timeline() : first->timeline();
+  return first == nullptr ? peer::ClusterTimeline() : first->timeline();
 }
 
 bool MessageRouter::is_voter() const {

@@ -7,7 +7,7 @@
 // 2. A link event of an earlier incarnation of a node never reaches a core.
 // 3. A replica gets the pending link events before any message.
 // 4. After a restart the node listens: it holds all messages until it has tried each peer once, for at most an election
-//    timeout. So it learns of a rollback of its disk before it votes, if a witness is reachable.
+//    timeout. So it learns of a rollback of its disk before it votes, if a prover is reachable.
 // Owned by the host, on the node's loop.
 
 #include <map>
@@ -61,11 +61,11 @@ class MessageRouter final : private peer::MeshEvents {
   void on_peer_rejected(NodeId node, std::string_view reason) override { events_.on_peer_rejected(node, reason); }
   void on_refusal(NodeId node, const peer::Refusal& refusal, bool is_ours) override;
   void on_peer_tried(NodeId node) override;
-  void on_rolled_back(NodeId witness, const peer::SeenStart& seen) override { history_.on_rolled_back(witness, seen); }
-  [[nodiscard]] std::optional<peer::Refusal> on_unknown_witness(NodeId witness, bool is_voter) override {
-    return history_.on_unknown_witness(witness, is_voter);
+  void on_rolled_back(NodeId prover, const peer::SeenStart& seen) override { history_.on_rolled_back(prover, seen); }
+  [[nodiscard]] std::optional<peer::Refusal> on_unknown_prover(NodeId prover, bool is_voter) override {
+    return history_.on_unknown_prover(prover, is_voter);
   }
-  [[nodiscard]] peer::Timeline timeline() override;
+  [[nodiscard]] peer::ClusterTimeline timeline() override;
   [[nodiscard]] bool is_voter() const override;
   void on_link_event(NodeId node, peer::LinkEvent event) override { events_.on_link_event(node, event); }
   void on_removed(std::string_view reason) override { members_.on_removed(reason); }

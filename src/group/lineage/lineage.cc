@@ -47,9 +47,9 @@ void Lineage::shorten(std::size_t max_runs) {
 }
 
 /// The first run of a restored log has no checksum. It stands for the backup, which many foundings may share.
-peer::Timeline Lineage::timeline() const {
+peer::ClusterTimeline Lineage::timeline() const {
   const auto run = std::ranges::find_if(runs, [](const Run& one) { return one.checksum.has_value(); });
-  return run == runs.end() ? peer::Timeline() : peer::Timeline{run->first, *run->checksum};
+  return run == runs.end() ? peer::ClusterTimeline() : peer::ClusterTimeline{run->first, *run->checksum};
 }
 
 LogIndex find_fork(const Lineage& one, const Lineage& other, LogIndex committed, bool terms_rise) {

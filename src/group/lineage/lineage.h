@@ -38,7 +38,7 @@ struct Lineage {
   [[nodiscard]] Lineage up_to(EntryId id) const;
   /// Forgets the oldest runs beyond `max_runs`, except for those that timeline() needs.
   void shorten(std::size_t max_runs);
-  [[nodiscard]] peer::Timeline timeline() const;
+  [[nodiscard]] peer::ClusterTimeline timeline() const;
 
   friend bool operator==(const Lineage&, const Lineage&) = default;
 };

@@ -51,7 +51,7 @@ std::string LineageExchange::encode_summary(Peer& peer, bool wants_summary) {
   const bool may_lead = peer.has_reported ? peer.can_lead : std::ranges::count(summary.voters, peer.node) != 0;
   summary.awaits_election = wants_summary && ((is_waiting_ && may_lead) || peer.node == awaited_learner_);
   summary.has_served_unaware =
-      peer.acknowledged == 0 && node_.history.late_witnesses.contains(peer.node) && !core_->status().leader.is_none();
+      peer.acknowledged == 0 && node_.history.late_provers.contains(peer.node) && !core_->status().leader.is_none();
   return encode_lineage_message({std::exchange(peer.to_acknowledge, 0), std::move(summary)});
 }
 

@@ -51,7 +51,7 @@ TEST(Lineage, KeepsTheTimelineOfARestoredLog) {
   for (std::uint32_t term = 2; term < 20; ++term) {
     lineage.runs.push_back(term_run(term, term, term, 100 + term));
     lineage.shorten(4);
-    EXPECT_EQ(lineage.timeline(), (peer::Timeline{LogIndex(2), 102}));
+    EXPECT_EQ(lineage.timeline(), (peer::ClusterTimeline{LogIndex(2), 102}));
   }
   EXPECT_FALSE(lineage.covers(LogIndex(17)));
   EXPECT_TRUE(lineage.covers(LogIndex(18)));

@@ -30,7 +30,7 @@ class LogLineage {
   [[nodiscard]] LogIndex committed() const { return committed_.index; }
   /// The lineage up to the committed entry `id`. Call it before that entry is discarded.
   [[nodiscard]] Lineage up_to(EntryId id);
-  [[nodiscard]] peer::Timeline timeline() { return up_to(committed_).timeline(); }
+  [[nodiscard]] peer::ClusterTimeline timeline() { return up_to(committed_).timeline(); }
   /// Sets the fields of a summary that describe the log, which ends at `last`.
   [[nodiscard]] LogSummary summarize(LogIndex last);
 

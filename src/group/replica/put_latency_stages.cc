@@ -10,13 +10,13 @@ Duration PutLatencyStages::count(Stage stage, Instant& since) {
   Sum& sum = sums_[static_cast<std::size_t>(stage)];
   ++sum.count;
   sum.total += took;
-  timeline_.add(static_cast<std::size_t>(stage), since, now);
+  slow_stages_.add(static_cast<std::size_t>(stage), since, now);
   since = now;
   return took;
 }
 
 SlowStageHistory::Times PutLatencyStages::during(Instant from, Instant to) const {
-  SlowStageHistory::Times times = timeline_.during(from, to);
+  SlowStageHistory::Times times = slow_stages_.during(from, to);
   const auto add_running = [&](Stage stage, Instant since) {
     Duration& time = times[static_cast<std::size_t>(stage)];
     time = std::min(time + (to - std::max(since, from)), to - from);

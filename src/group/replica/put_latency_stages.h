@@ -68,7 +68,7 @@ class PutLatencyStages {
   Instant write_began_;
   std::array<Sum, kNames.size()> sums_;
   Histogram commit_times_{kFineLatencyBounds};
-  SlowStageHistory timeline_;
+  SlowStageHistory slow_stages_;
 };
 
 }  // namespace quorate::group

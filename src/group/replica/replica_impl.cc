@@ -37,7 +37,7 @@ ReplicaImpl::ReplicaImpl(ReplicaStart start, HostContext& node, const ReplicaLim
       lineage_(start.group, node, start.terms_rise),
       exchange_(start.group, start.self, node, core_, lineage_, start.has_restarted,
                 Callback<>::to<&ReplicaImpl::campaign_now>(this),
-                Callback<NodeId, LogIndex>::to<&ReplicaImpl::offer_snapshot_as_witness>(this)),
+                Callback<NodeId, LogIndex>::to<&ReplicaImpl::offer_snapshot_as_learner>(this)),
       outbox_(start.group, node, limits, *this, exchange_, Callback<>::to<&ReplicaImpl::report_unsent>(this)),
       applier_(start.group, node, limits, state_machine, proposals_, start.applied,
                Callback<>::to<&ReplicaImpl::resume_apply>(this)),

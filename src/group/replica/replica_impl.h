@@ -68,7 +68,7 @@ class ReplicaImpl final : public CoreDriver,
   [[nodiscard]] bool has_compared_with(NodeId node) const { return exchange_.has_summary_of(node); }
   /// Stores the commit index, unless an earlier write has done that.
   void write_commit_note();
-  [[nodiscard]] peer::Timeline timeline() { return lineage_.timeline(); }
+  [[nodiscard]] peer::ClusterTimeline timeline() { return lineage_.timeline(); }
 
   void on_snapshot_message(NodeId from, const SnapshotMessage& message);
   void on_durable(WriteSeq write_seq) override;
@@ -198,7 +198,7 @@ class ReplicaImpl final : public CoreDriver,
   [[nodiscard]] bool adopts(const consensus::SnapshotReceived& snapshot) override;
   /// Does nothing while a snapshot is being sent to `to`, or the engine lacks `index`. The requester asks again.
   void offer_snapshot(NodeId to, LogIndex index, bool replaces_payloads);
-  void offer_snapshot_as_witness(std::uint64_t, NodeId to, LogIndex index) { offer_snapshot(to, index, false); }
+  void offer_snapshot_as_learner(std::uint64_t, NodeId to, LogIndex index) { offer_snapshot(to, index, false); }
   void adopt(EntryId snapshot);
   void adopt_before_start();
   void on_snapshot_sent(std::uint64_t, const consensus::SnapshotSent& outcome) { handle(outcome); }

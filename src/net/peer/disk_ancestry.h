@@ -62,7 +62,7 @@ class DiskAncestry {
   void finish_repair() { ++repairs_; }
   /// Notes that the node served before it learned of the rollback that is being repaired.
   void note_served_unaware() { unaware_below_ = repairs_ + 1; }
-  /// True if the lost start `seen` predates such a rollback, so that its witness may have forked.
+  /// True if the lost start `seen` predates such a rollback, so that its prover may have forked.
   [[nodiscard]] bool has_served_without(const SeenStart& seen) const { return seen.progress.repairs < unaware_below_; }
 
   void write(codec::Writer& writer) const;

@@ -32,11 +32,11 @@ inline void write_divergence(codec::Writer& writer, const Divergence& divergence
 }
 
 struct DiskState {
-  static constexpr std::size_t kMaxWitnesses = 64;
+  static constexpr std::size_t kMaxProvers = 64;
 
   DiskAncestry ancestry;
   /// The peers that have proved a rollback of this disk. Empty if there was none, or it has been repaired.
-  std::vector<NodeId> witnesses;
+  std::vector<NodeId> provers;
   /// Set if the data differs from that of a majority. The node then takes part in nothing.
   std::optional<Divergence> quarantine;
   /// The members' URLs when the quarantine began, for a rejoin. An encoded consensus::Configuration, or empty.

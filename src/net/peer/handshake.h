@@ -32,17 +32,17 @@ inline constexpr std::size_t kMaxHandshakeBytes = 512;      ///< the largest bod
 inline constexpr std::size_t kMaxConsensusName = 64;
 
 /// Identifies one founding of a cluster by the first entry that a leader appended to the log of its first group.
-struct Timeline {
+struct ClusterTimeline {
   LogIndex index{};  ///< none: the timeline is not known
   std::uint32_t checksum = 0;
 
-  [[nodiscard]] bool contradicts(const Timeline& other) const { return index == other.index && *this != other; }
-  friend bool operator==(const Timeline&, const Timeline&) = default;
+  [[nodiscard]] bool contradicts(const ClusterTimeline& other) const { return index == other.index && *this != other; }
+  friend bool operator==(const ClusterTimeline&, const ClusterTimeline&) = default;
 };
 
 /// The part of a hello that is sent with MeshConfig::checks_history.
 struct HelloHistory {
-  Timeline timeline{};
+  ClusterTimeline timeline{};
   std::uint64_t repairs = 0;      ///< DiskProgress::repairs of the sender
   std::uint64_t data_dir_id = 0;  ///< of the receiver, as the sender knows it
   std::vector<SeenStart> seen{};  ///< the receiver's starts

@@ -182,7 +182,7 @@ TEST(HandshakeTest, ANodeThatChecksItsAncestryMayBeOlderButNeedsItsDirectory) {
 }
 
 TEST(HandshakeTest, TimelinesContradictOnlyAtTheSameIndex) {
-  const Timeline own{LogIndex(2), 7};
+  const ClusterTimeline own{LogIndex(2), 7};
   EXPECT_TRUE(own.contradicts({LogIndex(2), 8}));
   EXPECT_FALSE(own.contradicts({LogIndex(3), 8}));
   EXPECT_FALSE(own.contradicts(own));

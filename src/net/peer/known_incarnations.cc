@@ -197,9 +197,9 @@ std::string KnownIncarnations::encode_disks(const Contents& kept, std::size_t ma
   writer.u8((own.may_lack_groups ? kMayLackGroups : 0) | (own.has_unique_incarnations ? kHasUniqueIncarnations : 0) |
             (own.quarantine ? kIsQuarantined : 0));
   own.ancestry.write(writer);
-  writer.varint(own.witnesses.size());
-  for (const NodeId witness : own.witnesses) {
-    writer.u64(witness.value());
+  writer.varint(own.provers.size());
+  for (const NodeId prover : own.provers) {
+    writer.u64(prover.value());
   }
   if (own.quarantine) {
     write_divergence(writer, *own.quarantine);
@@ -222,7 +222,7 @@ bool KnownIncarnations::decode_disks(ByteView bytes, Contents& kept) {
   own.has_unique_incarnations = (flags & kHasUniqueIncarnations) != 0;
   own.ancestry = DiskAncestry::read(reader);
   for (std::uint64_t left = reader.varint(); left > 0 && reader.ok(); --left) {
-    own.witnesses.emplace_back(reader.u64());
+    own.provers.emplace_back(reader.u64());
   }
   if ((flags & kIsQuarantined) != 0) {
     own.quarantine = read_divergence(reader);
@@ -249,7 +249,7 @@ std::string KnownIncarnations::encode(const Contents& kept) {
   }
   const std::string disks = encode_disks(kept, kCopyBytes - writer.size() - kFramingBytes);
   codec::Writer fields;
-  if (kept.own.quarantine || !kept.own.witnesses.empty()) {  // an older program would vote with this disk
+  if (kept.own.quarantine || !kept.own.provers.empty()) {  // an older program would vote with this disk
     codec::write_critical_field(fields, kDisksField, kVersionWithDisks, disks);
   } else {
     codec::write_added_field(fields, kDisksField, disks);

@@ -125,7 +125,7 @@ class Link final : public ConnectionOwner, private EstablishedLinkOwner {
   ProcessInstance peer_instance_;     ///< the newest instance of the peer that did a handshake
   Version peer_version_ = 0;          ///< the version that the peer's process runs as
   std::uint64_t peer_attempt_ = 0;    ///< the highest Hello::attempt accepted from `peer_instance_`
-  Timeline sent_timeline_;            ///< in the hello of the last connection that this node made
+  ClusterTimeline sent_timeline_;     ///< in the hello of the last connection that this node made
   bool accepted_ = false;             ///< the peer made this connection
   std::uint64_t attempt_ = 0;         ///< counts connection attempts, both outgoing and accepted
   bool refused_crossing_ = false;     ///< the peer's last connection was refused because both sides connected at once

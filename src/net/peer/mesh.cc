@@ -343,7 +343,7 @@ std::optional<Refusal> NodeMesh::validate(const Hello& hello) {
   }
   if (std::optional<Refusal> refusal = validate_hello(hello, self, link != nullptr)) {
     if (refusal->code == RefusalCode::unknown_node && !context_.lost_starts(hello).empty()) {
-      if (std::optional<Refusal> fork = context_.events.on_unknown_witness(hello.from, hello.history->is_voter)) {
+      if (std::optional<Refusal> fork = context_.events.on_unknown_prover(hello.from, hello.history->is_voter)) {
         return fork;
       }
       context_.check_ancestry(hello);

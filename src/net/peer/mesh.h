@@ -154,16 +154,16 @@ class MeshEvents {
   virtual void on_refusal(NodeId /*node*/, const Refusal& /*refusal*/, bool /*is_ours*/) {}
   /// Called when an attempt to reach `node` has had a result: a link, a refusal, or no response.
   virtual void on_peer_tried(NodeId /*node*/) {}
-  /// Called when the hello of `witness` proves that this node's disk was rolled back, even if that has been repaired.
+  /// Called when the hello of `prover` proves that this node's disk was rolled back, even if that has been repaired.
   /// The link to it comes up only after a KnownIncarnations::save() for it has finished.
-  virtual void on_rolled_back(NodeId /*witness*/, const SeenStart& /*seen*/) {}
-  /// Called first if that witness is not a known member: it was added in the time that this disk has lost. Returns the
+  virtual void on_rolled_back(NodeId /*prover*/, const SeenStart& /*seen*/) {}
+  /// Called first if that prover is not a known member: it was added in the time that this disk has lost. Returns the
   /// refusal for it if that proves a fork.
-  [[nodiscard]] virtual std::optional<Refusal> on_unknown_witness(NodeId /*witness*/, bool /*is_voter*/) {
+  [[nodiscard]] virtual std::optional<Refusal> on_unknown_prover(NodeId /*prover*/, bool /*is_voter*/) {
     return std::nullopt;
   }
   /// These two go into HelloHistory.
-  [[nodiscard]] virtual Timeline timeline() { return {}; }
+  [[nodiscard]] virtual ClusterTimeline timeline() { return {}; }
   [[nodiscard]] virtual bool is_voter() const { return false; }
   /// Reports the outcome of each handshake, for logging.
   virtual void on_link_event(NodeId /*node*/, LinkEvent /*event*/) {}

@@ -25,7 +25,7 @@ LogPoint position_in(const group::Lineage& lineage, LogIndex index) {
 }
 
 /// Members of a cluster that began under 0.4 do not know its founding, and would each name another entry.
-std::string timeline_of(const node::Node& node) {
+std::string cluster_timeline_of(const node::Node& node) {
   const group::Lineage lineage = group::LogReader::of(node.host().replica(node::kFirstGroup)).applied_lineage();
   return hex(node.identity().cluster.value()) + "-" +
          hex(lineage.covers(LogIndex(1)) ? lineage.timeline().checksum : 0);
@@ -199,7 +199,7 @@ void Source::expire(std::uint64_t) {
 }
 
 void Source::respond(std::uint64_t number, Response response) {
-  response.timeline = timeline_of(node_);
+  response.timeline = cluster_timeline_of(node_);
   response.position = position_in(log().applied_lineage(), response.position.index);
   calls_.extract(number).mapped().done(codec::encode_message(response, kResponseFields));
 }

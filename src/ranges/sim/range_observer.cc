@@ -83,7 +83,7 @@ RangeObserver::RangeObserver(Cluster& cluster, ServerOptions options)
 
 RangeObserver::~RangeObserver() = default;
 
-void RangeObserver::observe(sim::CoreChecks& cores, const sim::TimelinePrinter* printer) {
+void RangeObserver::observe(sim::CoreChecks& cores, const sim::RunPrinter* printer) {
   cores.add(memory_check_.emplace(cluster_, cores.logs(), printer));
 }
 

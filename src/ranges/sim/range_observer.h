@@ -36,7 +36,7 @@ class RangeObserver final : public sim::ClusterObserver {
   ~RangeObserver() override;
 
   /// Call it before the servers start. `printer` is null if the run is not printed.
-  void observe(sim::CoreChecks& cores, const sim::TimelinePrinter* printer);
+  void observe(sim::CoreChecks& cores, const sim::RunPrinter* printer);
 
   [[nodiscard]] Cluster& cluster() const { return cluster_; }
   /// The options of the first key space. A second one has the same number of replicas.

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "ranges/sim/recovery_check.h"
-#include "testing/runs/timeline.h"
+#include "testing/runs/diagram_narrator.h"
 #include "testing/sim/core_checks.h"
 
 namespace quorate::ranges::simulated {
@@ -20,7 +20,7 @@ namespace quorate::ranges::simulated {
 class ReplicaMemoryCheck final : public sim::CoreObserver {
  public:
   /// `printer` is null if the run is not printed.
-  ReplicaMemoryCheck(sim::Cluster& cluster, const sim::LogTracker& logs, const sim::TimelinePrinter* printer)
+  ReplicaMemoryCheck(sim::Cluster& cluster, const sim::LogTracker& logs, const sim::RunPrinter* printer)
       : cluster_(cluster), logs_(logs), printer_(printer) {}
 
   /// True if the node has ever run this replica.
@@ -52,7 +52,7 @@ class ReplicaMemoryCheck final : public sim::CoreObserver {
 
   sim::Cluster& cluster_;
   const sim::LogTracker& logs_;
-  const sim::TimelinePrinter* const printer_;
+  const sim::RunPrinter* const printer_;
   std::map<sim::ReplicaId, Replica> replicas_;
   std::map<std::tuple<GroupId, LogIndex, Term>, Buffer> commands_;
 };

@@ -26,7 +26,7 @@
 #include "ranges/mvcc/key_encoding.h"
 #include "ranges/sim/event_text.h"
 #include "ranges/sim/range_observer.h"
-#include "testing/runs/timeline.h"
+#include "testing/runs/diagram_narrator.h"
 
 namespace quorate::ranges::simulated {
 
@@ -237,7 +237,7 @@ class Scenario : public ::testing::Test, public sim::ClusterObserver {
   }
 
   sim::RunResult result_;
-  sim::TimelinePrinter printer_;
+  sim::RunPrinter printer_;
   std::vector<std::shared_ptr<void>> calls_;
 
  protected:

@@ -24,7 +24,7 @@ void add_disk(Metrics& metrics, const NodeMetricSources& sources) {
                 "Groups whose replica on this member is waiting for log repair from other members.",
                 static_cast<double>(sources.groups_in_repair));
   metrics.gauge("quorate_disk_rolled_back", "1 while this member recovers from a rollback of its disk, 0 otherwise.",
-                sources.history.witnesses.empty() ? 0 : 1);
+                sources.history.provers.empty() ? 0 : 1);
   metrics.gauge("quorate_quarantined",
                 "1 if this member's data differs from the majority's, so that it does not serve; 0 otherwise.",
                 sources.history.quarantine ? 1 : 0);

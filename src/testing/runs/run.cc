@@ -77,9 +77,9 @@ class Run {
     }
     const bool has_numbered_groups = settings_.lane_group == node::kFirstGroup && settings_.products.size() == 1;
     const bool adds_servers = settings_.operator_kind == OperatorKind::member_api;
-    return std::make_unique<Timeline>(cluster_.queue(), *settings_.scenario,
-                                      adds_servers ? MemberOperator::kMaxHosts : settings_.nodes.node_count,
-                                      settings_.lane_group, has_numbered_groups ? settings_.groups : 0);
+    return std::make_unique<DiagramNarrator>(cluster_.queue(), *settings_.scenario,
+                                             adds_servers ? MemberOperator::kMaxHosts : settings_.nodes.node_count,
+                                             settings_.lane_group, has_numbered_groups ? settings_.groups : 0);
   }
 
   void safety_phase() {

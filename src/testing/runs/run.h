@@ -12,7 +12,7 @@
 #include <string_view>
 #include <vector>
 
-#include "testing/runs/timeline.h"
+#include "testing/runs/diagram_narrator.h"
 #include "testing/runs/workload.h"
 #include "testing/sim/faults/fault_injector.h"
 
@@ -54,8 +54,8 @@ struct RunSettings {
   /// The time limit for each step of the liveness phase, such as a write through every server.
   Duration liveness_bound = std::chrono::seconds(4);
   bool skips_time = false;  ///< the run ends with the phase of time_skips.h, unless it copies or rolls back disks
-  const TimelinePrinter* scenario = nullptr;  ///< prints what happens; not owned
-  /// The group whose roles the timeline's lanes show. None: the run prints plain lines.
+  const RunPrinter* scenario = nullptr;  ///< prints what happens; not owned
+  /// The group whose roles the diagram's lanes show. None: the run prints plain lines.
   GroupId lane_group = node::kFirstGroup;
   /// If set, run() delegates to this function. The library has its own phases, because its users run them too.
   RunResult (*carry_out)(const RunSettings&) = nullptr;

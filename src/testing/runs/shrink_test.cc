@@ -130,9 +130,9 @@ TEST_P(RunsOfEachProtocol, AreTheSameWithAPrintedScenario) {
   RunSettings settings = etcd_settings(7, GetParam()->cores);
   const RunResult quiet = run(settings);
   std::size_t lines = 0;
-  const TimelinePrinter scenario{.describe_message = [](ByteView) { return std::string("message"); },
-                                 .describe_state = [](ByteView) { return std::string("state"); },
-                                 .print = [&](std::string_view) { ++lines; }};
+  const RunPrinter scenario{.describe_message = [](ByteView) { return std::string("message"); },
+                            .describe_state = [](ByteView) { return std::string("state"); },
+                            .print = [&](std::string_view) { ++lines; }};
   settings.scenario = &scenario;
   EXPECT_EQ(run(settings).trace_hash, quiet.trace_hash);
   EXPECT_GT(lines, 1000U);

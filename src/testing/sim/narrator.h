@@ -1,5 +1,6 @@
 #pragma once
-// Prints a run, one line per event. testing/runs/timeline.h has a subclass that draws a sequence diagram instead.
+// Prints a run, one line per event. testing/runs/diagram_narrator.h has a subclass that draws a sequence diagram
+// instead.
 //
 // Invariants:
 //   1. A run is the same with and without a narrator.

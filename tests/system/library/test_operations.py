@@ -241,8 +241,8 @@ def test_the_commands_of_a_session_keep_their_order_when_the_leader_is_killed(me
     assert caller.process.stdout.readline().decode().split() == ["ok", *map(str, range(1, count + 1))]
 
 
-@pytest.mark.parametrize("is_witness_up", [True, False])
-def test_two_disks_are_rolled_back(members, is_witness_up):
+@pytest.mark.parametrize("is_prover_up", [True, False])
+def test_two_disks_are_rolled_back(members, is_prover_up):
     start(members, **QUICK)
     a, b, c = members
     session = Session(c)
@@ -255,13 +255,13 @@ def test_two_disks_are_rolled_back(members, is_witness_up):
     for _ in range(20):
         session.submit(c)
     expected = c.state()
-    if not is_witness_up:
+    if not is_prover_up:
         c.kill()
     for member in (a, b):
         wipe(member)
         shutil.move(f"{files_of(member)}-copy", files_of(member))
     wait_until_ready(a.start(), b.start())
-    if is_witness_up:
+    if is_prover_up:
         assert a.state() == b.state() == c.state() == expected
         return
     assert "is quarantined: its history forked" in failure_of(c.start())

@@ -52,17 +52,17 @@ std::optional<Step> merge_on(const Server& server) {
 
 /// True if a voter still has the listed descriptor, and none has given up its log.
 bool must_repair_itself(const Cluster& cluster, const Descriptor& listed) {
-  bool has_witness = false;
+  bool has_current_replica = false;
   for (const Server* server : cluster.members()) {
     const RangeStateMachine* const replica = state_machine_of(*server, listed.id);
     if (replica != nullptr && listed.has_voter(server->id())) {
       if (status_of(*server, listed.id)->loss.kind != consensus::Loss::Kind::none) {
         return false;
       }
-      has_witness |= replica->state().descriptor == listed;
+      has_current_replica |= replica->state().descriptor == listed;
     }
   }
-  return has_witness;
+  return has_current_replica;
 }
 
 std::vector<NodeId> lost_nodes(const Cluster& cluster, const KeySpace& key_space) {

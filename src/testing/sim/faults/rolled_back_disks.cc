@@ -132,7 +132,7 @@ class Rollback final : ClusterObserver {
     copy_disks(may_lose_writes);
     const auto intact = cluster_.servers([this](const Server& one) { return !copies_.contains(one.number()); });
     if (were_stopped_ && intact.size() > 1 && random_.chance(1, 3)) {
-      cluster_.log_event("the witness " + intact.front()->name() + " misses the writes");
+      cluster_.log_event("the prover " + intact.front()->name() + " misses the writes");
       crash(*intact.front());
     }
     if (random_.chance(1, 2)) {
@@ -142,9 +142,9 @@ class Rollback final : ClusterObserver {
       cluster_.run_for(3 * timeout());
     }
     write();
-    const auto witnesses = static_cast<Witnesses>(random_.between(0, may_lose_writes ? 3 : 1));
-    put_copies_back(witnesses);
-    if (were_stopped_ && witnesses == Witnesses::stay_up && copies_.size() < all_.size()) {
+    const auto provers = static_cast<Provers>(random_.between(0, may_lose_writes ? 3 : 1));
+    put_copies_back(provers);
+    if (were_stopped_ && provers == Provers::stay_up && copies_.size() < all_.size()) {
       await_verdicts();
     }
     for (std::uint64_t left = random_.between(0, 3); left > 0; --left) {
@@ -153,7 +153,7 @@ class Rollback final : ClusterObserver {
     }
     cluster_.start_all();
     await_repair("after the rollback");
-    check(/*was_witness_reachable=*/witnesses <= Witnesses::restart);
+    check(/*was_prover_reachable=*/provers <= Provers::restart);
     for (std::size_t left = all_.size(); !cluster_.servers(is_quarantined).empty() && !cluster_.has_failed(); --left) {
       if (left == 0) {
         cluster_.fail_always("I-24: a server is quarantined after each rejoin" + cluster_.describe());
@@ -170,7 +170,7 @@ class Rollback final : ClusterObserver {
   }
 
  private:
-  enum class Witnesses : std::uint8_t { stay_up, restart, crash, pause };
+  enum class Provers : std::uint8_t { stay_up, restart, crash, pause };
 
   void on_trace(const TraceEvent& event) override { verdicts_ += event.name == "group.rolled_back" ? 1U : 0U; }
 
@@ -266,23 +266,23 @@ class Rollback final : ClusterObserver {
     await_repair("after the copies were taken");
   }
 
-  void put_copies_back(Witnesses witnesses) {
+  void put_copies_back(Provers provers) {
     cluster_.run_for(random_.chance(2, 3) ? time_to_store() : Duration());
     is_rolled_back_ = true;
-    cluster_.trace({"sim.disks_rolled_back", copies_.size(), static_cast<std::uint64_t>(witnesses)});
+    cluster_.trace({"sim.disks_rolled_back", copies_.size(), static_cast<std::uint64_t>(provers)});
     for (Server* server : all_) {
       if (copies_.contains(server->number())) {
         cluster_.log_event("the operator rolls the disk of " + server->name() + " back");
         crash(*server);
         copies_[server->number()]();
         entries_.forget_disk(server->id());
-      } else if (witnesses == Witnesses::restart) {
+      } else if (provers == Provers::restart) {
         restart(*server);
-      } else if (witnesses == Witnesses::crash) {
-        cluster_.log_event("the witness " + server->name() + " crashes");
+      } else if (provers == Provers::crash) {
+        cluster_.log_event("the prover " + server->name() + " crashes");
         crash(*server);
-      } else if (witnesses == Witnesses::pause) {
-        cluster_.log_event("the witness " + server->name() + " pauses");
+      } else if (provers == Provers::pause) {
+        cluster_.log_event("the prover " + server->name() + " pauses");
         entries_.note_unproven(server->id(), cluster_.now() - timeout());
         server->paused_until = cluster_.now() + (1 + pick(15)) * timeout();
       }
@@ -293,7 +293,7 @@ class Rollback final : ClusterObserver {
     }
   }
 
-  /// A witness has seen a start that the copies lack.
+  /// A prover has seen a start that the copies lack.
   void await_verdicts() {
     if (!cluster_.run_until(kElectionTimeoutsForRepair * timeout(), [this] { return verdicts_ >= copies_.size(); })) {
       cluster_.fail_always("I-24: a server does not notice that its disk was rolled back" + cluster_.describe());
@@ -307,7 +307,7 @@ class Rollback final : ClusterObserver {
         return other == one || is_quarantined(*other) || one->is_linked_to(*other);
       };
       return one->is_member() && !one->has_stopped && !cluster_.is_paused(*one) &&
-             (is_quarantined(*one) || (one->node().is_ready() && one->host().history().witnesses.empty() &&
+             (is_quarantined(*one) || (one->node().is_ready() && one->host().history().provers.empty() &&
                                        one->host().groups_in_repair() == 0 && std::ranges::all_of(all_, is_linked)));
     };
     std::string wrong;
@@ -326,15 +326,15 @@ class Rollback final : ClusterObserver {
     }
   }
 
-  void check(bool was_witness_reachable) {
+  void check(bool was_prover_reachable) {
     cluster_.run_for(4 * timeout());
     for (const Server* member : cluster_.members()) {
       entries_.forget_deleted_replicas(*member);
     }
     for (const Server* one : all_) {
-      if (is_quarantined(*one) && was_witness_reachable && (is_voter(*one) || were_stopped_) &&
+      if (is_quarantined(*one) && was_prover_reachable && (is_voter(*one) || were_stopped_) &&
           !copies_.contains(one->number())) {
-        cluster_.fail_always("I-24: the witness " + one->name() + " was outvoted" + cluster_.describe());
+        cluster_.fail_always("I-24: the prover " + one->name() + " was outvoted" + cluster_.describe());
       }
       for (const Server* other : all_) {
         if (!is_quarantined(*one) && !is_quarantined(*other)) {
@@ -365,7 +365,7 @@ class Rollback final : ClusterObserver {
   std::map<std::uint32_t, std::function<void()>> copies_;  ///< by host; each puts its copy back
   bool is_rolled_back_ = false;
   bool were_stopped_ = false;  ///< when the copies were taken
-  std::size_t verdicts_ = 0;   ///< how often a server has accepted the proof of a witness
+  std::size_t verdicts_ = 0;   ///< how often a server has accepted the proof of a prover
 };
 
 }  // namespace

@@ -1,4 +1,4 @@
-#include "timeline_run.h"
+#include "narrated_run.h"
 
 #include <algorithm>
 #include <array>
@@ -18,15 +18,15 @@
 namespace quorate {
 namespace {
 
-constexpr std::size_t kMaxTimelineBytes = 8U << 20;
-constexpr auto kTimelineTimeout = std::chrono::seconds(20);
+constexpr std::size_t kMaxNarrationBytes = 8U << 20;
+constexpr auto kNarrationTimeout = std::chrono::seconds(20);
 
 /// Reads until end of file, the size limit or the timeout.
 std::string read_output(int pipe) {
-  const auto deadline = std::chrono::steady_clock::now() + kTimelineTimeout;
+  const auto deadline = std::chrono::steady_clock::now() + kNarrationTimeout;
   std::string text;
   std::array<char, 65536> block{};
-  while (text.size() < kMaxTimelineBytes) {
+  while (text.size() < kMaxNarrationBytes) {
     const auto left =
         std::chrono::duration_cast<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
     pollfd ready{.fd = pipe, .events = POLLIN, .revents = 0};
@@ -44,7 +44,7 @@ std::string read_output(int pipe) {
 
 }  // namespace
 
-std::optional<std::string> timeline_of_run(std::string_view run) {
+std::optional<std::string> narration_of_run(std::string_view run) {
   const std::optional<NamedRun> named = parse_run_name(run);
   if (!named) {
     return std::nullopt;

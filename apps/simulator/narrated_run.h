@@ -10,7 +10,8 @@
 
 namespace quorate {
 
-/// Returns the timeline of the run "PROTOCOL/SEED", truncated at a size or time limit; nullopt if there is no such run.
-[[nodiscard]] std::optional<std::string> timeline_of_run(std::string_view run);
+/// Returns the narration of the run "PROTOCOL/SEED", truncated at a size or time limit; nullopt if there is no such
+/// run.
+[[nodiscard]] std::optional<std::string> narration_of_run(std::string_view run);
 
 }  // namespace quorate

@@ -1,4 +1,4 @@
-#include "testing/runs/timeline.h"
+#include "testing/runs/diagram_narrator.h"
 
 #include <utility>
 
@@ -29,7 +29,7 @@ std::string format_time(Instant at) {
 
 }  // namespace
 
-void Timeline::Kept::apply(const consensus::Persist& write) {
+void DiagramNarrator::Kept::apply(const consensus::Persist& write) {
   for (const consensus::PersistOp& op : write.ops) {
     if (const auto* small = std::get_if<consensus::SetState>(&op)) {
       state = small->blob;
@@ -47,8 +47,8 @@ void Timeline::Kept::apply(const consensus::Persist& write) {
   }
 }
 
-Timeline::Timeline(const EventQueue& queue, const TimelinePrinter& scenario, std::uint32_t nodes, GroupId lane_group,
-                   std::uint32_t groups)
+DiagramNarrator::DiagramNarrator(const EventQueue& queue, const RunPrinter& scenario, std::uint32_t nodes,
+                                 GroupId lane_group, std::uint32_t groups)
     : Narrator(queue, scenario.print),
       scenario_(scenario),
       lane_group_(lane_group),
@@ -62,11 +62,11 @@ Timeline::Timeline(const EventQueue& queue, const TimelinePrinter& scenario, std
   diagram_.say("");
 }
 
-std::string Timeline::format_group(GroupId group) const {
+std::string DiagramNarrator::format_group(GroupId group) const {
   return has_one_group_ ? "" : "[g" + std::to_string(group.value()) + "] ";
 }
 
-void Timeline::log_event(NodeEvent::Kind kind, const ReplicaId& replica, std::string text, NodeId other) {
+void DiagramNarrator::log_event(NodeEvent::Kind kind, const ReplicaId& replica, std::string text, NodeId other) {
   diagram_.draw({.kind = kind,
                  .node = NodeId(replica.node),
                  .other = other,
@@ -74,14 +74,14 @@ void Timeline::log_event(NodeEvent::Kind kind, const ReplicaId& replica, std::st
                 format_time(queue_.now()));
 }
 
-void Timeline::say(const std::string& text) { diagram_.draw({.text = text}, format_time(queue_.now())); }
+void DiagramNarrator::say(const std::string& text) { diagram_.draw({.text = text}, format_time(queue_.now())); }
 
-void Timeline::say_of(const ReplicaId& replica, const std::string& text) {
+void DiagramNarrator::say_of(const ReplicaId& replica, const std::string& text) {
   log_event(NodeEvent::Kind::said, replica, text);
 }
 
-void Timeline::on_core_start(const ReplicaId& replica, const consensus::CoreConfig& /*config*/,
-                             const consensus::PersistedState& state) {
+void DiagramNarrator::on_core_start(const ReplicaId& replica, const consensus::CoreConfig& /*config*/,
+                                    const consensus::PersistedState& state) {
   Kept& kept = kept_[replica];
   kept = {.state = state.state, .base = state.discarded, .log = {}};
   for (const consensus::PersistedState::Slot& slot : state.log) {
@@ -91,8 +91,8 @@ void Timeline::on_core_start(const ReplicaId& replica, const consensus::CoreConf
   log_event(NodeEvent::Kind::began, replica, "starts; its disk holds " + format_disk(replica));
 }
 
-void Timeline::on_core_effect(const ReplicaId& replica, const consensus::Effect& effect,
-                              const consensus::Core& /*core*/) {
+void DiagramNarrator::on_core_effect(const ReplicaId& replica, const consensus::Effect& effect,
+                                     const consensus::Core& /*core*/) {
   if (const auto* write = std::get_if<consensus::Persist>(&effect)) {
     log_event(NodeEvent::Kind::wrote, replica,
               "writes (" + std::to_string(write->write_seq.value()) +
@@ -130,13 +130,13 @@ void Timeline::on_core_effect(const ReplicaId& replica, const consensus::Effect&
   }
 }
 
-void Timeline::on_core_chosen(const ReplicaId& replica, const consensus::Chosen& chosen,
-                              const consensus::Core& /*core*/) {
+void DiagramNarrator::on_core_chosen(const ReplicaId& replica, const consensus::Chosen& chosen,
+                                     const consensus::Core& /*core*/) {
   log_event(NodeEvent::Kind::said, replica,
             "knows that " + std::string(chosen.cell.view()) + " is " + std::string(chosen.value.view()));
 }
 
-void Timeline::on_core_receive(const ReplicaId& replica, const consensus::Receive& receive) {
+void DiagramNarrator::on_core_receive(const ReplicaId& replica, const consensus::Receive& receive) {
   std::string text = scenario_.describe_message(receive.message);
   if (text.empty()) {
     return;
@@ -148,7 +148,7 @@ void Timeline::on_core_receive(const ReplicaId& replica, const consensus::Receiv
   log_event(NodeEvent::Kind::arrived, replica, std::move(text), receive.from);
 }
 
-void Timeline::on_core_durable(const ReplicaId& replica, WriteSeq write_seq) {
+void DiagramNarrator::on_core_durable(const ReplicaId& replica, WriteSeq write_seq) {
   std::deque<consensus::Persist>& writes = writes_[replica];
   while (!writes.empty() && writes.front().write_seq <= write_seq) {
     kept_[replica].apply(writes.front());
@@ -157,11 +157,11 @@ void Timeline::on_core_durable(const ReplicaId& replica, WriteSeq write_seq) {
   log_event(NodeEvent::Kind::durable, replica, "write " + std::to_string(write_seq.value()) + " is durable");
 }
 
-void Timeline::on_fault(Fault fault, std::uint32_t host) {
+void DiagramNarrator::on_fault(Fault fault, std::uint32_t host) {
   diagram_.draw({.node = NodeId(host), .text = "FAULT " + std::string(fault_name(fault))}, format_time(queue_.now()));
 }
 
-void Timeline::on_process_ended(NodeId member) {
+void DiagramNarrator::on_process_ended(NodeId member) {
   for (auto& [replica, kept] : kept_) {
     if (replica.id() == member && std::exchange(kept.is_running, false)) {
       log_event(NodeEvent::Kind::ended, replica, "stops; its disk keeps at least " + format_disk(replica));
@@ -169,7 +169,7 @@ void Timeline::on_process_ended(NodeId member) {
   }
 }
 
-void Timeline::on_run_ended() {
+void DiagramNarrator::on_run_ended() {
   diagram_.flush();
   for (const auto& [replica, kept] : kept_) {
     diagram_.say("disk of n" + std::to_string(replica.node) + ": " + format_group(replica.group) +
@@ -178,7 +178,7 @@ void Timeline::on_run_ended() {
 }
 
 /// Formats the durable content of a replica's disk, such as "term 2 vote n3, log [..7@1] 8..20@1 21@2".
-std::string Timeline::format_disk(const ReplicaId& replica) {
+std::string DiagramNarrator::format_disk(const ReplicaId& replica) {
   const Kept& kept = kept_[replica];
   std::string text = scenario_.describe_state(kept.state.view()) + ", log";
   if (!kept.base.index.is_none()) {

@@ -15,7 +15,7 @@
 namespace quorate::sim {
 
 /// Provided by the caller: functions that describe the protocol's data, and a function that receives the lines.
-struct TimelinePrinter {
+struct RunPrinter {
   /// Describes a protocol message. Returns an empty string for a routine message, which is not printed.
   std::function<std::string(ByteView message)> describe_message;
   scenarios::StateFormatter describe_state;
@@ -23,12 +23,12 @@ struct TimelinePrinter {
   scenarios::SequenceDiagram::Print print;
 };
 
-class Timeline final : public Narrator {
+class DiagramNarrator final : public Narrator {
  public:
   /// The lanes are those of the members 1 to `nodes`, and show their roles in `lane_group`. `groups` is the number of
   /// groups if their ids are 1 to `groups`, and 0 otherwise. Each line names its group, unless there is only one.
-  Timeline(const EventQueue& queue, const TimelinePrinter& scenario, std::uint32_t nodes, GroupId lane_group,
-           std::uint32_t groups);
+  DiagramNarrator(const EventQueue& queue, const RunPrinter& scenario, std::uint32_t nodes, GroupId lane_group,
+                  std::uint32_t groups);
 
   void say(const std::string& text) override;
   void say_detail(const std::string& /*text*/) override {}
@@ -58,7 +58,7 @@ class Timeline final : public Narrator {
   [[nodiscard]] std::string format_group(GroupId group) const;
   void log_event(scenarios::NodeEvent::Kind kind, const ReplicaId& replica, std::string text, NodeId other = {});
 
-  TimelinePrinter scenario_;
+  RunPrinter scenario_;
   const GroupId lane_group_;
   const bool has_one_group_;
   scenarios::SequenceDiagram diagram_;
