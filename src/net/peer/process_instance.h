@@ -16,7 +16,7 @@ namespace quorate::peer {
 struct ProcessInstance {
   Incarnation incarnation;
   std::uint64_t data_dir_id = 0;  ///< random, chosen when the node's data directory was created; 0: unknown
-  std::uint64_t start = 0;        ///< random, chosen when this instance started; 0: unknown
+  std::uint64_t start = 0;        ///< the start id: random, chosen when this instance started; 0: unknown
 
   friend bool operator==(const ProcessInstance&, const ProcessInstance&) = default;
 };
