@@ -4,8 +4,8 @@
 #include <functional>
 #include <utility>
 
+#include "base/assert.h"
 #include "consensus/contract/membership_codec.h"
-#include "consensus/quorum/quorum.h"
 
 namespace quorate::group {
 namespace {
@@ -37,26 +37,36 @@ HistoryGuard::HistoryGuard(const HostConfig& config, HostContext& node, const Ho
       node_(node),
       groups_(groups),
       disk_(disk),
-      state_(disk.own()),
+      stored_(disk.own()),
       events_(events),
-      is_complete_(std::move(is_complete)) {
+      is_complete_(std::move(is_complete)),
+      state_(load_history_state(stored_, is_forced_)) {
   node_.history = {.is_checked = config_.checks_history,
-                   .incarnation = state_.incarnation_of(config_.instance),
+                   .incarnation = stored_.incarnation_of(config_.instance),
                    .heartbeat_interval = config_.heartbeat_interval,
                    .election_timeout = config_.silence_limit,
-                   .is_quarantined = is_quarantined() && !is_forced_};
-  if (is_forced_) {  // this disk is now the whole history
-    state_.quarantine.reset();
-    state_.member_urls.clear();
-    state_.provers.clear();
+                   .is_quarantined = is_quarantined()};
+  store_history_state(state_, stored_);
+  if (is_forced_) {
+    stored_.member_urls.clear();
   }
+}
+
+void HistoryGuard::handle(const HistoryInput& input) {
+  state_ = next_state(state_, input);
+  store_history_state(state_, stored_);
+  node_.history.is_quarantined = is_quarantined();
+}
+
+bool HistoryGuard::knows_leader_of_first_group() const {
+  return !groups_.all().begin()->second.runtime->core().status().leader.is_none();
 }
 
 Status HistoryGuard::start() {
   if (is_quarantined()) {
     return {};
   }
-  if (is_rolled_back() || state_.may_lack_groups) {
+  if (stage() != HistoryStage::sound) {
     tick_timer_.arm(node_.clock.now());
   }
   if (config_.checks_history) {
@@ -66,13 +76,14 @@ Status HistoryGuard::start() {
 }
 
 HistoryStatus HistoryGuard::status() const {
-  HistoryStatus status{.quarantine = state_.quarantine};
+  HistoryStatus status{.quarantine = stored_.quarantine};
   if (!is_quarantined()) {
-    status.provers = state_.provers;
+    status.provers = provers();
   }
-  for (const auto& [node, diverged] : diverged_) {
-    if (diverged.is_unknown || std::ranges::count(node_.owner.member_urls(), node, &consensus::MemberUrls::node) != 0) {
-      status.diverged_peers.emplace_back(node, diverged.refusal);
+  for (const NodeId node : diverged_.nodes()) {
+    const bool is_member = std::ranges::count(node_.owner.member_urls(), node, &consensus::MemberUrls::node) != 0;
+    if (is_member || diverged_.is_unknown_member(node)) {
+      status.diverged_peers.emplace_back(node, diverged_.refusal_of(node));
     }
   }
   return status;
@@ -82,13 +93,17 @@ HistoryStatus HistoryGuard::status() const {
 
 void HistoryGuard::on_log_written() {
   if (config_.checks_history) {
-    state_.ancestry.note_written(node_.log.durable_position());
+    stored_.ancestry.note_written(node_.log.durable_position());
   }
 }
 
 void HistoryGuard::on_cluster_version() {
-  if (config_.checks_history && node_.cluster_version >= kUniqueIncarnationsVersion &&
-      !std::exchange(state_.has_unique_incarnations, true) && node_.mesh != nullptr) {
+  const bool needs_unique_incarnations = config_.checks_history && node_.cluster_version >= kUniqueIncarnationsVersion;
+  if (!needs_unique_incarnations || stored_.has_unique_incarnations) {
+    return;
+  }
+  stored_.has_unique_incarnations = true;
+  if (node_.mesh != nullptr) {
     disk_.save(NodeId());
   }
 }
@@ -103,8 +118,7 @@ void HistoryGuard::on_save_timer(std::uint64_t) {
   std::erase_if(node_.history.late_provers, [this](NodeId prover) {  // the leaders have contacted it by now
     return node_.mesh->up_since(prover).value_or(Instant::max()) < node_.clock.now() - config_.silence_limit;
   });
-  const Instant long_ago = node_.clock.now() - kAttemptsOfUnknownProver * config_.reconnect_max;
-  std::erase_if(diverged_, [=](const auto& one) { return one.second.is_unknown && one.second.heard_at < long_ago; });
+  diverged_.forget_unknown_members(node_.clock.now() - kAttemptsOfUnknownProver * config_.reconnect_max);
   for (auto at = groups_.all().begin(); at != groups_.all().end() && !is_range(at->first); ++at) {
     if (at->second.replica != nullptr) {
       at->second.replica->write_commit_note();
@@ -115,41 +129,43 @@ void HistoryGuard::on_save_timer(std::uint64_t) {
 // ---- a rollback ---------------------------------------------------------------------------------------------
 
 void HistoryGuard::on_replica_added(CoreDriver& replica) const {
-  if (is_rolled_back()) {
+  if (has_provers()) {
     replica.begin_rollback_recovery();
   }
 }
 
 void HistoryGuard::on_rolled_back(NodeId prover, const peer::SeenStart& seen) {
-  if (state_.ancestry.lacks(seen)) {
-    state_.ancestry.begin_repair(seen);
+  if (stored_.ancestry.lacks(seen)) {
+    stored_.ancestry.begin_repair(seen);
     add_prover(prover, seen);
   }
-  if (state_.ancestry.has_served_without(seen)) {
+  if (stored_.ancestry.has_served_without(seen)) {
     node_.history.late_provers.insert(prover);
   }
 }
 
 void HistoryGuard::add_prover(NodeId prover, const peer::SeenStart& seen) {
-  if (is_quarantined() || groups_.all().empty() || std::ranges::count(state_.provers, prover) != 0 ||
-      state_.provers.size() == peer::DiskState::kMaxProvers) {
+  if (groups_.all().empty()) {
+    return;
+  }
+  const std::vector<NodeId> earlier = provers();
+  handle(RollbackProved{prover});
+  if (provers() == earlier) {
     return;
   }
   node_.traces.trace({"group.rolled_back", prover.value()});
-  if (!is_rolled_back()) {
-    if (!groups_.all().begin()->second.runtime->core().status().leader.is_none()) {
-      state_.ancestry.note_served_unaware();
+  if (earlier.empty()) {
+    if (knows_leader_of_first_group()) {
+      stored_.ancestry.note_served_unaware();
     }
     for (const auto& [group, hosted] : groups_.all()) {
       hosted.runtime->begin_rollback_recovery();
     }
     events_.on_history_event(HistoryEvent::rolled_back, prover);
   }
-  state_.provers.push_back(prover);
   provers_linked_at_ = node_.clock.now();
-  repaired_at_frame_.reset();
   const bool repeats_incarnation = seen.incarnation >= node_.history.incarnation;
-  state_.has_unique_incarnations |= repeats_incarnation;
+  stored_.has_unique_incarnations |= repeats_incarnation;
   disk_.save(prover);
   if (repeats_incarnation) {
     node_.owner.stop_replicas();
@@ -158,21 +174,18 @@ void HistoryGuard::add_prover(NodeId prover, const peer::SeenStart& seen) {
   tick_timer_.arm_no_later_than(node_.clock.now() + config_.heartbeat_interval / 4);
 }
 
-/// The writes that such a prover misses here belong to its own branch. Waiting for it would stop the majority.
 void HistoryGuard::withdraw_prover(NodeId prover) {
-  if (std::erase(state_.provers, prover) != 0 && !is_rolled_back()) {
-    node_.traces.trace({"group.rollback_withdrawn", prover.value()});
-    state_.ancestry.note_served_unaware();
-    for (const auto& [group, hosted] : groups_.all()) {
-      hosted.runtime->cancel_rollback_recovery();
-    }
-    end_rollback();
+  const bool had_provers = has_provers();
+  handle(PeerDiverged{prover});
+  if (!had_provers || has_provers()) {
+    return;
   }
-}
-
-void HistoryGuard::end_rollback() {
-  state_.provers.clear();
-  state_.ancestry.finish_repair();
+  node_.traces.trace({"group.rollback_withdrawn", prover.value()});
+  stored_.ancestry.note_served_unaware();
+  for (const auto& [group, hosted] : groups_.all()) {
+    hosted.runtime->cancel_rollback_recovery();
+  }
+  stored_.ancestry.finish_repair();
   disk_.save(NodeId());
 }
 
@@ -181,7 +194,7 @@ void HistoryGuard::on_tick(std::uint64_t) {
     return;
   }
   const auto intervals = static_cast<Duration::rep>(1 + groups_.all().size() / kGroupsPerTickInterval);
-  if (is_rolled_back() || state_.may_lack_groups) {
+  if (stage() != HistoryStage::sound) {
     tick_timer_.arm(node_.clock.now() + intervals * config_.heartbeat_interval);
     check_repair();
   }
@@ -190,7 +203,7 @@ void HistoryGuard::on_tick(std::uint64_t) {
 
 /// Such a voter keeps its data, and does not vote even after its rejoin. The others elect their most recent log.
 bool HistoryGuard::awaits_only_diverged_voters(const CoreDriver& replica) const {
-  if (diverged_.empty() || state_.may_lack_groups) {
+  if (diverged_.empty() || reasons_of(state_).may_lack_groups) {
     return false;
   }
   std::vector<NodeId> absent = replica.core().status().membership.voters;
@@ -204,47 +217,55 @@ bool HistoryGuard::awaits_prover(const ReplicaImpl& replica) const {
   if (is_range(replica.group()) || !replica.has_untrusted_state() || !replica.status().leader.is_none()) {
     return false;
   }
-  return node_.history.is_listening || std::ranges::any_of(state_.provers, [&](NodeId prover) {
-           const Instant absent_limit = provers_linked_at_ + kElectionTimeoutsForAbsentProver * config_.silence_limit;
-           const std::optional<Instant> linked = node_.mesh->up_since(prover);
-           return !replica.has_compared_with(prover) &&
-                  node_.clock.now() < (linked ? *linked + config_.silence_limit : absent_limit);
-         });
+  const auto is_awaited = [&](NodeId prover) {
+    const Instant absent_limit = provers_linked_at_ + kElectionTimeoutsForAbsentProver * config_.silence_limit;
+    const std::optional<Instant> linked = node_.mesh->up_since(prover);
+    const Instant limit = linked ? *linked + config_.silence_limit : absent_limit;
+    return !replica.has_compared_with(prover) && node_.clock.now() < limit;
+  };
+  return node_.history.is_listening || std::ranges::any_of(provers(), is_awaited);
+}
+
+bool HistoryGuard::continue_recoveries() {
+  bool have_all_recovered = true;
+  for (const auto& [group, hosted] : groups_.all()) {
+    const bool must_wait = hosted.replica != nullptr && awaits_prover(*hosted.replica);
+    if (!must_wait && hosted.runtime->continue_rollback_recovery()) {
+      continue;
+    }
+    have_all_recovered = false;
+    if (awaits_only_diverged_voters(*hosted.runtime)) {
+      stored_.ancestry.note_served_unaware();
+      hosted.runtime->cancel_rollback_recovery();
+    } else if (hosted.replica != nullptr) {
+      hosted.replica->compare_with(provers());  // they may have replaced the voters that this disk knows
+    }
+  }
+  return have_all_recovered;
 }
 
 void HistoryGuard::check_repair() {
-  if (std::ranges::all_of(state_.provers, [this](NodeId prover) { return node_.mesh->is_up(prover); })) {
+  if (std::ranges::all_of(provers(), [this](NodeId prover) { return node_.mesh->is_up(prover); })) {
     provers_linked_at_ = node_.clock.now();
   }
-  bool is_repaired = true;
-  for (const auto& [group, hosted] : groups_.all()) {
-    if ((hosted.replica == nullptr || !awaits_prover(*hosted.replica)) &&
-        hosted.runtime->continue_rollback_recovery()) {
-      continue;
-    }
-    is_repaired = false;
-    if (awaits_only_diverged_voters(*hosted.runtime)) {
-      state_.ancestry.note_served_unaware();
-      hosted.runtime->cancel_rollback_recovery();
-    } else if (hosted.replica != nullptr) {
-      hosted.replica->compare_with(state_.provers);  // they may have replaced the voters that this disk knows
-    }
-  }
-  if (!is_repaired || (!repaired_at_frame_ && !is_complete_())) {
+  if (!continue_recoveries()) {
     return;
   }
-  repaired_at_frame_ = repaired_at_frame_.value_or(node_.log.added_frames());
-  if (node_.log.durable_frames() < *repaired_at_frame_) {
+  if (is_complete_()) {
+    handle(GroupsRepaired{node_.log.added_frames()});
+  }
+  const bool was_rolled_back = has_provers();
+  handle(LogSynced{node_.log.durable_frames()});
+  if (stage() != HistoryStage::sound) {
     return;
   }
-  repaired_at_frame_.reset();
-  state_.may_lack_groups = false;
-  state_.member_urls.clear();
-  if (!is_rolled_back()) {
+  stored_.member_urls.clear();
+  if (!was_rolled_back) {
     disk_.save(NodeId());
     return;
   }
-  end_rollback();
+  stored_.ancestry.finish_repair();
+  disk_.save(NodeId());
   node_.traces.trace({"group.rollback_repaired"});
   events_.on_history_event(HistoryEvent::repaired, NodeId());
 }
@@ -253,7 +274,7 @@ void HistoryGuard::check_repair() {
 
 /// A late prover may have replicas that were replaced here. It must compare them before it is told to delete them.
 void HistoryGuard::on_peer_up(NodeId peer) {
-  diverged_.erase(peer);
+  diverged_.forget(peer);
   if (node_.history.late_provers.contains(peer)) {
     for (const auto& [group, hosted] : groups_.all()) {
       if (hosted.replica != nullptr && hosted.runtime->is_started()) {
@@ -266,7 +287,7 @@ void HistoryGuard::on_peer_up(NodeId peer) {
 void HistoryGuard::on_fork(NodeId peer, const peer::Divergence& fork) {
   node_.traces.trace({"group.fork_found", fork.group.value(), fork.index.value()});
   const peer::Refusal refusal = peer::fork_refusal(config_.self, peer, fork);
-  diverged_[peer].refusal = refusal;
+  diverged_.on_refused(peer, refusal);
   node_.mesh->exclude(peer, refusal);
   withdraw_prover(peer);
   tick_timer_.arm_no_later_than(node_.clock.now());
@@ -276,7 +297,7 @@ void HistoryGuard::on_refused_by(NodeId peer, const peer::Refusal& refusal) {
   if (!refusal.has_divergence() || is_quarantined()) {
     return;
   }
-  diverged_[peer] = {refusal, true};
+  diverged_.on_refused_by(peer, refusal);
   if (refusal.code == peer::RefusalCode::forked) {
     on_fork(peer, refusal.divergence);
   } else {
@@ -286,54 +307,44 @@ void HistoryGuard::on_refused_by(NodeId peer, const peer::Refusal& refusal) {
 
 /// A node that has caught up knows all members of its own history.
 std::optional<peer::Refusal> HistoryGuard::on_unknown_prover(NodeId prover, bool is_voter) {
-  if (!is_quarantined() && is_rolled_back() &&
-      (groups_.all().begin()->second.runtime->core().status().leader.is_none() ||
-       !std::ranges::all_of(node_.mesh->links(), &peer::LinkStatus::up))) {
-    node_.mesh->set_peer({prover, ""});  // it may have the most recent log. Its next connection is accepted
+  if (is_quarantined()) {
+    return std::nullopt;
   }
-  if (is_quarantined() || is_rolled_back() || !events_.has_all_groups()) {
+  if (has_provers()) {
+    if (!knows_leader_of_first_group() || !std::ranges::all_of(node_.mesh->links(), &peer::LinkStatus::up)) {
+      node_.mesh->set_peer({prover, ""});  // it may have the most recent log. Its next connection is accepted
+    }
+    return std::nullopt;
+  }
+  if (!events_.has_all_groups()) {
     return std::nullopt;
   }
   const auto& [group, first] = *groups_.all().begin();
   const peer::Divergence fork{group, first.runtime->core().status().commit,
                               "disks were rolled back to before a member was added"};
-  const Diverged found{peer::fork_refusal(config_.self, prover, fork), true, true};
-  if (diverged_.size() >= peer::KnownIncarnations::kMaxNodes) {
-    return found.refusal;
+  const peer::Refusal refusal = peer::fork_refusal(config_.self, prover, fork);
+  if (!diverged_.on_unknown_member(prover, refusal, is_voter, node_.clock.now())) {
+    return refusal;
   }
-  Diverged& diverged = diverged_.try_emplace(prover, found).first->second;
-  diverged.is_unknown_voter = is_voter;
-  diverged.heard_at = node_.clock.now();
   tick_timer_.arm_no_later_than(node_.clock.now());
-  return diverged.refusal;
-}
-
-/// Counts only peers that know of the fork. Others could go on waiting for this node after it has stopped.
-bool HistoryGuard::has_forked(NodeId node) const {
-  const auto found = diverged_.find(node);
-  return found != diverged_.end() && found->second.knows_it && found->second.refusal.code == peer::RefusalCode::forked;
-}
-
-/// If the cluster has grown in the lost time, each side may have a quorum of the members that it knows.
-bool HistoryGuard::is_outnumbered(const consensus::Membership& members) const {
-  const auto forked = std::ranges::count_if(members.voters, [this](NodeId node) { return has_forked(node); });
-  const auto unknown = std::ranges::count_if(diverged_, [](const auto& one) { return one.second.is_unknown_voter; });
-  return unknown > 0 && forked + unknown > std::ssize(members.voters) - forked;
+  return diverged_.refusal_of(prover);
 }
 
 void HistoryGuard::check_forks() {
-  const auto has_forked = std::bind_front(&HistoryGuard::has_forked, this);
-  for (const auto& [node, diverged] : diverged_) {
+  for (const NodeId node : diverged_.nodes()) {
+    if (!diverged_.has_confirmed_fork(node)) {
+      continue;
+    }
+    const peer::Divergence fork = diverged_.refusal_of(node).divergence;
     // A fork in one group divides the nodes in all groups, so the first group decides if this one cannot.
-    for (const GroupId group : {diverged.refusal.divergence.group, groups_.all().begin()->first}) {
+    for (const GroupId group : {fork.group, groups_.all().begin()->first}) {
       ReplicaImpl* const replica = groups_.replica(group);
-      if (replica == nullptr || !has_forked(node)) {
+      if (replica == nullptr) {
         continue;
       }
       const consensus::Membership members = replica->status().membership;
-      if (quorum::has_quorum({members.voters, {}, members.weights}, has_forked) ||
-          (diverged.is_unknown && is_outnumbered(members))) {
-        node_.owner.quarantine(diverged.refusal.divergence);
+      if (diverged_.is_outvoted_by(node, members)) {
+        node_.owner.quarantine(fork);
         return;
       }
       replica->compare_with(members.voters);
@@ -342,15 +353,15 @@ void HistoryGuard::check_forks() {
 }
 
 void HistoryGuard::quarantine(const peer::Divergence& divergence) {
+  QUORATE_ASSERT(groups_.is_stopped(), "a quarantined node runs no replica", divergence.group);
   node_.traces.trace({"group.quarantined", divergence.group.value(), divergence.index.value()});
-  state_.quarantine = divergence;
-  node_.history.is_quarantined = true;
-  state_.member_urls = consensus::encode_configuration({{}, node_.owner.member_urls()}).view();
+  handle(Outvoted{divergence});
+  stored_.member_urls = consensus::encode_configuration({{}, node_.owner.member_urls()}).view();
   save_and_restart();
   for (const peer::LinkStatus& link : node_.mesh->links()) {
     node_.mesh->exclude(link.node, peer::quarantine_refusal(config_.self, divergence));
   }
-  diverged_.clear();
+  diverged_ = {};
 }
 
 }  // namespace quorate::group

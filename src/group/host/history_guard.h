@@ -1,10 +1,6 @@
 #pragma once
-// Decides what a node does when its disk was rolled back, or its history has forked (../lineage/README.md).
-//
-//             a peer proves a rollback
-//   sound  ------------------------------>  rolled back
-//     |    <------------------------------      |         all replicas are repaired, or all provers have forked
-//     +------------> quarantined <--------------+         a quorum has another history; only an operator ends this
+// Repairs a node whose disk was rolled back, and quarantines one whose history has forked. It turns the events of links
+// and replicas into inputs of a HistoryState, and carries out the transitions. ../lineage/README.md has the diagram.
 //
 // Invariants:
 // 1. A rollback is durable before the link to its prover comes up. Until it is repaired, every replica without a
@@ -14,12 +10,15 @@
 // Owned by the host, on the node's loop.
 
 #include <cstdint>
-#include <map>
+#include <functional>
 #include <optional>
+#include <vector>
 
 #include "env/timer.h"
 #include "group/host/host.h"
 #include "group/host/hosted_groups.h"
+#include "group/lineage/diverged_peers.h"
+#include "group/lineage/history_state.h"
 
 namespace quorate::group {
 
@@ -36,7 +35,8 @@ class HistoryGuard {
 
   /// Call it before the links start. Blocking.
   [[nodiscard]] Status start();
-  [[nodiscard]] bool is_quarantined() const { return state_.quarantine.has_value(); }
+  [[nodiscard]] HistoryStage stage() const { return stage_of(state_); }
+  [[nodiscard]] bool is_quarantined() const { return stage() == HistoryStage::quarantined; }
   [[nodiscard]] HistoryStatus status() const;
 
   void on_replica_added(CoreDriver& replica) const;
@@ -55,26 +55,21 @@ class HistoryGuard {
   void on_saved() { events_.on_history_event(HistoryEvent::must_restart, NodeId()); }
 
  private:
-  struct Diverged {
-    peer::Refusal refusal;
-    bool knows_it = false;    ///< the peer has refused this node too
-    bool is_unknown = false;  ///< it is a member only in its own history
-    Instant heard_at{};       ///< set only if `is_unknown`
-    bool is_unknown_voter = false;
-  };
-
-  [[nodiscard]] bool is_rolled_back() const { return !state_.provers.empty(); }
+  /// The only function that changes `state_`. The caller saves the disk's state.
+  void handle(const HistoryInput& input);
+  [[nodiscard]] std::vector<NodeId> provers() const { return reasons_of(state_).provers; }
+  [[nodiscard]] bool has_provers() const { return !provers().empty(); }
+  [[nodiscard]] bool knows_leader_of_first_group() const;
   void save_and_restart() { disk_.save(config_.self); }
   void add_prover(NodeId prover, const peer::SeenStart& seen);
   void withdraw_prover(NodeId prover);
-  void end_rollback();
   void on_tick(std::uint64_t);
   [[nodiscard]] bool awaits_only_diverged_voters(const CoreDriver& replica) const;
   [[nodiscard]] bool awaits_prover(const ReplicaImpl& replica) const;
+  /// Returns true if no replica recovers from a rollback any more.
+  [[nodiscard]] bool continue_recoveries();
   void check_repair();
   void check_forks();
-  [[nodiscard]] bool is_outnumbered(const consensus::Membership& members) const;
-  [[nodiscard]] bool has_forked(NodeId node) const;
   void on_save_timer(std::uint64_t);
 
   const peer::MeshConfig& config_;
@@ -82,12 +77,12 @@ class HistoryGuard {
   HostContext& node_;
   const HostedGroups& groups_;
   peer::KnownIncarnations& disk_;
-  peer::DiskState& state_;
+  peer::DiskState& stored_;  ///< has a copy of `state_`
   HostEvents& events_;
   const std::function<bool()> is_complete_;
-  std::map<NodeId, Diverged> diverged_;
-  std::optional<std::uint64_t> repaired_at_frame_;  ///< the repair has finished once this log frame is durable
-  Instant provers_linked_at_ = node_.clock.now();   ///< the last time that no prover was absent
+  HistoryState state_;
+  DivergedPeers diverged_;
+  Instant provers_linked_at_ = node_.clock.now();  ///< the last time that no prover was absent
   env::Timer tick_timer_{node_.loop, Callback<>::to<&HistoryGuard::on_tick>(this)};
   env::Timer save_timer_{node_.loop, Callback<>::to<&HistoryGuard::on_save_timer>(this)};
 };
