@@ -142,6 +142,10 @@ std::string_view without_scheme(std::string_view url) {
   return size == 0 ? url : url.substr(size + (url.substr(size).starts_with("://") ? 3 : 1));
 }
 
+std::string_view without_tls_prefix(std::string_view address) {
+  return address.substr(address.starts_with(kTlsPrefix) ? kTlsPrefix.size() : 0);
+}
+
 std::string_view host_of(std::string_view address) {
   const bool is_bare_ipv6 = leading_address(address) != address;
   return is_bare_ipv6 ? address : without_brackets(address.substr(0, end_of_host(address)));

@@ -56,6 +56,7 @@ struct Url {
 /// The text before "://", or a unix socket's scheme. Empty if there is none.
 [[nodiscard]] std::string_view scheme_of(std::string_view url);
 [[nodiscard]] std::string_view without_scheme(std::string_view url);
+[[nodiscard]] std::string_view without_tls_prefix(std::string_view address);
 /// The host of "host:port" or "host".
 [[nodiscard]] std::string_view host_of(std::string_view address);
 /// The port of "host:port". Empty if there is none.

@@ -70,6 +70,8 @@ class Stream {
   [[nodiscard]] virtual bool limits_opening() const { return false; }
   /// The member that relays this stream (net/peer/detours.h); none for a direct connection.
   [[nodiscard]] virtual NodeId relay() const { return {}; }
+  /// The IP address of this end of an open stream; empty if it has none.
+  [[nodiscard]] virtual std::string local_ip() const { return {}; }
 };
 
 /// Receives accepted streams, on the loop.
@@ -99,6 +101,13 @@ class Transport {
   }
   [[nodiscard]] virtual Status listen_through(Transport& carrier, std::string_view address, AcceptEvents& events) {
     return carrier.listen(address, events);
+  }
+
+  /// Like connect(), but if the host is a name, `ip` takes the place of its DNS lookup. TLS still verifies the name.
+  /// A transport that wraps another must pass this call on.
+  [[nodiscard]] virtual std::unique_ptr<Stream> connect_at(std::string_view /*ip*/, std::string_view address,
+                                                           StreamEvents& events) {
+    return connect(address, events);
   }
 };
 

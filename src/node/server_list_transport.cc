@@ -32,15 +32,31 @@ std::string listed_address(const ListedServer& server) { return group::address_o
 
 }  // namespace
 
-std::unique_ptr<env::Stream> ServerListTransport::connect_listed(env::Transport* carrier, std::string_view address,
-                                                                 env::StreamEvents& events) {
+std::unique_ptr<env::Stream> ServerListTransport::connect(std::string_view address, env::StreamEvents& events) {
+  const std::optional<std::string> listed = next_address(address);
+  return listed ? inner_.connect(*listed, events) : std::make_unique<UnlistedStream>(node_.context(), events);
+}
+
+std::unique_ptr<env::Stream> ServerListTransport::connect_at(std::string_view ip, std::string_view address,
+                                                             env::StreamEvents& events) {
+  const std::optional<std::string> listed = next_address(address);
+  return listed ? inner_.connect_at(ip, *listed, events) : std::make_unique<UnlistedStream>(node_.context(), events);
+}
+
+std::unique_ptr<env::Stream> ServerListTransport::connect_through(env::Transport& carrier, std::string_view address,
+                                                                  env::StreamEvents& events) {
+  const std::optional<std::string> listed = next_address(address);
+  return listed ? inner_.connect_through(carrier, *listed, events)
+                : std::make_unique<UnlistedStream>(node_.context(), events);
+}
+
+std::optional<std::string> ServerListTransport::next_address(std::string_view address) {
   const std::vector<std::string> candidates = candidates_for(address);
   if (candidates.empty()) {
-    return std::make_unique<UnlistedStream>(node_.context(), events);
+    return std::nullopt;
   }
   const std::size_t attempt = candidates.size() == 1 ? 0 : attempts_[std::string(address)]++;
-  const std::string& listed = candidates[attempt % candidates.size()];
-  return carrier == nullptr ? inner_.connect(listed, events) : inner_.connect_through(*carrier, listed, events);
+  return candidates[attempt % candidates.size()];
 }
 
 std::vector<std::string> ServerListTransport::candidates_for(std::string_view address) {

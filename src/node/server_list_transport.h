@@ -10,6 +10,7 @@
 #include <cstddef>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -31,17 +32,15 @@ class ServerListTransport final : public env::Transport {
   [[nodiscard]] Status listen(std::string_view address, env::AcceptEvents& events) override {
     return inner_.listen(address, events);
   }
-  [[nodiscard]] std::unique_ptr<env::Stream> connect(std::string_view address, env::StreamEvents& events) override {
-    return connect_listed(nullptr, address, events);
-  }
+  [[nodiscard]] std::unique_ptr<env::Stream> connect(std::string_view address, env::StreamEvents& events) override;
+  [[nodiscard]] std::unique_ptr<env::Stream> connect_at(std::string_view ip, std::string_view address,
+                                                        env::StreamEvents& events) override;
   [[nodiscard]] Status listen_through(env::Transport& carrier, std::string_view address,
                                       env::AcceptEvents& events) override {
     return inner_.listen_through(carrier, address, events);
   }
   [[nodiscard]] std::unique_ptr<env::Stream> connect_through(env::Transport& carrier, std::string_view address,
-                                                             env::StreamEvents& events) override {
-    return connect_listed(&carrier, address, events);
-  }
+                                                             env::StreamEvents& events) override;
   [[nodiscard]] env::Transport& inner() const { return inner_; }
 
   /// True if all servers have moved: the configured server list has an address for each member, and none of these
@@ -51,9 +50,8 @@ class ServerListTransport final : public env::Transport {
   [[nodiscard]] bool is_listed_alone();
 
  private:
-  /// `carrier` is null for a direct connection.
-  [[nodiscard]] std::unique_ptr<env::Stream> connect_listed(env::Transport* carrier, std::string_view address,
-                                                            env::StreamEvents& events);
+  /// The address to try next in place of `address`; nullopt if the list allows none.
+  [[nodiscard]] std::optional<std::string> next_address(std::string_view address);
   /// The servers of the list except this one.
   [[nodiscard]] const ServerList& others();
   /// True if the list still gives some other server one of the cluster's original addresses: those that the members had

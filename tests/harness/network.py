@@ -53,6 +53,7 @@ class Network:
         self.prefix = f"qr{os.getpid()}"
         self.hub = f"{self.prefix}-hub"
         self._relays = []
+        self._hosts = {name: number for number, name in enumerate(self.names, 1)}
 
     def __enter__(self):
         if os.geteuid() != 0:
@@ -92,7 +93,13 @@ class Network:
         return f"{self.prefix}-{name}"
 
     def address(self, name):
-        return f"10.77.0.{self.names.index(name) + 1}"
+        return f"10.77.0.{self._hosts[name]}"
+
+    def move(self, name):
+        """Gives the node an address that no node has had."""
+        run("ip", "-n", self.space(name), "address", "delete", f"{self.address(name)}/24", "dev", "eth0")
+        self._hosts[name] = max(self._hosts.values()) + 1
+        run("ip", "-n", self.space(name), "address", "add", f"{self.address(name)}/24", "dev", "eth0")
 
     def inside(self, name):
         """The beginning of a command line that runs a command in the namespace of `name`, with the mounts of this process.

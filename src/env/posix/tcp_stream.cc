@@ -84,6 +84,15 @@ void TcpStream::pass_on(std::unique_ptr<TcpStream> stream, env::AcceptEvents& ev
   }
 }
 
+std::string TcpStream::local_ip() const {
+  SocketAddress local;
+  local.size = sizeof local.storage;
+  if (::getsockname(descriptor_, local.get(), &local.size) != 0 || local.family() == AF_UNIX) {
+    return {};
+  }
+  return std::string(env::host_of(local.text()));
+}
+
 int TcpStream::release_descriptor() {
   state_ = State::closed;
   return std::exchange(descriptor_, -1);

@@ -51,6 +51,7 @@ class TcpStream final : public env::Stream, private Source {
   void send_now(const Buffer& chunk) override;
   void set_reading(bool reads) override;
   [[nodiscard]] bool limits_opening() const override { return true; }
+  [[nodiscard]] std::string local_ip() const override;
 
   /// Identifies the stream in the loop, for users that must not keep a pointer to it.
   [[nodiscard]] SourceId id() const { return id_; }

@@ -187,6 +187,16 @@ std::unique_ptr<env::Stream> TcpTransport::connect(std::string_view address, env
   return stream;
 }
 
+std::unique_ptr<env::Stream> TcpTransport::connect_at(std::string_view ip, std::string_view address,
+                                                      env::StreamEvents& events) {
+  if (const Result<env::Address> named = env::Address::parse(address); named && !env::is_ip(named->host)) {
+    if (const env::Address resolved{std::string(ip), named->port}; look_up(resolved, Lookup::numeric_only)) {
+      return connect(resolved.text(), events);
+    }
+  }
+  return connect(address, events);
+}
+
 Status TcpTransport::listen(std::string_view address, env::AcceptEvents& events) {
   if (address.starts_with(kUnixPrefix)) {
     std::string path(address.substr(kUnixPrefix.size()));

@@ -34,6 +34,8 @@ class TcpTransport final : public env::Transport {
   TcpTransport& operator=(const TcpTransport&) = delete;
 
   [[nodiscard]] std::unique_ptr<env::Stream> connect(std::string_view address, env::StreamEvents& events) override;
+  [[nodiscard]] std::unique_ptr<env::Stream> connect_at(std::string_view ip, std::string_view address,
+                                                        env::StreamEvents& events) override;
 
   /// Listens on "host:port" or "unix:path". Port 0 picks a free port; see last_port(). Fails with `busy` if the port is
   /// in use (naming the process, if known), `not_found` if the host does not resolve, and `io` on other system errors.

@@ -28,11 +28,12 @@ Server::Server(sim::Cluster& cluster, sim::Random random, node::ClusterIdentity 
 
 Server::~Server() { workers_.end(); }
 
-std::unique_ptr<env::Stream> Server::Ports::connect(std::string_view to, env::StreamEvents& events) {
+std::unique_ptr<env::Stream> Server::Ports::connect_at(std::string_view ip, std::string_view to,
+                                                       env::StreamEvents& events) {
   const auto is_left = [to](const Server& one) {
     return to.starts_with(one.name() + ":") && to != one.address.address;
   };
-  return server_.transport_->connect(server_.cluster_.servers<Server>(is_left).empty() ? to : "n0:1", events);
+  return server_.transport_->connect_at(ip, server_.cluster_.servers<Server>(is_left).empty() ? to : "n0:1", events);
 }
 
 v1::Options Server::options() const {

@@ -81,7 +81,11 @@ class Server final : public sim::Server, private MemberOwner {
   class Ports final : public env::Transport {
    public:
     explicit Ports(Server& server) : server_(server) {}
-    [[nodiscard]] std::unique_ptr<env::Stream> connect(std::string_view to, env::StreamEvents& events) override;
+    [[nodiscard]] std::unique_ptr<env::Stream> connect(std::string_view to, env::StreamEvents& events) override {
+      return connect_at("", to, events);
+    }
+    [[nodiscard]] std::unique_ptr<env::Stream> connect_at(std::string_view ip, std::string_view to,
+                                                          env::StreamEvents& events) override;
     [[nodiscard]] Status listen(std::string_view at, env::AcceptEvents& events) override {
       return server_.transport_->listen(at, events);
     }

@@ -66,6 +66,7 @@ class Connection final : public env::StreamEvents {
 
   /// See env::Stream::relay().
   [[nodiscard]] NodeId relay() const { return stream_->relay(); }
+  [[nodiscard]] std::string local_ip() const { return stream_->local_ip(); }
   /// The peer's certificate, or null if this connection has no certificate to check.
   [[nodiscard]] const env::MemberCertificate* certificate() const { return stream_->member_certificate(); }
 

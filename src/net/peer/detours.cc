@@ -5,6 +5,7 @@
 
 #include "codec/reader.h"
 #include "codec/writer.h"
+#include "env/address.h"
 #include "net/peer/link.h"
 
 namespace quorate::peer {
@@ -15,10 +16,6 @@ constexpr std::size_t kMaxPacketBytes = 256U << 10;
 constexpr std::uint64_t kBufferedBytes = 1U << 20;
 
 enum PacketFlag : std::uint8_t { kFromAcceptor = 1, kClose = 2 };
-
-std::string_view without_tls_prefix(std::string_view address) {
-  return address.substr(address.starts_with(env::kTlsPrefix) ? env::kTlsPrefix.size() : 0);
-}
 
 }  // namespace
 
@@ -275,7 +272,7 @@ void Detours::accept(const Key& key) {
     return;
   }
   env::StreamEvents& events =
-      listener_->on_accepted(std::make_unique<Stream>(*this, key), without_tls_prefix(origin->peer().address));
+      listener_->on_accepted(std::make_unique<Stream>(*this, key), env::without_tls_prefix(origin->peer().address));
   if (const auto kept = streams_.find(key); kept != streams_.end()) {
     kept->second->set_events(events);
   }

@@ -13,18 +13,33 @@ constexpr int kProbesPerBurst = 20;
 
 }  // namespace
 
-DirectProbe::DirectProbe(MeshContext& context, const Link& link, Callback<> steady)
+DirectProbe::DirectProbe(MeshContext& context, const Link& link, Callback<> usable)
     : context_(context),
       link_(link),
-      steady_(steady),
+      usable_(usable),
       timer_(context.loop, Callback<>::to<&DirectProbe::on_timer>(this)) {}
 
-void DirectProbe::start() {
+bool DirectProbe::note_address(NodeId source, const AnnouncedAddress& address) {
+  return announced_.note(source, address, context_.clock.now());
+}
+
+void DirectProbe::start(Duration delay) {
+  if (connection_ == nullptr && !timer_.is_armed() && !candidates().empty()) {
+    timer_.arm(context_.clock.now() + delay);
+  }
+}
+
+void DirectProbe::retry() {
   stop();
   timer_.arm(context_.clock.now() + context_.config.silence_limit);
 }
 
 void DirectProbe::stop() { context_.destroy_later(take_connection()); }
+
+void DirectProbe::reset() {
+  stop();
+  attempts_ = 0;
+}
 
 std::unique_ptr<Connection> DirectProbe::take_connection() {
   timer_.cancel();
@@ -33,17 +48,39 @@ std::unique_ptr<Connection> DirectProbe::take_connection() {
   return std::move(connection_);
 }
 
-void DirectProbe::on_timer(std::uint64_t) {
-  const Instant now = context_.clock.now();
-  if (connection_ == nullptr) {
-    connection_ = std::make_unique<Connection>(static_cast<ConnectionOwner&>(*this));
+std::vector<AnnouncedAddress> DirectProbe::candidates() const {
+  std::vector<AnnouncedAddress> all = announced_.current(context_.clock.now());
+  if (link_.is_up()) {
+    std::erase_if(all, [this](const AnnouncedAddress& one) { return one.incarnation != link_.incarnation(); });
+    all.push_back({"", link_.incarnation()});
+  }
+  return all;
+}
+
+void DirectProbe::connect() {
+  const std::vector<AnnouncedAddress> all = candidates();
+  if (all.empty()) {
+    return;
+  }
+  const AnnouncedAddress& next = all[attempts_++ % all.size()];
+  incarnation_ = next.incarnation;
+  connection_ = std::make_unique<Connection>(static_cast<ConnectionOwner&>(*this));
+  if (next.ip.empty()) {
     connection_->connect(context_.transport, link_.peer().address);
-    deadline_ = now + context_.config.silence_limit;
-    timer_.arm(deadline_);
+  } else {
+    connection_->connect(context_.transport.connect_at(next.ip, link_.peer().address, *connection_));
+  }
+  deadline_ = context_.clock.now() + context_.config.silence_limit;
+  timer_.arm(deadline_);
+}
+
+void DirectProbe::on_timer(std::uint64_t) {
+  if (connection_ == nullptr) {
+    connect();
   } else if (connection_->is_opening_within_limits()) {
     return;
   } else if (!is_open_ || timer_.deadline() >= deadline_) {
-    start();
+    retry();
   } else {
     send_probe();
   }
@@ -68,8 +105,8 @@ void DirectProbe::send_probe() {
 }
 
 void DirectProbe::on_frame(Connection& /*connection*/, Frame& frame) {
-  if (frame.type != FrameType::probe || frame.sender != link_.incarnation()) {
-    start();
+  if (frame.type != FrameType::probe || frame.sender != incarnation_) {
+    retry();
     return;
   }
   const MeshConfig& config = context_.config;
@@ -78,8 +115,8 @@ void DirectProbe::on_frame(Connection& /*connection*/, Frame& frame) {
   deadline_ = now + config.heartbeat_interval + config.silence_limit / 2;
   // Both ends probe. The one with the greater id waits longer, so that they do not switch at the same time.
   const int limits = kSteadySilenceLimits + (config.self < link_.peer().node ? 0 : 2);
-  if (now - *first_echo_ >= limits * config.silence_limit) {
-    steady_();
+  if (!link_.is_up() || now - *first_echo_ >= limits * config.silence_limit) {
+    usable_();
   }
 }
 

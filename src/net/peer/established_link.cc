@@ -191,11 +191,12 @@ void EstablishedLink::handle_gossip(ByteView bytes, std::uint64_t sent_at) {
     return;
   }
   if (!gossip_) {
-    context_.gossip_changed();  // can_relay() may have become true
+    context_.gossip_changed();  // can_relay() may have become true, and the others need the peer's address
   }
   gossip_ = std::move(gossip);
   gossip_sent_at_ = sent_at;
   gossip_received_at_ = context_.clock.now();
+  context_.gossip_received(peer());
   context_.events.on_gossip(peer());
   context_.detours->check_routes();  // last, because it may end this link too
 }

@@ -118,6 +118,10 @@ class FakeNetwork : public env::Transport {
     enqueue([this, raw, where = std::string(address)] { open(raw, where); });
     return stream;
   }
+  std::unique_ptr<env::Stream> connect_at(std::string_view ip, std::string_view address,
+                                          env::StreamEvents& events) override {
+    return connect(std::string(ip).append(address.substr(address.rfind(':'))), events);
+  }
   Status listen(std::string_view address, env::AcceptEvents& events) override {
     listeners[std::string(address)] = &events;
     return {};

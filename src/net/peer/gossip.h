@@ -20,6 +20,7 @@ struct LinkSummary {
   Duration round_trip{};    ///< the median of the last heartbeats, including the delays of both event loops
   Duration age{};           ///< how long the link has been up
   bool can_relay = false;   ///< the link is direct, and both its ends use detours
+  std::string ip{};         ///< Gossip::ip of `node`
 
   friend bool operator==(const LinkSummary&, const LinkSummary&) = default;
 };
@@ -28,6 +29,7 @@ struct Gossip {
   bool uses_detours = false;
   std::vector<LinkSummary> links{};  ///< sorted by node
   std::string condition{};           ///< opaque to the links; see Mesh::set_condition()
+  std::string ip{};                  ///< where the node accepts connections (announced_addresses.h); empty: unknown
 
   /// Null if the node has no link to `node`.
   [[nodiscard]] const LinkSummary* find(NodeId node) const;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "env/address.h"
 
 namespace quorate::peer {
 namespace {
@@ -46,9 +47,26 @@ Duration Link::min_back_off() const {
   return connects_first() ? context_.config.reconnect_min : context_.config.reconnect_max / 2;
 }
 
+/// An announced address replaces only a DNS lookup. If the operator has configured an IP address, no other is tried.
+void Link::learn_address(NodeId source, const Gossip& gossip) {
+  AnnouncedAddress announced;
+  if (source == peer_.node) {
+    announced = {gossip.ip, incarnation()};
+  } else if (const LinkSummary* const summary = gossip.find(peer_.node)) {
+    announced = {summary->ip, summary->incarnation};
+  }
+  if (announced.ip.empty() || env::is_ip(env::host_of(env::without_tls_prefix(peer_.address)))) {
+    return;
+  }
+  if (probe_.note_address(source, announced) && !is_up()) {
+    probe_.start(context_.config.heartbeat_interval);
+  }
+}
+
 void Link::close() {
   go_down({"no longer a member"}, true);
   connect_timer_.cancel();
+  probe_.stop();
   state_ = State::closed;
 }
 
@@ -100,6 +118,7 @@ void Link::connect(std::uint64_t /*token*/) {
     connection_->connect(context_.detours->connect(route, peer_.address, *connection_));
   }
   arm(context_.clock.now() + context_.config.silence_limit);
+  probe_.start(context_.config.heartbeat_interval);  // if the name is right, the link is usually up before that
 }
 
 void Link::note_unreachable() {
@@ -109,10 +128,28 @@ void Link::note_unreachable() {
   }
 }
 
+/// True if a link that is not up may give up its own attempt for the probe's connection. An unknown process must wait
+/// for the first attempt at the configured address, because it may be a copy (tries_address_before()).
+bool Link::may_abandon_attempt() const {
+  const ProcessInstance* const known = context_.known_incarnations.find(peer_.node);
+  const bool may_be_copy = !has_tried_address_ && known != nullptr && known->incarnation != probe_.incarnation();
+  return !may_be_copy && (state_ == State::waiting || (state_ == State::connecting && relay_.is_none()));
+}
+
+/// If this handshake fails, the probe rests until the next ordinary attempt. So it cannot keep the link from a detour.
 void Link::switch_to_direct(std::uint64_t /*token*/) {
+  if (!is_up() && !may_abandon_attempt()) {
+    return;
+  }
   std::unique_ptr<Connection> direct = probe_.take_connection();
-  trace("peer.detour_ended");
-  go_down({"the direct connection works again"}, false);
+  if (is_up()) {
+    trace("peer.detour_ended");
+    go_down({"the direct connection works again"}, false);
+    probe_.stop();
+  } else {
+    trace("peer.found_at_announced_address");
+    context_.destroy_later(std::move(connection_));
+  }
   ++attempt_;
   accepted_ = false;
   relay_ = NodeId();
@@ -348,9 +385,10 @@ void Link::come_up() {
   direct_failed_at_.reset();
   failed_detours_ = 0;
   refused_crossing_ = false;
+  probe_.reset();
   if (!relay_.is_none()) {
     trace("peer.detour_up", relay_.value());
-    probe_.start();
+    probe_.start(context_.config.silence_limit);
   }
   established_.start(*connection_, {.instance = peer_instance_,
                                     .version = peer_version_,
@@ -371,7 +409,10 @@ void Link::go_down(const LinkError& error, bool backs_off) {
   }
   state_ = State::waiting;
   has_tried_address_ = true;
-  probe_.stop();
+  if (was_up && !relay_.is_none()) {
+    probe_.stop();
+    probe_.start(Duration());  // the relay may have stopped, and the quorum may need this link
+  }
   last_error_ = error;
   timer_.cancel();
   if (was_up && context_.clock.now() - established_.up_since() >= context_.config.reconnect_max) {

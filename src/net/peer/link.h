@@ -12,6 +12,7 @@
 // While there is no link, both nodes connect, because one of them may have a stale address. They back off with jitter.
 // The node with the greater id waits longer, and the other node breaks the tie if two connections cross.
 // After a direct connection has failed, the next attempt takes a detour if there is one. The states are the same.
+// Meanwhile a DirectProbe tries the addresses that the peer has announced. Its connection enters at `handshaking`.
 //
 // Invariants:
 // 1. The EstablishedLink runs exactly while the state is `up`.
@@ -42,6 +43,8 @@ class Link final : public ConnectionOwner, private EstablishedLinkOwner {
   void start();
   /// Sets the peer's address for later connections. A link that is up stays up.
   void set_address(std::string address) { peer_.address = std::move(address); }
+  /// Takes the peer's announced address from the gossip of `source`, which may be the peer itself.
+  void learn_address(NodeId source, const Gossip& gossip);
   /// Closes the link permanently. The object stays alive at least until the end of the loop iteration.
   void close();
   /// See Mesh::exclude().
@@ -75,6 +78,8 @@ class Link final : public ConnectionOwner, private EstablishedLinkOwner {
   [[nodiscard]] const Peer& peer() const { return peer_; }
   [[nodiscard]] bool is_up() const { return state_ == State::up; }
   [[nodiscard]] Incarnation incarnation() const { return peer_instance_.incarnation; }
+  /// Empty unless the link is up and direct.
+  [[nodiscard]] std::string local_ip() const { return is_up() ? connection_->local_ip() : ""; }
   [[nodiscard]] EstablishedLink& established() { return established_; }
   [[nodiscard]] LinkStatus status() const;
 
@@ -97,6 +102,7 @@ class Link final : public ConnectionOwner, private EstablishedLinkOwner {
   void connect(std::uint64_t token);
   /// Notes that the peer did not respond, or could not be reached. If that was direct, a detour is tried next.
   void note_unreachable();
+  [[nodiscard]] bool may_abandon_attempt() const;
   void switch_to_direct(std::uint64_t token);
   void handle_handshake(const Frame& frame);
   void handle_refusal(const Frame& frame);

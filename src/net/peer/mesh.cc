@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/assert.h"
 #include "base/text.h"
 #include "env/timer.h"
 #include "net/peer/link.h"
@@ -42,6 +43,7 @@ class NodeMesh final : public Mesh, private env::AcceptEvents, private Connectio
     context_.cluster_version = context_.config.cluster_version;
     context_.revalidate_held = Callback<>::to<&NodeMesh::revalidate_held>(this);
     context_.gossip_changed = Callback<>::to<&NodeMesh::schedule_gossip>(this);
+    context_.gossip_received = Callback<NodeId>::to<&NodeMesh::learn_addresses>(this);
     context_.mesh = this;
     context_.detours = &detours_;
     for (const NodeId node : removed_) {
@@ -154,6 +156,7 @@ class NodeMesh final : public Mesh, private env::AcceptEvents, private Connectio
   void handle_hello(Arrival& arrival, const Hello& hello);
   void revalidate_held(std::uint64_t token);
   void echo_probe(Arrival& arrival, const Frame& frame);
+  void learn_addresses(std::uint64_t token, NodeId source);
   void schedule_gossip(std::uint64_t token);
   void on_gossip_changed(std::uint64_t token);
   void send_gossip(std::uint64_t token);
@@ -245,11 +248,11 @@ void NodeMesh::on_frame(Connection& connection, Frame& frame) {
   }
 }
 
-/// Echoes the probe of a peer whose link uses a detour (direct_probe.h).
+/// Echoes the probe of a peer whose link is down or uses a detour (direct_probe.h).
 void NodeMesh::echo_probe(Arrival& arrival, const Frame& frame) {
   const Hello hello = decode_hello(frame.body.view()).value_or(Hello());
   const Link* const link = find(hello.from);
-  if (link != nullptr && link->is_up() && link->incarnation() == frame.sender && !arrival.held &&
+  if (link != nullptr && (!link->is_up() || link->incarnation() == frame.sender) && !arrival.held &&
       hello.cluster == context_.config.cluster && hello.to == context_.config.self &&
       arrival.connection->unsent_bytes() <= kMaxUnsentEchoBytes) {
     arrival.connection->send(FrameType::probe, context_.config.instance.incarnation, std::string(frame.body.view()));
@@ -259,14 +262,28 @@ void NodeMesh::echo_probe(Arrival& arrival, const Frame& frame) {
 
 Gossip NodeMesh::own_gossip() const {
   Gossip gossip{.uses_detours = context_.config.uses_detours, .condition = condition_};
+  std::string local_ip;
   for (const std::unique_ptr<Link>& link : links_) {
     if (link->is_up()) {
+      if (local_ip.empty()) {
+        local_ip = link->local_ip();
+      }
+      const Gossip* const theirs = link->established().gossip();
       gossip.links.push_back({link->peer().node, link->incarnation(), link->established().round_trip(),
-                              context_.clock.now() - link->established().up_since(), link->established().can_relay()});
+                              context_.clock.now() - link->established().up_since(), link->established().can_relay(),
+                              theirs != nullptr ? theirs->ip : ""});
     }
   }
   std::ranges::sort(gossip.links, {}, &LinkSummary::node);
+  gossip.ip = ip_to_announce(local_ip, context_.config.listen_addresses);
   return gossip;
+}
+
+void NodeMesh::learn_addresses(std::uint64_t /*token*/, NodeId source) {
+  const Gossip& gossip = *gossip_of(source);
+  for (const std::unique_ptr<Link>& link : links_) {
+    link->learn_address(source, gossip);
+  }
 }
 
 void NodeMesh::schedule_gossip(std::uint64_t /*token*/) {

@@ -37,8 +37,9 @@ struct MeshContext {
   Version cluster_version = 0;                     ///< peers with an older running version are refused
   Instant last_heard{};                            ///< when any link last received bytes
   RecentMaximum wrong_suspicions{AdaptiveTimeout::kMistakeWindow * config.silence_limit};
-  Callback<> revalidate_held{};  ///< resumes the handshakes that wait for the outcome of a Link::challenge()
-  Callback<> gossip_changed{};   ///< sends this node's gossip to all peers at the end of the loop iteration
+  Callback<> revalidate_held{};        ///< resumes the handshakes that wait for the outcome of a Link::challenge()
+  Callback<> gossip_changed{};         ///< sends this node's gossip to all peers at the end of the loop iteration
+  Callback<NodeId> gossip_received{};  ///< passes the addresses in this peer's gossip to the links
   const Mesh* mesh = nullptr;
   Detours* detours = nullptr;
   /// Gossip lists all links, and goes to all peers. A node with many peers therefore sends it less often, so that its

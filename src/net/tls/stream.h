@@ -81,6 +81,7 @@ class TlsStream final : public env::Stream, public env::StreamEvents, private Ha
   }
   [[nodiscard]] bool limits_opening() const override { return inner_ != nullptr && inner_->limits_opening(); }
   [[nodiscard]] NodeId relay() const override { return inner_ == nullptr ? NodeId() : inner_->relay(); }
+  [[nodiscard]] std::string local_ip() const override { return inner_ == nullptr ? "" : inner_->local_ip(); }
   [[nodiscard]] bool is_encrypted() const override { return session_ != nullptr; }
 
   [[nodiscard]] const std::string& remote() const { return remote_; }

@@ -18,6 +18,21 @@ class NoEvents final : public env::StreamEvents {
   void on_closed(env::CloseReason /*reason*/, std::string_view /*detail*/) override {}
 };
 
+/// The transport below TLS, for one call of connect_at().
+class ResolvedTransport final : public env::Transport {
+ public:
+  ResolvedTransport(env::Transport& inner, std::string_view ip) : inner_(inner), ip_(ip) {}
+
+  std::unique_ptr<env::Stream> connect(std::string_view address, env::StreamEvents& events) override {
+    return inner_.connect_at(ip_, address, events);
+  }
+  Status listen(std::string_view address, env::AcceptEvents& events) override { return inner_.listen(address, events); }
+
+ private:
+  env::Transport& inner_;
+  const std::string_view ip_;
+};
+
 }  // namespace
 
 class TlsTransport::Listener final : public env::AcceptEvents, public AcceptingOwner {
@@ -92,6 +107,12 @@ std::unique_ptr<env::Stream> TlsTransport::connect_through(env::Transport& carri
     return carrier.connect(address, events);
   }
   return std::make_unique<TlsStream>(context_, events, carrier, address);
+}
+
+std::unique_ptr<env::Stream> TlsTransport::connect_at(std::string_view ip, std::string_view address,
+                                                      env::StreamEvents& events) {
+  ResolvedTransport carrier(inner_, ip);
+  return connect_through(carrier, address, events);
 }
 
 Status TlsTransport::listen_through(env::Transport& carrier, std::string_view address, env::AcceptEvents& events) {

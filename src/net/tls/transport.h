@@ -45,6 +45,8 @@ class TlsTransport final : public env::Transport {
                                                              env::StreamEvents& events) override;
   [[nodiscard]] Status listen_through(env::Transport& carrier, std::string_view address,
                                       env::AcceptEvents& events) override;
+  [[nodiscard]] std::unique_ptr<env::Stream> connect_at(std::string_view ip, std::string_view address,
+                                                        env::StreamEvents& events) override;
   /// Accepts both TLS and plaintext on one address. `address` has no prefix.
   [[nodiscard]] Status listen_for_both(std::string_view address, env::AcceptEvents& events);
 

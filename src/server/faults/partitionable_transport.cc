@@ -27,6 +27,7 @@ class PartitionableTransport::Stream final : public env::Stream, public env::Str
   }
   [[nodiscard]] bool is_encrypted() const override { return below->is_encrypted(); }
   [[nodiscard]] bool limits_opening() const override { return below->limits_opening(); }
+  [[nodiscard]] std::string local_ip() const override { return below->local_ip(); }
 
   void on_opened() override {
     if (above != nullptr) {
@@ -88,6 +89,14 @@ std::unique_ptr<env::Stream> PartitionableTransport::connect(std::string_view ad
   auto stream = std::make_unique<Stream>(*this);
   stream->above = &events;
   stream->below = below_.connect(address, *stream);
+  return stream;
+}
+
+std::unique_ptr<env::Stream> PartitionableTransport::connect_at(std::string_view ip, std::string_view address,
+                                                                env::StreamEvents& events) {
+  auto stream = std::make_unique<Stream>(*this);
+  stream->above = &events;
+  stream->below = below_.connect_at(ip, address, *stream);
   return stream;
 }
 

@@ -18,6 +18,8 @@ class PartitionableTransport final : public env::Transport {
   explicit PartitionableTransport(env::Transport& below) : below_(below) {}
 
   [[nodiscard]] std::unique_ptr<env::Stream> connect(std::string_view address, env::StreamEvents& events) override;
+  [[nodiscard]] std::unique_ptr<env::Stream> connect_at(std::string_view ip, std::string_view address,
+                                                        env::StreamEvents& events) override;
   /// `events` must not destroy a stream inside on_accepted().
   [[nodiscard]] Status listen(std::string_view address, env::AcceptEvents& events) override;
   // A detour needs no faults of its own, because it runs over streams of this transport.

@@ -9,6 +9,7 @@ namespace {
 
 // In election timeouts.
 constexpr std::uint64_t kMaxFileDelay = 12;
+constexpr std::uint64_t kMaxNameLag = 12;
 constexpr int kLongerThanAnyTimeout = 12;
 
 }  // namespace
@@ -44,6 +45,7 @@ void StatefulSetOperator::work_until(Instant end) {
     work();
     cluster_.trace({"sim.operator_step"});
   }
+  cluster_.network().update_names();
 }
 
 void StatefulSetOperator::work() {
@@ -129,6 +131,10 @@ void StatefulSetOperator::set_file(std::uint32_t replicas) {
 }
 
 void StatefulSetOperator::start_pod(ListedDaemon& pod) {
+  if (!pod.is_running()) {
+    const auto lag = static_cast<int>(random_.chance(1, 2) ? 0 : random_.between(0, kMaxNameLag));
+    cluster_.network().move(pod.number(), lag * cluster_.election_timeout());
+  }
   pod.is_gone = false;
   pod.keep_list_until(cluster_.now());
   cluster_.start(pod);

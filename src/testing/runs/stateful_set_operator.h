@@ -4,7 +4,7 @@
 //
 // Like Kubernetes, it keeps the volume of a pod that it has stopped, and updates each pod's copy of the file after a
 // delay of its own. It knows only the responses to the chart's jobs, and whether a pod is ready. It never changes the
-// membership itself.
+// membership itself. Each new pod has a new IP address, and its name may lag.
 // Its functions advance virtual time until they are done. A step that does not finish is a violation.
 
 #include <cstdint>

@@ -41,6 +41,10 @@ class SimStream : public env::Stream {
 
   void send(std::span<const Buffer> chunks) override { network_.send(link_, side_, chunks); }
   [[nodiscard]] std::size_t unsent_bytes() const override { return 0; }
+  [[nodiscard]] std::string local_ip() const override {
+    const Network::Link* const link = network_.find(link_);
+    return link == nullptr ? "" : network_.ip_of(link->sides[side_].owner.node);
+  }
 
  private:
   Network& network_;
@@ -53,7 +57,11 @@ class SimTransport : public env::Transport {
   SimTransport(Network& network, Owner owner) : network_(network), owner_(owner) {}
 
   std::unique_ptr<env::Stream> connect(std::string_view address, env::StreamEvents& events) override {
-    return std::make_unique<SimStream>(network_, network_.connect(owner_, address, events), 0);
+    return connect_at("", address, events);
+  }
+  std::unique_ptr<env::Stream> connect_at(std::string_view ip, std::string_view address,
+                                          env::StreamEvents& events) override {
+    return std::make_unique<SimStream>(network_, network_.connect(owner_, ip, address, events), 0);
   }
   Status listen(std::string_view /*address*/, env::AcceptEvents& events) override {
     network_.listeners_[owner_.node] = {owner_, &events};
@@ -70,6 +78,20 @@ Network::~Network() = default;
 std::unique_ptr<env::Transport> Network::transport(Owner owner) { return std::make_unique<SimTransport>(*this, owner); }
 
 std::string Network::address_of(std::uint32_t node) { return "n" + std::to_string(node) + ":1"; }
+
+void Network::move(std::uint32_t node, Duration lag) {
+  ++moves_;
+  locations_[node] = {"10.0." + std::to_string(moves_ / 256 % 256) + "." + std::to_string(moves_ % 256),
+                      queue_.now() + lag};
+}
+
+void Network::update_names() {
+  for (auto& [node, location] : locations_) {
+    location.name_lags_until = {};
+  }
+}
+
+std::string Network::ip_of(std::uint32_t node) const { return locations_.contains(node) ? locations_.at(node).ip : ""; }
 
 void Network::block(std::uint32_t from, std::uint32_t to) { blocked_.insert({from, to}); }
 void Network::blackhole(std::uint32_t from, std::uint32_t to) { blackholed_.insert({from, to}); }
@@ -102,11 +124,18 @@ void Network::launch(Flight flight, Instant at) {
   queue_.schedule(at, receiver, Callback<>::to<&Network::arrive>(this, number));
 }
 
-std::uint64_t Network::connect(Owner owner, std::string_view address, env::StreamEvents& events) {
+std::uint64_t Network::connect(Owner owner, std::string_view ip, std::string_view address, env::StreamEvents& events) {
   const std::uint64_t link = next_link_++;
   Link& made = links_[link];
   made.sides[0].owner = owner;
   made.sides[0].events = &events;
+  if (const auto moved = locations_.find(node_of(address)); moved != locations_.end()) {
+    const bool is_stale = ip.empty() ? queue_.now() < moved->second.name_lags_until : ip != moved->second.ip;
+    if (is_stale) {
+      made.sides[1].closed = true;
+      return link;
+    }
+  }
   made.sides[1].owner.node = node_of(address);
   Flight flight;
   flight.kind = Flight::Kind::connect;

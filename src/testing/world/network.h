@@ -6,7 +6,8 @@
 //   1. A chunk (one send() call) arrives as a whole or not at all.
 //   2. Without reordering a stream is FIFO.
 //   3. When a process crashes, its peers see their streams reset; a power loss or partition is silent.
-// Addresses are "nN:port" for node N. A node has one listener. Owned by the simulated cluster.
+// Addresses are "nN:port" for node N. A node has one listener. It has an IP address only after move().
+// Owned by the simulated cluster.
 
 #include <cstdint>
 #include <map>
@@ -44,6 +45,11 @@ class Network {
   /// The transport for one incarnation of a node.
   [[nodiscard]] std::unique_ptr<env::Transport> transport(Owner owner);
   [[nodiscard]] static std::string address_of(std::uint32_t node);
+
+  /// Gives a stopped node a new IP address. For `lag`, or until update_names(), its name leads to an address at which
+  /// nothing responds.
+  void move(std::uint32_t node, Duration lag);
+  void update_names();
 
   /// Drops all traffic from `from` to `to`. The other direction still works.
   void block(std::uint32_t from, std::uint32_t to);
@@ -88,12 +94,17 @@ class Network {
     env::CloseReason reason = env::CloseReason::remote;
     std::string address;
   };
+  struct Location {
+    std::string ip;
+    Instant name_lags_until{};
+  };
   struct Listener {
     Owner owner;
     env::AcceptEvents* events = nullptr;
   };
 
-  std::uint64_t connect(Owner owner, std::string_view address, env::StreamEvents& events);
+  /// If `ip` is empty, the name in `address` is looked up.
+  std::uint64_t connect(Owner owner, std::string_view ip, std::string_view address, env::StreamEvents& events);
   void send(std::uint64_t link, int from, std::span<const Buffer> chunks);
   void close(std::uint64_t link, int side);
   void launch(Flight flight, Instant at);
@@ -101,6 +112,7 @@ class Network {
   void arrive_connect(const Flight& flight);
   void deliver_chunk(std::uint64_t link, int to, Buffer bytes);
   void notify_closed(std::uint64_t link, int side, env::CloseReason reason);
+  [[nodiscard]] std::string ip_of(std::uint32_t node) const;
   [[nodiscard]] Duration draw_delay();
   [[nodiscard]] Link* find(std::uint64_t link);
 
@@ -115,6 +127,8 @@ class Network {
   std::pair<std::uint32_t, Duration> delayed_;
   std::uint64_t next_link_ = 1;
   std::uint64_t next_flight_ = 1;
+  std::map<std::uint32_t, Location> locations_;
+  std::uint32_t moves_ = 0;
 };
 
 }  // namespace quorate::sim

@@ -43,6 +43,10 @@ class MemberAddresses final : public env::Transport {
     return inner_ == nullptr ? Status() : inner_->listen_through(carrier, address, events);
   }
   [[nodiscard]] std::unique_ptr<env::Stream> connect(std::string_view address, env::StreamEvents& events) override;
+  [[nodiscard]] std::unique_ptr<env::Stream> connect_at(std::string_view ip, std::string_view address,
+                                                        env::StreamEvents& events) override {
+    return inner_->connect_at(ip, next_address(address), events);
+  }
   [[nodiscard]] std::unique_ptr<env::Stream> connect_through(env::Transport& carrier, std::string_view address,
                                                              env::StreamEvents& events) override {
     return inner_->connect_through(carrier, next_address(address), events);

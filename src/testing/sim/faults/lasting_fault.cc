@@ -81,6 +81,9 @@ class LastingFault {
     is_connected_ = true;
     if (settle()) {
       require(all_, Access::write, AccessResult::served);
+      if (random_.chance(1, 3)) {
+        restart_at_new_addresses();
+      }
     }
   }
 
@@ -304,6 +307,36 @@ class LastingFault {
     require(all_, Access::read, AccessResult::served);
   }
 
+  /// A rolling restart, during which no name is updated. The last member then knows no valid address, and nobody knows
+  /// its own. The others must serve without it.
+  void restart_at_new_addresses() {
+    begin("restarts at new addresses, and stale names", "sim.lasting_stale_names");
+    Server& last = *cluster_.any(random_);
+    const Servers others = all_but(last);
+    const auto restart = [this](Server& one) {
+      cluster_.end(one, false);
+      cluster_.network().move(one.number(), std::chrono::hours(24));
+      cluster_.start(one);
+    };
+    for (const std::uint32_t host : others) {
+      restart(server(host));
+      require_links(all_);
+      require({host}, Access::write, AccessResult::served);
+    }
+    restart(last);
+    cluster_.run_for(timeout());
+    require_links(others);
+    is_connected_ = false;
+    if (is_quorum(others)) {
+      require_all_accesses(others);
+    }
+    cluster_.network().update_names();
+    is_connected_ = true;
+    if (settle()) {
+      require(all_, Access::write, AccessResult::served);
+    }
+  }
+
   // ---- the checks
 
   [[nodiscard]] bool is_voter(const Server& one) const {
@@ -360,6 +393,17 @@ class LastingFault {
         if (of_relay != nullptr &&
             !(of_relay->contains(one) && of_relay->contains(cluster_.server(link.node).number()))) {
           fail("a detour of " + server(one).name() + " runs over another detour");
+        }
+      }
+    }
+  }
+
+  void require_links(const Servers& members) {
+    for (const std::uint32_t one : members) {
+      for (const std::uint32_t other : members) {
+        const auto is_linked = [&] { return one == other || server(one).is_linked_to(server(other)); };
+        if (!cluster_.run_until(kTimeToServe * timeout(), is_linked)) {
+          fail(server(one).name() + " does not find " + server(other).name());
         }
       }
     }

@@ -10,6 +10,7 @@
 //   hung engine    of one member: as for a hung disk. Of all: no member gives way
 //   elections      see ClusterObserver::repeat_elections()
 //   full disks     of one member: the others serve. Of all: writes are refused, but reads and deletions work
+//   stale names    after some of the above, all restart in turn at new addresses. They serve without the last one
 //
 // The cluster must be healthy at the start, and is so again at the end. Blocking: it runs the simulation.
 
