@@ -112,7 +112,8 @@ class Node {
   Pending<void> remove_member(std::string name) const;
 
   /// Checks whether the named member can be stopped now without any group losing its majority or its data. Every call
-  /// queries the group leaders. Stop only one member at a time.
+  /// queries the group leaders. A member with a stopped state machine or a full disk does not count, and the only relay
+  /// between two members may not stop. Stop only one member at a time.
   /// Errors: `not_done` (the error text gives the reason), `stopped`.
   Pending<void> can_stop(std::string name) const;
 

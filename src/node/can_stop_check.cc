@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "codec/field_writer.h"
 #include "codec/proto_fields.h"
+#include "group/conditions/condition_monitor.h"
 #include "node/node.h"
 #include "service/change_safety_checks.h"
 
@@ -16,6 +17,7 @@ constexpr char kStopCheckKind = static_cast<char>(0xC0);
 constexpr std::size_t kMaxWaitingChecks = 64;
 constexpr std::size_t kGroupsEvaluatedPerSlice = 1024;
 constexpr int kEvaluationsPerElectionTimeout = 50;
+constexpr std::string_view kVoterLacksData = " lacks data";
 
 }  // namespace
 
@@ -73,6 +75,8 @@ void CanStopCheck::on_response(NodeId from, Message response) {
   Message& findings = check_->findings;
   if (check_->is_ping_round && response.blocker.empty()) {
     findings.alive.insert(from);
+    findings.unlinked.merge(response.unlinked);
+    findings.stopped.merge(response.stopped);
   } else if (!check_->is_ping_round && findings.blocker.empty()) {
     findings.blocker = std::move(response.blocker);
   }
@@ -100,7 +104,8 @@ std::string CanStopCheck::conclude(const Check& check) const {
     return findings.blocker;
   }
   if (!findings.alive.contains(node_.identity().self)) {
-    return "this member is stopping; try another member";
+    const std::string absence = own_absence();
+    return "this member" + (absence.empty() ? " is busy" : absence) + "; try another member";
   }
   if (!check.awaited.empty()) {
     return node_.name_of(*check.awaited.begin()) + " has not responded";
@@ -116,18 +121,66 @@ std::string CanStopCheck::conclude(const Check& check) const {
 
 // ---- the responding nodes -----------------------------------------------------------------------------------
 
+std::string CanStopCheck::own_absence() const {
+  if (node_.is_stopping()) {
+    return " is stopping";
+  }
+  return node_.check_quarantine() ? "" : " is quarantined";
+}
+
 void CanStopCheck::on_request(NodeId from, Message request) {
+  const NodeContext& context = node_.context();
+  const std::string absence = own_absence();
   request.is_response = true;
-  request.blocker = node_.is_stopping() ? node_.name_of(node_.identity().self) + " is stopping" : "";
-  if (request.alive.empty() || node_.is_stopping()) {
+  request.blocker = absence.empty() ? relay_blocker(request) : node_.name_of(node_.identity().self) + absence;
+  if (!request.blocker.empty()) {
     send(from, request);
     return;
   }
-  const NodeContext& context = node_.context();
-  evaluations_[from] = {.response = std::move(request),
-                        .unseen = node_.host().groups(),
-                        .deadline = context.clock.now() + context.election_timeout};
+  Evaluation evaluation{.response = std::move(request)};
+  if (evaluation.response.alive.empty()) {
+    for (const std::unique_ptr<Service>& service : node_.services()) {
+      evaluation.probes.merge(service->probe_state_machines());
+    }
+    evaluation.deadline = context.clock.now() + context.election_timeout / 2;
+    if (evaluate_ping(evaluation)) {
+      send(from, evaluation.response);
+      return;
+    }
+  } else {
+    evaluation.unseen = node_.host().groups();
+    evaluation.deadline = context.clock.now() + context.election_timeout;
+  }
+  evaluations_[from] = std::move(evaluation);
   schedule_tick(Duration());
+}
+
+std::string CanStopCheck::relay_blocker(const Message& request) const {
+  const auto stays = [&request](NodeId member) { return member != request.member && request.alive.contains(member); };
+  for (const peer::LinkStatus& link : node_.host().links()) {
+    if (link.relay == request.member && stays(link.node) && std::ranges::none_of(link.possible_relays, stays)) {
+      return node_.name_of(node_.identity().self) + " reaches " + node_.name_of(link.node) + " only through " +
+             node_.name_of(request.member);
+    }
+  }
+  return {};
+}
+
+bool CanStopCheck::evaluate_ping(Evaluation& evaluation) const {
+  std::erase_if(evaluation.probes, [](const auto& probe) { return probe.second(); });
+  if (!evaluation.probes.empty() && node_.context().clock.now() < evaluation.deadline) {
+    return false;
+  }
+  const NodeId self = node_.identity().self;
+  for (const auto& [group, probe] : evaluation.probes) {
+    evaluation.response.stopped.emplace(self, group);
+  }
+  for (const peer::LinkStatus& link : node_.host().links()) {
+    if (!link.up) {
+      evaluation.response.unlinked.emplace(self, link.node);
+    }
+  }
+  return true;
 }
 
 bool CanStopCheck::evaluate(Evaluation& evaluation) const {
@@ -144,7 +197,7 @@ bool CanStopCheck::evaluate(Evaluation& evaluation) const {
     const consensus::CoreStatus status = host.status(group);
     if (status.role == consensus::Role::leader) {
       response.led.insert(group);
-      if (missing_voters(group, status.last, response)) {
+      if (shortfall_of(group, status.last, response)) {
         evaluation.unmet[group] = status.last;
       }
     } else if (status.membership.voters.empty() || status.membership.is_voter(response.member)) {
@@ -157,20 +210,15 @@ bool CanStopCheck::evaluate(Evaluation& evaluation) const {
       response.blocker = node_.name_of(group) + " is changing its leader; try again";
       return true;
     }
-    if (const std::optional<std::vector<NodeId>> missing = missing_voters(group, index, response)) {
-      const auto is_alive = [&response](NodeId voter) { return response.alive.contains(voter); };
-      const bool is_changing = host.status(group).is_changing_members;
-      if ((is_changing || std::ranges::any_of(*missing, is_alive)) &&
-          node_.context().clock.now() < evaluation.deadline) {
+    if (const std::optional<Shortfall> shortfall = shortfall_of(group, index, response)) {
+      if (shortfall->may_end_soon && node_.context().clock.now() < evaluation.deadline) {
         return false;
       }
-      const auto explain = [&](NodeId voter) {
-        return node_.name_of(voter) + (is_alive(voter) ? " lacks data" : " is unreachable");
-      };
+      const bool is_changing = host.status(group).is_changing_members;
       response.blocker = is_changing ? node_.name_of(group) + " is changing its members; try again"
                                      : node_.name_of(group) + " would have no quorum without " +
                                            node_.name_of(response.member) +
-                                           (missing->empty() ? "" : ": " + join(*missing, ", ", explain));
+                                           (shortfall->reasons.empty() ? "" : ": " + join(shortfall->reasons, ", "));
       return true;
     }
     evaluation.unmet.erase(group);
@@ -180,25 +228,68 @@ bool CanStopCheck::evaluate(Evaluation& evaluation) const {
 
 /// Never returns nullopt (safe to stop) while a membership change is uncommitted: the change may be undone, and the
 /// former voters would then be needed again.
-std::optional<std::vector<NodeId>> CanStopCheck::missing_voters(GroupId group, LogIndex index,
-                                                                const Message& request) const {
+std::optional<CanStopCheck::Shortfall> CanStopCheck::shortfall_of(GroupId group, LogIndex index,
+                                                                  const Message& request) const {
   const service::FollowingGroup evaluated{node_.host().status(group), node_.quorum_sizes_of(group)};
+  const consensus::Membership& members = evaluated.status.membership;
+  if (evaluated.status.is_changing_members) {
+    return Shortfall{.may_end_soon = true};
+  }
+  if (!members.is_voter(request.member)) {
+    return std::nullopt;
+  }
   const std::vector<consensus::MemberProgress> progress = node_.host().replica(group).progress();
-  const auto counts = [&](NodeId voter) {
+  Shortfall shortfall;
+  std::set<NodeId> counted;
+  for (const NodeId voter : members.all_nodes()) {
+    if (voter == request.member || !members.is_voter(voter)) {
+      continue;
+    }
     const auto known = std::ranges::find(progress, voter, &consensus::MemberProgress::node);
     const bool has_log =
         voter == node_.identity().self || (known != progress.end() && known->match >= index && !known->is_in_repair);
-    return voter != request.member && request.alive.contains(voter) && has_log;
+    if (const std::string_view defect = defect_of(voter, group, has_log, request); defect.empty()) {
+      counted.insert(voter);
+    } else {
+      shortfall.reasons.push_back(node_.name_of(voter).append(defect));
+      shortfall.may_end_soon |= defect == kVoterLacksData;
+    }
+  }
+  const auto could_lead = [&](NodeId leader) {
+    return service::has_quorum(evaluated, [&](NodeId voter) {
+      return counted.contains(voter) && !request.unlinked.contains({leader, voter}) &&
+             !request.unlinked.contains({voter, leader});
+    });
   };
-  const consensus::Membership& members = evaluated.status.membership;
-  if (!evaluated.status.is_changing_members &&
-      (!members.is_voter(request.member) || service::has_quorum(evaluated, counts))) {
+  if (std::ranges::any_of(counted, could_lead)) {
     return std::nullopt;
   }
-  std::vector<NodeId> missing = members.all_nodes();
-  std::erase_if(missing,
-                [&](NodeId node) { return node == request.member || !members.is_voter(node) || counts(node); });
-  return missing;
+  for (const auto& [one, other] : request.unlinked) {
+    if (counted.contains(one) && counted.contains(other)) {
+      shortfall.reasons.push_back(node_.name_of(one) + " has no link to " + node_.name_of(other));
+      break;
+    }
+  }
+  return shortfall;
+}
+
+/// Any disk pressure is a defect, because writes are soon refused unless a quorum has none (disk_reserve.h).
+std::string_view CanStopCheck::defect_of(NodeId voter, GroupId group, bool has_log, const Message& request) const {
+  if (!request.alive.contains(voter)) {
+    return " is unreachable";
+  }
+  if (const group::NodeCondition* const condition = node_.host().conditions().find(voter)) {
+    if (condition->disk.pressure != group::DiskPressure::none) {
+      return " is out of space";
+    }
+    if (condition->cannot_lead()) {
+      return " has a hung disk";
+    }
+  }
+  if (request.stopped.contains({voter, group})) {
+    return " has a state machine that has stopped or lags";
+  }
+  return has_log ? "" : kVoterLacksData;
 }
 
 // ---- messages and time --------------------------------------------------------------------------------------
@@ -217,6 +308,13 @@ void CanStopCheck::send(NodeId to, const Message& message) {
   add(6, message.alive);
   add(7, message.led);
   add(8, message.held);
+  const auto add_pairs = [&out](std::uint32_t field, const auto& pairs) {
+    for (const auto& [first, second] : pairs) {
+      out.bytes(field, codec::FieldWriter().number(1, first.value()).number(2, second.value()).take());
+    }
+  };
+  add_pairs(9, message.unlinked);
+  add_pairs(10, message.stopped);
   std::string bytes = kStopCheckKind + out.take();
   if (to == node_.identity().self) {
     on_message(to, bytes);
@@ -235,10 +333,16 @@ void CanStopCheck::on_message(NodeId from, ByteView bytes) {
   }
   message.member = NodeId(member);
   for (codec::FieldReader field(bytes); field.next();) {
+    std::uint64_t first = 0;
+    std::uint64_t second = 0;
     if (field.is_varint(6)) {
       message.alive.emplace(field.value());
     } else if (field.is_varint(7) || field.is_varint(8)) {
       (field.number() == 7 ? message.led : message.held).emplace(field.value());
+    } else if (field.is_bytes(9) && codec::read_fields<1, 2>(field.bytes(), first, second)) {
+      message.unlinked.emplace(NodeId(first), NodeId(second));
+    } else if (field.is_bytes(10) && codec::read_fields<1, 2>(field.bytes(), first, second)) {
+      message.stopped.emplace(NodeId(first), GroupId(second));
     }
   }
   message.is_response ? on_response(from, std::move(message)) : on_request(from, std::move(message));
@@ -248,7 +352,8 @@ void CanStopCheck::on_tick(std::uint64_t) {
   const NodeContext& context = node_.context();
   bool has_unseen = false;
   for (auto next = evaluations_.begin(); next != evaluations_.end();) {
-    if (evaluate(next->second)) {
+    const bool is_ping = next->second.response.alive.empty();
+    if (is_ping ? evaluate_ping(next->second) : evaluate(next->second)) {
       const auto ended = evaluations_.extract(next++);
       send(ended.key(), ended.mapped().response);
     } else {

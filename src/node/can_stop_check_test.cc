@@ -38,6 +38,7 @@ struct ThreeGroups final : Service {
     return {};
   }
   std::optional<std::string> needs(NodeId) const override { return need; }
+  StateMachineProbes probe_state_machines() override { return probes; }
   health::ServiceReport health() const override { return {}; }
   bool has_pending_requests() const override { return false; }
   void shut_down() override {}
@@ -46,6 +47,7 @@ struct ThreeGroups final : Service {
   std::deque<group::JournalStateMachine> state_machines;
   group::CountingService events;
   std::optional<std::string> need;
+  StateMachineProbes probes;
 };
 
 struct Process final : fakes::TestProcess, NodeEvents {
@@ -196,6 +198,19 @@ TEST(can_stop_check, a_stopping_member_does_not_count) {
   EXPECT_EQ(cluster.check(3), "this member is stopping; try another member");
   cluster.node(2).begin_graceful_stop();
   EXPECT_EQ(cluster.check(), kUnreachable);
+}
+
+TEST(can_stop_check, a_voter_counts_only_in_groups_whose_state_machine_responds) {
+  Cluster cluster;
+  bool responds = false;
+  const auto probe = [&responds] { return responds; };
+  cluster.process(3).service->probes[kData] = cluster.process(2).service->probes[kSpare] = probe;
+  EXPECT_EQ(cluster.check(), "");
+  cluster.process(2).service->probes[kData] = probe;
+  EXPECT_EQ(cluster.check(3), kNoQuorum + ": n2 has a state machine that has stopped or lags");
+  EXPECT_EQ(cluster.check(1, kTimeout / 4), "no result");
+  responds = true;
+  EXPECT_EQ(cluster.next_result(), "");
 }
 
 TEST(can_stop_check, a_silent_member_does_not_count) {

@@ -6,6 +6,7 @@
 // Owned by the node, on its loop.
 
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 
@@ -17,6 +18,9 @@ namespace quorate::node {
 
 /// This group id is reserved for the service that owns the membership.
 inline constexpr GroupId kFirstGroup{1};
+
+/// For each group: a function that returns true once its state machine has responded. It may outlive the service.
+using StateMachineProbes = std::map<GroupId, std::function<bool()>>;
 
 class Service {
  public:
@@ -38,6 +42,8 @@ class Service {
   /// The reason why this service still needs `member`, if any; its removal is then refused. If several members are
   /// to be removed at once, `member` is none.
   [[nodiscard]] virtual std::optional<std::string> needs(NodeId /*member*/) const { return std::nullopt; }
+  /// Starts a read on each state machine that can stop while the node keeps running. Used by CanStopCheck.
+  [[nodiscard]] virtual StateMachineProbes probe_state_machines() { return {}; }
 
   /// False while the service may still start a group that has existed before. Called only after it is ready.
   [[nodiscard]] virtual bool has_all_groups() const { return true; }

@@ -50,3 +50,22 @@ def test_members_find_each_other_at_new_addresses_without_dns(tmp_path, variant)
         n1.stop()
         for node in (n2, n3):
             writes_again([node], b"without n1")
+
+
+@pytest.mark.parametrize("detours, reason", [("true", "only through n1"), ("false", "has no link to")])
+def test_the_only_link_between_the_others_may_not_stop(tmp_path, detours, reason):
+    with named_cluster(tmp_path, [f"--peer-detours={detours}"]) as (network, cluster):
+        n1, n2, _ = cluster.nodes
+        n2.stop()
+        network.drop("n2", "n3")
+        network.drop("n3", "n2")
+        n2.start()
+
+        def is_explained():
+            status, text = n1.get("/can-stop", 10)
+            assert status != 200
+            return reason in text
+
+        wait_for(is_explained, 60, "a refusal that names the link")
+        network.heal()
+        wait_for(lambda: n1.get("/can-stop", 10)[0] == 200, 60, "n1 may stop")

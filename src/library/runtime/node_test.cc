@@ -33,6 +33,10 @@ struct Counter {
   long value = 0;
 };
 
+struct UpgradedCounter : Counter {
+  static constexpr std::uint32_t version = 2;
+};
+
 struct FrozenCounter : Counter {
   static std::string check(std::string_view /*add*/) { return detail::is_library_thread() ? "wrong thread" : ""; }
   [[nodiscard]] std::function<void(std::ostream&)> freeze() const {
@@ -289,6 +293,32 @@ TEST_P(NodeThreadsOfEachProtocol, EveryCallWorksFromSeveralThreadsAndTheStateSur
   EXPECT_EQ(value_of(groups[0]), static_cast<long>(12 * kEach));
   patiently([&] { return nodes_.at("d").add_member(member("f")); });
   EXPECT_EQ(add_once(join("f", "e").group<Counter>(1).value(), "2"), std::to_string(12 * kEach + 2));
+}
+
+TEST_F(NodeThreads, CanStopEndsADowngradeAfterTheFirstStoppedStateMachine) {
+  std::vector<Group<UpgradedCounter>> groups;
+  for (const Member& one : common_.members) {
+    groups.push_back(open(options_of(one.name)).group<UpgradedCounter>(1).value());
+  }
+  const Node& asked = nodes_.at("c");
+  add_once(groups[2], "1");
+  ASSERT_TRUE(eventually([&] { return nodes_.at("a").status().groups.at(0).version == 2; }));
+  patiently([&] { return asked.can_stop("a"); });
+
+  nodes_.erase("a");
+  std::ignore = open(options_of("a")).group<Counter>(1);
+  bool is_explained = false;
+  for (int attempt = 0; attempt < 6000 && !is_explained; ++attempt, std::this_thread::sleep_for(10ms)) {
+    const Result<void> checked = asked.can_stop("b").get();
+    ASSERT_FALSE(checked);
+    is_explained = checked.error().text.contains("a has a state machine that has stopped");
+  }
+  EXPECT_TRUE(is_explained);
+  patiently([&] { return asked.can_stop("a"); });
+
+  nodes_.erase("a");
+  ASSERT_TRUE(open(options_of("a")).group<UpgradedCounter>(1));
+  patiently([&] { return asked.can_stop("b"); });
 }
 
 TEST_F(NodeThreads, AllFoundersAreReplacedThoughOnlyOneHasOpenedTheGroup) {

@@ -26,17 +26,6 @@ service::ServiceConfig engine_config_of(service::ServiceConfig engine, const Gro
   return engine;
 }
 
-/// A linearizable read that reads nothing.
-class Barrier final : public v1::detail::Query {
- public:
-  explicit Barrier(Done<void> done) : done_(std::move(done)) {}
-  void run(const void* /*state_machine*/) override { done_({}); }
-  void fail(v1::Error error) override { done_(std::move(error)); }
-
- private:
-  Done<void> done_;
-};
-
 class GroupServiceImpl final : public GroupService, private service::ServiceState {
  public:
   GroupServiceImpl(const service::GroupContext& context, GroupConfig config, GroupEnvironment environment)

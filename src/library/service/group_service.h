@@ -70,6 +70,17 @@ struct StateMachineStatus {
   std::uint32_t pending_loads = 0;  ///< received snapshots that the state machine has yet to load
 };
 
+/// A read that reads nothing. `done` may run on any worker.
+class Barrier final : public v1::detail::Query {
+ public:
+  explicit Barrier(Done<void> done) : done_(std::move(done)) {}
+  void run(const void* /*state_machine*/) override { done_({}); }
+  void fail(v1::Error error) override { done_(std::move(error)); }
+
+ private:
+  Done<void> done_;
+};
+
 class GroupService : public service::ReplicatedService {
  public:
   [[nodiscard]] static std::unique_ptr<GroupService> make(const service::GroupContext& context, GroupConfig config,

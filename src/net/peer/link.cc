@@ -29,6 +29,11 @@ LinkStatus Link::status() const {
   LinkStatus status = established_.status();
   status.last_error = last_error_;
   status.damaged_frames = damaged_frames_;
+  if (!status.relay.is_none()) {
+    for (const Detours::Route& route : context_.detours->routes_to(peer_.node, context_.clock.now())) {
+      status.possible_relays.push_back(route.relay);
+    }
+  }
   return status;
 }
 

@@ -116,14 +116,15 @@ struct LinkStatus {
   std::optional<ClockReading> clock{};  ///< from the last heartbeat; it is kept while the link is down
   std::uint64_t sent_bytes = 0;
   std::uint64_t received_bytes = 0;
-  std::uint64_t dropped_frames = 0;    ///< not sent: link down, queue full or message too long
-  std::uint64_t damaged_frames = 0;    ///< received with a wrong checksum or format; each ended its connection
-  std::uint64_t stale_frames = 0;      ///< ignored, because their sender is not the peer's current incarnation
-  std::uint64_t losses = 0;            ///< how often the link went down
-  std::uint64_t late_heartbeats = 0;   ///< heartbeats sent more than an interval late, a sign of CPU starvation
-  Duration unreachable{};              ///< total time without a link since this node started
-  Duration timeout{};                  ///< the silence after which the peer is suspected; at most the silence limit
-  std::uint64_t wrong_suspicions = 0;  ///< how often a suspected peer recovered before its link went down
+  std::uint64_t dropped_frames = 0;       ///< not sent: link down, queue full or message too long
+  std::uint64_t damaged_frames = 0;       ///< received with a wrong checksum or format; each ended its connection
+  std::uint64_t stale_frames = 0;         ///< ignored, because their sender is not the peer's current incarnation
+  std::uint64_t losses = 0;               ///< how often the link went down
+  std::uint64_t late_heartbeats = 0;      ///< heartbeats sent more than an interval late, a sign of CPU starvation
+  Duration unreachable{};                 ///< total time without a link since this node started
+  Duration timeout{};                     ///< the silence after which the peer is suspected; at most the silence limit
+  std::uint64_t wrong_suspicions = 0;     ///< how often a suspected peer recovered before its link went down
+  std::vector<NodeId> possible_relays{};  ///< only if the link has a relay: all members that could be it
 };
 
 /// The minimum of this node's version (`own`) and the versions of all connected peers.

@@ -1,6 +1,7 @@
 #include "library/service/member/member_groups.h"
 
 #include <algorithm>
+#include <atomic>
 #include <utility>
 
 #include "base/text.h"
@@ -234,6 +235,25 @@ std::optional<std::string> MemberGroups::needs(NodeId member) const {
     return "a new group may be about to start";
   }
   return mover_.needs(member);
+}
+
+/// The status would not be enough. After a restart, a state machine runs until it reaches the entry that stops it. A
+/// local read waits for that replay.
+node::StateMachineProbes MemberGroups::probe_state_machines() {
+  node::StateMachineProbes probes;
+  for (const v1::GroupNumber number : opened()) {
+    const GroupView group = view_of(number);
+    if (running_service(group.id) == nullptr) {
+      continue;
+    }
+    const auto has_responded = std::make_shared<std::atomic<bool>>(false);
+    probes[group.id] = [has_responded] { return has_responded->load(); };
+    if (GroupService* const service = serving(number)) {
+      const auto done = [has_responded](const v1::Result<void>& read) { *has_responded = static_cast<bool>(read); };
+      service->query(std::make_unique<Barrier>(done), ReadKind::local);
+    }
+  }
+  return probes;
 }
 
 std::vector<std::string> MemberGroups::awaited_founders() const {

@@ -78,6 +78,7 @@ class MemberGroups final : public node::Service, private LocalReplicas {
   [[nodiscard]] Status open() override;
   void start(const std::function<void()>& ready) override;
   [[nodiscard]] std::optional<std::string> needs(NodeId member) const override;
+  [[nodiscard]] node::StateMachineProbes probe_state_machines() override;
   [[nodiscard]] bool has_all_groups() const override;
   [[nodiscard]] health::ServiceReport health() const override;
   [[nodiscard]] bool has_pending_requests() const override;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -175,6 +176,18 @@ class LastingFault {
     keep(served, 5);
     check_detours(neighbours);
     require_all_accesses(served);
+    for (const std::uint32_t target : all_) {
+      const auto is_left_with_quorum = [&](std::uint32_t centre) {
+        Servers reached = neighbours[centre];
+        reached.erase(target);
+        reached = widen(reached);
+        reached.erase(target);
+        return is_quorum(reached);
+      };
+      if (std::ranges::none_of(all_but(server(target)), is_left_with_quorum)) {
+        require_stop_refused(server(target));
+      }
+    }
   }
 
   void cut(std::uint32_t one, std::uint32_t other) {
@@ -293,6 +306,11 @@ class LastingFault {
     if (is_exhausted && log_ends(victim) != before) {
       fail("its log still grows");
     }
+    Servers rest = others;
+    rest.erase(rest.begin());
+    if (!is_quorum(rest)) {
+      require_stop_refused(server(*others.begin()));
+    }
   }
 
   void fill_all_disks() {
@@ -406,6 +424,19 @@ class LastingFault {
           fail(server(one).name() + " does not find " + server(other).name());
         }
       }
+    }
+  }
+
+  /// Call it if is_quorum() denies that the others can serve without `target`. That is exact only for majorities.
+  void require_stop_refused(const Server& target) {
+    if (!cluster_.settings().core.quorum_sizes.are_majorities() || cluster_.has_failed()) {
+      return;
+    }
+    const auto blocker = std::make_shared<std::optional<std::string>>();
+    target.node().check_stop(target.id(), [blocker](const std::string& found) { *blocker = found; });
+    cluster_.run_until(4 * timeout(), [&] { return blocker->has_value(); });
+    if (*blocker == "" && is_voter(target)) {
+      fail(target.name() + " is called safe to stop");
     }
   }
 

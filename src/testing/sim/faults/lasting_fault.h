@@ -12,6 +12,7 @@
 //   full disks     of one member: the others serve. Of all: writes are refused, but reads and deletions work
 //   stale names    after some of the above, all restart in turn at new addresses. They serve without the last one
 //
+// With cut links or a full disk, the stop check must refuse a member that the others need.
 // The cluster must be healthy at the start, and is so again at the end. Blocking: it runs the simulation.
 
 #include <cstdint>
