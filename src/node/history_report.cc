@@ -41,13 +41,27 @@ health::Finding fork_finding(const Node& node, NodeId peer, const peer::Divergen
           .is_server_advice = true};
 }
 
-health::Finding rollback_finding(const Node& node, NodeId prover) {
+std::vector<std::string> unlinked_peers_of(const Node& node) {
   std::vector<std::string> absent;
   for (const peer::LinkStatus& link : node.host().links()) {
     if (!link.up) {
       absent.push_back(node.name_of(link.node));
     }
   }
+  return absent;
+}
+
+health::Finding rejoin_finding(const Node& node) {
+  return {.urgency = unlinked_peers_of(node).empty() ? health::Urgency::soon : health::Urgency::now,
+          .kind = std::string(health::kRejoinFinding),
+          .headline = "member " + node.name_of(node.identity().self) + " is rejoining after a quarantine",
+          .impact = "it neither votes nor serves until it has received the majority's data",
+          .advice = "no action is needed if all other members are running; every quarantined member must rejoin",
+          .member = node.identity().self};
+}
+
+health::Finding rollback_finding(const Node& node, NodeId prover) {
+  const std::vector<std::string> absent = unlinked_peers_of(node);
   return {.urgency = absent.empty() ? health::Urgency::soon : health::Urgency::now,
           .kind = std::string(health::kRollbackFinding),
           .headline = "the disk of member " + node.name_of(node.identity().self) +
@@ -68,6 +82,8 @@ std::vector<health::Finding> history_findings(const Node& node) {
   std::vector<health::Finding> findings;
   if (status.quarantine) {
     findings.push_back(quarantine_finding(node, node.identity().self, *status.quarantine));
+  } else if (status.is_rejoining) {
+    findings.push_back(rejoin_finding(node));
   } else if (!status.provers.empty()) {
     findings.push_back(rollback_finding(node, status.provers.front()));
   }

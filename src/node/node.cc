@@ -198,7 +198,7 @@ Status Node::start() {
   QUORATE_TRY(host_->start());
   health_ = std::make_unique<HealthMonitor>(*this, events_);
   for (const health::Finding& finding : history_findings(*this)) {
-    context_.notify({Severity::error,
+    context_.notify({finding.kind == health::kRejoinFinding ? Severity::warning : Severity::error,
                      finding.headline,
                      {{"means", finding.impact}, {"do", finding.advice}},
                      finding.is_server_advice});

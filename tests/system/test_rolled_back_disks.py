@@ -293,7 +293,12 @@ def test_after_a_fork_the_minority_keeps_its_data_and_can_rejoin(full, tmp_path)
         Client(n3.endpoint).range(b"lost0", serializable=True, timeout=30)
     assert etcd_keys(n1) == names("new", 40)
 
+    n2.stop()  # so that the repair cannot finish
     assert "quarantined-1" in says("member", "rejoin", f"--data-dir={n3.data_dir}")
+    wait_for(lambda: "member n3 is rejoining" in n3.log() and n3.metric("quorate_groups_in_repair"), 60, "the rejoin")
+    diagnosis = says("doctor", f"--endpoints={n3.endpoint}")
+    assert "member n3 is rejoining" in diagnosis and "damaged" not in diagnosis
+    n2.start()
     assert_all_serve(full, names("new", 40))
     wait_for(lambda: "cluster is healthy" in says("status", f"--endpoints={n1.endpoint}"), 60, "no finding")
 

@@ -79,6 +79,7 @@ HistoryStatus HistoryGuard::status() const {
   HistoryStatus status{.quarantine = stored_.quarantine};
   if (!is_quarantined()) {
     status.provers = provers();
+    status.is_rejoining = !stored_.member_urls.empty();  // they are kept from a quarantine until the repair ends
   }
   for (const NodeId node : diverged_.nodes()) {
     const bool is_member = std::ranges::count(node_.owner.member_urls(), node, &consensus::MemberUrls::node) != 0;

@@ -81,6 +81,7 @@ struct HistoryStatus {
   std::vector<NodeId> provers{};  ///< the peers that have proved a rollback of this disk, until it is repaired
   std::optional<peer::Divergence> quarantine{};
   std::vector<std::pair<NodeId, peer::Refusal>> diverged_peers{};  ///< those that have forked or are quarantined
+  bool is_rejoining = false;  ///< an operator has ended a quarantine, and the node does not have all data again
 };
 
 enum class HistoryEvent : std::uint8_t {

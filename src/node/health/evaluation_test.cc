@@ -254,6 +254,16 @@ TEST_F(RulesTest, a_log_in_repair_is_one_finding) {
   EXPECT_EQ(kinds(), "log_in_repair");
 }
 
+TEST_F(RulesTest, the_empty_log_of_a_rejoining_member_is_not_damaged) {
+  node(2).services[0].is_in_repair = true;
+  node(2).history = {{.kind = std::string(kRejoinFinding),
+                      .headline = "headline",
+                      .impact = "impact",
+                      .advice = "advice",
+                      .member = node(2).self}};
+  EXPECT_EQ(kinds(), "member_rejoining");
+}
+
 TEST_F(RulesTest, a_report_is_decoded_as_it_was_encoded_also_with_later_fields) {
   node(1).peers[0].clock_offset = -std::chrono::seconds(2);
   unlink(1, 3, {"refused"});

@@ -42,6 +42,7 @@ inline constexpr std::string_view kBackupFinding = "backup_overdue";
 inline constexpr std::string_view kRollbackFinding = "disk_rolled_back";
 inline constexpr std::string_view kForkFinding = "history_forked";
 inline constexpr std::string_view kQuarantineFinding = "member_quarantined";
+inline constexpr std::string_view kRejoinFinding = "member_rejoining";
 
 /// Sorts the most urgent findings first. Findings of equal urgency keep their order.
 inline void sort_by_urgency(std::vector<Finding>& findings) {

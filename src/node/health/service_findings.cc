@@ -215,7 +215,8 @@ void evaluate_followers(const ClusterSummary& summary, const ServiceSummary& ser
 
 void evaluate_replica(const NodeReport& node, const ServiceReport& service, std::vector<Finding>& findings) {
   const std::string where = service.name + " on " + node.name;
-  if (service.is_in_repair) {
+  const bool is_rejoining = std::ranges::count(node.history, kRejoinFinding, &Finding::kind) != 0;
+  if (service.is_in_repair && !is_rejoining) {
     findings.push_back({.urgency = Urgency::now,
                         .kind = "log_in_repair",
                         .headline = "the log of " + where + " is damaged",
