@@ -2,7 +2,9 @@
 
 import json
 import re
+import shutil
 import subprocess
+import time
 
 
 from processes import BINARY, Cluster, wait_for
@@ -165,7 +167,8 @@ def test_flags_for_a_new_cluster_do_not_matter_later(tmp_path):
 
 
 def test_a_removed_member_does_not_come_back(tmp_path):
-    """M-09: a removed member is told, and stops. If it is started again from its directory, it gives the reason and ends."""
+    """M-09: a removed member is told, and stops. If it is started again from its directory, it gives the reason and ends.
+    A new member can take its URL."""
     with Cluster(tmp_path / "cluster", size=3) as cluster:
         cluster.start()
         gone = next(node for node in cluster.nodes if not node.is_leader())
@@ -178,6 +181,14 @@ def test_a_removed_member_does_not_come_back(tmp_path):
         assert "was removed from cluster" in gone.log()
         cluster.nodes.remove(gone)
         assert cluster.leader().alive
+
+        shutil.rmtree(gone.data_dir)
+        wait_for(lambda: "added" in etcdctl(cluster, "member", "add", gone.name, f"--peer-urls={gone.peer_url}", ok=None), 60, "the addition")
+        gone.extra_flags = ["--initial-cluster-state=existing"]
+        cluster.nodes.append(gone)
+        cluster.start()
+        time.sleep(1)  # it finds its predecessor in the log, and tries that URL for an election timeout
+        assert all("duplicate member ID" not in node.log() for node in cluster.nodes)
 
 
 def test_errors_are_those_of_etcd(tmp_path):

@@ -193,6 +193,12 @@ std::optional<Refusal> validate_hello(const Hello& hello, const Hello& self, boo
                                                    "; start the one that is new with an empty data directory and the "
                                                    "other's --phase-1-quorum and --phase-2-quorum"};
   }
+  // A new member replays the memberships from before it was added. One of them may have a former member at its URL.
+  if (hello.from == self.from && hello.instance == self.instance) {
+    return Refusal{RefusalCode::wrong_node, "own address: node " + hex(self.from.value()) + " looked for node " +
+                                                hex(hello.to.value()) +
+                                                " and reached itself; this is expected if it has replaced that member"};
+  }
   if (hello.from == self.from) {
     return Refusal{RefusalCode::same_node, "same node id twice: two processes are node " + hex(self.from.value())};
   }

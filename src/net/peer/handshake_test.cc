@@ -123,6 +123,11 @@ TEST(HandshakeTest, ARefusalNamesWhatDiffersOnBothSides) {
   hello = hello_from_1();
   hello.from = NodeId(2);
   EXPECT_EQ(validate_hello(hello, kSelf, true)->code, RefusalCode::same_node);
+  EXPECT_TRUE(validate_hello(kSelf, kSelf, false)->text.starts_with("own address: node 2 looked for node 1"));
+
+  hello = hello_from_1();
+  hello.instance = kSelf.instance;
+  EXPECT_FALSE(validate_hello(hello, kSelf, true));
 
   hello = hello_from_1();
   hello.version = 4;
