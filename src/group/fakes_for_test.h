@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "codec/crc32c.h"
 #include "consensus/contract/core.h"
 #include "env/record_store.h"
 #include "group/host/host.h"
@@ -102,8 +103,11 @@ inline void FakeCore::step(Instant, const consensus::Input& input) {
 /// A log in memory. A test decides when writes become durable, what must be fetched, and what fails.
 class FakeLog final : public wal::Log {
  public:
-  [[nodiscard]] std::optional<std::uint32_t> checksum_of(GroupId, LogIndex) const override { return std::nullopt; }
-  [[nodiscard]] std::uint64_t durable_position() const override { return 0; }
+  [[nodiscard]] std::optional<std::uint32_t> checksum_of(GroupId, LogIndex index) const override {
+    const auto found = entries.find(index);
+    return found == entries.end() ? std::nullopt : std::optional(codec::crc32c(found->second.payload.view()));
+  }
+  [[nodiscard]] std::uint64_t durable_position() const override { return frames; }
   explicit FakeLog(Events& events) : events_(events) {}
 
   void set_events(wal::LogEvents* events) override { listener = events; }
@@ -192,7 +196,7 @@ class FakeLog final : public wal::Log {
   Events& events_;
 };
 
-class FakeMesh final : public peer::Mesh {
+class FakeMesh : public peer::Mesh {
  public:
   void set_peer(peer::Peer peer) override { peers.push_back(std::move(peer)); }
   void retire(NodeId node) override { retired.push_back(node); }

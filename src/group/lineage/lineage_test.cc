@@ -48,6 +48,8 @@ TEST(Lineage, IsUnknownBeforeAnEntryThatItLacks) {
 
 TEST(Lineage, KeepsTheTimelineOfARestoredLog) {
   Lineage lineage{{term_run(1, 1, 1, {})}};
+  EXPECT_EQ(lineage.timeline(), peer::ClusterTimeline());
+  EXPECT_EQ(Lineage().timeline(), peer::ClusterTimeline());
   for (std::uint32_t term = 2; term < 20; ++term) {
     lineage.runs.push_back(term_run(term, term, term, 100 + term));
     lineage.shorten(4);
@@ -63,6 +65,25 @@ TEST(Lineage, OlderVersionsReadTheBaseOfALog) {
   EXPECT_EQ(consensus::decode_membership(base.view()), members);
   EXPECT_EQ(lineage_in_log_base(base.view()), two_terms());
   EXPECT_EQ(lineage_in_log_base(consensus::encode_membership(members).view()), Lineage());
+  EXPECT_EQ(encode_log_base(members, {}).view(), consensus::encode_membership(members).view());
+  EXPECT_EQ(lineage_in_log_base("\x80"), Lineage());
+}
+
+TEST(Lineage, OnlyRunsInOrderAreRead) {
+  const auto read_back = [](const Lineage& lineage) {
+    codec::Writer writer;
+    write_lineage(writer, lineage);
+    codec::Reader reader(writer.view());
+    return read_lineage(reader);
+  };
+  const Lineage valid{{term_run(1, 1, 1, {}), term_run(5, 9, 2, 0)}};
+  EXPECT_EQ(read_back(valid), valid);
+  EXPECT_FALSE(read_back({{term_run(1, 5, 1, 11), term_run(5, 9, 2, 22)}}));
+  const Lineage reversed{{term_run(5, 4, 1, 11)}};
+  EXPECT_FALSE(read_back(reversed));
+  EXPECT_FALSE(decode_lineage_message(encode_lineage_message({0, LogSummary{.lineage = reversed}})));
+  codec::Reader empty{ByteView()};
+  EXPECT_FALSE(read_lineage(empty));
 }
 
 TEST(Lineage, AMessageIsReadWholeOrNotAtAll) {
@@ -70,6 +91,7 @@ TEST(Lineage, AMessageIsReadWholeOrNotAtAll) {
       7, LogSummary{3, two_terms(), 5, LogIndex(12), {LogIndex(19), Term(2)}, Term(4), {NodeId(1)}, true, false, true}};
   const std::string bytes = encode_lineage_message(message);
   EXPECT_EQ(decode_lineage_message(bytes), message);
+  EXPECT_FALSE(decode_lineage_message(bytes + "\x80")) << "an incomplete added field";
   for (std::size_t size = 2; size < bytes.size(); ++size) {
     EXPECT_FALSE(decode_lineage_message(bytes.substr(0, size))) << size;
   }

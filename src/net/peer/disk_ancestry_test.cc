@@ -58,6 +58,34 @@ TEST(DiskAncestry, LaterWritesDoNotHideTheCopyOfARunningNode) {
   EXPECT_TRUE(copy.ancestry.lacks(seen));
 }
 
+TEST(DiskAncestry, AnEmptyAncestryHasLostNothing) {
+  EXPECT_FALSE(DiskAncestry().has_lost({Incarnation(1), 1}));
+  EXPECT_EQ(DiskAncestry().progress(), DiskProgress());
+}
+
+TEST(DiskAncestry, KeepsExactlyTheLastStartsThatHaveWritten) {
+  AncestralDisk disk;
+  std::vector<SeenStart> seen;
+  while (seen.size() < DiskAncestry::kMaxStarts) {
+    seen.push_back(disk.run(10));
+  }
+  for (const SeenStart& one : seen) {
+    EXPECT_FALSE(disk.ancestry.has_lost(one));
+  }
+  ++seen.front().progress.position;
+  EXPECT_TRUE(disk.ancestry.has_lost(seen.front()));
+  disk.run(10);
+  EXPECT_FALSE(disk.ancestry.has_lost(seen.front()));
+}
+
+TEST(DiskAncestry, AnEndThatDamageHasHiddenStaysUnknown) {
+  AncestralDisk disk;
+  const SeenStart seen = disk.run(10);
+  disk.ancestry.add_start({Incarnation(2)}, std::nullopt);
+  disk.ancestry.add_start({Incarnation(3)}, 5);
+  EXPECT_FALSE(disk.ancestry.has_lost(seen));
+}
+
 TEST(DiskAncestry, FindsALogThatWasRolledBackAlone) {
   AncestralDisk disk;
   const SeenStart seen = disk.run(10);
