@@ -11,6 +11,10 @@ namespace {
 constexpr std::uint64_t kLineageOfBaseField = 2;  // follows the added fields of a membership
 constexpr std::ptrdiff_t kRunsOfTimeline = 2;
 
+bool overlap(const Lineage::Run& one, const Lineage::Run& other) {
+  return one.first <= other.last && other.first <= one.last;
+}
+
 /// Compares two runs that overlap.
 LogIndex find_fork(const Lineage::Run& one, const Lineage::Run& other, LogIndex committed, bool terms_rise) {
   if (one.term != other.term) {
@@ -56,7 +60,7 @@ LogIndex find_fork(const Lineage& one, const Lineage& other, LogIndex committed,
   auto left = one.runs.begin();
   auto right = other.runs.begin();
   while (left != one.runs.end() && right != other.runs.end()) {
-    if (left->first <= right->last && right->first <= left->last) {
+    if (overlap(*left, *right)) {
       if (const LogIndex fork = find_fork(*left, *right, committed, terms_rise); !fork.is_none()) {
         return fork;
       }
@@ -64,6 +68,18 @@ LogIndex find_fork(const Lineage& one, const Lineage& other, LogIndex committed,
     ++(left->last < right->last ? left : right);
   }
   return {};
+}
+
+EntryId last_common_entry(const Lineage& one, const Lineage& other) {
+  EntryId common;
+  for (const Lineage::Run& left : one.runs) {
+    for (const Lineage::Run& right : other.runs) {
+      if (left.term == right.term && overlap(left, right)) {
+        common = {std::min(left.last, right.last), left.term};
+      }
+    }
+  }
+  return common;
 }
 
 void write_lineage(codec::Writer& writer, const Lineage& lineage) {

@@ -48,6 +48,9 @@ struct Lineage {
 /// `terms_rise`: see consensus::CoreFactory::ids_identify_prefix.
 [[nodiscard]] LogIndex find_fork(const Lineage& one, const Lineage& other, LogIndex committed, bool terms_rise);
 
+/// The last entry that has the same index and term in both lineages; none if they show no such entry.
+[[nodiscard]] EntryId last_common_entry(const Lineage& one, const Lineage& other);
+
 void write_lineage(codec::Writer& writer, const Lineage& lineage);
 /// Returns nullopt if the bytes are malformed.
 [[nodiscard]] std::optional<Lineage> read_lineage(codec::Reader& reader);

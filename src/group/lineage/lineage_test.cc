@@ -40,6 +40,27 @@ TEST(Lineage, FindsTheFirstIndexOfAFork) {
   }
 }
 
+TEST(Lineage, FindsTheLastCommonEntry) {
+  const struct {
+    const char* name;
+    Lineage other;
+    std::uint64_t index;
+    std::uint64_t term;
+  } rows[] = {
+      {"empty", {}, 0, 0},
+      {"a prefix", {{term_run(1, 9, 1, 11), term_run(10, 10, 2, 22)}}, 10, 2},
+      {"the tail of a deposed leader", {{term_run(1, 12, 1, 11)}}, 9, 1},
+      {"a term that the other lacks", {{term_run(1, 7, 1, 11), term_run(8, 12, 3, 33)}}, 7, 1},
+      {"an unknown beginning", {{term_run(19, 30, 2, {})}}, 19, 2},
+      {"no overlap", {{term_run(20, 30, 2, {})}}, 0, 0},
+  };
+  for (const auto& row : rows) {
+    const EntryId common{LogIndex(row.index), Term(row.term)};
+    EXPECT_EQ(last_common_entry(two_terms(), row.other), common) << row.name;
+    EXPECT_EQ(last_common_entry(row.other, two_terms()), common) << row.name;
+  }
+}
+
 TEST(Lineage, IsUnknownBeforeAnEntryThatItLacks) {
   EXPECT_EQ(two_terms().up_to({LogIndex(5), Term(1)}), Lineage{{term_run(1, 5, 1, 11)}});
   EXPECT_EQ(two_terms().up_to({LogIndex(5), Term(2)}), Lineage{{term_run(5, 5, 2, {})}});

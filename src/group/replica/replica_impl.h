@@ -194,6 +194,7 @@ class ReplicaImpl final : public CoreDriver,
   void open_snapshot(NodeId to, LogIndex min_index, bool replaces_payloads);
   void on_snapshot_opened(std::uint64_t to, std::shared_ptr<SnapshotFile> file);
   void on_offer(NodeId from, const SnapshotOffer& offer);
+  void commit_common_prefix(NodeId from, const SnapshotOffer& offer);
   [[nodiscard]] bool wants(NodeId from, const SnapshotOffer& offer) override;
   [[nodiscard]] bool adopts(const consensus::SnapshotReceived& snapshot) override;
   /// Does nothing while a snapshot is being sent to `to`, or the engine lacks `index`. The requester asks again.

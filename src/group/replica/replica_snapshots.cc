@@ -239,10 +239,29 @@ void ReplicaImpl::on_offer(NodeId from, const SnapshotOffer& offer) {
       node_.owner.on_fork(from, {group_, fork});
       return;
     }
+    commit_common_prefix(from, offer);
+  }
+  if (stopped_) {
+    return;
   }
   if (started_ || (offer.replaces_payloads && !receiver_.receives_from_other_than(from) &&
                    node_.owner.on_snapshot_offered(group_, offer.id))) {
     receiver_.on_offer(from, offer);
+  }
+}
+
+/// Commits the part of a range's log that the offered snapshot contains. That part may have a split, whose children are
+/// not in the snapshot. The leader has discarded these entries, so no append can tell that they are committed.
+/// docs/internals/decisions/ranges.md argues why this is safe.
+void ReplicaImpl::commit_common_prefix(NodeId from, const SnapshotOffer& offer) {
+  const CoreStatus own = status();
+  if (!is_range(group_) || !terms_rise_ || own.role == Role::leader) {
+    return;
+  }
+  const EntryId common = last_common_entry(lineage_.summarize(own.last).lineage, offer.lineage.up_to(offer.id));
+  if (common.index > own.commit) {
+    trace("group.snapshot_commits_prefix", common.index.value());
+    handle(SnapshotOffered{from, common});  // a core that has a snapshot's last entry commits it, and declines
   }
 }
 

@@ -16,9 +16,8 @@ void SnapshotReceiver::on_offer(NodeId from, const SnapshotOffer& offer) {
     want(true);  // the sender repeats its offer: it has received nothing for a while
     return;
   }
-  if (incoming_ &&
-      (incoming_->stage != Stage::arriving || (incoming_->from == from && offer.session < incoming_->offer.session))) {
-    return;  // the running transfer is nearly done, or this offer is stale; senders repeat valid offers
+  if (incoming_ && !yields_to(from, offer)) {
+    return;  // senders repeat valid offers
   }
   if (!owner_.wants(from, offer)) {
     send(from, SnapshotEnd{.session = offer.session, .outcome = SnapshotEnd::Outcome::succeeded});
@@ -31,6 +30,16 @@ void SnapshotReceiver::on_offer(NodeId from, const SnapshotOffer& offer) {
   if (!is_range(group_) || has_slot_for(from, offer)) {
     begin(from, offer);
   }
+}
+
+bool SnapshotReceiver::yields_to(NodeId from, const SnapshotOffer& offer) const {
+  if (incoming_->from == from && offer.session < incoming_->offer.session) {
+    return false;  // the offer is stale
+  }
+  // The state machine refuses a settled snapshot, because that skips entries which it needs. An earlier snapshot may
+  // not skip them, and its sender may need this replica to commit them.
+  return incoming_->stage == Stage::arriving ||
+         (incoming_->stage == Stage::settled && offer.id.index < incoming_->offer.id.index);
 }
 
 bool SnapshotReceiver::has_slot_for(NodeId from, const SnapshotOffer& offer) {

@@ -6,6 +6,7 @@
 //  nothing  --an offer that the core accepts-->  arriving   (timeout, failure or another offer: back to nothing)
 //  arriving --last chunk, checksums match---->   settling   (the engine makes the records durable)
 //  settling --records durable---------------->   settled    (the state machine may still need its old state)
+//  settled  --offer of an earlier snapshot--->   arriving
 //  settled  --the state machine agrees------->   adopted    (the core has written the frame that adopts the snapshot)
 //  adopted  --frame durable------------------>   nothing    (the old generation is dropped, and the sender is notified)
 //
@@ -115,6 +116,8 @@ class SnapshotReceiver {
     Instant heard;
   };
 
+  /// True if the offer may replace the current transfer.
+  [[nodiscard]] bool yields_to(NodeId from, const SnapshotOffer& offer) const;
   /// Claims a snapshot slot for the offer. Returns false if the offer must wait for one.
   [[nodiscard]] bool has_slot_for(NodeId from, const SnapshotOffer& offer);
   void on_slot(std::uint64_t);

@@ -291,6 +291,92 @@ TEST_F(RangeScenario, ALateSplitErasesTheOldKeysOfAChildThatCameFromASnapshot) {
   EXPECT_TRUE(stores(3, "z", "current"));
 }
 
+/// Logs are short, and a snapshot of the keys that begin with "k" takes 100 election timeouts.
+class RangeScenarioWithSlowSnapshots : public RangeScenario {
+ protected:
+  static constexpr std::size_t kLargeKeys = 100;
+
+  static sim::NodeSettings settings() {
+    sim::NodeSettings nodes = five_servers();
+    nodes.options_seed = 1;  // replicas keep their lineage
+    nodes.log_tail_entries = 5;
+    nodes.snapshots = {.chunk_bytes = 1000, .repeat_after = std::chrono::milliseconds(50)};
+    nodes.snapshot_bytes_per_second = 10'000;
+    return nodes;
+  }
+  RangeScenarioWithSlowSnapshots() : RangeScenario(key_space(KeySpaceKind::raw), settings()) {}
+
+  /// Afterwards, a replica of the range of `key` that is down needs a snapshot.
+  void truncate_log(const std::string& key) {
+    for (int count = 0; count < 20; ++count) {
+      put(key, std::to_string(count));
+    }
+    wait(6);
+  }
+  /// Only server 1 creates the child. Server 2 has the split in its log, and crashes before it learns of the commit.
+  void split_off_large_child() {
+    for (std::size_t count = 0; count < kLargeKeys; ++count) {
+      put("k" + std::to_string(count), std::string(1000, 'v'));
+    }
+    truncate_log("a");
+    const RangeId parent = range("k").id;
+    send(SplitCommand{{"k", "l"}});
+    await("the split", [&] { return range("k").id != parent; });
+    ASSERT_EQ(replica(2, "c")->state().descriptor.end, "");
+    crash(2);
+    wait(3);
+  }
+  /// Server 3 never has the child's keys: its first state of the parent is from after the split.
+  void skip_split_on_server_3() {
+    crash(3);
+    split("b");
+    split_off_large_child();
+    start(3);
+    await("the parent's snapshot", [&] { return has_data(3, "c"); });
+    truncate_log("c");
+  }
+  void lose_server_1() {
+    ASSERT_FALSE(has_data(3, "k"));
+    cluster.lose(server(1));
+  }
+  void expect_all_ranges_to_serve() {
+    wait(150);
+    for (const char* const key : {"a", "c", "k", "z"}) {
+      put(key, "without server 1");
+    }
+    ASSERT_TRUE(has_data(2, "k"));
+    wait(1);
+    EXPECT_EQ(stored_pairs(*replica(2, "k")).size(), kLargeKeys + 1);
+  }
+};
+
+TEST_F(RangeScenarioWithSlowSnapshots, AnOfferedSnapshotCommitsTheSplitInTheLog) {
+  skip_split_on_server_3();
+  start(2);
+  wait(6);
+  lose_server_1();
+  expect_all_ranges_to_serve();
+}
+
+TEST_F(RangeScenarioWithSlowSnapshots, ASenderThatHasSkippedTheSplitProvesItsCommitToo) {
+  skip_split_on_server_3();
+  lose_server_1();
+  crash(3);
+  start(3);
+  start(2);
+  expect_all_ranges_to_serve();
+}
+
+TEST_F(RangeScenarioWithSlowSnapshots, ARefusedSnapshotYieldsToOneFromBeforeTheSplit) {
+  crash(3);
+  split_off_large_child();
+  start(3);
+  await("the refusal", [&] { return traced("group.snapshot_waits_for_machine") > 0; });
+  lose_server_1();
+  start(2);
+  expect_all_ranges_to_serve();
+}
+
 // ---- merges and moves ---------------------------------------------------------------------------------------
 
 TEST_F(RangeScenario, AMergeIsNotAbortedWhileItsSealMayStillCommit) {
