@@ -5,6 +5,7 @@
 
 #include "group/message.h"
 #include "group/range_groups.h"
+#include "group/state_machine/file_state_machine.h"
 
 namespace quorate::group {
 namespace {
@@ -52,6 +53,7 @@ std::string LineageExchange::encode_summary(Peer& peer, bool wants_summary) {
   summary.awaits_election = wants_summary && ((is_waiting_ && may_lead) || peer.node == awaited_learner_);
   summary.has_served_unaware =
       peer.acknowledged == 0 && node_.history.late_provers.contains(peer.node) && !core_->status().leader.is_none();
+  summary.requires_fence = files_ != nullptr && files_->requires_fence(peer.node);
   return encode_lineage_message({std::exchange(peer.to_acknowledge, 0), std::move(summary)});
 }
 
@@ -86,6 +88,9 @@ bool LineageExchange::on_message(NodeId from, ByteView bytes) {
     return true;
   }
   const LogSummary& other = *message->summary;
+  if (other.requires_fence && files_ != nullptr) {
+    files_->on_fence_required();
+  }
   const LogSummary own = summarize();
   if (const LogIndex fork = log_.find_fork(own, other); !fork.is_none()) {
     if (is_range(group_) && std::ranges::find_first_of(own.voters, other.voters) == own.voters.end()) {

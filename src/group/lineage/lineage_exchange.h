@@ -20,16 +20,20 @@
 
 namespace quorate::group {
 
+class FileStateMachine;
+
 class LineageExchange {
  public:
   /// `campaign` makes the core's election timer fire now. `offer_snapshot` offers a node the state up to an index.
-  /// `has_restarted`: the replica starts with a restarted node.
+  /// `has_restarted`: the replica starts with a restarted node. `files` is null unless the state machine has files.
   LineageExchange(GroupId group, NodeId self, HostContext& node, const std::unique_ptr<consensus::Core>& core,
-                  LogLineage& log, bool has_restarted, Callback<> campaign, Callback<NodeId, LogIndex> offer_snapshot)
+                  FileStateMachine* const& files, LogLineage& log, bool has_restarted, Callback<> campaign,
+                  Callback<NodeId, LogIndex> offer_snapshot)
       : group_(group),
         self_(self),
         node_(node),
         core_(core),
+        files_(files),
         log_(log),
         campaign_(campaign),
         offer_snapshot_(offer_snapshot),
@@ -93,6 +97,7 @@ class LineageExchange {
   const NodeId self_;
   HostContext& node_;
   const std::unique_ptr<consensus::Core>& core_;
+  FileStateMachine* const& files_;
   LogLineage& log_;
   const Callback<> campaign_;
   const Callback<NodeId, LogIndex> offer_snapshot_;

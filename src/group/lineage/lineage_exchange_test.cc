@@ -15,7 +15,7 @@ class LineageExchangeTest : public NodeWithHistory {
     restart(GroupId(1));
   }
   void restart(GroupId group) {
-    exchange_.emplace(group, kN1, node_, fake_core_, lineage_, /*has_restarted=*/true,
+    exchange_.emplace(group, kN1, node_, fake_core_, no_files_, lineage_, /*has_restarted=*/true,
                       Callback<>::to<&LineageExchangeTest::campaign>(this),
                       Callback<NodeId, LogIndex>::to<&LineageExchangeTest::offer>(this));
   }
@@ -64,6 +64,7 @@ class LineageExchangeTest : public NodeWithHistory {
 
   const std::unique_ptr<consensus::Core> fake_core_ = std::make_unique<FakeCore>(core_);
   LogLineage lineage_{GroupId(1), node_, /*terms_rise=*/true};
+  FileStateMachine* no_files_ = nullptr;
   std::optional<LineageExchange> exchange_;
 };
 

@@ -11,7 +11,7 @@ namespace {
 
 /// In the order of their bits, the lowest first.
 constexpr std::array kSummaryFlags{&LogSummary::can_lead, &LogSummary::wants_summary, &LogSummary::awaits_election,
-                                   &LogSummary::has_served_unaware};
+                                   &LogSummary::has_served_unaware, &LogSummary::requires_fence};
 
 }  // namespace
 

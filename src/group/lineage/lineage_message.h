@@ -25,6 +25,7 @@ struct LogSummary {
   bool awaits_election = false;  ///< the receiver should campaign or offer a snapshot if it has more
   /// The sender already had a leader when the receiver proved that the sender's disk was rolled back.
   bool has_served_unaware = false;
+  bool requires_fence = false;  ///< see FileStateMachine::requires_fence()
 
   friend bool operator==(const LogSummary&, const LogSummary&) = default;
 };

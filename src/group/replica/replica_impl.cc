@@ -35,7 +35,7 @@ ReplicaImpl::ReplicaImpl(ReplicaStart start, HostContext& node, const ReplicaLim
       throttle_(limits.throttle),
       stages_(node.clock, /*is_on=*/!is_range(start.group)),
       lineage_(start.group, node, start.terms_rise),
-      exchange_(start.group, start.self, node, core_, lineage_, start.has_restarted,
+      exchange_(start.group, start.self, node, core_, files_, lineage_, start.has_restarted,
                 Callback<>::to<&ReplicaImpl::campaign_now>(this),
                 Callback<NodeId, LogIndex>::to<&ReplicaImpl::offer_snapshot_as_learner>(this)),
       outbox_(start.group, node, limits, *this, exchange_, Callback<>::to<&ReplicaImpl::report_unsent>(this)),

@@ -52,6 +52,10 @@ class FileStateMachine : public StateMachine {
   /// While this is true, the replica drops all consensus messages and starts no election on a timeout. So it counts for
   /// no other replica's quorum.
   [[nodiscard]] virtual bool is_fenced() const { return false; }
+  /// True if `peer` must be fenced after a restart, which its own disk may be too old to tell.
+  [[nodiscard]] virtual bool requires_fence(NodeId /*peer*/) const { return false; }
+  /// Called if requires_fence() is true on a peer, before the first consensus message of each connection to it.
+  virtual void on_fence_required() {}
 
   /// True if the last recover() returned no index because the files are damaged. Then the replica may start
   /// uninitialized.

@@ -27,7 +27,7 @@ ApplyQueue::ApplyQueue(const service::GroupContext& context, const GroupConfig& 
       calls_(calls),
       engine_(engine),
       on_changed_(std::move(on_changed)),
-      is_timeline_confirmed_(environment.is_timeline_confirmed),
+      fence_(environment.fence),
       files_(context.group, config.files, environment.files),
       queue_(context.loop, environment.workers, config.applies_on_loop),
       runner_(context.group, files_, environment.workers, queue_.worker(), *this),

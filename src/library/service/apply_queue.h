@@ -85,7 +85,9 @@ class ApplyQueue final : public group::FileStateMachine, private RunnerEvents, p
   [[nodiscard]] LogIndex saved() const override { return manifest_.index; }
   void on_log_durable() override { schedule(); }
   [[nodiscard]] bool admit_entries(std::size_t bytes) override;
-  [[nodiscard]] bool is_fenced() const override { return !is_timeline_confirmed_(); }
+  [[nodiscard]] bool is_fenced() const override { return !fence_.is_confirmed(); }
+  [[nodiscard]] bool requires_fence(NodeId peer) const override { return fence_.is_required_of(peer); }
+  void on_fence_required() override { fence_.on_required(); }
   [[nodiscard]] bool is_damaged() const override { return manifest_.is_damaged; }
   void drop_other_generations() override;
   void open_snapshot(LogIndex min_index, Callback<std::shared_ptr<group::SnapshotFile>> opened) override {
@@ -133,7 +135,7 @@ class ApplyQueue final : public group::FileStateMachine, private RunnerEvents, p
   Calls& calls_;
   service::RequestEngine& engine_;
   const std::function<void()> on_changed_;
-  const std::function<bool()> is_timeline_confirmed_;
+  const TimelineFence fence_;
   GroupFiles files_;
   JobQueue queue_;
   StateMachineRunner runner_;

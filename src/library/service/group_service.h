@@ -46,6 +46,15 @@ class VersionSurvey {
   virtual void ask_for_version(GroupId group, NodeId member) = 0;
 };
 
+/// Keeps a replica from giving a quorum to a timeline that may have been replaced.
+struct TimelineFence {
+  /// While it returns false, the replica is fenced: it neither votes, nor acknowledges, nor proposes commands.
+  std::function<bool()> is_confirmed = [] { return true; };
+  /// These two implement requires_fence() and on_fence_required() of group::FileStateMachine.
+  std::function<bool(NodeId)> is_required_of = [](NodeId) { return false; };
+  std::function<void()> on_required = [] {};
+};
+
 /// The dependencies of a GroupService. The referenced objects must outlive the service.
 struct GroupEnvironment {
   env::FileSystem& files;  ///< its blocking calls may be made on any worker thread, but never on the loop
@@ -54,8 +63,7 @@ struct GroupEnvironment {
   VersionSurvey& versions;
   /// Called on the loop when the leader, the members or StateMachineStatus::stopped may have changed. May be empty.
   std::function<void()> on_changed{};
-  /// While it returns false, the replica is fenced: it neither votes, nor acknowledges, nor proposes commands.
-  std::function<bool()> is_timeline_confirmed = [] { return true; };
+  TimelineFence fence{};
 };
 
 struct StateMachineStatus {

@@ -94,7 +94,6 @@ class TestMembers : public testing::Test, public fakes::TestCluster<fakes::TestN
     config.group.max_queued_bytes = 500;
     config.group.max_waiting_bytes = max_waiting_bytes;
     config.group.commit_interval = std::chrono::milliseconds(50);
-    configure(number, config);
     group::HostConfig& host = config.node.host;
     host.log = {.segment_bytes = 64U << 10};
     host.engine_flush_interval = std::chrono::milliseconds(200);
@@ -102,6 +101,7 @@ class TestMembers : public testing::Test, public fakes::TestCluster<fakes::TestN
     host.away_after = {};
     host.snapshots = {
         .chunk_bytes = 100, .repeat_after = std::chrono::milliseconds(50), .stall_timeout = std::chrono::seconds(1)};
+    configure(number, config);
     return config;
   }
 

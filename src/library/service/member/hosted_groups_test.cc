@@ -281,6 +281,62 @@ TEST_F(HostedGroups, ARemovedMemberWithAnOldTableGivesAReplacedTimelineNoQuorum)
   EXPECT_FALSE(submit(3, "count"));
 }
 
+/// Member 4 is down while the group is placed on it. So it has stored neither the placement nor the new voters.
+class HostThatMissedThePlacement : public HostedGroups, public testing::WithParamInterface<v1::Protocol> {
+ protected:
+  HostThatMissedThePlacement() {
+    protocol = GetParam();
+    timeout = 2s;
+    configure = [base = configure](std::uint64_t member, MemberConfig& config) {
+      base(member, config);
+      config.node.host.log_tail_entries = 100;  // so one append has both the new voters and a command
+    };
+  }
+
+  void SetUp() override {
+    HostedGroups::SetUp();
+    lead(kFirstTimeline, 3);
+    flush_table(4);
+    kill(4);
+    move("234", "1");
+  }
+  /// Member 3 has a pending command, and reaches only member 4.
+  void expect_no_quorum_with_member_3() {
+    const LogIndex commit = groups(3).core_status(1).commit;
+    network.cut = {1, 2};
+    const auto command = begin(3, "count");
+    run(300);  // member 3 steps down
+    start(4, counter());
+    const LogIndex last = groups(4).core_status(1).last;
+    EXPECT_FALSE(await(command));
+    ASSERT_EQ(view(4).placed, nullptr);
+    EXPECT_EQ(groups(4).core_status(1).last, last);
+    EXPECT_EQ(groups(3).core_status(1).commit, commit);
+  }
+};
+
+INSTANTIATE_TEST_SUITE_P(, HostThatMissedThePlacement,
+                         testing::Values(v1::Protocol::raft, v1::Protocol::multi_paxos, v1::Protocol::zab));
+
+TEST_P(HostThatMissedThePlacement, CountsAsDownUntilItReachesTheCluster) {
+  expect_no_quorum_with_member_3();
+  network.cut = {2};
+  run(1000);
+  EXPECT_TRUE(submit(3, "count"));
+}
+
+TEST_P(HostThatMissedThePlacement, GivesAReplacedTimelineNoQuorumAfterItsRemoval) {
+  groups(3).mover().close();  // it is cut off before it drops the removed member
+  run(100);
+  process(1).member->changes().remove("4", [](const v1::Result<void>&) {});
+  until([this] { return table().members().size() == 3; });
+  network.cut = {3};
+  run(10);
+  replace("2", kFirstTimeline);
+  until([this] { return view().id == kSecondTimeline && !view().is_recovering(); });
+  expect_no_quorum_with_member_3();
+}
+
 // ---- removing members
 
 TEST_F(HostedGroups, NoMemberLeavesWhileAGroupMayBeStarting) {

@@ -24,6 +24,13 @@ bool majorities_intersect(const std::vector<NodeId>& voters, const std::vector<N
   return shared > minority_of(voters) + minority_of(others);
 }
 
+/// A removed member can never publish its start, and the group may need its vote to remove it too. It votes only if
+/// the group has no quorum apart from the majority of the cluster that a recovery needs.
+bool may_removed_member_vote(const consensus::Membership& group, const consensus::Membership& cluster) {
+  return majorities_intersect(group.voters, cluster.voters) ||
+         majorities_intersect(group.outgoing_voters, cluster.voters);
+}
+
 }  // namespace
 
 MemberGroups::MemberGroups(node::Node& node, GroupConfig config, Hooks hooks)
@@ -119,10 +126,12 @@ Status MemberGroups::start_replica(GroupId id) {
                              .is_seeded = replicas_.stage_of(id) == ReplicaStage::creating};
   service::GroupContext context = node_.group_context_of(spec);
   context.config.first_sequence = last_sequences_[id];
-  replica.service =
-      GroupService::make(context, config_,
-                         {node_.environment().files, node_.environment().entropy, hooks_.workers_of(number), versions_,
-                          [this, id] { on_changed(id); }, [this, id] { return is_timeline_confirmed(id); }});
+  const TimelineFence fence{.is_confirmed = [this, id] { return is_timeline_confirmed(id); },
+                            .is_required_of = [this, id](NodeId peer) { return requires_fence(id, peer); },
+                            .on_required = [&replica] { replica.is_fence_required = true; }};
+  replica.service = GroupService::make(context, config_,
+                                       {node_.environment().files, node_.environment().entropy,
+                                        hooks_.workers_of(number), versions_, [this, id] { on_changed(id); }, fence});
   replica.is_following = true;
   if (Status started = node_.start_following_group(*this, spec, *replica.service); !started) {
     failed_starts_.push_back(std::move(owned));
@@ -431,19 +440,23 @@ bool MemberGroups::is_timeline_confirmed(GroupId id) const {
   if (is_table_current_) {
     return !table().groups().contains(successor_of(id));
   }
-  if (table().placement_of(id) != nullptr) {
+  if (table().placement_of(id) != nullptr || replica_of(id).is_fence_required) {
     return false;
   }
   // An old table may not even know that the group is placed, so its voters are compared too.
   const consensus::Membership cluster = node_.member_sync().members().status().membership;
   const consensus::Membership group = node_.host().status(id).membership;
-  if (cluster.contains(node_.context().self)) {
-    return group.voters == cluster.voters;
+  return cluster.contains(node_.context().self) ? group.voters == cluster.voters
+                                                : may_removed_member_vote(group, cluster);
+}
+
+bool MemberGroups::requires_fence(GroupId id, NodeId peer) const {
+  if (table().placement_of(id) == nullptr) {
+    return false;
   }
-  // A removed member can never publish its start, and the group may need its vote to remove it too. It votes only if
-  // the group has no quorum apart from the majority of the cluster that a recovery needs.
-  return majorities_intersect(group.voters, cluster.voters) ||
-         majorities_intersect(group.outgoing_voters, cluster.voters);
+  const consensus::Membership cluster = node_.member_sync().members().status().membership;
+  return cluster.contains(peer) || !node_.host().has_group(id) ||
+         !may_removed_member_vote(node_.host().status(id).membership, cluster);
 }
 
 GroupService* MemberGroups::serving(v1::GroupNumber number) const {

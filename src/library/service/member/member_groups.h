@@ -104,6 +104,7 @@ class MemberGroups final : public node::Service, private LocalReplicas {
     bool is_following = false;           ///< the group's members follow the cluster's
     std::optional<v1::Error> failure{};  ///< why the state machine could not be opened
     bool has_reported_stop = false;
+    bool is_fence_required = false;  ///< another host knows that the group is placed
   };
 
   // LocalReplicas
@@ -125,6 +126,8 @@ class MemberGroups final : public node::Service, private LocalReplicas {
   void on_retired(std::uint64_t id);
   /// False if the timeline was replaced, or may have been while this member was down (invariant 6).
   [[nodiscard]] bool is_timeline_confirmed(GroupId id) const;
+  /// True if invariant 6 applies to `peer`, whose stored table may predate the placement.
+  [[nodiscard]] bool requires_fence(GroupId id, NodeId peer) const;
   /// Null unless the group can take calls here.
   [[nodiscard]] GroupService* serving(v1::GroupNumber number) const;
   /// The initial members that the first group still waits for; see v1::Options::bootstrap_with_majority.
