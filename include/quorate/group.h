@@ -105,12 +105,13 @@ class Group {
   /// Like `read`, but reads this member's state without any messages, so it may miss recent commands. It never goes
   /// back: it sees everything that an earlier call on this member saw, even before a restart. For that, the member must
   /// catch up with a majority once after each start. Until then the call waits, and fails with `not_done` on timeout.
+  /// It also waits while this member is more than about 3 s behind a working majority, for example with a full disk.
   template <class Function>
   [[nodiscard]] auto read_local(Function function) const {
     return run_query(std::move(function), detail::ReadKind::local);
   }
 
-  /// Like `read_local`, but does not wait for the member to catch up after a start. It may then see a much older state
+  /// Like `read_local`, but never waits for the member to catch up. After a start it may see a much older state
   /// than an earlier call: that of the last snapshot, or the empty state. It still needs a majority of the cluster
   /// once if the group is placed, or if its members were changing when this member stopped.
   template <class Function>

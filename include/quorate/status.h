@@ -66,7 +66,8 @@ struct MemberStatus {
 struct NodeStatus {
   std::string name;  ///< This member's name.
   /// True once this member has announced itself and its address to the cluster, and is a voter in every group in which
-  /// it should be one. False if one of its state machines has stopped.
+  /// it should be one. False if one of its state machines has stopped, or is more than about 3 s behind those of the
+  /// other members.
   bool is_ready = false;
   std::vector<MemberStatus> members;  ///< All members, including this one.
   std::vector<GroupStatus> groups;    ///< The groups opened on this node, ordered by group number.

@@ -27,6 +27,14 @@ groups:
           summary: "{{ $labels.instance }} is down. The cluster may not tolerate another failure."
           runbook: docs/operating/failures.md#failure-modes
 
+      - alert: QuorateMemberNotServing
+        expr: quorate_service_serving == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} does not serve the clients of {{ $labels.service }}."
+          runbook: docs/operating/failures.md#a-member-that-is-behind
+
       - alert: QuorateMemberDisconnected
         expr: min by (job) (etcd_network_active_peers{job=~".*quorate.*"}) == 0 unless on (job) up == 0
         for: 3m

@@ -26,6 +26,8 @@ class TransferOwner {
   [[nodiscard]] virtual bool is_catch_up(LogIndex first) const = 0;
   /// True if the transfer to `node` must not be paced. The log keeps the entries from `first` on for it.
   [[nodiscard]] virtual bool is_urgent(NodeId node, LogIndex first) const = 0;
+  /// True if the other voters cannot commit without `node`.
+  [[nodiscard]] virtual bool is_needed_for_quorum(NodeId /*node*/) const { return true; }
 };
 
 class TransferPacer {

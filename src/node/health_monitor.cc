@@ -112,17 +112,28 @@ health::NodeReport HealthMonitor::report() {
     report.not_ready = report.history.front().headline + "; " + report.history.front().advice;
   } else if (report.services.front().is_in_repair) {
     report.not_ready = "its log is damaged; waiting for log repair from its peers";
-  } else if (node_.host().conditions().drops_data()) {
-    report.not_ready = "its disk is full, so it takes no entries; it needs more space to catch up";
   } else if (node_.is_stopping()) {
     report.not_ready = "it is stopping";
   } else if (!node_.is_ready()) {
-    const bool waits_for_votes = node_.member_sync().is_joining() && !report.services.front().leader.is_none();
-    report.not_ready = waits_for_votes ? "it is new and is waiting to be promoted to voter"
-                                       : "it has started and is waiting for a majority";
+    report.not_ready = starting_reason(report.services.front());
+  } else if (std::string lag = node_.serving().unready_reason(); !lag.empty()) {
+    report.not_ready = std::move(lag);
+  } else if (own.drops_data && own.disk.pressure == group::DiskPressure::exhausted) {
+    report.not_ready = "its disk is full, so it takes no entries";  // of ranges, which have no serving state
   }
   trends_.complete(context_.clock.now(), report);
   return report;
+}
+
+std::string HealthMonitor::starting_reason(const health::ServiceReport& first) const {
+  if (first.leader.is_none()) {
+    return "it has started and is waiting for a majority";
+  }
+  if (node_.member_sync().is_joining()) {
+    return "it is new and is waiting to be promoted to voter";
+  }
+  const service::ServingState* const state = node_.serving().find(first.first_group);
+  return state == nullptr || state->is_serving() ? "it is starting" : state->reason();
 }
 
 void HealthMonitor::on_backup(const std::string& service, BackupState reported) {
@@ -164,6 +175,9 @@ health::ServiceReport HealthMonitor::describe(const Service& service, const std:
   GroupId shown = groups.front();
   consensus::CoreStatus status = node_.host().status(shown);
   for (const GroupId group : groups) {
+    if (report.not_ready.empty()) {
+      report.not_ready = node_.serving().unready_reason(group);
+    }
     consensus::CoreStatus its = node_.host().status(group);
     report.is_in_repair = report.is_in_repair || its.loss.kind != consensus::Loss::Kind::none;
     if (its.leader.is_none() && !status.leader.is_none()) {

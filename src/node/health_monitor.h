@@ -46,6 +46,7 @@ class HealthMonitor {
   void add_backup(health::ServiceReport& report) const;
   void on_tick(std::uint64_t);
   [[nodiscard]] health::ServiceReport describe(const Service& service, const std::vector<GroupId>& groups) const;
+  [[nodiscard]] std::string starting_reason(const health::ServiceReport& first) const;
   void add_peers(health::NodeReport& report) const;
   void announce(const health::ConditionEvent& event);
 

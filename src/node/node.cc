@@ -59,7 +59,9 @@ Node::Node(NodeOptions options, const group::Environment& environment, NodeEvent
                [&events](const Notice& notice) { events.on_notice(notice); }},
       cloned_disk_guard_(context_, options_.host.mesh, environment.files, options_.advice_for_copy),
       history_(environment.clock),
-      member_sync_(context_) {
+      member_sync_(context_),
+      serving_(*this, environment.loop, options_.service.effective_max_lag()) {
+  options_.service.served_groups = &serving_.groups();
   options_.service.node_groups = &member_sync_;
   member_sync_.set_needs([this](NodeId member) {
     std::optional<std::string> reason;
@@ -196,6 +198,7 @@ Status Node::check_quarantine() const {
 Status Node::start() {
   QUORATE_TRY(cloned_disk_guard_.check_start());
   QUORATE_TRY(host_->start());
+  serving_.start();
   health_ = std::make_unique<HealthMonitor>(*this, events_);
   for (const health::Finding& finding : history_findings(*this)) {
     context_.notify({finding.kind == health::kRejoinFinding ? Severity::warning : Severity::error,

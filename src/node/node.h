@@ -38,6 +38,7 @@
 #include "node/member_sync.h"
 #include "node/publisher.h"
 #include "node/service.h"
+#include "node/serving/serving_monitor.h"
 #include "service/replicated_service.h"
 #include "service/request_budget.h"
 
@@ -211,6 +212,8 @@ class Node final : public NodeView, private group::HostEvents {
   /// True once member sync and every service have reported that they are ready, until the node stops.
   [[nodiscard]] bool is_ready() const { return waits_for_ == 0 && !is_stopping_; }
   [[nodiscard]] bool is_stopping() const { return is_stopping_ || is_removed_; }
+  /// Whether each group serves its clients now.
+  [[nodiscard]] const ServingMonitor& serving() const { return serving_; }
   /// The health monitor. Call only after start().
   [[nodiscard]] HealthMonitor& health() const { return *health_; }
   /// True if damaged records are the reason why open() or the node has failed.
@@ -231,6 +234,7 @@ class Node final : public NodeView, private group::HostEvents {
   void on_refusal(NodeId peer, const peer::Refusal& refusal, bool is_ours) override;
   void on_history_event(group::HistoryEvent event, NodeId prover) override;
   [[nodiscard]] bool has_all_groups() const override;
+  [[nodiscard]] group::ProgressReport report_progress() override { return serving_.report_progress(); }
   void on_link_event(NodeId peer, peer::LinkEvent event) override;
   void on_leader_moved(GroupId group, NodeId to, std::string_view reason) override;
   void on_removed(std::string_view reason) override;
@@ -263,6 +267,7 @@ class Node final : public NodeView, private group::HostEvents {
   ClonedDiskGuard cloned_disk_guard_;
   history::NodeHistory history_;
   MemberSync member_sync_;
+  ServingMonitor serving_;
   service::RequestBudget request_budget_;
   std::vector<std::unique_ptr<Service>> services_;
   MemberGroup* member_group_ = nullptr;  ///< the first of `services_`, or null

@@ -45,7 +45,10 @@ void Publisher::publish(std::uint64_t) {
 }
 
 void Publisher::on_response(std::uint64_t, const service::Response& response) {
-  if (response.outcome == service::Outcome::ok && !has_changed_) {
+  // A starting node must not announce that it is ready while it would still send clients away.
+  const service::ServingState* const state = node_.serving().find(group_);
+  const bool starts_behind = published_ && state != nullptr && !state->is_serving();
+  if (response.outcome == service::Outcome::ok && !has_changed_ && !starts_behind) {
     is_publishing_ = false;
     probe_timer_.cancel();
     explain_timer_.cancel();
@@ -72,7 +75,12 @@ void Publisher::probe_absent_peers(std::uint64_t) {
 
 void Publisher::explain(std::uint64_t) {
   probe_timer_.arm(context_.clock.now() + kExplainAfter);
-  context_.notify({Severity::warning, "waiting for a majority", {{"reachable", missing_majority()}}});
+  const service::ServingState* const state = node_.serving().find(group_);
+  if (state != nullptr && !state->is_serving() && !members_.status().leader.is_none()) {
+    context_.notify({Severity::warning, "not serving clients yet", {{"why", state->reason()}}});
+  } else {
+    context_.notify({Severity::warning, "waiting for a majority", {{"reachable", missing_majority()}}});
+  }
   report_loss(group_, members_.status(), context_.notify);
 }
 

@@ -18,8 +18,7 @@ ClientPort::ClientPort(const ServiceContext& context, rpc::Handler& handler, rpc
       memory_(context.client_memory),
       browsers_(options_, http, log_),
       transport_(loop_, options_.threads, threads::GrpcPort{client_limits_of(options_), handler, browsers_}),
-      clients_(client_limits_of(options_), handler, browsers_, loop_, loop_, kMaxClientConnections, &memory_),
-      diversion_(context.node.options().service.election_timeout) {}
+      clients_(client_limits_of(options_), handler, browsers_, loop_, loop_, kMaxClientConnections, &memory_) {}
 
 ClientPort::~ClientPort() = default;
 
@@ -85,19 +84,18 @@ Status ClientPort::listen(const std::vector<Url>& urls, ClientListener& clients)
   return {};
 }
 
-void ClientPort::divert_during_catch_up(std::function<service::Outcome()> state) {
-  catch_up_state_ = std::move(state);
+void ClientPort::hold_clients_until_serving(const service::ServingState& state) {
+  serving_ = &state;
   clients_.hold_handshakes(true);
-  catch_up_timer_.arm(loop_.now());
+  serving_timer_.arm(loop_.now());
 }
 
-void ClientPort::check_catch_up(std::uint64_t) {
+void ClientPort::check_serving(std::uint64_t) {
   constexpr Duration kInterval = std::chrono::milliseconds(10);
   const Instant now = loop_.now();
-  const service::Outcome state = catch_up_state_();
-  clients_.hold_handshakes(diversion_.update(state, now));
-  if (state != service::Outcome::ok) {
-    catch_up_timer_.arm(now + kInterval);
+  clients_.hold_handshakes(serving_->holds_new_clients(now));
+  if (!serving_->is_serving()) {
+    serving_timer_.arm(now + kInterval);
   }
 }
 

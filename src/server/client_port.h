@@ -3,7 +3,6 @@
 //
 // Owned by a hosted service; runs on the loop. The handlers and the context's objects must outlive it.
 
-#include <functional>
 #include <memory>
 #include <vector>
 
@@ -15,7 +14,7 @@
 #include "server/listen/client_transport.h"
 #include "server/listen/unimplemented_handler.h"
 #include "server/logging/event_log.h"
-#include "service/engine/client_diversion.h"
+#include "service/serving/serving_state.h"
 
 namespace quorate::server {
 
@@ -33,9 +32,9 @@ class ClientPort {
   [[nodiscard]] Status listen_at_client_urls(rpc::HttpHandler& monitoring);
   /// Serves only `monitoring` on `urls`, without authentication. These URLs often lack TLS even if the others use it.
   [[nodiscard]] Status listen_for_monitoring(const std::vector<Url>& urls, rpc::HttpHandler& monitoring);
-  /// Keeps gRPC clients on other members during this member's catch-up: see service::ClientDiversion. `state` is
-  /// polled until it returns `ok`.
-  void divert_during_catch_up(std::function<service::Outcome()> state);
+  /// Keeps gRPC clients on other members while this one starts; see ServingState::holds_new_clients(). `state` must
+  /// outlive this object.
+  void hold_clients_until_serving(const service::ServingState& state);
   /// Stops accepting connections, and sends GOAWAY on the open ones.
   void begin_graceful_stop();
 
@@ -46,7 +45,7 @@ class ClientPort {
  private:
   [[nodiscard]] Status listen(const std::vector<Url>& urls, ClientListener& clients);
   [[nodiscard]] Status open_tls();
-  void check_catch_up(std::uint64_t);
+  void check_serving(std::uint64_t);
 
   const ClientOptions& options_;
   const std::string& data_dir_;
@@ -59,9 +58,8 @@ class ClientPort {
   ClientListener clients_;
   std::unique_ptr<ClientListener> monitoring_clients_;  ///< the listener of listen_for_monitoring()
 
-  service::ClientDiversion diversion_;
-  std::function<service::Outcome()> catch_up_state_;
-  env::Timer catch_up_timer_{loop_, Callback<>::to<&ClientPort::check_catch_up>(this)};
+  const service::ServingState* serving_ = nullptr;
+  env::Timer serving_timer_{loop_, Callback<>::to<&ClientPort::check_serving>(this)};
 };
 
 }  // namespace quorate::server

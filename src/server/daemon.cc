@@ -527,6 +527,13 @@ std::string Daemon::metrics_text() const {
   }
   for (const auto& hosted : node_->services()) {
     const std::string service = hosted->name();
+    const auto serves = [this](GroupId group) {
+      const auto* const state = node_->serving().find(group);
+      return state == nullptr || state->is_serving();
+    };
+    metrics.gauge("quorate_service_serving",
+                  "0 while this member starts, is behind the others or is quarantined, 1 otherwise.",
+                  std::ranges::all_of(node_->groups_of(*hosted), serves) ? 1 : 0, {{"service", service}});
     const node::HealthMonitor::BackupState backup = node_->health().backup_of(service);
     metrics.gauge("quorate_backup_restorable_timestamp_seconds",
                   "The latest time to which a backup can restore the service; 0 if unknown.",

@@ -43,7 +43,7 @@ enum class Outcome : std::uint8_t {
   learner_not_ready = 23,   ///< the learner has not caught up
   quorums_do_not_fit = 24,  ///< ServiceConfig::quorum_sizes do not fit this number of voters
   waits_for_leader =
-      25,  ///< this member has not caught up since its start (catch_up_after_restart.h), and there is no leader
+      25,  ///< this member has not caught up since its start (service/serving/serving_state.h), and there is no leader
   catching_up = 26,       ///< this member has a leader, but still fetches or applies committed entries
   member_is_needed = 27,  ///< a service still needs the member to be removed; Response::body says why
 };

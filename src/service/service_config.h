@@ -1,6 +1,7 @@
 #pragma once
 // Settings of a group's service that do not depend on its state machine.
 
+#include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -13,6 +14,7 @@ namespace quorate::service {
 
 class NodeGroups;      // service/node_groups.h
 struct RequestBudget;  // service/request_budget.h
+struct ServedGroups;   // service/serving/served_group.h
 
 struct ServiceConfig {
   Version version = kNewestVersion;                    ///< the version that this node runs
@@ -39,6 +41,14 @@ struct ServiceConfig {
   Duration election_timeout = std::chrono::milliseconds(1000);
   Duration expiry_check_interval = std::chrono::milliseconds(500);
   std::size_t expiries_per_check = 500;
+  /// A member that is behind the others by this time sends its clients away. It is well below the usual session
+  /// timeouts.
+  Duration max_lag = std::chrono::seconds(3);
+  /// Where the service registers with its node. If null, the member never notices a lag.
+  ServedGroups* served_groups = nullptr;
+
+  /// A long election timeout means a slow network, where a longer lag is normal.
+  [[nodiscard]] Duration effective_max_lag() const { return std::max(max_lag, election_timeout); }
 };
 
 }  // namespace quorate::service

@@ -81,6 +81,13 @@ class ServiceState {
   /// Called when this node became the leader or lost its leader, or the membership changed.
   virtual void on_group_changed() {}
 
+  /// The last entry whose effect clients can see, given the replica's applied index. None if the state machine does not
+  /// run on this member. The result may be as old as the previous call.
+  [[nodiscard]] virtual std::optional<LogIndex> poll_visible_index(LogIndex applied) { return applied; }
+  /// Called after each ServingState::on_tick(), never inside a request. The service must now disconnect its clients if
+  /// EngineContext::sends_clients_away().
+  virtual void on_serving_tick() {}
+
   // ---- leases or sessions (leases/); by default there are none
   [[nodiscard]] virtual std::vector<Expiring> expiring() const { return {}; }
   /// Extracts the lease or session id from a renewal or TTL query; nullopt if the query is malformed.

@@ -23,6 +23,7 @@ CASES = {
         ("quorate_service_has_leader", 'service="zookeeper"', "0x2", "0x2"),
         ("quorate_service_has_leader", f'service="zookeeper",{N2}', "0x2", "1x2")]),
     "QuorateMemberDown": (4, N1, [("up", "", "0x4", "1 1 0 0 0"), ("up", N2, "1x4", "1x4")]),
+    "QuorateMemberNotServing": (6, {**N1, "service": "etcd"}, [("quorate_service_serving", 'service="etcd"', "0x6", "0 0 0 1 0 0 0")]),
     "QuorateMemberDisconnected": (4, {}, [
         ("etcd_network_active_peers", 'Remote="2"', "0x4", "0x4"), ("etcd_network_active_peers", 'Remote="3"', "1x4", "1x4"),
         ("up", "", "1x4", "1x4"), ("up", N2, "1x4", "1 1 0 0 0")]),

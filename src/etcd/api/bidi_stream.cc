@@ -40,6 +40,11 @@ void BidiStream::finish(RpcStatus status) {
   api_.responder.finish(call_, status);
 }
 
+void BidiStream::send_client_away() {
+  call_.send_client_away();
+  finish(api_.responder.not_serving());
+}
+
 void BidiStream::on_call_gone(rpc::Call&) { streams_.remove(*this); }
 
 void BidiStreams::add(std::unique_ptr<BidiStream> stream) {
@@ -60,6 +65,12 @@ void BidiStreams::drain() {
 void BidiStreams::shut_down() {
   while (!streams_.empty()) {
     streams_.back().finish(kStopped);
+  }
+}
+
+void BidiStreams::send_clients_away() {
+  while (!streams_.empty()) {
+    streams_.back().send_client_away();
   }
 }
 

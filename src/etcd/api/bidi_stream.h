@@ -33,8 +33,9 @@ class BidiStream : public rpc::CallOwner {
   virtual void add_watches(service::UsageTables& /*watches*/, std::size_t /*samples*/) const {}
   [[nodiscard]] bool needs_leader() const { return needs_leader_; }
   [[nodiscard]] bool is_without_leader() const { return needs_leader_ && has_lost_leader(api_, call_, group_); }
-  /// Both finish() and on_call_gone() destroy the stream.
+  /// These three destroy the stream.
   void finish(RpcStatus status);
+  void send_client_away();
   void on_call_gone(rpc::Call& call) override;
 
   std::size_t list_index = 0;  ///< position of this stream in its CallList
@@ -62,6 +63,8 @@ class BidiStreams {
   void drain();
   [[nodiscard]] bool is_draining() const { return is_draining_; }
   void shut_down();
+  /// Ends all streams, so that their clients reopen them on another member.
+  void send_clients_away();
   [[nodiscard]] std::size_t count() const { return streams_.size(); }
   void add_watches(service::UsageTables& watches) const {
     for (std::size_t i = 0; i < count(); ++i) {

@@ -47,6 +47,12 @@ enum class OnLearner : std::uint8_t {
   if_serializable,   ///< or if_serving_reads
   if_serving_reads,  ///< with ApiConfig::learner_serves_reads
 };
+/// How a member treats a call while it sends its clients away (service/serving/serving_state.h).
+enum class WhileBehind : std::uint8_t {
+  refused,    ///< in a way that makes clients repeat even a write elsewhere
+  explained,  ///< refused with the reason; for the calls that clients repeat after any UNAVAILABLE
+  served,     ///< for diagnosis and repair of this member, and for lease renewals, which only pass through it
+};
 /// Selects the histogram in CallLatencies that records the method's latency.
 enum class Timing : std::uint8_t { none, range, txn, hash, hash_kv, backup };
 
@@ -57,6 +63,7 @@ struct MethodTraits {
   Timing timing = Timing::none;
   /// Null for operators' commands.
   RequestEstimate (*estimate)(ByteView request, const store::Store& store) = nullptr;
+  WhileBehind while_behind = WhileBehind::refused;
 };
 
 struct Method {

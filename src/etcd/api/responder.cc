@@ -18,6 +18,32 @@ void Responder::finish(rpc::Call& call, RpcStatus status, Duration took) {
   call.finish(status.code, status.text);
 }
 
+RpcStatus Responder::not_serving() const {
+  not_serving_text_ = "quorate: this member does not serve clients: " + serving_.reason() + "; use another member";
+  return {rpc::Code::unavailable, not_serving_text_};
+}
+
+/// No client repeats a write after an ordinary error, because it may have taken effect. Each has one exception.
+void Responder::send_away(rpc::Call& call) {
+  // etcd's Go client compares the text (isSafeRetryMutableRPC in client/v3/retry.go).
+  constexpr RpcStatus kRetriedByGoClient = {rpc::Code::unavailable, "there is no connection available"};
+  const bool is_explained = methods_.of(call).traits.while_behind == WhileBehind::explained;
+  // A Java client may use only its first address that connects. It moves on only if it reconnects at once, as it does
+  // after a refused stream.
+  const std::string_view agent = call.metadata("user-agent");
+  const bool needs_refused_stream = is_explained ? agent.contains("grpc-java") : agent.contains("grpc-");
+  call.send_client_away();
+  if (!is_explained && !call.metadata("client-api-version").empty()) {
+    finish(call, kRetriedByGoClient);
+  } else if (needs_refused_stream) {
+    count_end(call, rpc::Code::unavailable, {});
+    call.owner = nullptr;
+    call.refuse(not_serving().text);
+  } else {
+    finish(call, not_serving());
+  }
+}
+
 RpcStatus Responder::status_for(const rpc::Call& call, const service::Response& response) const {
   const bool has_timed_out = response.outcome == service::Outcome::timed_out ||
                              response.outcome == service::Outcome::timed_out_leader_lost ||
@@ -28,6 +54,11 @@ RpcStatus Responder::status_for(const rpc::Call& call, const service::Response& 
   }
   if (response.outcome == service::Outcome::member_is_needed && !response.body.empty()) {
     return {rpc::Code::failed_precondition, response.body.view()};  // borrows from `response`, which outlives the call
+  }
+  const bool lags =
+      response.outcome == service::Outcome::catching_up || response.outcome == service::Outcome::waits_for_leader;
+  if (lags && sends_clients_away()) {
+    return not_serving();
   }
   return status_of(response.outcome, response.failure.as<store::Failure>());
 }

@@ -4,6 +4,7 @@
 // Owned by the Api, on the loop.
 
 #include <span>
+#include <string>
 
 #include "etcd/api/api_context.h"
 #include "etcd/api/grpc_errors.h"
@@ -13,8 +14,8 @@ namespace quorate::etcd {
 
 class Responder {
  public:
-  Responder(const ApiConfig& config, const env::Clock& clock, Methods& methods)
-      : config_(config), clock_(clock), methods_(methods) {}
+  Responder(const ApiConfig& config, const env::Clock& clock, Methods& methods, const service::ServingState& serving)
+      : config_(config), clock_(clock), methods_(methods), serving_(serving) {}
 
   void send(rpc::Call& call, std::span<const Buffer> parts);
   void send(rpc::Call& call, const Buffer& message) { send(call, {&message, 1}); }
@@ -24,6 +25,14 @@ class Responder {
   void finish(rpc::Call& call, RpcStatus status, Duration took = {});
   /// The gRPC status for a response that is not `ok`.
   [[nodiscard]] RpcStatus status_for(const rpc::Call& call, const service::Response& response) const;
+
+  [[nodiscard]] bool sends_clients_away() const {
+    return !serving_.is_serving() && serving_.sends_clients_away(clock_.now());
+  }
+  /// The status that says why. Its text is valid until the next call.
+  [[nodiscard]] RpcStatus not_serving() const;
+  /// Ends a call that has had no effect, and its connection, so that the client repeats it on another member.
+  void send_away(rpc::Call& call);
 
   void count_response(const rpc::Call& call, const service::Response& response);
   void count_end(const rpc::Call& call, rpc::Code code, Duration took);
@@ -35,6 +44,8 @@ class Responder {
   const ApiConfig& config_;
   const env::Clock& clock_;
   Methods& methods_;
+  const service::ServingState& serving_;
+  mutable std::string not_serving_text_;
   CallLatencies times_;
 };
 

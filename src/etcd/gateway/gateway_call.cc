@@ -119,7 +119,7 @@ void GatewayCall::feed() {
     std::string error;
     std::optional<Buffer> message = next_message(error);
     if (!error.empty()) {
-      refuse(rpc::Code::invalid_argument, error);
+      cancel(rpc::Code::invalid_argument, error);
       return;
     }
     if (!begin_call()) {
@@ -161,7 +161,7 @@ void GatewayCall::resume_messages() {
   }
 }
 
-void GatewayCall::on_deadline(std::uint64_t) { refuse(rpc::Code::deadline_exceeded, "context deadline exceeded"); }
+void GatewayCall::on_deadline(std::uint64_t) { cancel(rpc::Code::deadline_exceeded, "context deadline exceeded"); }
 
 // ---- the response
 
@@ -208,7 +208,7 @@ void GatewayCall::finish(rpc::Code code, std::string_view text) {
   leave();
 }
 
-void GatewayCall::refuse(rpc::Code code, std::string_view text) {
+void GatewayCall::cancel(rpc::Code code, std::string_view text) {
   const std::shared_ptr<GatewayCall> self = shared_from_this();
   is_over_ = true;
   if (has_begun_) {

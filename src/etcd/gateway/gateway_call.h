@@ -69,7 +69,7 @@ class GatewayCall final : public rpc::Call, public rpc::HttpProducer, public std
   void on_next_iteration(std::uint64_t);
   void on_deadline(std::uint64_t);
   /// Fails the call because of an error in the gateway itself, and tells the handler that the call is gone.
-  void refuse(rpc::Code code, std::string_view text);
+  void cancel(rpc::Code code, std::string_view text);
   void send_text(std::string text);
   void send_end(rpc::Code code, std::string_view text);
   void leave();

@@ -237,7 +237,7 @@ Status EtcdService::listen() {
 Status EtcdService::open_ports(rpc::HttpHandler& http) {
   const auto make_port = [this, &http] {
     auto port = std::make_unique<server::ClientPort>(context_, *front_end_->api, http);
-    port->divert_during_catch_up([this] { return service_->catch_up_state(); });
+    port->hold_clients_until_serving(service_->serving());
     return port;
   };
   if (!options_.standby_urls.empty()) {

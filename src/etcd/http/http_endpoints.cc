@@ -188,6 +188,10 @@ void HttpEndpoints::run(std::unique_ptr<Probe> probe) {
     if (outcome.check == Check::serializable_read && service_.catch_up_state() != service::Outcome::ok) {
       continue;  // a member that is catching up is alive; restarting it would only delay it
     }
+    if (outcome.check == Check::linearizable_read && service_.serving().sends_clients_away(clock_.now())) {
+      outcome.failure = service_.serving().reason();
+      continue;
+    }
     if (outcome.check == Check::data_corruption) {
       outcome.failure = has_alarm(kCorruptAlarm) ? "alarm activated: CORRUPT" : "";
       continue;

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "etcd/service/cluster_for_test.h"
+#include "service/serving/served_group.h"
 
 namespace quorate::etcd {
 namespace {
@@ -76,20 +77,46 @@ TEST(CatchUp, EarlierCommittedEntriesMustBeApplied) {
   EXPECT_EQ(read.response.revision, 2);
 }
 
+TEST(CatchUp, AMemberThatLeavesWithAFullDiskLetsNoWriteWait) {
+  service::ServedGroups served;
+  KvConfig config;
+  config.served_groups = &served;
+  Cluster cluster(3, config);
+  cluster.elect(1);
+  cluster.wait_for_catch_up(3);
+  cluster[3].is_cut_off = true;
+  Submitted& waiting = cluster.put(3, "a", "1");
+  served.by_id.at(GroupId(1))->on_tick({.snapshot_time = 3s, .obstacle = service::Obstacle::full_disk});
+  cluster.settle();
+  EXPECT_EQ(waiting.response.outcome, service::Outcome::timed_out_connection);
+}
+
 // A linearizable request would only time out.
 TEST(CatchUp, AMemberThatIsFarBehindRefusesAtOnce) {
-  Cluster cluster;
+  service::ServedGroups served;  // all members register there, the third one last
+  KvConfig config;
+  config.served_groups = &served;
+  Cluster cluster(3, config);
+  const auto tick = [&](Duration snapshot_time) {
+    served.by_id.at(GroupId(1))->on_tick({.snapshot_time = snapshot_time});
+  };
   cluster.elect(1);
   cluster.put(1, "a", "1");
   cluster.wait_for_catch_up(3);
-  cluster[3].snapshot_begun = cluster.loop.now();
+  tick(2s);
   Submitted& early = cluster.put(3, "a", "2");
   cluster.pass(2s);
   EXPECT_TRUE(early.ok()) << "most snapshots are short";
+  cluster.has_quorum = false;  // so the read waits
+  Submitted& waiting = cluster.range(3, "a");
+  tick(3s);
+  cluster.has_quorum = true;
+  cluster.settle();
+  EXPECT_EQ(waiting.response.outcome, service::Outcome::catching_up);
   EXPECT_EQ(cluster.put(3, "a", "3").response.outcome, service::Outcome::catching_up);
   EXPECT_EQ(cluster.range(3, "a").response.outcome, service::Outcome::catching_up);
   EXPECT_TRUE(cluster.range(3, "a", true).ok()) << "its old state is whole";
-  cluster[3].snapshot_begun.reset();
+  tick(0s);
   Submitted& late = cluster.put(3, "a", "4");
   cluster.pass(1s);
   EXPECT_TRUE(late.ok());

@@ -134,6 +134,8 @@ class FakeService final : public KvService {
   SimpleTokens known_tokens{std::chrono::minutes(5)};
   int status_calls = 0;
   service::Outcome catch_up = service::Outcome::ok;
+  service::ServingState serving_state{Instant(), std::chrono::seconds(1), std::chrono::seconds(3)};
+  Callback<> serving_listener;
 
   void attach(group::Replica&, store::Store&) override {}
   group::GroupEvents& events() override { QUORATE_UNREACHABLE("a fake has no replica"); }
@@ -186,6 +188,8 @@ class FakeService final : public KvService {
   Ticket barrier_read(Instant d, service::ResponseCallback to) override {
     return record_call("barrier_read", {}, d, to);
   }
+  const service::ServingState& serving() const override { return serving_state; }
+  void set_serving_listener(Callback<> listener) override { serving_listener = listener; }
   service::Outcome catch_up_state() const override { return catch_up; }
   Ticket await_catch_up(Instant d, service::ResponseCallback to) override {
     return record_call("await_catch_up", {}, d, to);

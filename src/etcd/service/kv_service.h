@@ -25,6 +25,7 @@
 #include "service/change_request.h"
 #include "service/operator_call.h"
 #include "service/response.h"
+#include "service/serving/serving_state.h"
 
 namespace quorate::etcd {
 
@@ -71,7 +72,11 @@ class KvService : public store::StoreObserver {
   [[nodiscard]] virtual SimpleTokens& tokens() = 0;
   /// Performs a ReadIndex without reading any data. Used for MemberList and for the health and readiness checks.
   virtual Ticket barrier_read(Instant deadline, service::ResponseCallback to) = 0;
-  /// Returns `ok` if this member may serve its local state (service/engine/catch_up_after_restart.h). Once `ok`, it
+  /// Whether this member serves clients. The frontend sends them away, because only it knows their connections.
+  [[nodiscard]] virtual const service::ServingState& serving() const = 0;
+  /// Sets the frontend's callback for ServiceState::on_serving_tick(). It may be empty.
+  virtual void set_serving_listener(Callback<> listener) = 0;
+  /// Returns `ok` if this member may serve its local state (service/serving/serving_state.h). Once `ok`, it
   /// stays `ok`. Otherwise returns the reason: `waits_for_leader` or `catching_up`. Serializable reads and lists check
   /// this themselves.
   [[nodiscard]] virtual service::Outcome catch_up_state() const = 0;

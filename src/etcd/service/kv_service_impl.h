@@ -66,7 +66,9 @@ class KvServiceImpl final : public KvService, private service::ServiceState {
   void shut_down() override;
 
   void pin_records(Callback<group::PinnedRecords> to) override { context_.replica->pin_records(to); }
-  [[nodiscard]] service::Outcome catch_up_state() const override { return context_.catch_up_state(); }
+  [[nodiscard]] const service::ServingState& serving() const override { return context_.serving(); }
+  void set_serving_listener(Callback<> listener) override { serving_listener_ = listener; }
+  [[nodiscard]] service::Outcome catch_up_state() const override { return context_.serving().catch_up_state(); }
   [[nodiscard]] Version cluster_version() const override { return context_.replica->cluster_version(); }
   [[nodiscard]] std::vector<consensus::MemberUrls> member_urls() const override {
     return context_.replica->member_urls();
@@ -124,6 +126,11 @@ class KvServiceImpl final : public KvService, private service::ServiceState {
   [[nodiscard]] std::optional<service::FailureCode> check_caller(const service::Request& request) const override;
   [[nodiscard]] bool has_started(NodeId member) const override { return context_.store->members().contains(member); }
   void on_group_changed() override { versions_.check(); }
+  void on_serving_tick() override {
+    if (serving_listener_) {
+      serving_listener_();
+    }
+  }
   [[nodiscard]] std::vector<service::Expiring> expiring() const override;
   [[nodiscard]] std::optional<std::int64_t> id_in(ByteView query) const override;
   [[nodiscard]] Buffer describe(const service::Request& query, std::int64_t id,
@@ -141,6 +148,7 @@ class KvServiceImpl final : public KvService, private service::ServiceState {
   [[nodiscard]] Buffer lease_list() const;
   [[nodiscard]] Buffer alarm_list(ByteView request) const;
 
+  Callback<> serving_listener_;
   KvContext context_;
   service::RequestEngine engine_;
   KvReads reads_;

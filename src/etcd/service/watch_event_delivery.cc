@@ -92,7 +92,7 @@ void Watchers::on_auth_changed() {
 // ---- creating and cancelling --------------------------------------------------------------------------------
 
 WatcherId Watchers::create(const WatchSpec& spec, WatchSink& sink) {
-  QUORATE_ASSERT(context_.catch_up_state() == service::Outcome::ok, "a watch shows this member's own state",
+  QUORATE_ASSERT(context_.serving().catch_up_state() == service::Outcome::ok, "a watch shows this member's own state",
                  context_.group);
   QUORATE_ASSERT(check(spec) == auth::AuthError::none, "the client may read the keys", context_.group);
   std::size_t slot = slots_.size();

@@ -54,7 +54,7 @@ void Watcher::read_on() {
 /// W-08: a watch that ended resumes after the last revision that it received, on any node that is serving.
 void Watcher::watch_from(std::int64_t revision) {
   const Server* const server = cluster_.any(random_, [this](const Server& one) {
-    return one.is_member() && kv_service_of(one, group_).catch_up_state() == service::Outcome::ok;
+    return one.is_member() && kv_service_of(one, group_).serving().is_serving();
   });
   if (server == nullptr) {
     return;
@@ -80,6 +80,13 @@ void Watcher::watch_from(std::int64_t revision) {
 }
 
 void Watcher::revive() {
+  if (active_) {
+    const Server& server = cluster_.server(record_.node);
+    if (etcd::KvService& service = kv_service_of(server, group_); service.serving().sends_clients_away(server.now())) {
+      service.watches().cancel(watch_);
+      file_record(false);
+    }
+  }
   if (!active_) {
     watch_from(next_);
   }

@@ -21,7 +21,8 @@ class Watcher : public etcd::WatchSink {
           std::map<GroupId, History>& histories, std::uint32_t groups);
 
   void start();
-  /// Restarts the watch on a live node if it has ended. Called periodically, and when nodes restart.
+  /// Restarts the watch on a live node if it has ended, or its node sends clients away. Called periodically, and when
+  /// nodes restart.
   void revive();
   /// Makes the client read continuously from now on, so that it receives all events.
   void read_on();

@@ -34,8 +34,9 @@ ConditionMonitor::ConditionMonitor(const HostConfig& config, HostContext& node, 
 
 // ---- measuring ----------------------------------------------------------------------------------------------
 
-void ConditionMonitor::tick() {
+void ConditionMonitor::tick(ProgressReport progress) {
   const NodeCondition before = own_;
+  own_.progress = std::move(progress.replicas);
   measure_space();
   for (std::uint32_t& penalty : own_.move_penalties) {
     penalty -= penalty > 0 ? 1 : 0;
@@ -46,8 +47,9 @@ void ConditionMonitor::tick() {
   if (own_.has_slow_disk && !before.has_slow_disk) {
     node_.traces.trace({"group.disk_slow"});
   }
-  publish(own_.disk.pressure != before.disk.pressure || own_.has_slow_disk != before.has_slow_disk ||
-          own_.is_slow != before.is_slow || (own_.write_stall > Duration()) != (before.write_stall > Duration()));
+  publish(progress.has_news || own_.disk.pressure != before.disk.pressure ||
+          own_.has_slow_disk != before.has_slow_disk || own_.is_slow != before.is_slow ||
+          (own_.write_stall > Duration()) != (before.write_stall > Duration()));
   // Deleted records take space until the engine compacts them, and without new writes it may never do that.
   if (++ticks_ % (disk_pressure_ == DiskPressure::none ? 10 : 2) == 0) {
     node_.records.reclaim_space(disk_pressure_ != DiskPressure::none                     ? env::FreeSpace::critical
@@ -280,7 +282,7 @@ void ConditionMonitor::update_pressure() {
   }
   if (own_.disk.pressure != DiskPressure::exhausted) {
     taken_bytes_.clear();
-    has_dropped_data_ = false;
+    own_.drops_data = own_.drops_data && has_hung_engine();
   }
 }
 
@@ -361,6 +363,7 @@ bool ConditionMonitor::admit_data(GroupId group, const consensus::Membership& me
   const auto works = [this](NodeId voter) { return peers_.contains(voter) && is_engine_behind(peers_.at(voter)); };
   if (has_hung_engine() && node_.records.stalled() && config_.mesh.quorum_sizes.are_majorities() &&
       quorum::has_quorum({members.voters, members.outgoing_voters, members.weights}, works)) {
+    own_.drops_data = true;
     return false;
   }
   if (own_.disk.pressure != DiskPressure::exhausted) {
@@ -371,7 +374,7 @@ bool ConditionMonitor::admit_data(GroupId group, const consensus::Membership& me
                             ? has_space && (taken_bytes_[service_of(group)] += bytes) <= allowance_bytes_
                             : has_space || bytes <= kSmallMessageBytes;
   if (!is_taken) {
-    has_dropped_data_ = true;
+    own_.drops_data = true;
     node_.traces.trace({"group.data_dropped_for_space", group.value(), bytes});
   }
   return is_taken;

@@ -52,7 +52,7 @@ class ConditionMonitor {
 
   // ---- measuring. The mesh must have started.
   /// Call it once per election timeout.
-  void tick();
+  void tick(ProgressReport progress);
   /// Call it when the disk is about to get this many bytes. A fast writer is thus noticed between two ticks.
   void note_written(std::uint64_t bytes);
   /// Reports the memory of the state machines. Call it only if HostConfig::max_data_memory_bytes is set.
@@ -102,8 +102,6 @@ class ConditionMonitor {
   [[nodiscard]] std::uint64_t min_free_bytes() const { return min_free_bytes_; }
   /// False if this node must drop a message with `bytes` of entries or of a snapshot.
   [[nodiscard]] bool admit_data(GroupId group, const consensus::Membership& members, std::size_t bytes);
-  /// True if this node has dropped such a message, and still has no space.
-  [[nodiscard]] bool drops_data() const { return has_dropped_data_; }
 
  private:
   void measure_space();
@@ -130,8 +128,7 @@ class ConditionMonitor {
   std::uint64_t allowance_bytes_ = 0;
   std::map<std::uint64_t, std::uint64_t> added_bytes_;  ///< by service, since its quorum became almost full
   std::map<std::uint64_t, std::uint64_t> taken_bytes_;  ///< by service, since this node's disk became exhausted
-  bool has_dropped_data_ = false;
-  std::array<std::uint64_t, 2> rewritten_bytes_{};  ///< charged by admit_rewrite(): ordinary, and essential
+  std::array<std::uint64_t, 2> rewritten_bytes_{};      ///< charged by admit_rewrite(): ordinary, and essential
   std::uint64_t min_free_bytes_ = UINT64_MAX;
   std::uint64_t engine_bytes_ = 0;  ///< the engine's size at the last note_written()
   std::uint64_t unmeasured_bytes_ = 0;

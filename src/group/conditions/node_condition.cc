@@ -16,6 +16,20 @@ Duration duration_of(std::uint64_t nanoseconds) {
   return Duration(static_cast<Duration::rep>(std::min(nanoseconds, kMaxNumber)));
 }
 
+std::vector<ReplicaProgress> decode_progress(ByteView condition) {
+  std::vector<ReplicaProgress> replicas;
+  for (codec::FieldReader field(condition); field.next() && replicas.size() < kMaxReportedReplicas;) {
+    std::uint64_t group = 0;
+    std::uint64_t applied = 0;
+    std::uint64_t clients = 0;
+    if (field.is_bytes(31) && codec::read_fields<1, 2, 3>(field.bytes(), group, applied, clients)) {
+      clients = std::min<std::uint64_t>(clients, std::to_underlying(ReplicaProgress::Clients::sent_away));
+      replicas.push_back({GroupId(group), LogIndex(applied), static_cast<ReplicaProgress::Clients>(clients)});
+    }
+  }
+  return replicas;
+}
+
 }  // namespace
 
 std::string encode_condition(const NodeCondition& condition) {
@@ -33,6 +47,11 @@ std::string encode_condition(const NodeCondition& condition) {
   for (std::uint32_t reason = 0; reason < condition.move_penalties.size(); ++reason) {
     out.number_if_set(14 + reason, condition.move_penalties[reason]);
   }
+  out.number_if_set(30, condition.drops_data);
+  for (const auto& [group, applied, clients] : condition.progress) {
+    out.bytes(
+        31, codec::FieldWriter().number(1, group.value()).number(2, applied.value()).number_if_set(3, clients).take());
+  }
   return out.take();
 }
 
@@ -44,11 +63,11 @@ std::optional<NodeCondition> decode_condition(ByteView bytes) {
   std::uint64_t stall = 0;
   std::uint64_t engine_stall = 0;
   MovePenalties& penalties = condition.move_penalties;
-  if (!codec::read_fields<1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 13, 14, 15, 16, 17, 18>(
+  if (!codec::read_fields<1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 13, 14, 15, 16, 17, 18, 30>(
           bytes, pressure, disk.free_bytes, disk.total_bytes, disk.reserve_bytes, latency, stall,
           condition.has_slow_disk, condition.is_slow, condition.leader_priority, condition.move_pause.ticks,
           condition.move_pause.is_active, engine_stall, penalties[0], penalties[1], penalties[2], penalties[3],
-          penalties[4])) {
+          penalties[4], condition.drops_data)) {
     return std::nullopt;
   }
   disk.pressure =
@@ -65,6 +84,7 @@ std::optional<NodeCondition> decode_condition(ByteView bytes) {
       condition.chosen_leaders.push_back({GroupId(group), NodeId(node)});
     }
   }
+  condition.progress = decode_progress(bytes);
   return condition;
 }
 

@@ -29,6 +29,27 @@ struct MovePause {
   friend bool operator==(const MovePause&, const MovePause&) = default;
 };
 
+/// How far the sender has got in one group, and whether it serves that group's clients.
+struct ReplicaProgress {
+  enum class Clients : std::uint8_t {
+    none = 0,  ///< it is starting, or its state machine does not run; `applied` is not set
+    served = 1,
+    sent_away = 2,
+  };
+
+  GroupId group{};
+  LogIndex applied{};
+  Clients clients = Clients::none;
+  friend bool operator==(const ReplicaProgress&, const ReplicaProgress&) = default;
+};
+
+inline constexpr std::size_t kMaxReportedReplicas = 1024;
+
+struct ProgressReport {
+  std::vector<ReplicaProgress> replicas{};  ///< at most kMaxReportedReplicas
+  bool has_news = false;                    ///< false if it only repeats earlier reports
+};
+
 struct NodeCondition {
   DiskState disk{};
   Duration write_latency{};    ///< the mean time of a log write, when there last were any
@@ -40,6 +61,9 @@ struct NodeCondition {
   std::vector<ChosenLeader> chosen_leaders{};
   Duration engine_stall{};  ///< the longest time without progress of the storage engine, now or recently
   MovePenalties move_penalties{};
+  bool drops_data = false;  ///< it has dropped entries because of a full disk or a hung engine, and the cause remains
+  /// Some of its groups. A receiver keeps the earlier reports of the others.
+  std::vector<ReplicaProgress> progress{};
 
   [[nodiscard]] bool has_disk_trouble() const { return has_slow_disk || disk.pressure != DiskPressure::none; }
   /// True if a leadership transfer to this node could not finish, because it may not write its log or apply it.

@@ -262,7 +262,7 @@ void HostImpl::on_tick(std::uint64_t) {
   if (!groups_.is_stopped()) {
     tick_timer_.arm(node_.clock.now() + config_.mesh.silence_limit);
     measure_data_memory();
-    conditions_.tick();
+    conditions_.tick(events_.report_progress());
     leaders_.tick();
   }
 }

@@ -28,6 +28,7 @@
 #include "env/loop.h"
 #include "env/record_store.h"
 #include "env/transport.h"
+#include "group/conditions/node_condition.h"
 #include "group/group_events.h"
 #include "group/host/member_url_table.h"
 #include "group/host_config.h"
@@ -105,6 +106,8 @@ class HostEvents {
   /// False while the node may still add a group that it had before its log lost data.
   [[nodiscard]] virtual bool has_all_groups() const { return true; }
   virtual void on_link_event(NodeId /*node*/, peer::LinkEvent /*event*/) {}
+  /// Called once per election timeout. The host adds the result to its gossip.
+  [[nodiscard]] virtual ProgressReport report_progress() { return {}; }
   /// Called when the host begins to transfer a group's leadership on its own.
   virtual void on_leader_moved(GroupId /*group*/, NodeId /*to*/, std::string_view /*reason*/) {}
   /// Called when this node has been removed from the cluster. It may keep running, but the members ignore it.

@@ -1,8 +1,10 @@
 #include "group/replica/outbox.h"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
+#include "group/conditions/condition_monitor.h"
 #include "group/message.h"
 
 namespace quorate::group {
@@ -55,6 +57,11 @@ Outbox::Attempt Outbox::attempt(const Send& message, LogIndex& missing) {
     if (extend_dropped(message.to, attach)) {
       return Attempt::finished;
     }
+    const bool backs_off = drops_entries(message.to) && !owner_.is_needed_for_quorum(message.to);
+    if (backs_off && node_.clock.now() < queue_of(message.to).backs_off_until) {
+      node_.traces.trace({"group.send_backed_off", group_.value(), message.to.value()});
+      return Attempt::finished;
+    }
     const bool is_paced =
         node_.pacer.is_pacing() && owner_.is_catch_up(attach.first) && !owner_.is_urgent(message.to, attach.first);
     const Attempt outcome = is_paced ? collect_paced(queue_of(message.to), attach, missing)
@@ -62,10 +69,28 @@ Outbox::Attempt Outbox::attempt(const Send& message, LogIndex& missing) {
     if (outcome != Attempt::finished) {
       return outcome;
     }
+    if (backs_off) {
+      back_off(queue_of(message.to));
+    }
   }
   pass_to_links(message);
   node_.message.entries.clear();
   return Attempt::finished;
+}
+
+bool Outbox::drops_entries(NodeId node) const {
+  const NodeCondition* const condition = node_.conditions == nullptr ? nullptr : node_.conditions->find(node);
+  return condition != nullptr && condition->drops_data;
+}
+
+/// The rate is not zero, because such a node still takes the few entries of a quiet service.
+void Outbox::back_off(PeerQueue& queue) {
+  constexpr Duration kTimePerByte = std::chrono::microseconds(16);  // about 60 KiB/s
+  constexpr Duration kBurst = std::chrono::seconds(1);
+  queue.backs_off_until = std::max(queue.backs_off_until, node_.clock.now() - kBurst);
+  for (const wal::LogEntry& entry : node_.message.entries) {
+    queue.backs_off_until += static_cast<Duration::rep>(entry.payload.size()) * kTimePerByte;
+  }
 }
 
 /// A core knows no sizes, and sends a whole window of messages to a member that catches up. If one is shortened, the

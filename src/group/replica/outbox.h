@@ -8,6 +8,7 @@
 //    missing, nothing is sent.
 // 3. Attached entries that were not sent are reported by take_dropped(), in a later loop iteration than the send. So a
 //    core that sends again at once cannot loop forever.
+// 4. A node that drops entries gets them at a low rate. Unlike in 3, the other messages with entries are simply lost.
 // Owned by the replica's runtime, on the node's loop. `wake` is called when take_dropped() has something to return.
 
 #include <string>
@@ -48,7 +49,8 @@ class Outbox {
   struct PeerQueue {
     NodeId to;
     bool fetching = false;
-    Instant resume_at{};  ///< the end of the pause after the last paced message
+    Instant resume_at{};        ///< the end of the pause after the last paced message
+    Instant backs_off_until{};  ///< applies only while the node drops entries
     Fifo<consensus::Send> parked;
   };
   enum class Attempt : std::uint8_t { finished, needs_disk, paused };
@@ -56,6 +58,9 @@ class Outbox {
   /// Finds or creates the queue for `node`. The reference is valid until the next call.
   [[nodiscard]] PeerQueue& queue_of(NodeId node);
   [[nodiscard]] Attempt attempt(const consensus::Send& message, LogIndex& missing);
+  [[nodiscard]] bool drops_entries(NodeId node) const;
+  /// Charges the collected entries to the rate limit of a node that drops entries.
+  void back_off(PeerQueue& queue);
   [[nodiscard]] bool extend_dropped(NodeId to, const consensus::Attach& attach);
   [[nodiscard]] Attempt collect_paced(PeerQueue& queue, const consensus::Attach& attach, LogIndex& missing);
   /// Collects the attached entries into the node's buffer: up to `max_bytes`, but at least one.

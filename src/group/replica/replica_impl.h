@@ -178,6 +178,7 @@ class ReplicaImpl final : public CoreDriver,
   void on_throttle_timer(std::uint64_t);
   [[nodiscard]] bool is_catch_up(LogIndex first) const override;
   [[nodiscard]] bool is_urgent(NodeId node, LogIndex first) const override;
+  [[nodiscard]] bool is_needed_for_quorum(NodeId node) const override;
   void on_readers_timer(std::uint64_t);
   void resume_apply(std::uint64_t);
   void report_unsent(std::uint64_t);

@@ -108,6 +108,11 @@ bool ReplicaImpl::is_urgent(NodeId node, LogIndex first) const {
       has_disk_pressure()) {
     return true;
   }
+  return is_needed_for_quorum(node);
+}
+
+bool ReplicaImpl::is_needed_for_quorum(NodeId node) const {
+  const CoreStatus status = core_->status();
   const std::vector<MemberProgress> followers = core_->progress();
   const auto is_up_to_date = [&](NodeId voter) {
     const auto follower = std::ranges::find(followers, voter, &MemberProgress::node);

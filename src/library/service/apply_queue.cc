@@ -228,6 +228,16 @@ void ApplyQueue::after_queued_jobs(Job job) {
   queue_.add([this, job = std::move(job)]() mutable { workers_.post(Worker::loop, std::move(job)); });
 }
 
+std::optional<LogIndex> ApplyQueue::poll_finished_index() {
+  if (!is_running() || is_sealed_) {
+    return std::nullopt;
+  }
+  if (std::exchange(polled_, enqueued_) != enqueued_) {
+    after_queued_jobs([finished = finished_, index = enqueued_] { *finished = index; });
+  }
+  return *finished_;
+}
+
 void ApplyQueue::run_queries(std::shared_ptr<Queries> queries) {
   queue_.add([this, queries = std::move(queries)] { runner_.read(*queries); });
 }

@@ -45,6 +45,9 @@ class ApplyQueue final : public group::FileStateMachine, private RunnerEvents, p
   void run_queries(std::shared_ptr<Queries> queries);
   /// Runs `job` on the loop, once the state machine's worker has finished all jobs that are queued now.
   void after_queued_jobs(Job job);
+  /// An entry that the state machine has finished, unlike applied(). Each call asks the worker for a newer one. None if
+  /// the state machine does not run.
+  [[nodiscard]] std::optional<LogIndex> poll_finished_index();
   [[nodiscard]] Snapshots& snapshots() { return snapshots_; }
   [[nodiscard]] std::size_t backups() const { return snapshots_.backups(); }
   /// The calls of save() that have no result yet.
@@ -154,7 +157,10 @@ class ApplyQueue final : public group::FileStateMachine, private RunnerEvents, p
   LogIndex manifest_index_;        ///< the index in the stored manifest
   LogIndex flushed_index_;         ///< the index in the durable manifest; the state files before it were removed
   LogIndex enqueued_;              ///< the last entry that was enqueued
-  Callback<> resume_;              ///< set while apply() is blocked on an entry; resumes the replica
+  LogIndex polled_;                ///< `enqueued_` at the last poll_finished_index()
+  /// Shared with the jobs that set it, which may run after this object is gone.
+  std::shared_ptr<LogIndex> finished_ = std::make_shared<LogIndex>();
+  Callback<> resume_;  ///< set while apply() is blocked on an entry; resumes the replica
   bool is_scheduled_ = false;
 
   std::size_t queued_bytes_ = 0;                      ///< an upper bound for the bytes in the queue

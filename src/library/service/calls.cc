@@ -63,10 +63,21 @@ void Calls::query(std::unique_ptr<v1::detail::Query> query, ReadKind kind) {
 }
 
 /// A restarted member begins at its last snapshot, which may be older than what it has served before. So a local read
-/// is linearizable until the member has caught up (service/engine/catch_up_after_restart.h).
+/// is linearizable until the member has caught up. The same holds while it is far behind, so that no reader keeps
+/// seeing a frozen state (service/serving/serving_state.h).
 bool Calls::needs_read_index(ReadKind kind) const {
-  const bool may_go_back = context_.catch_up_state() != service::Outcome::ok;
-  return kind == ReadKind::linearizable || (kind == ReadKind::local && may_go_back);
+  const bool may_go_back = !context_.serving().has_caught_up();
+  return kind == ReadKind::linearizable || (kind == ReadKind::local && (may_go_back || context_.is_far_behind()));
+}
+
+std::string Calls::timeout_reason(const Waiting& batch) const {
+  if (batch.is_queued) {
+    return ": its state machine is busy";
+  }
+  if (context_.is_far_behind()) {
+    return ": this member does not serve: " + context_.serving().reason();
+  }
+  return context_.leadership.has_leader() ? "" : ": it has no leader";
 }
 
 bool Calls::lacks_space(const Operation& operation) const {
@@ -253,12 +264,9 @@ void Calls::on_sweep(std::uint64_t, Waiting& batch, service::CallStatus status) 
   if (batch.to.is_finished()) {
     waiting_.erase(batch.ticket);
   } else if (status == service::CallStatus::timed_out) {
-    const std::string_view reason = batch.is_queued                    ? ": its state machine is busy"
-                                    : context_.leadership.has_leader() ? ""
-                                                                       : ": it has no leader";
     fail(batch, v1::ErrorCode::not_done,
          "no result from " + group_text(context_.group) + " within " +
-             std::to_string(config_.timeout / std::chrono::milliseconds(1)) + " ms" + std::string(reason));
+             std::to_string(config_.timeout / std::chrono::milliseconds(1)) + " ms" + timeout_reason(batch));
   } else if (must_send_again(batch, context_.clock.now())) {
     end_attempt(batch, engine_.abandon(batch.attempt));
     send(batch);

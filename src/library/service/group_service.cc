@@ -107,6 +107,9 @@ class GroupServiceImpl final : public GroupService, private service::ServiceStat
     return environment_.entropy.next();
   }
   void on_group_changed() override;
+  [[nodiscard]] std::optional<LogIndex> poll_visible_index(LogIndex /*applied*/) override {
+    return apply_queue_.poll_finished_index();
+  }
 
   [[nodiscard]] v1::Error stopped_error() const;
   /// Returns the reason why the command must be refused; empty if it is acceptable.

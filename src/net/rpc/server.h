@@ -128,6 +128,11 @@ class Call {
   virtual void resume_messages() = 0;
   /// Ends the call, which must not be used afterwards. For unary success: send(), then finish(ok).
   virtual void finish(Code code, std::string_view text = {}) = 0;
+  /// Like finish(), for a call that has had no effect. On HTTP/2 it resets the stream with REFUSED_STREAM, after which
+  /// gRPC libraries retry the call once by themselves (gRFC A6). Otherwise the status is UNAVAILABLE with `text`.
+  virtual void refuse(std::string_view text) { finish(Code::unavailable, text); }
+  /// Calls Output::send_client_away() for a gRPC connection. Does not end this call.
+  virtual void send_client_away() {}
 
   CallOwner* owner = nullptr;  ///< set and used only by the Handler
 };
@@ -254,6 +259,8 @@ class Output {
   /// metrics. The end of a connection may be reported again with another reason: the first one counts.
   virtual void on_connection_ended(std::string_view /*reason*/) {}
   virtual void on_stream_reset(std::string_view /*reason*/) {}
+  /// Ends the connection gracefully, and in such a way that the client uses its other endpoints.
+  virtual void send_client_away() {}
 };
 
 class Connection {

@@ -174,6 +174,7 @@ struct SetLongLived {
 struct Finish {
   Id call;
   rpc::Code code = rpc::Code::ok;
+  bool is_refusal = false;  ///< see rpc::Call::refuse()
   std::string text;
 };
 

@@ -32,9 +32,16 @@ void RemoteCall::resume_messages() {
 }
 
 void RemoteCall::finish(rpc::Code code, std::string_view text) {
-  session().emit(command::Finish{id_, code, std::string(text)});
+  session().emit(command::Finish{.call = id_, .code = code, .text = std::string(text)});
   session().remove(*this);
 }
+
+void RemoteCall::refuse(std::string_view text) {
+  session().emit(command::Finish{.call = id_, .is_refusal = true, .text = std::string(text)});
+  session().remove(*this);
+}
+
+void RemoteCall::send_client_away() { session().client().send_client_away(); }
 
 void RemoteResponder::respond(rpc::HttpResponse response) {
   response.headers.emplace_back("content-length", std::to_string(response.body.size()));

@@ -55,6 +55,8 @@ class RemoteCall final : public rpc::Call {
   void pause_messages() override { state_.is_paused = true; }
   void resume_messages() override;
   void finish(rpc::Code code, std::string_view text) override;
+  void refuse(std::string_view text) override;
+  void send_client_away() override;
 
   /// The call must not have ended.
   [[nodiscard]] RemoteSession& session() const;

@@ -46,7 +46,7 @@ class RemoteSession final : public rpc::Connection {
   void handle(const event::Report& report);
 
   // ---- for its calls
-  [[nodiscard]] const Client& client() const { return *stream_.client_; }
+  [[nodiscard]] Client& client() const { return *stream_.client_; }
   template <class Command>
   void emit(Command&& one) {
     side_.emit(std::forward<Command>(one));

@@ -167,7 +167,9 @@ void ThreadSide::execute(const command::BeginHttpResponse& begin, ThreadCall& ca
 void ThreadSide::execute(const command::SetLongLived& /*set*/, ThreadCall& call) { call.responder->set_long_lived(); }
 
 void ThreadSide::execute(const command::Finish& finish, ThreadCall& call) {
-  if (call.call != nullptr) {
+  if (finish.is_refusal) {
+    call.call->refuse(finish.text);
+  } else if (call.call != nullptr) {
     call.call->finish(finish.code, finish.text);
   } else if (finish.code == rpc::Code::ok) {
     call.responder->end();

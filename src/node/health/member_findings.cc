@@ -206,11 +206,12 @@ void evaluate_node(const ClusterSummary& summary, const NodeReport& node, std::v
     return finding.member == node.self && (finding.kind == "link_missing" || finding.kind == "log_in_repair");
   });
   if (!node.not_ready.empty() && summary.is_up(node.self) && !is_explained) {
-    findings.push_back({.kind = "not_ready",
-                        .headline = member + " is not ready: " + node.not_ready,
-                        .impact = "it does not serve clients",
-                        .advice = "no action is needed if it has just started; otherwise check its log",
-                        .member = node.self});
+    findings.push_back(
+        {.kind = "not_ready",
+         .headline = member + " is not ready: " + node.not_ready,
+         .impact = "it does not serve clients",
+         .advice = "it returns by itself once it has caught up; if that takes long, check its disk and its log",
+         .member = node.self});
   }
   if (node.disk.has_hung_engine) {
     findings.push_back({.kind = "engine_hung",

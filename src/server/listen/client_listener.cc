@@ -10,6 +10,9 @@ namespace quorate::server {
 namespace {
 
 constexpr Duration kTimeoutCheckInterval = std::chrono::seconds(1);
+/// A reconnection that must fail gets no HTTP/2 handshake, and is closed after this time. A probe from the same host
+/// may be mistaken for it, but has its response by then.
+constexpr Duration kFailReconnectionAfter = std::chrono::milliseconds(250);
 
 }  // namespace
 
@@ -19,6 +22,9 @@ class ClientConnection : public threads::Client, private rpc::ClientMemory::Hold
   ClientConnection(ClientListener& listener, std::unique_ptr<env::Stream> stream, std::string_view remote)
       : listener_(listener), remote_(remote), stream_(std::move(stream)) {
     if (stream_ != nullptr) {
+      if (listener.reconnections_.must_fail(remote_, listener.clock_.now())) {
+        reconnection_timer_.arm(listener.clock_.now() + kFailReconnectionAfter);
+      }
       session_ = listener.make_(*this);
       update_handshake();
     }
@@ -63,7 +69,7 @@ class ClientConnection : public threads::Client, private rpc::ClientMemory::Hold
       for (const Buffer& chunk : chunks) {
         listener_.sent_bytes_ += chunk.size();
       }
-      has_sent_ = true;
+      note_sent();
       stream_->send(chunks);
     }
   }
@@ -89,6 +95,13 @@ class ClientConnection : public threads::Client, private rpc::ClientMemory::Hold
     }
   }
   void on_stream_reset(std::string_view reason) override { ++listener_.reset_streams_[reason]; }
+  void send_client_away() override {
+    if (!is_end_counted_) {
+      on_connection_ended("sent_away");
+      listener_.reconnections_.on_sent_away(remote_, listener_.clock_.now());
+      shut_down();
+    }
+  }
 
   void replace_session(std::unique_ptr<rpc::Connection> session) override {
     session_ = std::move(session);
@@ -97,7 +110,9 @@ class ClientConnection : public threads::Client, private rpc::ClientMemory::Hold
   void count_traffic(std::size_t received_bytes, std::size_t sent_bytes) override {
     listener_.received_bytes_ += received_bytes;
     listener_.sent_bytes_ += sent_bytes;
-    has_sent_ = has_sent_ || sent_bytes > 0;
+    if (sent_bytes > 0) {
+      note_sent();
+    }
     count_memory();
   }
 
@@ -119,7 +134,7 @@ class ClientConnection : public threads::Client, private rpc::ClientMemory::Hold
   }
   void update_handshake() {
     if (session_ != nullptr) {
-      session_->hold_handshake(listener_.holds_handshakes_);
+      session_->hold_handshake(listener_.holds_handshakes_ || reconnection_timer_.is_armed());
     }
   }
   void shut_down() {
@@ -147,12 +162,22 @@ class ClientConnection : public threads::Client, private rpc::ClientMemory::Hold
     listener_.needs_flush(*this);
   }
 
+  void note_sent() {
+    has_sent_ = true;
+    reconnection_timer_.cancel();
+  }
+  void fail_reconnection(std::uint64_t) {
+    on_connection_ended("sent_away");
+    on_closed(env::CloseReason::local, "sent away");
+  }
+
   void on_next_iteration(std::uint64_t) { listener_.needs_flush(*this); }
 
   ClientListener& listener_;
   const std::string remote_;
   /// Armed while a flush is wanted in the next loop iteration. Declared before session_, which uses it.
   env::Timer next_iteration_{listener_.loop_, Callback<>::to<&ClientConnection::on_next_iteration>(this)};
+  env::Timer reconnection_timer_{listener_.loop_, Callback<>::to<&ClientConnection::fail_reconnection>(this)};
   std::unique_ptr<env::Stream> stream_;
   std::unique_ptr<rpc::Connection> session_;
   bool closing_ = false;  ///< the session has ended, but the rest of its output must still be sent
@@ -253,6 +278,7 @@ void ClientListener::flush() {
 void ClientListener::check_timeouts(std::uint64_t) {
   timer_.arm(clock_.now() + kTimeoutCheckInterval);
   const Instant now = clock_.now();
+  reconnections_.expire(now);
   for (const std::unique_ptr<ClientConnection>& connection : connections_) {
     if (!connection->check_timeouts(now)) {
       connection->on_closed(env::CloseReason::local, "timed out");

@@ -24,6 +24,7 @@
 #include "net/rpc/server.h"
 #include "net/threads/listener.h"
 #include "node/health/report.h"
+#include "server/listen/reconnect_gate.h"
 
 namespace quorate::server {
 
@@ -82,6 +83,7 @@ class ClientListener : public threads::Listener {
   std::vector<ClientConnection*> flush_;  ///< connections that have output in this loop iteration
   bool flush_deferred_ = false;
   bool holds_handshakes_ = false;
+  ReconnectGate reconnections_;
   env::Timer timer_{loop_, Callback<>::to<&ClientListener::check_timeouts>(this)};
   std::uint64_t unix_clients_ = 0;
   std::uint64_t received_bytes_ = 0;

@@ -60,22 +60,9 @@ void EngineContext::refuse_query(NodeId from, Incarnation from_incarnation, cons
                     .bytes = {}});
 }
 
-Outcome EngineContext::catch_up_state() const {
-  if (catch_up.is_done()) {
-    return Outcome::ok;
-  }
-  return leadership.has_leader() ? Outcome::catching_up : Outcome::waits_for_leader;
-}
-
-bool EngineContext::is_far_behind() const {
-  const std::optional<Instant> snapshot = replica->receives_snapshot_since();
-  return (catch_up_state() == Outcome::catching_up && catch_up.is_overdue(clock.now())) ||
-         (snapshot && clock.now() - *snapshot >= config.election_timeout);
-}
-
 Instant EngineContext::response_deadline(Instant deadline, bool waits_for_catch_up) const {
   const Instant latest = std::min(deadline, clock.now() + config.request_timeout);
-  return waits_for_catch_up ? std::min(latest, catch_up.waits_until()) : latest;
+  return waits_for_catch_up ? std::min(latest, serving().waits_until()) : latest;
 }
 
 Ticket EngineContext::respond(ResponseCallback to, Response response) {

@@ -13,13 +13,13 @@
 #include "env/clock.h"
 #include "env/loop.h"
 #include "group/replica/replica.h"
-#include "service/engine/catch_up_after_restart.h"
 #include "service/engine/leader_tracker.h"
 #include "service/engine/response_queue.h"
 #include "service/request_table.h"
 #include "service/service_config.h"
 #include "service/service_message.h"
 #include "service/service_state.h"
+#include "service/serving/serving_state.h"
 #include "service/trace_points.h"
 
 namespace quorate::service {
@@ -41,7 +41,7 @@ struct EngineContext {
         requests(the_config.max_pending_requests, the_config.max_pending_bytes, the_config.request_budget,
                  the_config.first_sequence),
         responses(the_clock, the_loop, requests, stats),
-        catch_up(the_clock.now(), the_config.election_timeout) {}
+        serving_state(the_clock.now(), the_config.election_timeout, the_config.effective_max_lag()) {}
 
   void trace(TracePoint point, std::uint64_t a = 0, std::uint64_t b = 0) {
     traces.trace({consensus::trace_name<kTracePrefix>(point), a, b});
@@ -61,8 +61,12 @@ struct EngineContext {
       replica->note_local_read();
     }
   }
-  /// `ok`, or the reason why this member does not serve its local state yet.
-  [[nodiscard]] Outcome catch_up_state() const;
+  [[nodiscard]] const ServingState& serving() const { return serving_state; }
+  /// These two are the ServingState's functions for the current time. A member that serves does not read the clock.
+  [[nodiscard]] bool is_far_behind() const { return !serving().is_serving() && serving().is_far_behind(clock.now()); }
+  [[nodiscard]] bool sends_clients_away() const {
+    return !serving().is_serving() && serving().sends_clients_away(clock.now());
+  }
 
   const ServiceConfig config;
   const GroupId group;
@@ -95,16 +99,13 @@ struct EngineContext {
   void refuse_query(NodeId from, Incarnation from_incarnation, const Item& item, Refusal reason);
   /// Delivers `response` to `to` at the end of the loop iteration. Abandoning the returned ticket cancels the callback.
   Ticket respond(ResponseCallback to, Response response);
-  /// True if this member has been catching up for so long that a linearizable request would time out: after a start, or
-  /// while it receives a snapshot because it fell behind.
-  [[nodiscard]] bool is_far_behind() const;
   /// The effective deadline of a request that arrives now with the client's `deadline`.
   [[nodiscard]] Instant response_deadline(Instant deadline, bool waits_for_catch_up) const;
 
   ServiceTransport* transport = nullptr;  ///< for responses to requests of other nodes
   RequestTable requests;
   ResponseQueue responses;
-  CatchUp catch_up;
+  ServingState serving_state;
   std::size_t local_readers = 0;
 };
 

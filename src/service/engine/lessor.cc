@@ -30,9 +30,9 @@ void renew_waiting(const RequestTable& requests, const ServiceState& state, Leas
 
 Ticket Lessor::submit(RequestKind kind, Buffer bytes, Instant deadline, ResponseCallback to) {
   const Instant now = context_.clock.now();
-  const bool must_catch_up = !context_.catch_up.is_done();
-  if (must_catch_up && now >= context_.catch_up.waits_until()) {
-    return context_.respond(to, Response{.outcome = context_.catch_up_state()});
+  const bool must_catch_up = !context_.serving().has_caught_up();
+  if (must_catch_up && now >= context_.serving().waits_until()) {
+    return context_.respond(to, Response{.outcome = context_.serving().catch_up_state()});
   }
   Request* added =
       context_.requests.add(kind, std::move(bytes), now, context_.response_deadline(deadline, must_catch_up), false);
@@ -48,7 +48,7 @@ Ticket Lessor::submit(RequestKind kind, Buffer bytes, Instant deadline, Response
 void Lessor::route(Request& request) {
   const NodeId leader = context_.leadership.leader();
   if (request.origin.is_none()) {
-    if (!context_.catch_up.is_done()) {
+    if (!context_.serving().has_caught_up()) {
       // Wait until this member has caught up after its restart, or the response header would show a stale revision.
       leave_outside(request, Stage::waiting);
       return;
@@ -142,8 +142,8 @@ void Lessor::on_confirmed(Request& request) {
 }
 
 void Lessor::on_deadline(Request& request) {
-  if (!context_.catch_up.is_done()) {
-    context_.finish(request, context_.catch_up_state());
+  if (!context_.serving().has_caught_up()) {
+    context_.finish(request, context_.serving().catch_up_state());
     return;
   }
   context_.finish(request, context_.leadership.has_leader() ? Outcome::timed_out : Outcome::no_leader);

@@ -7,7 +7,7 @@ namespace quorate::service {
 
 void Reads::add(Request& request) {
   request.stage = Stage::reading;
-  if (request.is_local && context_.catch_up.is_done()) {
+  if (request.is_local && context_.serving().has_caught_up()) {
     serve(request);
     return;
   }
@@ -93,6 +93,15 @@ void Reads::retry() {
       add(*request);
     }
   }
+}
+
+std::vector<Ticket> Reads::waiting() const {
+  std::vector<Ticket> all = next_;
+  all.insert(all.end(), dropped_.begin(), dropped_.end());
+  for (const Round& round : rounds_) {
+    all.insert(all.end(), round.requests.begin(), round.requests.end());
+  }
+  return all;
 }
 
 void Reads::serve(Request& request) {

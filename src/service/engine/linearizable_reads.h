@@ -1,7 +1,7 @@
 #pragma once
 // Serves reads. All linearizable reads of a loop iteration share one read-index round. Local reads need a round only
-// while this member is catching up after a start (catch_up_after_restart.h). On the leader, lease renewals and TTL
-// queries use the same rounds.
+// while this member is catching up after a start (service/serving/serving_state.h). On the leader, lease renewals and
+// TTL queries use the same rounds.
 //
 // Invariants:
 //   1. A linearizable read is served from a state that includes everything that was committed when the read arrived.
@@ -33,6 +33,8 @@ class Reads {
   /// Retries the rounds that were dropped or have waited too long. Does nothing without a leader, because the core
   /// would drop the round immediately.
   void retry();
+  /// The requests that wait for a round. Some may have ended meanwhile.
+  [[nodiscard]] std::vector<Ticket> waiting() const;
   [[nodiscard]] bool has_waiting() const { return !next_.empty() || !dropped_.empty() || !rounds_.empty(); }
 
  private:

@@ -120,7 +120,7 @@ void MemberChanger::settle_forwarded() {
 /// True if this node was removed. A newly added node is also absent from `members` until it has caught up, so the
 /// result is false until then.
 bool MemberChanger::has_left(const consensus::Membership& members) const {
-  return !members.contains(context_.self) && context_.catch_up.is_done();
+  return !members.contains(context_.self) && context_.serving().has_caught_up();
 }
 
 /// If this node was removed, completes the membership changes that have succeeded and only wait for their final

@@ -8,6 +8,16 @@
 namespace quorate::service {
 namespace {
 
+/// A member that takes no entries cannot learn the results, so their clients need not wait for the deadline.
+void time_out_writes(RequestTable& requests, WriteRouter& writes) {
+  for (const Ticket number : requests.all()) {
+    Request* const request = requests.find_waiting(number);
+    if (request != nullptr && request->kind == RequestKind::write && request->deadline != Instant::max()) {
+      writes.on_deadline(*request);
+    }
+  }
+}
+
 /// The interval at which requests without a leader, link or capacity are retried, unless an event triggers a retry
 /// earlier.
 Duration retry_interval(const ServiceConfig& config) { return config.election_timeout / 20; }
@@ -25,22 +35,72 @@ RequestEngine::RequestEngine(EngineContext& context)
   context_.transport = &transport_;
 }
 
+RequestEngine::~RequestEngine() {
+  context_.is_stopped = true;
+  unregister();
+}
+
 void RequestEngine::attach(group::Replica& replica) {
   QUORATE_ASSERT(context_.replica == nullptr, "a service is attached once", context_.group);
   context_.replica = &replica;
   context_.leadership.on_status(replica.status(), context_.clock.now());
+  if (context_.config.served_groups != nullptr) {
+    context_.config.served_groups->by_id[context_.group] = this;
+  }
   begin_catch_up();
 }
+
+/// Another engine may already have replaced this one.
+void RequestEngine::unregister() {
+  if (ServedGroups* const groups = context_.config.served_groups) {
+    if (const auto own = groups->by_id.find(context_.group); own != groups->by_id.end() && own->second == this) {
+      groups->by_id.erase(own);
+    }
+  }
+}
+
+// ---- the serving state --------------------------------------------------------------------------------------
 
 /// Starts an internal linearizable read, if one is needed to catch up after a restart. It has no callback, because only
 /// its success matters.
 void RequestEngine::begin_catch_up() {
-  if (context_.catch_up.must_query(context_.leadership.has_leader(), context_.clock.now())) {
+  context_.serving_state.on_leader_changed(context_.leadership.has_leader(), context_.clock.now());
+  if (context_.leadership.has_leader() && catch_up_read_ == 0) {
     Request* request = context_.requests.add(RequestKind::barrier, Buffer(), context_.clock.now(), Instant::max(),
                                              /*is_internal=*/true);
     QUORATE_ASSERT(request != nullptr, "internal requests are always accepted", context_.group);
+    catch_up_read_ = request->number;
     reads_.add(*request);
     arm_timers();
+  }
+}
+
+void RequestEngine::note_caught_up() {
+  if (!serving().has_caught_up()) {
+    const LogIndex visible = poll_visible_index().value_or(context_.replica->applied());
+    context_.serving_state.on_caught_up(visible, context_.clock.now());
+  }
+}
+
+void RequestEngine::on_tick(const ServingFacts& facts) {
+  const bool was_serving = serving().is_serving();
+  context_.serving_state.on_tick(facts, context_.clock.now());
+  if (was_serving && !serving().is_serving()) {
+    refuse_waiting_reads();
+    if (facts.obstacle == Obstacle::full_disk || facts.obstacle == Obstacle::full_memory) {
+      time_out_writes(context_.requests, writes_);
+    }
+  }
+  context_.state.on_serving_tick();
+}
+
+/// Clients retry these reads elsewhere. Writes usually keep waiting, because their outcome would be unknown.
+void RequestEngine::refuse_waiting_reads() {
+  for (const Ticket number : reads_.waiting()) {
+    Request* const request = context_.requests.find_waiting(number);
+    if (request != nullptr && request->kind == RequestKind::read) {
+      context_.finish(*request, Outcome::catching_up);
+    }
   }
 }
 
@@ -76,10 +136,10 @@ Ticket RequestEngine::add_read(RequestKind kind, std::uint8_t operation, Buffer 
   }
   const Instant now = context_.clock.now();
   const bool is_local = from == ReadConsistency::serializable;
-  const bool must_catch_up = is_local && !context_.catch_up.is_done();
-  if (must_catch_up && now >= context_.catch_up.waits_until()) {
+  const bool must_catch_up = is_local && !context_.serving().has_caught_up();
+  if (must_catch_up && now >= context_.serving().waits_until()) {
     context_.trace(TracePoint::refused_before_caught_up, static_cast<std::uint64_t>(kind));
-    return refuse(context_.catch_up_state(), {}, to);
+    return refuse(context_.serving().catch_up_state(), {}, to);
   }
   if (!is_local && context_.is_far_behind()) {
     context_.trace(TracePoint::refused_before_caught_up, static_cast<std::uint64_t>(kind));
@@ -151,7 +211,7 @@ Ticket RequestEngine::query_member(NodeId member, Buffer query, Instant deadline
 
 /// Serves another member's query from the local state. Refuses it while this member is still catching up.
 void RequestEngine::on_member_query(NodeId from, Incarnation incarnation, const Item& item, const Buffer& message) {
-  Request* added = context_.catch_up.is_done()
+  Request* added = context_.serving().has_caught_up()
                        ? context_.accept_query(RequestKind::read, from, incarnation, item, message)
                        : nullptr;
   if (added == nullptr) {
@@ -220,6 +280,7 @@ void RequestEngine::shut_down() {
     }
   }
   context_.is_stopped = true;
+  unregister();
   deadline_timer_.cancel();
   retry_timer_.cancel();
   expiry_.shut_down();
@@ -251,7 +312,7 @@ Request* RequestEngine::on_applied(const group::RequestOrigin& origin) {
   }
   // This member has now caught up. It submitted this write after its last restart, so it has also applied every entry
   // that it served before that restart.
-  context_.catch_up.finish();
+  note_caught_up();
   Request* waiting = context_.requests.find_waiting(origin.number);
   return waiting != nullptr && waiting->kind == RequestKind::write ? waiting : nullptr;
 }
@@ -311,7 +372,7 @@ void RequestEngine::on_reconfiguration_refused(RequestId request_id, consensus::
 
 void RequestEngine::on_read_ready(RequestId request_id) {
   if (!context_.is_stopped) {
-    context_.catch_up.finish();  // any served ReadIndex proves that this member has caught up
+    note_caught_up();  // any served ReadIndex proves that this member has caught up
     reads_.on_ready(request_id);
     arm_timers();
   }
@@ -432,8 +493,9 @@ void RequestEngine::on_deadline_timer(std::uint64_t) {
       case RequestKind::read:
       case RequestKind::barrier:
         context_.trace(TracePoint::read_timed_out, number);
-        context_.finish(*request, request->is_local && !context_.catch_up.is_done() ? context_.catch_up_state()
-                                                                                    : Outcome::timed_out);
+        context_.finish(*request, request->is_local && !context_.serving().has_caught_up()
+                                      ? context_.serving().catch_up_state()
+                                      : Outcome::timed_out);
     }
   }
   arm_timers();

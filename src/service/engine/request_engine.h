@@ -29,10 +29,11 @@
 #include "service/engine/member_changer.h"
 #include "service/engine/service_transport.h"
 #include "service/engine/write_router.h"
+#include "service/serving/served_group.h"
 
 namespace quorate::service {
 
-class RequestEngine final : public group::GroupEvents, private ServiceTransportEvents {
+class RequestEngine final : public group::GroupEvents, private ServiceTransportEvents, private ServedGroup {
  public:
   /// The state that a read is served from.
   enum class ReadConsistency : std::uint8_t {
@@ -41,7 +42,7 @@ class RequestEngine final : public group::GroupEvents, private ServiceTransportE
   };
 
   explicit RequestEngine(EngineContext& context);
-  ~RequestEngine() override { context_.is_stopped = true; }
+  ~RequestEngine() override;
   RequestEngine(const RequestEngine&) = delete;
   RequestEngine& operator=(const RequestEngine&) = delete;
 
@@ -130,8 +131,18 @@ class RequestEngine final : public group::GroupEvents, private ServiceTransportE
   void on_reachable(NodeId node) override;
   void on_not_sent(NodeId to, const Item& item) override;
 
+  // ServedGroup
+  [[nodiscard]] const ServingState& serving() const override { return context_.serving(); }
+  [[nodiscard]] std::optional<LogIndex> poll_visible_index() override {
+    return context_.state.poll_visible_index(context_.replica->applied());
+  }
+  void on_tick(const ServingFacts& facts) override;
+
+  void unregister();
+  void refuse_waiting_reads();
   /// Starts a linearizable read once there is a leader. When that read completes, this replica counts as caught up.
   void begin_catch_up();
+  void note_caught_up();
   Ticket add_read(RequestKind kind, std::uint8_t operation, Buffer request, ReadConsistency from, Instant deadline,
                   ResponseCallback to);
   void on_member_query(NodeId from, Incarnation incarnation, const Item& item, const Buffer& message);
@@ -151,7 +162,8 @@ class RequestEngine final : public group::GroupEvents, private ServiceTransportE
   MemberChanger member_changer_;
   env::Timer deadline_timer_{context_.loop, Callback<>::to<&RequestEngine::on_deadline_timer>(this)};
   env::Timer retry_timer_{context_.loop, Callback<>::to<&RequestEngine::on_retry_timer>(this)};
-  std::vector<Ticket> due_;  ///< scratch space for on_deadline_timer(), kept to reuse its allocation
+  Ticket catch_up_read_ = 0;  ///< 0 until begin_catch_up() has started it
+  std::vector<Ticket> due_;   ///< scratch space for on_deadline_timer(), kept to reuse its allocation
 };
 
 }  // namespace quorate::service

@@ -53,7 +53,6 @@ class ScriptedReplica : public group::Replica {
   [[nodiscard]] std::vector<consensus::MemberProgress> progress() const override { return known_progress; }
   [[nodiscard]] std::vector<consensus::MemberUrls> member_urls() const override { return known_member_urls; }
   [[nodiscard]] std::optional<Instant> linked_since(NodeId) const override { return all_linked_since; }
-  [[nodiscard]] std::optional<Instant> receives_snapshot_since() const override { return snapshot_begun; }
   void pin_records(Callback<group::PinnedRecords> to) override { pins.push_back(to); }
   [[nodiscard]] consensus::CoreStatus status() const override { return own; }
   [[nodiscard]] Version version() const override { return runs_as; }
@@ -80,7 +79,6 @@ class ScriptedReplica : public group::Replica {
   Cluster& cluster;
   const NodeId id;
   std::uint64_t incarnation = 1;
-  std::optional<Instant> snapshot_begun;  ///< when the snapshot that this node is receiving began
   Instant all_linked_since;
   bool is_cut_off = false;  ///< no messages to or from other nodes, and no new entries
   bool has_backpressure = false;

@@ -44,6 +44,7 @@ NodeSettings draw_nodes(const consensus::CoreFactory& factory, Random random) {
   nodes.core.commit_notice_delay = milliseconds(0, 3);
   nodes.service.request_timeout = std::chrono::milliseconds(600);
   nodes.service.election_timeout = nodes.core.election_timeout;
+  nodes.service.max_lag = 3 * nodes.core.election_timeout;  // the ratio of the server's defaults
   nodes.service.expiry_check_interval = std::chrono::milliseconds(100);
   nodes.service.steady_link_after = nodes.core.heartbeat_interval;
   nodes.log.segment_bytes = std::uint64_t{1} << random.between(14, 17);

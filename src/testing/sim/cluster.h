@@ -29,6 +29,16 @@ namespace quorate::sim {
 class CoreChecks;
 class CoreObserver;
 
+/// A client that only holds a connection to one member, as a watcher does.
+class IdleClient {
+ public:
+  virtual ~IdleClient() = default;
+
+  [[nodiscard]] virtual GroupId group() const = 0;
+  [[nodiscard]] virtual bool is_connected() const = 0;
+  virtual void keep_alive() = 0;
+};
+
 /// The interface between a product and the cluster with its faults.
 class ClusterObserver {
  public:
@@ -45,6 +55,8 @@ class ClusterObserver {
   virtual bool take_backup(Server& /*server*/, std::uint64_t /*choice*/) { return false; }
   /// Blocking: causes one election after another, as a lasting fault, and checks what the product promises meanwhile.
   virtual void repeat_elections(Random /*random*/) {}
+  /// Blocking. Null if the product's service does not know the connections of its clients.
+  [[nodiscard]] virtual std::unique_ptr<IdleClient> connect_idle_client(Server& /*member*/) { return nullptr; }
   /// Changes the product's groups for `time` from now, so that a rollback of disks can undo that.
   virtual void reorganize(Duration /*time*/) {}
   /// Called at intervals after a rollback of disks. Does what the product's runbook asks for. Returns what is still

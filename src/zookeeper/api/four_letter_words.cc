@@ -209,7 +209,10 @@ constexpr Word kWords[] = {
     {"ruok", [](const ServerReport& server) -> std::string { return server.tree.lacks_votes ? "" : "imok"; }, false},
     {"isro",
      [](const ServerReport& server) -> std::string {
-       return server.tree.has_leader && !server.tree.lacks_votes ? "rw" : server.tree.is_read_only ? "ro" : "null";
+       if (server.tree.is_serving) {
+         return "rw";
+       }
+       return server.tree.is_read_only ? "ro" : "null";
      },
      false},
     {"envi", envi, false},

@@ -42,7 +42,7 @@ bool ClientWrites::is_busy() const {
 // ---- to the log -----------------------------------------------------------------------------------------------
 
 Ticket ClientWrites::connect(std::uint64_t connection, const tree::ConnectCommand& command) {
-  if (tree_.lacks_votes()) {
+  if (tree_.lacks_votes() || tree_.context().sends_clients_away()) {
     return tree_.engine().refuse(service::Outcome::catching_up, {},
                                  service::ResponseCallback::to<&ClientWrites::on_response>(this, connection));
   }

@@ -26,13 +26,14 @@ Buffer tool_reply(tree::ErrorCode error, ByteView body) {
 }  // namespace
 
 ReplicatedTree::ReplicatedTree(const ZnodeConfig& config, const service::GroupContext& context,
-                               tree::StoreObserver& observer, Callback<> group_changed)
+                               tree::StoreObserver& observer, Callback<> group_changed, Callback<> send_clients_away)
     : config_(config),
       context_(config, context.group, context.self, context.incarnation, context.clock, context.loop, context.traces,
                *this),
       engine_(context_),
       store_(context.group, context.records, observer, config.version, config.hash_key, config.max_deferred_saves),
-      group_changed_(group_changed) {}
+      group_changed_(group_changed),
+      send_clients_away_(send_clients_away) {}
 
 void ReplicatedTree::attach(group::Replica& replica) {
   attached_ = now();
@@ -48,19 +49,24 @@ void ReplicatedTree::on_group_changed() {
   group_changed_();
 }
 
+void ReplicatedTree::on_serving_tick() {
+  if (context_.sends_clients_away()) {
+    send_clients_away_();
+  }
+}
+
 bool ReplicatedTree::lacks_votes() const {
   return config_.node_groups != nullptr && config_.node_groups->lacks_votes();
 }
 
 bool ReplicatedTree::is_read_only() const {
   return !context_.leadership.has_leader() && !lacks_votes() && !context_.replica->has_untrusted_state() &&
-         now() - attached_ >= config_.read_only_after &&
+         !context_.sends_clients_away() && now() - attached_ >= config_.read_only_after &&
          context_.leadership.time_without_leader(now()) >= config_.read_only_after;
 }
 
 ZnodeStats ReplicatedTree::stats() const {
-  const bool is_serving = context_.leadership.has_leader() && context_.catch_up_state() == service::Outcome::ok &&
-                          !context_.replica->receives_snapshot_since() && !lacks_votes();
+  const bool is_serving = context_.leadership.has_leader() && context_.serving().is_serving() && !lacks_votes();
   ZnodeStats stats{.zxid = store_.zxid(),
                    .nodes = store_.tree().nodes().size() + 1,  // ZooKeeper counts the root twice
                    .ephemerals = store_.tree().ephemerals(),

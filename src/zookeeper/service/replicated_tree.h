@@ -19,8 +19,9 @@ namespace quorate::zookeeper {
 class ReplicatedTree final : private service::ServiceState {
  public:
   /// `group_changed` is called when this node becomes the leader or loses its leader, or the membership changes.
+  /// `send_clients_away` is called repeatedly while all connections must be closed.
   ReplicatedTree(const ZnodeConfig& config, const service::GroupContext& context, tree::StoreObserver& observer,
-                 Callback<> group_changed);
+                 Callback<> group_changed, Callback<> send_clients_away);
 
   void attach(group::Replica& replica);
   [[nodiscard]] const ZnodeConfig& config() const { return config_; }
@@ -63,6 +64,7 @@ class ReplicatedTree final : private service::ServiceState {
   [[nodiscard]] bool slows_clients() const override { return true; }
   [[nodiscard]] std::uint64_t decide(std::uint8_t kind, ByteView request) const override;
   void on_group_changed() override;
+  void on_serving_tick() override;
   [[nodiscard]] std::vector<service::Expiring> expiring() const override;
   [[nodiscard]] std::optional<std::int64_t> id_in(ByteView question) const override {
     return tree::session_of(question);
@@ -81,6 +83,7 @@ class ReplicatedTree final : private service::ServiceState {
   service::RequestEngine engine_;
   tree::Store store_;
   const Callback<> group_changed_;
+  const Callback<> send_clients_away_;
   std::vector<Ticket> paused_queries_;
   Instant attached_;  ///< when the service started
   // For stats().

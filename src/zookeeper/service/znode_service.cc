@@ -81,6 +81,8 @@ class ZnodeServiceImpl final : public ZnodeService, private tree::StoreObserver 
   void on_saved(std::int64_t zxid) override { tree_.on_saved(zxid); }
 
   void on_group_changed(std::uint64_t);
+  /// The clients resume their sessions and watches on another server.
+  void send_clients_away(std::uint64_t) { table_.end_all(DisconnectReason::unavailable); }
   void stop_timers();
   /// Opens a read-only connection. Returns null if this client cannot be served in read-only mode.
   [[nodiscard]] ZnodeConnection* connect_read_only(const ZnodeConnect& request,
@@ -111,7 +113,8 @@ class ZnodeServiceImpl final : public ZnodeService, private tree::StoreObserver 
 };
 
 ZnodeServiceImpl::ZnodeServiceImpl(const ZnodeConfig& config, const service::GroupContext& context)
-    : tree_(config, context, *this, Callback<>::to<&ZnodeServiceImpl::on_group_changed>(this)),
+    : tree_(config, context, *this, Callback<>::to<&ZnodeServiceImpl::on_group_changed>(this),
+            Callback<>::to<&ZnodeServiceImpl::send_clients_away>(this)),
       reconfiguration_(tree_.context(), tree_.engine(), store_, config_,
                        [this](std::uint64_t number, const Reconfiguration::Result& result) {
                          if (ClientConnection* const connection = table_.find(number)) {

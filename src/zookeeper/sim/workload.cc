@@ -49,6 +49,46 @@ class OneRequest final : public zookeeper::ZnodeClient {
   std::optional<zookeeper::tree::ErrorCode> error_;
 };
 
+class IdleSession final : public IdleClient, private zookeeper::ZnodeClient {
+ public:
+  /// Blocking.
+  IdleSession(Cluster& cluster, Server& member)
+      : member_(member),
+        process_(member.process()),
+        connection_(&tree_of(member).connect({.timeout_ms = 60'000, .password = {}}, {}, *this)) {
+    cluster.run_until(10 * cluster.election_timeout(), [this] { return has_session_ || !is_connected(); });
+  }
+  ~IdleSession() override {
+    if (is_connected()) {
+      connection_->close();
+    }
+  }
+  IdleSession(const IdleSession&) = delete;
+  IdleSession& operator=(const IdleSession&) = delete;
+
+  [[nodiscard]] GroupId group() const override { return TreeService::kGroup; }
+  [[nodiscard]] bool is_connected() const override {
+    return connection_ != nullptr && member_.runs(process_.incarnation);
+  }
+  void keep_alive() override {
+    if (has_session_ && is_connected()) {
+      connection_->touch();
+    }
+  }
+
+ private:
+  void on_connected(const zookeeper::ZnodeSession& /*session*/) override { has_session_ = true; }
+  void on_response(const zookeeper::ZnodeResponse& /*response*/) override {}
+  [[nodiscard]] bool accepts_responses() const override { return true; }
+  void on_event(const zookeeper::ZnodeEvent& /*event*/) override {}
+  void on_closed(zookeeper::DisconnectReason /*reason*/) override { connection_ = nullptr; }
+
+  const Server& member_;
+  const Owner process_;
+  bool has_session_ = false;
+  zookeeper::ZnodeConnection* connection_;
+};
+
 class ZnodeWorkload final : public Workload {
  public:
   ZnodeWorkload(Cluster& cluster, const RunSettings& settings, Random random)
@@ -120,6 +160,10 @@ class ZnodeWorkload final : public Workload {
     return !error                                                ? AccessResult::failed
            : error == zookeeper::tree::ErrorCode::quota_exceeded ? AccessResult::no_space
                                                                  : AccessResult::served;
+  }
+
+  std::unique_ptr<IdleClient> connect_idle_client(Server& member) override {
+    return std::make_unique<IdleSession>(cluster_, member);
   }
 
   bool write_long_lived(Server& member, std::chrono::seconds ttl) override {

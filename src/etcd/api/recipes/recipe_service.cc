@@ -50,6 +50,15 @@ void RecipeService::shut_down() {
   }
 }
 
+void RecipeService::send_clients_away() {
+  while (!recipes_.empty()) {
+    if (rpc::Call* const call = recipes_.back().call()) {
+      call->send_client_away();
+    }
+    end(recipes_.back(), api_.responder.not_serving());
+  }
+}
+
 void RecipeService::end(Recipe& recipe, RpcStatus status) {
   const std::unique_ptr<Recipe> ended = recipes_.remove(recipe);
   if (ended->call() != nullptr) {

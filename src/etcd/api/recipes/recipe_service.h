@@ -32,6 +32,9 @@ class RecipeService {
   /// Ends the calls that are blocked on other clients, such as a Lock call that is waiting for the lock's holder.
   void drain();
   void shut_down();
+  /// Ends all calls, as a crash would. A contender keeps its key, and so its place when it retries on another member.
+  /// This member could not tell when a deletion takes effect, and a late one would release a lock that is held.
+  void send_clients_away();
   [[nodiscard]] std::size_t count() const { return recipes_.size(); }
 
   // ---- for recipes

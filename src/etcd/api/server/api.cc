@@ -40,17 +40,37 @@ Api::Api(ApiConfig config, KvService& service, const env::Clock& clock, env::Loo
              .authorizer = std::make_unique<Authorizer>(service),
              .headers = Headers(config_.cluster, config_.self)},
       methods_(method_table()),
-      responder_(config_, clock, methods_),
+      responder_(config_, clock, methods_, service.serving()),
       context_{config_, clock, loop, methods_, responder_, requests_},
       services_(std::make_unique<Services>(context_, *this)) {
   context_.services = services_.get();
+  service.set_serving_listener(Callback<>::to<&Api::on_serving_tick>(this));
 }
 
 // The services are destroyed first, because pending Lock and Election calls (recipes/) use this object to cancel the
 // requests that they have made.
-Api::~Api() { services_.reset(); }
+Api::~Api() {
+  group_.service->set_serving_listener({});
+  services_.reset();
+}
 
-void Api::set_serving(bool serving) { services_->health.set_serving(serving); }
+void Api::set_serving(bool serving) {
+  may_serve_ = serving;
+  services_->health.set_serving(serving);
+}
+
+/// Ends the calls that would wait for changes in vain. Other clients are sent away at their next call.
+void Api::on_serving_tick(std::uint64_t) {
+  const bool sends_clients_away = responder_.sends_clients_away();
+  services_->health.set_serving(may_serve_ && !is_shut_down_ && !sends_clients_away);
+  if (sends_clients_away) {
+    services_->recipes.send_clients_away();
+    services_->watches.send_clients_away();
+    if (group_.service->time_without_leader() > Duration()) {
+      services_->keep_alives.send_clients_away();
+    }
+  }
+}
 
 void Api::drain() {
   is_draining_ = true;
@@ -88,6 +108,9 @@ void Api::on_call(rpc::Call& call) {
   if (!call.method().client_streams) {
     return;  // a call with a single request is dispatched when that request arrives
   }
+  if (send_away_if_behind(call)) {
+    return;
+  }
   RpcStatus refusal = accept(call);
   if (is_draining_) {
     refusal = kStopped;  // reject new streams while draining; they would be ended immediately
@@ -107,6 +130,9 @@ void Api::on_message(rpc::Call& call, Buffer message) {
   ++methods_.stats_of(call).received;
   if (call.method().client_streams) {
     call.owner->on_message(call, std::move(message));
+    return;
+  }
+  if (send_away_if_behind(call)) {
     return;
   }
   RpcStatus refusal = accept(call);
@@ -141,6 +167,14 @@ void Api::on_writable(rpc::Call& call) {
 }
 
 // ---- checks that do not depend on the user
+
+bool Api::send_away_if_behind(rpc::Call& call) {
+  if (!responder_.sends_clients_away() || methods_.of(call).traits.while_behind == WhileBehind::served) {
+    return false;
+  }
+  responder_.send_away(call);
+  return true;
+}
 
 RpcStatus Api::accept(const rpc::Call& call) {
   if (is_shut_down_) {

@@ -24,7 +24,7 @@ class Api : public rpc::Handler {
   Api(const Api&) = delete;
   Api& operator=(const Api&) = delete;
 
-  /// Sets the status that the gRPC health service reports. Initially true.
+  /// If false, the gRPC health service reports NOT_SERVING, whatever the serving state is. Initially true.
   void set_serving(bool serving);
   /// Called before the node stops. Streams end with UNAVAILABLE, so that clients reopen them on another member. Pending
   /// lease renewals complete first. Unary calls continue.
@@ -55,6 +55,9 @@ class Api : public rpc::Handler {
   [[nodiscard]] RpcStatus accept(const rpc::Call& call);
   /// Returns the reason why this member cannot serve the call now, or `ok`. `message` is empty for streams.
   [[nodiscard]] RpcStatus check_member(const rpc::Call& call, ByteView message) const;
+  /// Ends the call and returns true if its client must use another member.
+  [[nodiscard]] bool send_away_if_behind(rpc::Call& call);
+  void on_serving_tick(std::uint64_t);
 
   const ApiConfig config_;
   Group group_;
@@ -64,6 +67,7 @@ class Api : public rpc::Handler {
   Requests requests_;
   ApiContext context_;
   std::unique_ptr<Services> services_;
+  bool may_serve_ = true;  ///< see set_serving()
   bool is_draining_ = false;
   bool is_shut_down_ = false;
 };

@@ -252,6 +252,27 @@ TEST_F(ApiTest, ShowsNoStateBeforeTheMemberHasCaughtUp) {
   EXPECT_EQ(response(members).status(), "0") << "it shows no revision, and an operator needs it for the repair";
 }
 
+TEST_F(ApiTest, AMemberThatIsBehindServesOnlyItsOperator) {
+  service.serving_state.on_caught_up({}, {});
+  const auto watch = wire->client.open("/etcdserverpb.Watch/Watch");
+  EXPECT_EQ(response(unary("/etcdserverpb.Maintenance/Status", pb::StatusRequest())).status(), "0");
+  service.serving_state.on_tick({.snapshot_time = std::chrono::hours(1)}, {});
+  service.serving_listener();
+  const auto range = unary("/etcdserverpb.KV/Range", pb::RangeRequest());
+  const auto put = unary("/etcdserverpb.KV/Put", pb::PutRequest());
+  for (const auto call : {watch, range, put}) {
+    EXPECT_EQ(response(call).status(), "14");
+    EXPECT_EQ(response(call).text(),
+              "quorate: this member does not serve clients: it is behind the other members; use another member");
+  }
+  for (const char* const method : {"/etcdserverpb.KV/Put", "/etcdserverpb.Auth/Authenticate"}) {
+    const auto call = unary(method, pb::PutRequest(), {{"client-api-version", "3.6"}});
+    EXPECT_EQ(response(call).text(), "there is no connection available") << "the Go client retries only this";
+  }
+  EXPECT_TRUE(service.submitted.empty());
+  EXPECT_EQ(response(unary("/etcdserverpb.Maintenance/Status", pb::StatusRequest())).status(), "0");
+}
+
 TEST_F(ApiTest, DescribesOnlyItselfWhileItCatchesUp) {
   const auto describe = [this] {
     return message<v1::DescribeResponse>(unary("/quorate.v1.Membership/Describe", v1::DescribeRequest()));

@@ -26,7 +26,8 @@ void KeepAliveStream::on_admitted(std::uint64_t, service::FairQueue::Permit perm
 void KeepAliveStream::renew(Buffer message, service::FairQueue::Permit permit) {
   const Authentication authentication = identify(api_, call_, group_);
   if (authentication.refusal.code != rpc::Code::ok) {
-    finish(authentication.refusal);
+    // A member that is behind may not know the token yet.
+    api_.responder.sends_clients_away() ? send_client_away() : finish(authentication.refusal);
     return;
   }
   if (service::ClientScheduler* const scheduler = api_.config.scheduler; scheduler != nullptr && !permit) {

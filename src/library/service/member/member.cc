@@ -231,7 +231,8 @@ v1::NodeStatus Member::status() const {
   const consensus::Membership cluster = members.status().membership;
   v1::NodeStatus status{.name = node_.options().published.name,
                         .is_ready = node_.is_ready() && !node_.member_sync().lacks_votes() && !stopped_ &&
-                                    addresses_.is_own_stored() && !groups_->has_stopped_state_machine(),
+                                    addresses_.is_own_stored() && !groups_->has_stopped_state_machine() &&
+                                    node_.serving().unready_reason().empty(),
                         .stopped = stopped_};
   // While the local replica waits for its first snapshot, its voter list is empty. In that case, report this node as a
   // non-voter of the group, and assume that the other nodes are voters.

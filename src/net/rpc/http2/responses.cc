@@ -115,7 +115,9 @@ void Http2Session::call_finished(ServerCall& call) {
   if (is_broken_) {
     return;
   }
-  if (call.missing_bytes_ > 0) {  // the message is incomplete, so sending a status would be invalid
+  if (call.is_refused_) {
+    nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, call.stream_, NGHTTP2_REFUSED_STREAM);
+  } else if (call.missing_bytes_ > 0) {  // the message is incomplete, so sending a status would be invalid
     nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, call.stream_, NGHTTP2_INTERNAL_ERROR);
   } else if (call.is_submitted_) {
     if (call.is_deferred_) {

@@ -69,7 +69,7 @@ void ServerCall::clear() {
   queue_.clear();
   queue_head_ = head_offset_ = queued_bytes_ = missing_bytes_ = 0;
   has_priority_ = goes_first_ = false;
-  is_submitted_ = is_deferred_ = is_finished_ = false;
+  is_submitted_ = is_deferred_ = is_finished_ = is_refused_ = false;
   congestion_ = 0;
   code_ = Code::ok;
   text_.clear();
@@ -260,5 +260,12 @@ void ServerCall::finish(Code code, std::string_view text) {
   }
   session_->call_finished(*this);
 }
+
+void ServerCall::refuse(std::string_view text) {
+  is_refused_ = true;
+  finish(Code::unavailable, text);
+}
+
+void ServerCall::send_client_away() { session_->output_.send_client_away(); }
 
 }  // namespace quorate::rpc

@@ -45,6 +45,8 @@ class ServerCall final : public Call {
   void pause_messages() override { is_paused_ = true; }
   void resume_messages() override;
   void finish(Code code, std::string_view text) override;
+  void refuse(std::string_view text) override;
+  void send_client_away() override;
 
   /// Appends all metadata to `text`, for a proxy of this call.
   void append_metadata(std::string& text) const;
@@ -130,6 +132,7 @@ class ServerCall final : public Call {
   bool is_submitted_ = false;
   bool is_deferred_ = false;
   bool is_finished_ = false;
+  bool is_refused_ = false;  ///< it was finished by refuse()
   /// Nonzero while the call is congested, that is, its producer saw more than kResumeBelowBytes unsent bytes. The value
   /// is a sequence number that determines the order in which congested calls resume.
   mutable std::uint64_t congestion_ = 0;

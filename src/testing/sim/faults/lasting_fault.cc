@@ -11,6 +11,7 @@
 
 #include "consensus/quorum/quorum.h"
 #include "group/conditions/condition_monitor.h"
+#include "testing/sim/faults/serving_check.h"
 
 namespace quorate::sim {
 namespace {
@@ -54,6 +55,7 @@ class LastingFault {
     groups_ = permanent_groups(server(*all_.begin()));
     Server* const leader = cluster_.leader_of(groups_.front());
     Server& victim = leader != nullptr && random_.chance(3, 4) ? *leader : *cluster_.any(random_);
+    serving_.emplace(cluster_, victim);
     switch (random_.between(0, leader == nullptr ? 0 : 10)) {
       case 0:
       case 1:
@@ -81,6 +83,9 @@ class LastingFault {
     what_ += ", after its repair";
     is_connected_ = true;
     if (settle()) {
+      for (const std::uint32_t host : all_) {
+        report_serving(serving_->check_serves(server(host)));
+      }
       require(all_, Access::write, AccessResult::served);
       if (random_.chance(1, 3)) {
         restart_at_new_addresses();
@@ -103,6 +108,11 @@ class LastingFault {
   }
   void fail(const std::string& violation) {
     cluster_.fail("V-11: with " + what_ + ", " + violation + cluster_.describe());
+  }
+  void report_serving(const std::string& violation) {
+    if (!violation.empty()) {
+      cluster_.fail("V-13: with " + what_ + ", " + violation + cluster_.describe());
+    }
   }
 
   /// Waits until all links are direct, and no member remembers earlier trouble.
@@ -387,6 +397,7 @@ class LastingFault {
     const Instant end = cluster_.now() + kRounds * kTimeOfARound * timeout();
     for (int tick = 0; cluster_.now() < end && !cluster_.has_failed(); ++tick, cluster_.run_for(timeout())) {
       step();
+      serving_->keep_clients_alive();
       for (const GroupId group : groups_) {
         const Server* const leader = cluster_.leader_of(group);
         auto& [last, changes] = leaders.try_emplace(group, leader, 0).first->second;
@@ -398,6 +409,9 @@ class LastingFault {
         const auto offset = static_cast<std::ptrdiff_t>(random_.between(0, writers.size() - 1));
         for (const TryAccess& product : products_) {
           product(server(*std::next(writers.begin(), offset)), Access::erase, is_connected_);
+        }
+        if (tick == 2 * kTimeOfARound) {  // a leader with the fault has usually given way
+          require_no_frozen_clients(writers);
         }
       }
     }
@@ -452,6 +466,17 @@ class LastingFault {
   void require_all_accesses(const Servers& members) {
     require(members, Access::write, AccessResult::served);
     require(members, Access::read, AccessResult::served);
+    require_no_frozen_clients(members);
+  }
+
+  void require_no_frozen_clients(const Servers& healthy) {
+    std::vector<const Server*> servers;
+    for (const std::uint32_t host : healthy) {
+      servers.push_back(&server(host));
+    }
+    for (const std::uint32_t host : is_connected_ ? all_ : healthy) {
+      report_serving(serving_->check_no_frozen_client(server(host), servers));
+    }
   }
 
   void require(const Servers& members, Access access, AccessResult wanted) {
@@ -481,6 +506,7 @@ class LastingFault {
   std::vector<GroupId> groups_;  ///< those that are not ranges
   std::string what_ = "no fault";
   bool is_connected_ = true;
+  std::optional<ServingCheck> serving_;
 };
 
 }  // namespace

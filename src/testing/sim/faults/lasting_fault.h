@@ -13,6 +13,7 @@
 //   stale names    after some of the above, all restart in turn at new addresses. They serve without the last one
 //
 // With cut links or a full disk, the stop check must refuse a member that the others need.
+// A member that falls behind must send its clients away, and serve again after the repair (serving_check.h).
 // The cluster must be healthy at the start, and is so again at the end. Blocking: it runs the simulation.
 
 #include <cstdint>

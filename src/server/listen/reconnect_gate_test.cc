@@ -1,0 +1,23 @@
+#include "server/listen/reconnect_gate.h"
+
+#include <gtest/gtest.h>
+
+namespace quorate::server {
+namespace {
+
+TEST(ReconnectGate, FailsOneAttemptOfTheHostForEachConnection) {
+  ReconnectGate gate;
+  const Instant now;
+  gate.on_sent_away("[::1]:1000", now);
+  gate.on_sent_away("[::1]:1001", now);
+  gate.expire(now);
+  EXPECT_FALSE(gate.must_fail("[::2]:1002", now));
+  EXPECT_TRUE(gate.must_fail("[::1]:1003", now));
+  EXPECT_TRUE(gate.must_fail("[::1]:1004", now));
+  EXPECT_FALSE(gate.must_fail("[::1]:1005", now));
+  gate.on_sent_away("[::1]:1005", now);
+  EXPECT_FALSE(gate.must_fail("[::1]:1006", now + ReconnectGate::kMemory));
+}
+
+}  // namespace
+}  // namespace quorate::server
