@@ -33,17 +33,28 @@ class CommittedEntries final : public CoreObserver {
   /// Notes that no heartbeat has told the member that its peers have what it has committed since `time`.
   void note_unproven(NodeId member, Instant time) {
     for (auto& [place, value] : committed_[member]) {
-      value.may_vanish |= value.at >= time;
+      value.is_unproven |= value.at >= time;
     }
   }
   void forget_deleted_replicas(const Server& server) {
     std::erase_if(committed_[server.id()], [&server](const auto& one) {
-      return one.second.may_vanish && !server.host().has_group(one.first.first);
+      return one.second.may_vanish() && !server.host().has_group(one.first.first);
+    });
+  }
+  /// True if `one` has committed a no-op where `other` had another entry, in a replica that `other` has deleted.
+  [[nodiscard]] bool has_outdated_noop(const Server& one, const Server& other) {
+    return std::ranges::any_of(committed_[one.id()], [&](const auto& entry) {
+      const auto& [place, value] = entry;
+      return value.is_noop && !other.host().has_group(place.first) && differs(other.id(), place, value);
     });
   }
   void compare(NodeId one, NodeId other) {
     for (const auto& [place, value] : committed_[one]) {
-      check(other, place, value, short_name_of(one) + " and " + short_name_of(other) + " both serve, and have");
+      if (differs(other, place, value)) {
+        cluster_.fail_always("I-24: " + short_name_of(one) + " and " + short_name_of(other) +
+                             " both serve, and have committed different entries at " + place.second + " of group " +
+                             std::to_string(place.first.value()) + cluster_.describe());
+      }
     }
   }
 
@@ -53,16 +64,19 @@ class CommittedEntries final : public CoreObserver {
   struct Value {
     Term term;
     std::uint32_t checksum = 0;
-    /// Its replica may be deleted without a comparison: it is unproven, or a no-op, which an outdated range may commit.
-    bool may_vanish = false;
+    bool is_noop = false;
+    bool is_unproven = false;
     Instant at{};
+
+    /// True if its replica may be deleted without a comparison. An outdated range may commit a no-op.
+    [[nodiscard]] bool may_vanish() const { return is_noop || is_unproven; }
   };
 
   void on_core_start(const ReplicaId& replica, const consensus::CoreConfig& /*config*/,
                      const consensus::PersistedState& state) override {
     if (state.log.empty() && state.discarded.index.is_none()) {  // it may take the place of a deleted replica
       std::erase_if(committed_[replica.id()],
-                    [&](const auto& one) { return one.second.may_vanish && one.first.first == replica.group; });
+                    [&](const auto& one) { return one.second.may_vanish() && one.first.first == replica.group; });
     }
     std::erase_if(written_[replica], [&state](const auto& one) {
       return !std::ranges::binary_search(state.log, EntryId{one.first, one.second.term}, {},
@@ -98,13 +112,10 @@ class CommittedEntries final : public CoreObserver {
     committed_[replica.id()].try_emplace({replica.group, std::move(name)}, value);
   }
 
-  void check(NodeId member, const Place& place, const Value& value, const std::string& who) {
+  [[nodiscard]] bool differs(NodeId member, const Place& place, const Value& value) {
     const auto found = committed_[member].find(place);
-    if (found != committed_[member].end() &&
-        (found->second.term != value.term || found->second.checksum != value.checksum)) {
-      cluster_.fail_always("I-24: " + who + " committed different entries at " + place.second + " of group " +
-                           std::to_string(place.first.value()) + cluster_.describe());
-    }
+    return found != committed_[member].end() &&
+           (found->second.term != value.term || found->second.checksum != value.checksum);
   }
 
   Cluster& cluster_;
@@ -326,11 +337,31 @@ class Rollback final : ClusterObserver {
     }
   }
 
+  /// If all replicas of a range were rolled back, they may elect a leader, which commits a no-op. A prover that once
+  /// had a replica may have had another entry there. No client can observe that: the prover has deleted its entry, and
+  /// a no-op changes no key. A recovery replaces the range, but each node deletes its replica only after it has flushed
+  /// the range table. This waits for that. A replica that stays, or that has committed anything else, is still
+  /// compared.
+  void await_deletion_of_outdated_replicas() {
+    const Instant limit = cluster_.now() + 2 * time_to_store();
+    while (true) {
+      bool is_any_left = false;
+      for (const Server* one : cluster_.members()) {
+        entries_.forget_deleted_replicas(*one);
+        for (const Server* other : cluster_.members()) {
+          is_any_left |= !is_quarantined(*one) && !is_quarantined(*other) && entries_.has_outdated_noop(*one, *other);
+        }
+      }
+      if (!is_any_left || cluster_.now() >= limit || cluster_.has_failed()) {
+        return;
+      }
+      cluster_.run_for(timeout());
+    }
+  }
+
   void check(bool was_prover_reachable) {
     cluster_.run_for(4 * timeout());
-    for (const Server* member : cluster_.members()) {
-      entries_.forget_deleted_replicas(*member);
-    }
+    await_deletion_of_outdated_replicas();
     for (const Server* one : all_) {
       if (is_quarantined(*one) && was_prover_reachable && (is_voter(*one) || were_stopped_) &&
           !copies_.contains(one->number())) {
