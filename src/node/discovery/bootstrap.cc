@@ -154,7 +154,11 @@ std::vector<Bootstrap::PeerResponse> Bootstrap::read_responses() {
         reported.other_members.push_back(group::address_of(member));
       }
     }
-    met_[outcome.address] = reported.join_status == JoinStatus::awaited ? reported.member : NodeId();
+    if (reported.member.is_none() || reported.join_status == JoinStatus::no_data) {
+      reported_members_.erase(outcome.address);
+    } else {
+      reported_members_[outcome.address] = {reported.member, reported.join_status == JoinStatus::awaited};
+    }
   }
   return responses;
 }
@@ -261,14 +265,18 @@ void Bootstrap::note_old_ids(const std::vector<PeerResponse>& responses) {
 ///   - The id was assigned during this bootstrap attempt, so an earlier data directory cannot have used it.
 ///   - The id is an initial member's. The cluster may be unable to assign a new id without that member's vote.
 bool Bootstrap::is_unused(const PeerResponse& offer, const std::vector<PeerResponse>& responses) const {
-  const auto has_met_it = [&](const auto& server) { return !server.second.is_none() && server.second == offer.member; };
+  const bool is_new = knows_old_ids_ && !old_ids_.contains(offer.member);
+  // A server that reports another id confirms nothing about an old one. It may be replacing that member, while a
+  // lagging server still offers it. This server would then report that it serves, just before it loses its vote.
+  const auto objects = [&](const auto& server) {
+    return server.second.id == offer.member ? server.second.is_withheld : !is_new;
+  };
   const auto has_responded = [&](const std::string& address) {
     return std::ranges::any_of(responses, [&](const PeerResponse& other) { return other.outcome->address == address; });
   };
-  if (std::ranges::any_of(met_, has_met_it)) {
+  if (std::ranges::any_of(reported_members_, objects)) {
     return false;
   }
-  const bool is_new = knows_old_ids_ && !old_ids_.contains(offer.member);
   if (responses.size() == addresses_.size() || std::ranges::all_of(offer.other_members, has_responded)) {
     return is_new || round_began_ - began_ >= kTimeForHello * context_.election_timeout;
   }

@@ -89,6 +89,12 @@ class Bootstrap final : public env::AcceptEvents, private peer::ConnectionOwner 
     std::string recovery_id{};
   };
 
+  /// The member that another server has at this server's URLs.
+  struct ReportedMember {
+    NodeId id;
+    bool is_withheld = false;  ///< that server has had a link to it, or its addition is not committed
+  };
+
   void set_servers(ServerList servers);
   void begin_round(std::uint64_t);
   void send_query(const std::string& question, env::Timer& on_responses);
@@ -133,9 +139,8 @@ class Bootstrap final : public env::AcceptEvents, private peer::ConnectionOwner 
   std::set<std::string> empty_servers_;  ///< servers that have reported having no data
   bool has_data_ = false;                ///< another server has data
   std::string silent_;                   ///< the servers that did not respond in the last round, and why
-  /// For each other server, by address: the id of the member that it has previously seen at our URLs, according to its
-  /// last response. None if it has seen no member there.
-  std::map<std::string, NodeId> met_;
+  /// From the last response of each other server, by address. No entry if it has no data, or no such member.
+  std::map<std::string, ReportedMember> reported_members_;
   std::string reported_;
   std::unique_ptr<peer::MembersQuery> members_query_;
   env::Timer next_round_{context_.loop, Callback<>::to<&Bootstrap::begin_round>(this)};

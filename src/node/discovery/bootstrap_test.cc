@@ -138,6 +138,18 @@ TEST_F(EmptyServer, RemembersThatAServerHasMetTheIdAfterThatServerIsDown) {
   EXPECT_FALSE(joins());
 }
 
+TEST_F(EmptyServer, DoesNotTakeAnIdThatIsBeingReplacedFromALaggingServer) {
+  respond({1, 2, 3}, JoinStatus::member, kOldId, As::initial_member);
+  respond({4}, JoinStatus::awaited, kOldId, As::initial_member);
+  EXPECT_FALSE(joins());
+  respond({4}, JoinStatus::awaited, kNewId);
+  EXPECT_FALSE(joins());
+  stop(4);
+  EXPECT_FALSE(joins());
+  respond({4}, JoinStatus::member, kNewId);
+  EXPECT_TRUE(joins_at_once()) << "lagging servers do not delay the new id";
+}
+
 TEST(ForcingANewCluster, IsRefusedIfTheQuorumIsBackOrAnotherMemberWasForced) {
   const group::MembersReply empty{.cluster = ClusterId(1), .join_status = JoinStatus::no_data};
   group::MembersReply survivor{.cluster = ClusterId(7), .join_status = JoinStatus::member};
