@@ -18,6 +18,9 @@ struct MoveFacts {
   consensus::CoreStatus status{};
   /// The members that could serve now.
   std::vector<NodeId> ready{};
+  /// The members that would be ready, except that their log repair has not ended.
+  std::vector<NodeId> in_repair{};
+  std::vector<NodeId> disconnected{};
   /// True once the product's table lists the current members. Until then, a node that left the group and was added
   /// again may act on the outdated table and delete its replica.
   bool is_reported = false;

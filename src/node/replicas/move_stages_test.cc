@@ -71,6 +71,30 @@ TEST(Move, HalfOfTheNewVotersAreNoMajority) { EXPECT_EQ(stage("123", "", "3", "1
 
 TEST(Move, AVoterThatStaysNeedNotBeReady) { EXPECT_EQ(stage("123", "4", "4", "124"), "124+"); }
 
+TEST(Move, ALearnerInRepairReplacesOnlyADisconnectedVoter) {
+  constexpr struct {
+    const char* description;
+    const char *ready, *in_repair, *disconnected;
+    bool is_promoted = false;
+  } kRows[] = {
+      {"its repair waits for the voter that leaves", "123", "6", "5", true},
+      {"its repair can end first", "12345", "6", ""},
+      {"the disconnected voter stays", "1235", "6", "4"},
+      {"it has not caught up", "1234", "", "5"},
+      {"the others are no majority", "12", "6", "5"},
+  };
+  for (const auto& row : kRows) {
+    const MoveFacts facts{.self = NodeId(1),
+                          .status = {.membership = {nodes_of("12345"), {}, nodes_of("6")}},
+                          .ready = nodes_of(row.ready),
+                          .in_repair = nodes_of(row.in_repair),
+                          .disconnected = nodes_of(row.disconnected),
+                          .is_reported = true};
+    const MoveStage next = next_stage(facts, {nodes_of("12346"), {}, {}});
+    EXPECT_EQ(std::holds_alternative<consensus::Membership>(next), row.is_promoted) << row.description;
+  }
+}
+
 TEST(Move, WaitsUntilAChangeOfMembersHasEnded) {
   const consensus::Membership target{nodes_of("123"), {}, {}};
   MoveFacts uncommitted, joint;
@@ -123,7 +147,10 @@ TEST(Move, AMemberIsReadyIfItIsConnectedAndHasCaughtUp) {
     leader.own.commit = LogIndex(row.commit);
     leader.member = {NodeId(2), LogIndex(row.match), {}, row.is_in_repair};
     leader.is_linked = row.is_linked;
-    EXPECT_EQ(digits_of(move_facts_of(leader, LogIndex(row.min_match)).ready), row.ready) << row.description;
+    const MoveFacts facts = move_facts_of(leader, LogIndex(row.min_match));
+    EXPECT_EQ(digits_of(facts.ready), row.ready) << row.description;
+    EXPECT_EQ(digits_of(facts.in_repair), row.is_in_repair ? "2" : "") << row.description;
+    EXPECT_EQ(digits_of(facts.disconnected), row.is_linked ? "" : "2") << row.description;
   }
 }
 

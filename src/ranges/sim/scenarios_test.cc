@@ -581,6 +581,18 @@ TEST_F(RangeScenarioWithWholeLogs, ALearnerOnADamagedDiskAssumesThatItHasLostVot
   EXPECT_EQ(status(4, "a").loss.kind, consensus::Loss::Kind::promises);
 }
 
+TEST_F(RangeScenarioWithWholeLogs, ALearnerOnADamagedDiskReplacesADeadVoter) {
+  crash_and_damage_log(4);
+  start(4);
+  wait(10);
+
+  crash(3);  // so it never tells the learner its term
+  move("a", {1, 2, 4});
+  ASSERT_TRUE(await("the repair", [&] { return status(4, "a").loss.kind == consensus::Loss::Kind::none; }));
+  crash(2);
+  put("a", "1");
+}
+
 TEST_F(RangeScenarioWithWholeLogs, TheChildOfARepairedParentAssumesThatItHasLostVotes) {
   crash_and_damage_log(3);
   swap_in("a");

@@ -154,7 +154,9 @@ void GroupMover::on_table_confirmed(std::uint64_t id, const service::Response& r
   GroupService& service = *replicas_.running_service(group);
   node::MoveFacts facts = node::move_facts_of(node_.host().replica(group), LogIndex());
   facts.is_reported = true;  // a member is not wanted again before it has deleted its earlier replica
-  std::erase_if(facts.ready, [&](NodeId member) { return !can_serve(member, move); });
+  const auto cannot_serve = [&](NodeId member) { return !can_serve(member, move); };
+  std::erase_if(facts.ready, cannot_serve);
+  std::erase_if(facts.in_repair, cannot_serve);
   const node::MoveStage stage = node::next_stage(facts, placement_of(group).wanted);
   if (std::holds_alternative<node::MoveIsDone>(stage)) {
     service.confirm(step_deadline(context_), ResponseCallback::to<&GroupMover::on_members_confirmed>(this, id));
