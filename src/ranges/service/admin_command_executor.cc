@@ -97,6 +97,11 @@ AdminCommandExecutor::End AdminCommandExecutor::advance(Table::Call& running, St
     return no_such_range(command.step.range);
   }
   const Descriptor& range = entry->descriptor;
+  for (const NodeId node : command.step.voters) {
+    if (!range.has_voter(node) && context_.node.is_unlisted(node)) {
+      return fail(ErrorCode::invalid, context_.node.name_of(node) + " is not in the members file, and will be removed");
+    }
+  }
   if (command.step.kind == Step::Kind::move && range.is_steady()) {
     const auto is_expected = [&](NodeId voter) {
       return std::ranges::count(running.first_voters, voter) + std::ranges::count(command.step.voters, voter) > 0;

@@ -60,7 +60,13 @@ Instant StepExecutor::advance_move(const LocalRange& range) {
     pause = context_.election_timeout;
   }
   const std::vector<NodeId>& target = move->second.voters;
-  const node::MoveFacts facts = move_facts_of(range, range_table_.table());
+  node::MoveFacts facts = move_facts_of(range, range_table_.table());
+  // The removal of an unlisted member may have been approved already, when no range needed it. It must gain no vote.
+  const auto is_leaving = [&](NodeId node) {
+    return !facts.status.membership.is_voter(node) && context_.node.is_unlisted(node);
+  };
+  std::erase_if(facts.ready, is_leaving);
+  std::erase_if(facts.in_repair, is_leaving);
   node::MoveStage stage = node::next_stage(facts, {.voters = target, .outgoing_voters = {}, .learners = {}});
   std::visit(Match{[](node::MoveWaits) {}, [&](node::MoveIsDone) { moves_.erase(move); },
                    [&](consensus::Membership& next) {

@@ -80,7 +80,7 @@ TEST(StepExecutor, ALeaderWithAFullDiskLeavesAMoveToAnother) {
   for (const bool is_full : {false, true}) {
     Leader n({.replicas = {kLeft}});
     n.process.files.reported_space = {is_full ? 0 : 1ULL << 40, 1ULL << 40};
-    const_cast<group::ConditionMonitor&>(n.server->host().conditions()).tick();  // this node has no ticks
+    const_cast<group::ConditionMonitor&>(n.server->host().conditions()).tick({});  // this node has no ticks
     n.move_to("124");
     std::ignore = n.steps.advance_move(n.range);
     EXPECT_EQ(n.log.transfers.size(), is_full ? 1U : 0U);
@@ -118,6 +118,18 @@ TEST(StepExecutor, PromotesALearnerOnlyOnceTheRangeTableListsIt) {
          n.steps.cancel(n.range.id);
        }},
   });
+}
+
+TEST(StepExecutor, DoesNotPromoteANodeThatIsAboutToBeRemoved) {
+  for (const auto& [listed, is_promoted] : {std::pair("1235", false), {"145", true}}) {
+    Leader n({.replicas = {kLeft}, .members_file = listed});
+    n.pass(250ms);
+    n.log.append().change_members("123+4").apply();
+    n.list({n.range.descriptor()});
+    n.move_to("124");
+    std::ignore = n.steps.advance_move(n.range);
+    EXPECT_EQ(n.log.changes.size(), is_promoted ? 1U : 0U) << listed;
+  }
 }
 
 TEST(StepExecutor, PollsAMoveUntilItIsDoneAndCountsOnlyItsLastChangeOfVoters) {

@@ -34,6 +34,7 @@ struct Disk {
   std::uint64_t logged = 0;     ///< has a log, with or without records
   std::uint64_t replaying = 0;  ///< has a log that is committed up to index 2
   bool has_lost_frame = false;  ///< a range without a log may have lost it
+  ByteView members_file{};      ///< the nodes that it lists; empty if there is no such file
 };
 
 /// A record store in memory whose writes and page reads can fail.
@@ -83,6 +84,14 @@ class Platform : private node::NodeEvents, private wal::LogEvents {
     options.host.mesh.instance = {.incarnation = Incarnation(1), .start = 1};
     options.host.log.segment_bytes = 16U << 10;
     options.host.engine_flush_interval = 1h;
+    if (!disk.members_file.empty()) {
+      node::ServerList list;
+      for (const NodeId id : nodes_of(disk.members_file)) {
+        list.push_back({options.identity.find(id)->name, options.identity.find(id)->peer_urls.front()});
+      }
+      options.auto_join = {
+          .own_urls = list.front().urls, .read_list = [list] { return list; }, .is_authoritative = true};
+    }
     write_log(disk, options);
     node::NodeEvents& events = *this;
     server.emplace(
