@@ -168,12 +168,21 @@ std::string CanStopCheck::relay_blocker(const Message& request) const {
 
 bool CanStopCheck::evaluate_ping(Evaluation& evaluation) const {
   std::erase_if(evaluation.probes, [](const auto& probe) { return probe.second(); });
-  if (!evaluation.probes.empty() && node_.context().clock.now() < evaluation.deadline) {
-    return false;
-  }
   const NodeId self = node_.identity().self;
+  const Instant now = node_.context().clock.now();
+  std::set<std::pair<NodeId, GroupId>>& stopped = evaluation.response.stopped;
+  stopped.clear();
   for (const auto& [group, probe] : evaluation.probes) {
-    evaluation.response.stopped.emplace(self, group);
+    stopped.emplace(self, group);
+  }
+  for (const auto& [group, served] : node_.options().service.served_groups->by_id) {
+    const bool lags = !served->serving().has_caught_up() || served->serving().is_far_behind(now);
+    if (lags && served->poll_visible_index()) {  // a replica without a state machine only has to vote
+      stopped.emplace(self, group);
+    }
+  }
+  if (!stopped.empty() && now < evaluation.deadline) {
+    return false;
   }
   for (const peer::LinkStatus& link : node_.host().links()) {
     if (!link.up) {
@@ -274,19 +283,28 @@ std::optional<CanStopCheck::Shortfall> CanStopCheck::shortfall_of(GroupId group,
 }
 
 /// Any disk pressure is a defect, because writes are soon refused unless a quorum has none (disk_reserve.h).
+/// A defect that the target shares is ignored. The stop then takes no healthy voter away, and may be needed for the
+/// cure, such as a higher memory limit on all members.
 std::string_view CanStopCheck::defect_of(NodeId voter, GroupId group, bool has_log, const Message& request) const {
   if (!request.alive.contains(voter)) {
     return " is unreachable";
   }
-  if (const group::NodeCondition* const condition = node_.host().conditions().find(voter)) {
-    if (condition->disk.pressure != group::DiskPressure::none) {
-      return " is out of space";
-    }
-    if (condition->cannot_lead()) {
-      return " has a hung disk";
-    }
+  const group::ConditionMonitor& conditions = node_.host().conditions();
+  const auto pressure_of = [&conditions](NodeId member) {
+    const group::NodeCondition* const condition = conditions.find(member);
+    return condition != nullptr ? condition->disk.pressure : group::DiskPressure::none;
+  };
+  const auto hangs = [&conditions](NodeId member) {
+    const group::NodeCondition* const condition = conditions.find(member);
+    return condition != nullptr && condition->has_slow_disk && condition->write_stall > Duration();
+  };
+  if (pressure_of(voter) > pressure_of(request.member)) {
+    return " is out of space";
   }
-  if (request.stopped.contains({voter, group})) {
+  if (hangs(voter) && !hangs(request.member)) {
+    return " has a hung disk";
+  }
+  if (request.stopped.contains({voter, group}) && !request.stopped.contains({request.member, group})) {
     return " has a state machine that has stopped or lags";
   }
   return has_log ? "" : kVoterLacksData;

@@ -204,13 +204,34 @@ TEST(can_stop_check, a_voter_counts_only_in_groups_whose_state_machine_responds)
   Cluster cluster;
   bool responds = false;
   const auto probe = [&responds] { return responds; };
-  cluster.process(3).service->probes[kData] = cluster.process(2).service->probes[kSpare] = probe;
+  cluster.process(2).service->probes[kSpare] = probe;
   EXPECT_EQ(cluster.check(), "");
   cluster.process(2).service->probes[kData] = probe;
   EXPECT_EQ(cluster.check(3), kNoQuorum + ": n2 has a state machine that has stopped or lags");
   EXPECT_EQ(cluster.check(1, kTimeout / 4), "no result");
   responds = true;
   EXPECT_EQ(cluster.next_result(), "");
+
+  responds = false;
+  cluster.process(3).service->probes[kData] = probe;
+  EXPECT_EQ(cluster.check(), "") << "the target has the same defect";
+}
+
+TEST(can_stop_check, a_voter_that_has_the_log_must_also_have_caught_up) {
+  struct Served final : service::ServedGroup {
+    const service::ServingState& serving() const override { return state; }
+    std::optional<LogIndex> poll_visible_index() override { return visible; }
+    void on_tick(const service::ServingFacts&) override {}
+    service::ServingState state{Instant(), kTimeout, kTimeout};
+    std::optional<LogIndex> visible;
+  } served;
+  Cluster cluster;
+  cluster.node(2).options().service.served_groups->by_id[kData] = &served;
+  EXPECT_EQ(cluster.check(), "") << "it has no state machine";
+  served.visible = LogIndex(1);
+  EXPECT_EQ(cluster.check(), kNoQuorum + ": n2 has a state machine that has stopped or lags");
+  served.state.on_caught_up(LogIndex(10), Instant());
+  EXPECT_EQ(cluster.check(), "");
 }
 
 TEST(can_stop_check, a_silent_member_does_not_count) {
