@@ -289,7 +289,7 @@ def test_after_a_fork_the_minority_keeps_its_data_and_can_rejoin(full, tmp_path)
     assert "n3 quarantined" in says("status", f"--endpoints={n1.endpoint}")
     assert "quorate member rejoin" in says("doctor", f"--endpoints={n1.endpoint}")
     assert n1.metric("quorate_diverged_peers") == 1 and "Mode: " not in ask(n3.port, "srvr")
-    with pytest.raises(grpc.RpcError, match="waiting for a leader"):
+    with pytest.raises(grpc.RpcError, match="it is quarantined"):
         Client(n3.endpoint).range(b"lost0", serializable=True, timeout=30)
     assert etcd_keys(n1) == names("new", 40)
 
