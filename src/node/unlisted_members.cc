@@ -22,6 +22,7 @@ UnlistedMembers::UnlistedMembers(NodeContext context, std::function<ServerList()
       member_sync_(member_sync),
       members_(member_sync.members()),
       transport_(transport) {
+  note_listed(read_list_());
   tick_timer_.arm(context_.clock.now());
 }
 
@@ -69,9 +70,18 @@ bool UnlistedMembers::do_all_vote(const ServerList& list) const {
   return std::cmp_greater_equal(std::ranges::count_if(members_.urls(), is_listed_voter), list.size());
 }
 
+void UnlistedMembers::note_listed(const ServerList& list) {
+  for (const consensus::MemberUrls& member : members_.urls()) {
+    if (entry_of(member, members_, list) != nullptr) {
+      once_listed_.insert(member.node);
+    }
+  }
+}
+
 void UnlistedMembers::on_tick(std::uint64_t) {
   tick_timer_.arm(context_.clock.now() + context_.election_timeout);
   const ServerList list = read_list_();
+  note_listed(list);
   unlisted_ = find_unlisted(list);
   if (!unlisted_.empty() && !is_querying_ && removing_ == 0 && members_.status().role == consensus::Role::leader &&
       do_all_vote(list)) {
@@ -98,6 +108,24 @@ void UnlistedMembers::ask_others_about(NodeId member, const ServerList& list) {
                     : members_query_->send_query(addresses, kTimeToAskOthers * context_.election_timeout);
 }
 
+/// Only two servers are sure to list a new member: the member itself, and the server that added it. Both may be down.
+bool UnlistedMembers::may_be_new(NodeId member) const {
+  const std::vector<consensus::MemberUrls> members = members_.urls();
+  const auto urls = std::ranges::find(members, member, &consensus::MemberUrls::node);
+  if (once_listed_.contains(member) || urls == members.end()) {
+    return false;
+  }
+  bool is_any_silent = false;
+  for (const peer::MembersQuery::Outcome& outcome : members_query_->outcomes()) {
+    if (!group::members_reply_in(outcome.response)) {
+      is_any_silent = true;
+    } else if (outcome.address == group::address_of(*urls)) {
+      return false;
+    }
+  }
+  return is_any_silent;
+}
+
 void UnlistedMembers::on_responses(NodeId member) {
   is_querying_ = false;
   const auto lists_it = [](const peer::MembersQuery::Outcome& outcome) {
@@ -105,6 +133,10 @@ void UnlistedMembers::on_responses(NodeId member) {
     return response && !response->listed_urls.empty();
   };
   if (std::ranges::any_of(members_query_->outcomes(), lists_it)) {
+    return;
+  }
+  if (may_be_new(member)) {
+    report_delay("a server that does not respond may have a newer members file");
     return;
   }
   if (unlisted_ = find_unlisted(read_list_()); contains(member)) {
@@ -119,13 +151,19 @@ void UnlistedMembers::on_removed(std::uint64_t, const service::Response& respons
   if (response.outcome == service::Outcome::ok) {
     context_.notify(
         {.message = "removed a member that is not in the members file", .fields = {{"member", removed_name_}}});
-  } else if (std::exchange(refused_name_, removed_name_) != removed_name_) {
-    const bool is_needed = response.outcome == service::Outcome::member_is_needed;
+  } else if (response.outcome == service::Outcome::member_is_needed) {
+    report_delay(std::string(response.body.view()));
+  } else {
+    report_delay("the remaining members must be connected, and form a quorum");
+  }
+}
+
+void UnlistedMembers::report_delay(std::string why) {
+  if (std::exchange(refused_name_, removed_name_) != removed_name_) {
     context_.notify({.severity = Severity::warning,
                      .message = "cannot remove a member that is not in the members file yet",
                      .fields = {{"member", removed_name_},
-                                {"why", is_needed ? std::string(response.body.view())
-                                                  : "the remaining members must be connected, and form a quorum"},
+                                {"why", std::move(why)},
                                 {"next", "the removal is retried; do not stop this member until then"}}});
   }
 }

@@ -8,11 +8,14 @@
 // Invariants:
 //   1. A member is removed only if every listed server is a voter, and no server that responds lists the member.
 //   2. Members are removed one at a time, with the checks of any other removal.
+//   3. A member that this process has never seen listed may be new. It is removed only if it responds, or all others
+//   do.
 // Owned by the node, on its loop. Design: docs/internals/decisions/members-file.md.
 
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -48,6 +51,9 @@ class UnlistedMembers {
   void on_tick(std::uint64_t);
   void ask_others_about(NodeId member, const ServerList& list);
   void on_responses(NodeId member);
+  [[nodiscard]] bool may_be_new(NodeId member) const;
+  void note_listed(const ServerList& list);
+  void report_delay(std::string why);
   void on_removed(std::uint64_t, const service::Response& response);
 
   const NodeContext context_;
@@ -58,6 +64,7 @@ class UnlistedMembers {
   std::vector<NodeId> unlisted_;
   std::unique_ptr<peer::MembersQuery> members_query_;
   bool is_querying_ = false;
+  std::set<NodeId> once_listed_;  ///< the members that this process has seen in its list
   Ticket removing_ = 0;
   std::string removed_name_;  ///< of the member that `removing_` removes
   std::string refused_name_;  ///< of the last member whose removal was reported as refused

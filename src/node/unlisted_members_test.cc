@@ -12,10 +12,13 @@ using group::JoinStatus;
 /// Member 3, "c", is no longer listed. No other server responds until the test starts it.
 struct Shrinking : ThreeMembers {
   Shrinking() {
+    restart();
     list.pop_back();
-    unlisted.emplace(context, [this] { return list; }, sync, network);
   }
 
+  void restart() {
+    unlisted.emplace(context, [this] { return list; }, sync, network);
+  }
   void serve_list_with_c(const std::string& host) { serve(host).listed_urls = url_of("c"); }
   std::vector<NodeId> removed() const {
     std::vector<NodeId> nodes;
@@ -78,6 +81,20 @@ TEST(unlisted_members, the_leader_removes_a_member_if_all_listed_servers_vote_an
     EXPECT_EQ(node.removed(), row.is_removed ? node_ids({3}) : node_ids({})) << row.description;
     node.unlisted.reset();
     EXPECT_TRUE(node.members.pending.empty());
+  }
+}
+
+TEST(unlisted_members, a_member_that_may_be_new_is_not_removed) {
+  for (const std::string responds : {"b", "c"}) {
+    Shrinking node;
+    node.restart();
+    node.members.down = {NodeId(responds == "b" ? 3 : 2)};
+    node.run(5);
+    EXPECT_TRUE(node.removed().empty()) << "b may have added c, and this node's list may be stale";
+    EXPECT_EQ(node.notices.size(), 1U);
+    node.serve(responds);
+    node.run(5);
+    EXPECT_EQ(node.removed(), node_ids({3})) << responds;
   }
 }
 
