@@ -1,6 +1,7 @@
 """Small file systems in memory, for nodes whose disks fill up. They need root."""
 
 import contextlib
+import shutil
 import subprocess
 
 
@@ -18,3 +19,10 @@ def small_disks(directory, megabytes):
     finally:
         for point in points:
             subprocess.run(["umount", "-l", point], check=True)
+
+
+def fill(data_dir, free_megabytes):
+    """Takes all other space of a small disk, as another program would. Returns the file that holds it."""
+    filler = data_dir.parent / "filler"
+    subprocess.run(["fallocate", "-l", str(shutil.disk_usage(data_dir).free - (free_megabytes << 20)), filler], check=True)
+    return filler

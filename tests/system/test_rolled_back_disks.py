@@ -291,6 +291,10 @@ def test_after_a_fork_the_minority_keeps_its_data_and_can_rejoin(full, tmp_path)
     assert n1.metric("quorate_diverged_peers") == 1 and "Mode: " not in ask(n3.port, "srvr")
     with pytest.raises(grpc.RpcError, match="it is quarantined"):
         Client(n3.endpoint).range(b"lost0", serializable=True, timeout=30)
+    assert "linearizable_read failed: it is quarantined" in n3.get("/readyz", 20)[1], "it does not wait for a read to time out"
+    for command in ("endpoint status", "get lost0 --consistency=s"):
+        words = ["etcdctl", f"--endpoints={n3.endpoint}", "--command-timeout=1s", *command.split()]
+        wait_for(lambda: "it is quarantined" in subprocess.run(words, capture_output=True, text=True).stderr, 30, command)
     assert etcd_keys(n1) == names("new", 40)
 
     n2.stop()  # so that the repair cannot finish

@@ -78,6 +78,8 @@ class UsersGroup : public TestMembers {
     return call;
   }
 
+  [[nodiscard]] bool is_ready(std::uint64_t number) { return process(number).member->status().is_ready; }
+
   /// Enough commands for several saves, and time to discard the log. Returns the text.
   std::string fill(std::uint64_t number) {
     std::string text;
@@ -366,6 +368,54 @@ TEST_F(UsersGroup, AfterARestartALocalReadWaitsForAMajorityOnce) {
   EXPECT_EQ(await(waiting).value(), "a");
   network.cut = {1};
   EXPECT_EQ(await(begin_read(1, ReadKind::local)).value(), "a");
+}
+
+TEST_F(UsersGroup, AMemberWithAFullDiskShowsNoFrozenState) {
+  start_all(state_machine_type<Text>());
+  const std::uint64_t full = after(leader());
+  EXPECT_TRUE(submit(full, "a"));
+  process(full).files.reported_space = {.free_bytes = 0, .total_bytes = 1ULL << 40};
+  run(500);
+  const std::string text = submit(leader(), std::string(10'000, 'b')).value();
+  run(2000);
+  EXPECT_TRUE(is_ready(full)) << "a short lag";
+  EXPECT_EQ(await(begin_read(full, ReadKind::local)).value(), "a");
+  run(2000);
+  EXPECT_FALSE(is_ready(full));
+  const v1::Result<std::string> refused = await(begin_read(full, ReadKind::local));
+  ASSERT_FALSE(refused);
+  EXPECT_EQ(refused.error().code, v1::ErrorCode::not_done);
+  EXPECT_TRUE(refused.error().text.contains("its disk is full")) << refused.error().text;
+  EXPECT_EQ(await(begin_read(full, ReadKind::stale)).value(), "a");
+
+  const Awaited<std::string> waiting = begin_read(full, ReadKind::local);
+  process(full).files.reported_space = process(leader()).files.reported_space;
+  EXPECT_EQ(await(waiting).value(), text);
+  run_until([&] { return is_ready(full); });
+}
+
+TEST_F(UsersGroup, AMemberWhoseApplyBlocksIsNotReadyUnlessAllDo) {
+  start_all(state_machine_type<Text>());
+  const std::uint64_t slow = after(leader());
+  EXPECT_TRUE(submit(slow, "a"));
+  run(500);
+  for (const std::uint64_t number : kNumbers) {
+    process(number).held = {Worker::apply};
+  }
+  begin(leader(), "b");
+  run(5000);
+  for (const std::uint64_t number : kNumbers) {
+    EXPECT_TRUE(is_ready(number));
+  }
+
+  process(leader()).held = process(after(slow)).held = {};
+  run(4500);
+  for (const std::uint64_t number : kNumbers) {
+    EXPECT_EQ(is_ready(number), number != slow);
+  }
+  process(slow).held = {};
+  EXPECT_EQ(await(begin_read(slow, ReadKind::local)).value(), "ab");
+  run_until([&] { return is_ready(slow); });
 }
 
 TEST_F(UsersGroup, ACrashRightAfterASaveKeepsItsSnapshot) {

@@ -1,5 +1,6 @@
 """Lost disks, new addresses and the placement of groups, with processes of member/member.cc."""
 
+import os
 import shutil
 
 import pytest
@@ -7,6 +8,7 @@ import pytest
 from certificates import Authority
 from library_members import BUILT, repeating
 from processes import free_ports, wait_for
+from small_disks import fill, small_disks
 from test_machines import NODE, Member, Session, force_save, join, leader_first, listed, members, start, wait_for_voters  # noqa: F401
 
 QUICK = {"election_timeout_ms": 400}
@@ -185,6 +187,27 @@ def test_a_member_whose_state_machine_has_stopped_is_not_ready_and_stays_bounded
     Session(a, group=2).submit(a)
     a.close()
     assert a.start(broken=False).state() == c.state()
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="mounting a small file system needs root")
+def test_a_member_with_a_full_disk_is_not_ready_and_shows_no_frozen_state(members, tmp_path):
+    with small_disks(tmp_path, [300]) as (disk,):
+        members[0] = Member("a", disk)
+        full, other, _ = members
+        start(members, timeout_ms=2000, save_after_bytes=64 << 20, **QUICK)
+        wait_until_ready(full)
+        other.call("transfer b")
+        filler = fill(disk, 8)
+        session = Session(other)
+        for _ in range(200):
+            session.submit(other, "add " + "x" * 50_000)
+        wait_for(lambda: full.call("ready", NODE) == "no", 30, "the member is not ready")
+        code, text = full.attempt("read_local")
+        assert code == "not_done" and "its disk is full" in text
+        assert full.call("read_stale") != other.call("read")
+        filler.unlink()
+        wait_until_ready(full)
+        assert full.call("read_local") == other.call("read")
 
 
 def test_a_group_moves_under_load_returns_and_is_deleted(members):
