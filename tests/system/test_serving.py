@@ -10,6 +10,7 @@ import grpc
 import pytest
 
 from etcd_client import Client
+from power import PowerDomain  # noqa: E402
 from processes import Cluster, Node, free_ports, wait_for
 from small_disks import fill, small_disks
 from test_lasting_faults import needs_root
@@ -142,6 +143,30 @@ def test_a_follower_with_a_full_disk_sends_its_clients_away_and_returns(tmp_path
         assert store.range(b"retried").kvs[0].version == 1 and store.lease_keep_alive(lease).TTL > 0
         assert enter(client(full)).get("/master")[1].ephemeralOwner == session.client_id[0]
         assert ask(full.port, "isro") == "rw"
+
+
+@needs_root
+def test_a_watch_leaves_a_follower_whose_disk_hangs_during_small_writes(tmp_path):
+    with contextlib.ExitStack() as stack:
+        disk = PowerDomain(tmp_path, "disk")
+        stack.callback(disk.remove)
+        cluster = stack.enter_context(Cluster(tmp_path / "c", data_dirs=[disk.mount_point / "data", tmp_path / "c/n2", tmp_path / "c/n3"]))
+        hung, other, _ = cluster.nodes
+        hung.extra_flags = ["--leader-priority=0"]
+        cluster.start()
+        store = Client(other.endpoint)
+        events = stack.enter_context(stream_at(hung, WATCHES, "watch", "master"))
+        syncs_on_loop = hung.metric("quorate_log_syncs_on_loop_total")
+        for _ in range(100):
+            patiently(lambda: store.put(b"small", b""))
+        assert hung.metric("quorate_log_syncs_on_loop_total") == syncs_on_loop
+        subprocess.run(["fsfreeze", "--freeze", disk.mount_point], check=True)
+        stack.callback(subprocess.run, ["fsfreeze", "--unfreeze", disk.mount_point], check=True)
+        patiently(lambda: store.put(b"small", b""))
+        time.sleep(4)
+        patiently(lambda: store.put(b"master", b"new"))
+        wait_for(lambda: "new" in events.read_text(), 60, "the watch sees the new master")
+        assert hung.get("/livez", 30)[0] == 200
 
 
 def test_a_member_that_gets_a_snapshot_admits_clients_when_it_is_current(tmp_path):

@@ -190,7 +190,7 @@ class PosixFiles::OpenFile final : public env::File {
       }
     }
     owner_.stats_->written_bytes += bytes;
-    if (owner_.sync_policy_.is_loop_for(bytes) && owner_.write_delay_ == Duration()) {
+    if (owner_.sync_policy_.is_loop_for(bytes) && owner_.may_block_loop()) {
       write_on_loop(offset, std::move(list), done);
     } else {
       write_on_thread(offset, std::move(list), done);

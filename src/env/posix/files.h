@@ -13,9 +13,11 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "base/histogram.h"
 #include "base/result.h"
@@ -68,10 +70,15 @@ class PosixFiles final : public env::FileSystem {
   [[nodiscard]] Duration take_longest_sync();
   /// Simulates a slow disk: each durable write takes `delay` longer, and runs on the sync thread.
   void delay_writes(Duration delay) { write_delay_ = delay; }
+  /// While `is_needed` returns true, no write runs on the loop, so a disk that hangs cannot block it. May be empty.
+  void keep_loop_free_while(std::function<bool()> is_needed) { is_loop_needed_ = std::move(is_needed); }
 
  private:
   class OpenFile;
   PosixFiles(Descriptor root, EventLoop& loop, SyncPolicy policy);
+  [[nodiscard]] bool may_block_loop() const {
+    return write_delay_ == Duration() && !(is_loop_needed_ && is_loop_needed_());
+  }
 
   const Descriptor root_;
   EventLoop& loop_;
@@ -82,6 +89,7 @@ class PosixFiles final : public env::FileSystem {
   SyncPolicy sync_policy_;
   Duration time_on_sync_thread_{};
   Duration write_delay_{};
+  std::function<bool()> is_loop_needed_;
   WorkerThread syncing_{"log-sync"};
   WorkerThread reading_{"file-read"};
   WorkerThread background_{"file-background"};

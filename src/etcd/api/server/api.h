@@ -38,6 +38,8 @@ class Api : public rpc::Handler {
   [[nodiscard]] const CallLatencies& call_latencies() const { return responder_.times(); }
   [[nodiscard]] const ClientVersions& client_versions() const { return client_versions_; }
   [[nodiscard]] std::size_t watch_stream_count() const;
+  /// True if a client watches, or keeps a lease alive.
+  [[nodiscard]] bool has_streams() const;
   void add_watches(service::UsageTables& watches) const;
 
   // rpc::Handler
