@@ -92,11 +92,13 @@ void ClientPort::hold_clients_until_serving(const service::ServingState& state) 
 
 void ClientPort::check_serving(std::uint64_t) {
   constexpr Duration kInterval = std::chrono::milliseconds(10);
+  constexpr Duration kIntervalWhileServing = std::chrono::seconds(1);
   const Instant now = loop_.now();
   clients_.hold_handshakes(serving_->holds_new_clients(now));
-  if (!serving_->is_serving()) {
-    serving_timer_.arm(now + kInterval);
+  if (serving_->is_serving()) {
+    clients_.admit_reconnections();
   }
+  serving_timer_.arm(now + (serving_->is_serving() ? kIntervalWhileServing : kInterval));
 }
 
 void ClientPort::begin_graceful_stop() {

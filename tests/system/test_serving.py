@@ -13,7 +13,7 @@ from etcd_client import Client
 from power import PowerDomain  # noqa: E402
 from processes import Cluster, Node, free_ports, wait_for
 from small_disks import fill, small_disks
-from test_lasting_faults import needs_root
+from test_lasting_faults import needs_root, succeeds
 from test_rolled_back_disks import patiently, says
 from test_snapshot import FLAGS, leave_behind, said
 from zookeeper_servers import ask, client
@@ -90,7 +90,7 @@ def check_new_clients(full):
         ended = etcdctl(endpoints, *command.split())
         assert ended.returncode == 0, ended.stderr
     with contextlib.closing(Client(f"ipv4:{endpoints}")) as store:  # it uses the first address that accepts a connection
-        patiently(lambda: store.put(b"other", b""))
+        wait_for(lambda: time.sleep(0.7) or succeeds(lambda: store.range(b"other")), 30, "a client that reconnects late moves")
     with contextlib.closing(Client(full.endpoint)) as store, pytest.raises(grpc.RpcError) as error:
         store.range(b"master", serializable=True)
     assert error.value.code() == grpc.StatusCode.UNAVAILABLE

@@ -49,6 +49,8 @@ class ClientListener : public threads::Listener {
 
   /// Applies rpc::Connection::hold_handshake() to the current connections, and to later ones.
   void hold_handshakes(bool holds);
+  /// Lets the clients that were sent away reconnect at their first attempt.
+  void admit_reconnections() { reconnections_ = {}; }
   /// Sends GOAWAY to every client. Clients disconnect once their calls have completed.
   void shut_down();
   /// Writes all queued output immediately, for example before the process exits.

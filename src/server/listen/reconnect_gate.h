@@ -7,6 +7,7 @@
 
 #include <chrono>
 #include <cstddef>
+#include <iterator>
 #include <map>
 #include <string>
 #include <string_view>
@@ -17,27 +18,30 @@ namespace quorate::server {
 
 class ReconnectGate {
  public:
-  /// A connection after this time is no reconnection.
+  /// Most clients reconnect within this time.
   static constexpr Duration kMemory = std::chrono::milliseconds(500);
+  /// gRPC's C core (Python, C++) reconnects only for its next call. But a late connection may also be an operator's.
+  /// So all late clients of a host together cost it one attempt.
+  static constexpr Duration kLateMemory = std::chrono::minutes(10);
 
   /// `remote` is an address with a port.
   void on_sent_away(std::string_view remote, Instant now) { expiries_.emplace(host_of(remote), now + kMemory); }
 
   /// Call it once for each new connection. True if it must fail.
   [[nodiscard]] bool must_fail(std::string_view remote, Instant now) {
-    for (auto [one, end] = expiries_.equal_range(host_of(remote)); one != end;) {
-      const bool is_recent = now < one->second;
-      one = expiries_.erase(one);
-      if (is_recent) {
-        return true;
-      }
+    const auto [first, end] = expiries_.equal_range(host_of(remote));
+    if (first == end) {
+      return false;
     }
-    return false;
+    const auto newest = std::prev(end);
+    const Instant expiry = newest->second;
+    expiries_.erase(now < expiry ? newest : first, end);
+    return now < expiry + kLateMemory;
   }
 
   /// Forgets the clients that did not come back.
   void expire(Instant now) {
-    std::erase_if(expiries_, [now](const auto& one) { return one.second <= now; });
+    std::erase_if(expiries_, [now](const auto& one) { return one.second + kLateMemory <= now; });
   }
 
  private:

@@ -16,7 +16,11 @@ TEST(ReconnectGate, FailsOneAttemptOfTheHostForEachConnection) {
   EXPECT_TRUE(gate.must_fail("[::1]:1004", now));
   EXPECT_FALSE(gate.must_fail("[::1]:1005", now));
   gate.on_sent_away("[::1]:1005", now);
-  EXPECT_FALSE(gate.must_fail("[::1]:1006", now + ReconnectGate::kMemory));
+  gate.on_sent_away("[::1]:1006", now);
+  const Instant late = now + ReconnectGate::kMemory;
+  gate.expire(late);
+  EXPECT_TRUE(gate.must_fail("[::1]:1007", late));
+  EXPECT_FALSE(gate.must_fail("[::1]:1008", late)) << "late clients share one attempt";
 }
 
 }  // namespace
