@@ -184,6 +184,7 @@ def test_full_disks_stop_only_writes(tmp_path):  # F-D9
                     other.write(bytes(max(0, shutil.disk_usage(disk).free - (20 << 20))))
             return create(path) == QUOTA_EXCEEDED
 
+        tree = Link(ports[0], 40_000)  # the first session sends no pings, and may have expired
         names = (f"/n{number}" for number in itertools.count())
         wait_for(lambda: is_tree_refused(next(names)), 60, "the tree refuses a new node")
         assert tree.ask(2, text("/first") + struct.pack(">i", -1), "")[2] == 0
