@@ -46,9 +46,11 @@ rpc::HttpResponse PlayServer::make_response(const rpc::HttpRequest& request) {
     }
     std::optional<std::string> response =
         is_narration ? narration_of_run(path.substr(kNarrationPath.size())) : plays_.respond(target.substr(1));
-    return response ? rpc::HttpResponse{.content_type = is_narration ? "text/plain" : "application/json; charset=utf-8",
-                                        .body = std::move(*response)}
-                    : refusal(404, "There is no such run.");
+    if (!response) {
+      return refusal(404, "There is no such run.");
+    }
+    return rpc::HttpResponse{.content_type = is_narration ? "text/plain" : "application/json; charset=utf-8",
+                             .body = std::move(*response)};
   }
   return ui::file_response(page_files(), path.substr(path.rfind('/') + 1));
 }

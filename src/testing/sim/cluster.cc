@@ -204,7 +204,11 @@ std::string Cluster::describe() const {
       continue;
     }
     const group::HistoryStatus history = server->host().history();
-    text += history.quarantine ? " (quarantined)" : history.provers.empty() ? "" : " (rolled back)";
+    if (history.quarantine) {
+      text += " (quarantined)";
+    } else if (!history.provers.empty()) {
+      text += " (rolled back)";
+    }
     for (const GroupId group : permanent_groups(*server)) {
       text += describe_group(group, server->host().status(group));
     }
