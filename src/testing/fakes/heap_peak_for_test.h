@@ -8,6 +8,10 @@
 #include <cstdlib>
 #include <new>
 
+#include <malloc.h>
+
+#include "testing/fakes/heap_in_use_for_test.h"
+
 namespace quorate::fakes {
 
 inline thread_local std::int64_t g_heap_bytes = 0;
@@ -22,30 +26,20 @@ std::uint64_t heap_peak_of(const auto& action) {
 
 }  // namespace quorate::fakes
 
-#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
-#define QUORATE_SANITIZED_HEAP
-#elif defined(__has_feature)
-#if __has_feature(address_sanitizer) || __has_feature(thread_sanitizer)
-#define QUORATE_SANITIZED_HEAP
-#endif
-#endif
-
 #ifndef QUORATE_SANITIZED_HEAP
-// Each block begins with its size. Two words keep the alignment.
 [[gnu::weak, gnu::noinline]] void* operator new(std::size_t size) {
-  auto* const block = static_cast<std::int64_t*>(std::malloc(size + 2 * sizeof(std::int64_t)));
+  void* const block = std::malloc(size);
   if (block == nullptr) {
     std::abort();
   }
-  quorate::fakes::g_heap_bytes += * block = static_cast<std::int64_t>(size);
+  quorate::fakes::g_heap_bytes += static_cast<std::int64_t>(::malloc_usable_size(block));
   quorate::fakes::g_heap_peak_bytes = std::max(quorate::fakes::g_heap_peak_bytes, quorate::fakes::g_heap_bytes);
-  return block + 2;
+  return block;
 }
 [[gnu::weak, gnu::noinline]] void operator delete(void* memory) noexcept {
   if (memory != nullptr) {
-    std::int64_t* const block = static_cast<std::int64_t*>(memory) - 2;
-    quorate::fakes::g_heap_bytes -= *block;
-    std::free(block);
+    quorate::fakes::g_heap_bytes -= static_cast<std::int64_t>(::malloc_usable_size(memory));
+    std::free(memory);
   }
 }
 [[gnu::weak, gnu::noinline]] void operator delete(void* memory, std::size_t) noexcept { operator delete(memory); }
