@@ -14,7 +14,6 @@ import math
 import os
 import pathlib
 import random
-import re
 import select
 import subprocess
 import sys
@@ -24,6 +23,7 @@ import time
 from beside_etcd import EtcdNode, field
 from pairs import alternate, field_of, print_table, save
 
+from cgroups import memory_limits
 from etcd_client import Client, grpc, pb
 from processes import BINARY, Cluster, Node, disk_bytes, free_ports, wait_for
 
@@ -215,32 +215,12 @@ ROWS = {"start": start, "calm": calm, "list": list_all, "backup": backup, "compa
         "member": new_member, "writes": steady_writes}
 
 
-@contextlib.contextmanager
-def memory_limit(gib):
-    """Yields the words before a command that limit its memory, including the page cache. With cgroup v1, this needs root."""
-    limit = int(gib * 2**30)
-    own_v1 = re.search(r"^\d+:memory:/(.*)", pathlib.Path("/proc/self/cgroup").read_text(), re.M)
-    if not limit:
-        yield []
-    elif not own_v1:
-        yield ["systemd-run", "--user" if os.getuid() else "--system", "--scope", "--quiet", "-p", f"MemoryMax={limit}", "-p", "MemorySwapMax=0"]
-    else:
-        group = pathlib.Path("/sys/fs/cgroup/memory", own_v1[1], f"quorate-bench-{os.getpid()}")  # nested, so outer limits still apply
-        group.mkdir()
-        try:
-            (group / "memory.limit_in_bytes").write_text(str(limit))
-            (group / "memory.swappiness").write_text("0")
-            yield ["sh", "-c", 'echo $$ >"$0" && exec "$@"', group / "cgroup.procs"]
-        finally:
-            group.rmdir()
-
-
 def measure(system, binary, keys, rows, memory_gib):
-    with memory_limit(memory_gib) as prefix, tempfile.TemporaryDirectory(dir=os.environ.get("QUORATE_BENCH_DIR", ".")) as directory, Cluster(
+    with tempfile.TemporaryDirectory(dir=os.environ.get("QUORATE_BENCH_DIR", ".")) as directory, Cluster(
             pathlib.Path(directory) / system, size=1, binary=binary, node_type=LargeEtcdNode if system == "etcd" else Node,
-            extra_flags=[f"--quota-backend-bytes={4 * (keys + KEYS_PER_GIGABYTE) * VALUE_BYTES}"]) as cluster:
+            extra_flags=[f"--quota-backend-bytes={4 * (keys + KEYS_PER_GIGABYTE) * VALUE_BYTES}"]) as cluster, \
+            memory_limits(cluster.nodes if memory_gib else [], memory_gib * 2**30):
         node = cluster.nodes[0]
-        node.prefix = prefix
         cluster.start()
         began = time.monotonic()
         write(node, range(keys))

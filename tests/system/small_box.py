@@ -1,4 +1,4 @@
-"""Members with 512 MiB of memory, 1,024 descriptors and 1 GiB of disk, under all greedy clients at once. Needs root.
+"""Members in cgroups of 512 MiB, with 1,024 descriptors and 1 GiB of disk, under all greedy clients at once. Needs root.
 
 No member may exit or exceed its memory, no renewed lease or session may expire, and no acknowledged write may be lost.
 """
@@ -22,13 +22,14 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "harness"))
 
 import grpc
 
+from cgroups import memory_limits
 from etcd_client import Client, pb
 from floods import grpc_flood, hung_grpc, zookeeper_flood
 from large_work import put_many
+from power import PowerDomain
 from processes import BINARY, wait_for
 from ranges import RangeCluster
 from raw_client import RawClient, TxnClient
-from small_disks import small_disks
 from test_client_memory import NodeWithTree
 from test_costly_requests import MARK, MEMORY, SHAPES, assert_within_memory, rewrite, started
 from zookeeper_wire import OPEN_ACL, Link, acl, data, text, transaction
@@ -44,8 +45,7 @@ class SmallNode(NodeWithTree):
     key_spaces = ("raw", "txn")
 
     def arguments(self):
-        return ["prlimit", "--nofile=1024:1024", *super().arguments(), f"--memory-limit-bytes={MEMORY}",
-                "--auto-compaction-retention=20s", "--zookeeper-max-client-cnxns=0"]
+        return ["prlimit", "--nofile=1024:1024", *super().arguments(), "--auto-compaction-retention=20s", "--zookeeper-max-client-cnxns=0"]
 
 
 def log_in(node):
@@ -167,14 +167,30 @@ def run(cluster, seconds):
     print("no member has exited, and nothing was lost or has expired")
 
 
+@contextlib.contextmanager
+def loop_disks(folder):
+    """Three data directories with 1 GiB each. Files in a tmpfs would count as the members' memory."""
+    with contextlib.ExitStack() as mounted:
+        for name in ("n1", "n2", "n3"):
+            mounted.callback(PowerDomain(folder, name).remove)
+        yield [folder / name / "data" for name in ("n1", "n2", "n3")]
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--minutes", type=float, default=10)
     minutes = parser.parse_args().minutes
     resource.setrlimit(resource.RLIMIT_NOFILE, resource.getrlimit(resource.RLIMIT_NOFILE)[1:] * 2)
-    with tempfile.TemporaryDirectory() as folder, small_disks(pathlib.Path(folder), [1024] * 3) as disks, \
-            RangeCluster(pathlib.Path(folder) / "cluster", 3, node_type=SmallNode, data_dirs=disks) as cluster:
-        run(cluster, 60 * minutes)
+    with tempfile.TemporaryDirectory(dir="/var/tmp") as folder, loop_disks(pathlib.Path(folder)) as disks, \
+            RangeCluster(pathlib.Path(folder) / "cluster", 3, node_type=SmallNode, data_dirs=disks) as cluster, \
+            memory_limits(cluster.nodes, MEMORY) as cgroups:
+        try:
+            run(cluster, 60 * minutes)
+        finally:
+            for node, cgroup in zip(cluster.nodes, cgroups):
+                print(f"{node.name}: peak of {cgroup.peak_bytes >> 20} MiB, {cgroup.oom_kills()} kills for memory")
+                if not node.alive:
+                    print(node.log()[-3000:])
 
 
 if __name__ == "__main__":
