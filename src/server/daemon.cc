@@ -309,9 +309,10 @@ Status Daemon::open_services() {
     calls[std::string(kLoadCall)] = {
         .needs_root = false,
         .serve = [this](const Buffer&, const service::OperatorCall::Done& done) { done(load_report()); }};
-    calls[std::string(service::kUsageCall)].serve = [this](const Buffer&, const service::OperatorCall::Done& done) {
-      done(usage_report());
-    };
+    calls[std::string(service::kUsageCall)].check_and_serve =
+        [this](const Buffer& login, const service::OperatorCaller& caller, const service::OperatorCall::Done& done) {
+          done(usage_report(caller, login.view()));
+        };
     calls[std::string(kCanStopCall)] = can_stop_call(*node_);
     add_compare_calls(*node_, calls);
     for (ServiceFrontend* front : frontends_) {
@@ -491,12 +492,21 @@ std::string Daemon::load_report() const {
   return load_as_json(ProcessUsage::read(), services);
 }
 
-std::string Daemon::usage_report() {
+Result<std::string> Daemon::usage_report(const service::OperatorCaller& caller, ByteView login) {
+  service::UsageRights rights{.is_root = caller.is_root};
+  for (ServiceFrontend* front : frontends_) {
+    front->add_usage_rights(caller, login, rights);
+  }
+  if (!rights.allow_any()) {
+    return fail(ErrorCode::permission_denied, "permission denied: the user needs the root role");
+  }
   service::UsageTables watches;
   for (const ServiceFrontend* front : frontends_) {
     front->add_watches(watches);
   }
-  return codec::encode_message(scheduler_.usage.report(watches), service::kUsageReportFields);
+  service::UsageReport report = scheduler_.usage.report(watches);
+  rights.apply_to(report);
+  return codec::encode_message(report, service::kUsageReportFields);
 }
 
 /// Logs at most one line per second. Evictions that are not logged are still counted in the metric.

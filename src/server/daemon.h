@@ -91,7 +91,7 @@ class Daemon final : private node::NodeEvents, private TraceSink {
   void log_evicted_client(std::string_view remote, std::size_t bytes);
   [[nodiscard]] std::string metrics_text() const;
   [[nodiscard]] std::string load_report() const;
-  [[nodiscard]] std::string usage_report();
+  [[nodiscard]] Result<std::string> usage_report(const service::OperatorCaller& caller, ByteView login);
 
   const ServerOptions& options_;
   const std::span<Product* const> products_;

@@ -55,6 +55,9 @@ class ServiceFrontend {
   virtual void add_metrics(Metrics& metrics) const = 0;
   virtual void add_load(std::vector<ServiceLoad>& /*services*/) const {}
   virtual void add_watches(service::UsageTables& /*watches*/) const {}
+  /// For a service that decides itself who may see its load. `login`: NAME:PASSWORD, or empty.
+  virtual void add_usage_rights(const service::OperatorCaller& /*caller*/, ByteView /*login*/,
+                                service::UsageRights& /*rights*/) {}
   virtual void add_ui_handlers(ui::ApiHandlers& /*parts*/) const {}
   /// Adds this service's operator calls, which the member serves on its client port. Called after open().
   virtual void add_operator_calls(service::OperatorCalls& /*calls*/) {}

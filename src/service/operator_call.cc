@@ -12,8 +12,8 @@ std::string encode_operator_request(std::string_view name, ByteView request) {
   return codec::FieldWriter().bytes(1, name).bytes(2, request).take();
 }
 
-void serve_operator_request(const OperatorCalls& calls, const Buffer& message, bool is_root, OperatorCall::Done done,
-                            bool is_local_root) {
+void serve_operator_request(const OperatorCalls& calls, const Buffer& message, const OperatorCaller& caller,
+                            OperatorCall::Done done) {
   ByteView name;
   ByteView request;
   if (!codec::read_fields<1, 2>(message.view(), name, request)) {
@@ -21,8 +21,8 @@ void serve_operator_request(const OperatorCalls& calls, const Buffer& message, b
   } else if (const auto call = calls.find(name); call == calls.end()) {
     done(fail(ErrorCode::foreign, "no service on this member implements that call"));
   } else if (call->second.check_and_serve) {
-    call->second.check_and_serve(Buffer::copy_of(request), is_local_root, std::move(done));
-  } else if (call->second.needs_root && !is_root) {
+    call->second.check_and_serve(Buffer::copy_of(request), caller, std::move(done));
+  } else if (call->second.needs_root && !caller.is_root) {
     done(fail(ErrorCode::invalid, "the call " + call->first + " needs the method " + std::string(kCommandMethod)));
   } else {
     call->second.serve(request.empty() ? Buffer() : message.slice_of(request), std::move(done));

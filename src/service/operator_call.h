@@ -18,6 +18,15 @@ namespace quorate::service {
 inline constexpr std::string_view kInspectMethod = "/quorate.v1.Operator/Inspect";
 inline constexpr std::string_view kCommandMethod = "/quorate.v1.Operator/Command";
 
+/// What the client port has verified about the sender of a call. Valid only during the call.
+struct OperatorCaller {
+  bool is_root = false;        ///< checked after a ReadIndex, so only with kCommandMethod
+  bool is_local_root = false;  ///< root in this member's current state, so it may see data up to that state
+  std::string_view user{};     ///< empty while authentication is disabled
+  /// See rpc::Call::remote(). Empty if a gateway or the web UI calls on behalf of someone else.
+  std::string_view remote{};
+};
+
 struct OperatorCall {
   /// The completion callback. Call it at most once, on the loop. If it is destroyed without being called, the client is
   /// told that the member is stopping.
@@ -25,9 +34,8 @@ struct OperatorCall {
 
   bool needs_root = true;
   std::function<void(Buffer request, Done done)> serve{};
-  /// Replaces the fields above, for a call that checks rights itself and must work without a leader. `is_local_root`:
-  /// the caller is root in this member's current state, so it may see data up to that state.
-  std::function<void(Buffer request, bool is_local_root, Done done)> check_and_serve{};
+  /// Replaces the fields above, for a call that checks rights itself.
+  std::function<void(Buffer request, const OperatorCaller& caller, Done done)> check_and_serve{};
 };
 /// Keyed by name, such as "ranges/list".
 using OperatorCalls = std::map<std::string, OperatorCall, std::less<>>;
@@ -35,8 +43,8 @@ using OperatorCalls = std::map<std::string, OperatorCall, std::less<>>;
 [[nodiscard]] std::string encode_operator_request(std::string_view name, ByteView request);
 /// Dispatches an encoded request to the call that it names. Fails with ErrorCode::foreign if this member has no such
 /// call.
-void serve_operator_request(const OperatorCalls& calls, const Buffer& message, bool is_root, OperatorCall::Done done,
-                            bool is_local_root = false);
+void serve_operator_request(const OperatorCalls& calls, const Buffer& message, const OperatorCaller& caller,
+                            OperatorCall::Done done);
 
 [[nodiscard]] std::string encode_operator_response(const Result<std::string>& response);
 [[nodiscard]] Result<std::string> decode_operator_response(ByteView message);

@@ -26,7 +26,7 @@ void run(ByteView input) {
   QUORATE_ROUND_TRIP(input, parse_key_text, key_text);
   (void)health::decode_report(input);
   (void)service::decode_operator_response(input);
-  service::serve_operator_request({}, Buffer::copy_of(input), false, [](const Result<std::string>&) {});
+  service::serve_operator_request({}, Buffer::copy_of(input), {}, [](const Result<std::string>&) {});
   if (const std::optional<MapQuery> query = decode_map_query(input)) {
     const std::vector<RangeView> views(input.size() % 8, RangeView{.descriptor = &kRange});
     (void)draw_map(*query, {.nodes = {NodeTotals{}}, .replicas = 3}, views, {});

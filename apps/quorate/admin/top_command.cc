@@ -3,11 +3,13 @@
 #include <algorithm>
 #include <array>
 #include <map>
+#include <set>
 #include <vector>
 
 #include <CLI/CLI.hpp>
 
 #include "cluster/status.h"
+#include "cluster/zookeeper_login.h"
 #include "codec/field_list.h"
 #include "codec/json.h"
 #include "dev/status_output.h"
@@ -40,15 +42,25 @@ struct TopRow {
 
 struct TopTables {
   std::array<std::vector<TopRow>, service::kUsageTables> tables;
-  std::vector<Error> errors;  ///< of the members that are not included
+  std::vector<Error> errors;       ///< of the members that are not included
+  std::set<std::string> withheld;  ///< see UsageReport
 };
 
-Result<service::UsageReport> fetch_usage(const ClusterClient& cluster, const NodeResponse& member) {
+Result<service::UsageReport> fetch_usage(const ClusterClient& cluster, const NodeResponse& member,
+                                         const std::string& login) {
   QUORATE_TRY(member.view);
-  const Result<std::string> sent = client::call_node(member.endpoint, service::kCommandMethod,
-                                                     service::encode_operator_request(service::kUsageCall, ""),
-                                                     cluster.timeout_ms(), cluster.security());
-  const Result<std::string> response = sent ? service::decode_operator_response(*sent) : sent;
+  const auto call = [&](std::string_view method) {
+    const Result<std::string> sent =
+        client::call_node(member.endpoint, method, service::encode_operator_request(service::kUsageCall, login),
+                          cluster.timeout_ms(), cluster.security());
+    return sent ? service::decode_operator_response(*sent) : sent;
+  };
+  Result<std::string> response = call(service::kCommandMethod);
+  if (!response && response.error().code == ErrorCode::permission_denied) {
+    if (Result<std::string> without_root = call(service::kInspectMethod)) {
+      response = std::move(without_root);
+    }
+  }
   QUORATE_TRY(response);
   const auto report = codec::decode_message<service::UsageReport>(*response, service::kUsageReportFields);
   if (!report || report->period_ms == 0) {
@@ -58,16 +70,18 @@ Result<service::UsageReport> fetch_usage(const ClusterClient& cluster, const Nod
 }
 
 /// Fails if no member has sent its report.
-Result<TopTables> collect_top(ClusterClient& cluster, std::string_view sort, std::size_t max_rows) {
+Result<TopTables> collect_top(ClusterClient& cluster, std::string_view sort, std::size_t max_rows,
+                              const std::string& login = {}) {
   TopTables top;
   std::map<service::UsageTable, std::map<std::string, TopRow>> sums;
   const std::vector<NodeResponse> members = cluster.query_all();
   for (const NodeResponse& member : members) {
-    const Result<service::UsageReport> report = fetch_usage(cluster, member);
+    const Result<service::UsageReport> report = fetch_usage(cluster, member, login);
     if (!report) {
       top.errors.push_back(report.error());
       continue;
     }
+    top.withheld.insert(report->withheld.begin(), report->withheld.end());
     const double seconds = static_cast<double>(report->period_ms) / 1e3;
     for (const auto& [table, service, name, usage] : report->rows) {
       TopRow& row =
@@ -112,6 +126,7 @@ std::string json_of(const TopTables& top) {
       .add("clients", json::list(clients, row_json))
       .add("users", json::list(users, row_json))
       .add("prefixes", json::list(prefixes, row_json))
+      .add("withheld", json::texts(top.withheld))
       .add("errors", json::list(top.errors, [](const Error& error) { return json::text(error.text); }))
       .done();
 }
@@ -146,8 +161,10 @@ int top_command(std::span<const std::string> arguments) {
   std::string sort = "work";
   std::size_t max_rows = kDefaultTopRows;
   client::Security security;
+  std::string zookeeper_login;
   CLI::App app("show the clients, users and key prefixes that cause the most load", "quorate top");
   add_cluster_flags(app, endpoints, security);
+  add_zookeeper_login_flags(app, zookeeper_login);
   add_format_flag(app, format);
   app.add_option("--sort", sort, "the column to sort by: work, requests, bytes or watches")
       ->capture_default_str()
@@ -155,18 +172,22 @@ int top_command(std::span<const std::string> arguments) {
   app.add_option("--limit", max_rows, "rows in each table")->capture_default_str()->check(CLI::Range(1, 1000));
   app.footer(
       "Rates cover the last 5 to 10 seconds. Work is an estimate of the main thread's time. With authentication "
-      "enabled, this needs the root role. To refresh the output, run `watch quorate top`.");
+      "enabled, this needs the root role. ZooKeeper's rows need the right to back up the tree instead. To refresh the "
+      "output, run `watch quorate top`.");
   if (const std::optional<int> ended = parse_command_line(app, arguments)) {
     return *ended;
   }
   ClusterClient cluster(endpoints, security);
-  const Result<TopTables> top = collect_top(cluster, sort, max_rows);
+  const Result<TopTables> top = collect_top(cluster, sort, max_rows, zookeeper_login);
   if (!top) {
     return print_error("quorate top", top.error().text);
   }
   print_line(trim(format == "json" ? json_of(*top) : text_of(*top), "\n"));
   for (const Error& error : top->errors) {
     print_error("quorate top", "a member is not included: " + error.text);
+  }
+  for (const std::string& name : top->withheld) {
+    print_error("quorate top", "rows of " + name + " are left out, because they need the right to back it up");
   }
   return top->errors.empty() ? 0 : 1;
 }

@@ -9,6 +9,7 @@
 #include "backup/repository.h"
 #include "backup/services.h"
 #include "backup/subcommands.h"
+#include "cluster/zookeeper_login.h"
 #include "data/member_flags.h"
 #include "dev/status_output.h"
 #include "range/client.h"
@@ -83,11 +84,7 @@ void add_timeline(CLI::App& command, Options& options) {
 
 void add_cluster(CLI::App& command, Options& options) {
   add_cluster_flags(command, options.endpoints, options.security);
-  command
-      .add_option("--zookeeper-login", options.zookeeper_login,
-                  "the digest user for the tree; backups try --user otherwise")
-      ->type_name("NAME:PASSWORD")
-      ->envname("QUORATE_ZOOKEEPER_LOGIN");
+  add_zookeeper_login_flags(command, options.zookeeper_login);
 }
 
 void add_retention(CLI::App& command, Options& options) {

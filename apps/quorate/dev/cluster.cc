@@ -161,6 +161,7 @@ std::vector<std::string> serve_arguments(const Cluster& cluster, const NodePlan&
   }
   if (node.zookeeper_port != 0) {
     arguments.push_back("--zookeeper-listen=" + node.zookeeper_address());
+    arguments.emplace_back("--zookeeper-backup-users=everyone");
   }
   if (node.tikv_port != 0) {
     arguments.push_back("--tikv-raw-listen=" + node.tikv_address());

@@ -114,7 +114,8 @@ class TcpTransport::Listener final : private Source {
       if (accepted >= accept_below_) {
         close_owned_descriptor(accepted);
       } else if (accepted >= 0) {
-        TcpStream::pass_on(std::make_unique<TcpStream>(loop_, blocks_, accepted, remote.text()), events_);
+        std::string name = remote.family() == AF_UNIX ? unix_remote_of_connection(accepted) : remote.text();
+        TcpStream::pass_on(std::make_unique<TcpStream>(loop_, blocks_, accepted, std::move(name)), events_);
       } else if (errno == EMFILE || errno == ENFILE) {
         if (!shed_one()) {
           retry_.arm(loop_.now() + kRetryAccept);

@@ -52,4 +52,12 @@ Result<Descriptor> listen_on_unix_socket(const std::string& path) {
   return descriptor;
 }
 
+std::string unix_remote_of_user(uid_t user) { return "unix-" + std::to_string(user); }
+
+std::string unix_remote_of_connection(int descriptor) {
+  ucred peer{};
+  socklen_t size = sizeof peer;
+  return ::getsockopt(descriptor, SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0 ? unix_remote_of_user(peer.uid) : "unix";
+}
+
 }  // namespace quorate::posix

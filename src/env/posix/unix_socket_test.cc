@@ -63,7 +63,7 @@ TEST_F(UnixSocketTest, ClientsConnectToItAndItsFileIsRemovedWithTheListener) {
       loop->run_once(std::chrono::milliseconds(10));
     }
     EXPECT_EQ(response, 'x');
-    EXPECT_EQ(echo.remote, "unix");
+    EXPECT_EQ(echo.remote, "unix-" + std::to_string(::geteuid()));
     EXPECT_NE(error_of_listening().find("another process is listening"), std::string::npos) << error_of_listening();
   }
   EXPECT_FALSE(std::filesystem::exists(path_));

@@ -70,8 +70,8 @@ Authentication identify(const ApiContext& api, const rpc::Call& call, Group& gro
     return out;
   }
   const std::string_view token = token_of(call);
-  const bool has_certificate = api.config.has_certificate_users && !call.peer_common_name().empty() &&
-                               call.metadata("grpcgateway-accept").empty();
+  const bool has_certificate =
+      api.config.has_certificate_users && !call.peer_common_name().empty() && !is_from_gateway(call);
   if (token.empty() && !has_certificate) {
     return out;
   }

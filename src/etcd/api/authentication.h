@@ -21,6 +21,11 @@ struct Authentication {
   Wait wait = Wait::none;
 };
 
+/// True if the connection says nothing about the client, because a gateway or the web UI calls on its behalf.
+[[nodiscard]] inline bool is_from_gateway(const rpc::Call& call) {
+  return !call.metadata("grpcgateway-accept").empty();
+}
+
 [[nodiscard]] Authentication identify(const ApiContext& api, const rpc::Call& call, Group& group);
 [[nodiscard]] Ticket wait_for_state(Group& group, Authentication::Wait wait, Instant deadline,
                                     service::ResponseCallback to);

@@ -52,7 +52,7 @@ void Source::add_to(service::OperatorCalls& calls) {
   calls[call_of(service_)].check_and_serve = std::bind_front(&Source::serve, this);
 }
 
-Status Source::admit(const std::optional<Request>& request, bool is_root) const {
+Status Source::admit(const std::optional<Request>& request, const service::OperatorCaller& caller) const {
   if (!request || request->kind > Request::Kind::report) {
     return fail(ErrorCode::invalid,
                 "the request is malformed, or longer than " + std::to_string(kMaxRequestBytes) + " bytes");
@@ -60,15 +60,15 @@ Status Source::admit(const std::optional<Request>& request, bool is_root) const 
   if (node_.is_stopping() || replica().has_untrusted_state() || log().applied_lineage().runs.empty()) {
     return fail(ErrorCode::busy, "the member is starting, stopping, in repair or quarantined");
   }
-  QUORATE_TRY(authorize_(is_root, request->login));
+  QUORATE_TRY(authorize_(caller, *request));
   return calls_.size() < kMaxCalls ? Status()
                                    : fail(ErrorCode::busy, std::to_string(kMaxCalls) + " backup calls are pending");
 }
 
-void Source::serve(const Buffer& message, bool is_root, Done done) {
+void Source::serve(const Buffer& message, const service::OperatorCaller& caller, Done done) {
   const auto request =
       message.size() > kMaxRequestBytes ? std::nullopt : codec::decode_message<Request>(message.view(), kRequestFields);
-  if (const Status admitted = admit(request, is_root); !admitted) {
+  if (const Status admitted = admit(request, caller); !admitted) {
     done(std::unexpected(admitted.error()));
     return;
   }
@@ -85,7 +85,7 @@ void Source::serve(const Buffer& message, bool is_root, Done done) {
       break;
     case Request::Kind::page: read_page(number); break;
     case Request::Kind::log: read_log(number, {}); break;
-    case Request::Kind::report: take_report(number, is_root); break;
+    case Request::Kind::report: take_report(number, caller.is_local_root); break;
   }
 }
 

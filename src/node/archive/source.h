@@ -21,7 +21,7 @@ namespace quorate::archive {
 
 class Source {
  public:
-  using Authorize = std::function<Status(bool is_root, ByteView login)>;
+  using Authorize = std::function<Status(const service::OperatorCaller& caller, const Request& request)>;
   /// Starts a linearizable read in the group.
   using Barrier = std::function<void(Instant deadline, service::ResponseCallback to)>;
 
@@ -52,8 +52,8 @@ class Source {
   [[nodiscard]] group::LogReader& log() const { return group::LogReader::of(replica()); }
   [[nodiscard]] const env::Clock& clock() const { return node_.context().clock; }
 
-  [[nodiscard]] Status admit(const std::optional<Request>& request, bool is_root) const;
-  void serve(const Buffer& message, bool is_root, Done done);
+  [[nodiscard]] Status admit(const std::optional<Request>& request, const service::OperatorCaller& caller) const;
+  void serve(const Buffer& message, const service::OperatorCaller& caller, Done done);
   void on_barrier(std::uint64_t number, const service::Response& round);
   void on_pinned(std::uint64_t number, group::PinnedRecords records);
   void read_page(std::uint64_t number);

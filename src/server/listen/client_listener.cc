@@ -211,7 +211,8 @@ threads::Client& ClientListener::on_accepted(std::unique_ptr<env::Stream> stream
     stream.reset();  // closes it; the connection object is destroyed at the end of the loop iteration
   }
   // The clients of a Unix socket have no address, so they are numbered.
-  const std::string name = std::string(remote) + (remote == "unix" ? ":" + std::to_string(++unix_clients_) : "");
+  const std::string name =
+      std::string(remote) + (remote.starts_with("unix") ? ":" + std::to_string(++unix_clients_) : "");
   connections_.push_back(std::make_unique<ClientConnection>(*this, std::move(stream), name));
   ClientConnection& connection = *connections_.back();
   needs_flush(connection);

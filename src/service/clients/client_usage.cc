@@ -1,6 +1,7 @@
 #include "service/clients/client_usage.h"
 
 #include <algorithm>
+#include <set>
 
 #include "env/address.h"
 
@@ -22,6 +23,23 @@ std::string_view usage_prefix_of(std::string_view key) {
   }
   const std::size_t second = key.find_first_of("/:", first + 1);
   return key.substr(0, (second == std::string_view::npos ? first : second) + 1);
+}
+
+bool UsageRights::allow_any() const {
+  return is_root || std::ranges::any_of(own_rules, [](const auto& rule) { return rule.second; });
+}
+
+void UsageRights::apply_to(UsageReport& report) const {
+  std::set<std::string> withheld;
+  for (const UsageReport::Row& row : report.rows) {
+    const auto rule = own_rules.find(row.service);
+    const bool is_allowed = rule == own_rules.end() ? is_root : rule->second;
+    if (!is_allowed) {
+      withheld.insert(row.service);
+    }
+  }
+  std::erase_if(report.rows, [&withheld](const UsageReport::Row& row) { return withheld.contains(row.service); });
+  report.withheld.assign(withheld.begin(), withheld.end());
 }
 
 void UsageTables::add(const UsageSource& source, const Usage& usage) {

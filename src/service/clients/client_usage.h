@@ -18,7 +18,7 @@
 
 namespace quorate::service {
 
-/// The operator call that returns a UsageReport.
+/// The operator call that returns a UsageReport. Its request is a login for the services with their own users.
 inline constexpr std::string_view kUsageCall = "node/usage";
 
 struct Usage {
@@ -52,6 +52,7 @@ struct UsageReport {
   };
   std::uint64_t period_ms = 0;  ///< the time that the rows cover
   std::vector<Row> rows;
+  std::vector<std::string> withheld;  ///< the services whose rows the caller may not see
 };
 inline constexpr auto kUsageReportFields = [](auto& field, auto& report) {
   field(1, report.period_ms);
@@ -59,6 +60,16 @@ inline constexpr auto kUsageReportFields = [](auto& field, auto& report) {
     inner.in_order(row.table, row.service, row.name, row.usage.requests, row.usage.work_ns, row.usage.bytes,
                    row.usage.watches);
   });
+  field(3, report.withheld);
+};
+
+/// Which rows a caller may see. They show keys and user names.
+struct UsageRights {
+  bool is_root = false;                     ///< decides for the services without a rule of their own
+  std::map<std::string, bool> own_rules{};  ///< by service
+
+  [[nodiscard]] bool allow_any() const;
+  void apply_to(UsageReport& report) const;
 };
 
 class UsageTables {

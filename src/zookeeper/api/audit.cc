@@ -3,6 +3,7 @@
 #include <array>
 #include <utility>
 
+#include "zookeeper/api/auth/credentials.h"
 #include "zookeeper/tree/acl.h"
 #include "zookeeper/tree/jute.h"
 #include "zookeeper/tree/stat.h"
@@ -115,8 +116,7 @@ std::vector<AuditEvent> audit_events(std::int32_t operation, ByteView request, t
 std::string user_names(const std::vector<tree::Identity>& identities) {
   std::string names;
   for (const tree::Identity& one : identities) {
-    const bool is_digest = one.scheme == "digest";  // a digest id is "user:hash"; only the user is logged
-    names += (names.empty() ? "" : ",") + (is_digest ? one.id.substr(0, one.id.find(':')) : one.id);
+    names.append(names.empty() ? "" : ",").append(shown_name_of(one));
   }
   return names;
 }

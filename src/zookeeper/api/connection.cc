@@ -358,10 +358,10 @@ void Connection::on_admitted(std::uint64_t, service::FairQueue::Permit permit) {
   output_.request_flush();
 }
 
-/// The user is the first identity after the address. That of the scheme `digest` ends in a hash of the password.
+/// The user is the first identity after the address.
 service::UsageSource Connection::usage_source(ByteView path) const {
-  const std::string_view user = identities_.size() > 1 ? identities_[1].id : std::string_view();
-  return {"zookeeper", user.substr(0, user.find(':')), output_.remote(), path};
+  const std::string_view user = identities_.size() > 1 ? shown_name_of(identities_[1]) : std::string_view();
+  return {"zookeeper", user, output_.remote(), path};
 }
 
 void Connection::add_watches(service::UsageTables& watches, std::size_t samples) const {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "server/config/options.h"
+#include "zookeeper/api/auth/backup_rights.h"
 #include "zookeeper/api/connection_throttle.h"
 #include "zookeeper/api/four_letter_words.h"
 #include "zookeeper/api/request_throttle.h"
@@ -41,6 +42,7 @@ struct ZookeeperSettings {
   RequestThrottleConfig request_throttle;
   /// Identities that bypass all ACLs: ("digest", "user:hash"), ("x509", subject of a certificate) or ("sasl", user).
   std::vector<tree::Identity> super_users;
+  BackupUsers backup_users;
   std::string jaas_section = "Server";  ///< `sasl.serverconfig`, in the JAAS file
   std::string super_password;  ///< `SASLAuthenticationProvider.superPassword`; overrides that of the JAAS user `super`
   bool keeps_failed_sasl_clients = false;     ///< `allowSaslFailedClients`

@@ -47,6 +47,14 @@ server::Flags ZookeeperProduct::flags(server::ServerOptions& server) {
     settings_.linearizable_reads = value == "linearizable";
     return Status();
   };
+  const auto set_backup_users = [this](std::string_view flag, std::string_view value) -> Status {
+    std::optional<BackupUsers> users = BackupUsers::parse(value);
+    if (!users) {
+      return server::bad_value(flag, value, "each item must be file:PATH, etcd:NAME or everyone");
+    }
+    settings_.backup_users = std::move(*users);
+    return {};
+  };
   const auto read_file = [this, &server](std::string_view /*flag*/, std::string_view value) -> Status {
     const std::string path(value);
     const Result<std::string> java_flags = read_java_flags(path);
@@ -85,6 +93,11 @@ server::Flags ZookeeperProduct::flags(server::ServerOptions& server) {
           "zookeeper-jaas-file", "",
           "path to a JAAS file that specifies the ZooKeeper users or the server's Kerberos key for SASL; Quorate only",
           settings_.jaas_file),
+      server::Flag{
+          "zookeeper-backup-users", "",
+          "comma-separated users who may back up the whole ZooKeeper tree, besides its superuser: `file:PATH` for a "
+          "file with lines of NAME:PASSWORD, `etcd:NAME` for a user of the etcd API, or `everyone`; Quorate only",
+          set_backup_users},
       server::flag("zookeeper-max-client-cnxns", "60",
                    "maximum number of ZooKeeper client connections per IP address; 0 means no limit; Quorate only",
                    settings_.connections_per_address),

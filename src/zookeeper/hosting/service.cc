@@ -6,8 +6,11 @@
 #include <string>
 #include <utility>
 
+#include <sys/stat.h>
+
 #include "base/name_list.h"
 #include "env/address.h"
+#include "env/posix/unix_socket.h"
 #include "server/client_port.h"
 #include "server/listen/client_listener.h"
 #include "server/listen/tls_setup.h"
@@ -15,12 +18,12 @@
 #include "server/logging/log_rate_limiter.h"
 #include "server/members/server_file_bootstrap.h"
 #include "zookeeper/api/admin/server.h"
-#include "zookeeper/api/auth/credentials.h"
 #include "zookeeper/api/front_end.h"
 #include "zookeeper/api/mntr_metrics.h"
 #include "zookeeper/config/consensus_protocol.h"
 #include "zookeeper/config/jaas_config.h"
 #include "zookeeper/config/server_lines.h"
+#include "zookeeper/config/setting_parsers.h"
 #include "zookeeper/hosting/audit.h"
 #include "zookeeper/hosting/dynamic_file.h"
 #include "zookeeper/hosting/kerberos_thread.h"
@@ -96,6 +99,23 @@ std::optional<std::uint64_t> find_server_id(const server::ServiceContext& contex
   return has_number ? std::optional(id) : std::nullopt;
 }
 
+Result<std::string> read_login_file(const std::string& path) {
+  if (struct stat file{}; ::stat(path.c_str(), &file) != 0 || !S_ISREG(file.st_mode)) {
+    return fail(ErrorCode::not_found, "'" + path + "' is not a file");  // a pipe would block the loop
+  }
+  return read_zookeeper_file(path);
+}
+
+/// The system's root counts as an owner, because it can read the data directory too.
+BackupRights::Config backup_rights_of(const ZookeeperSettings& settings, const std::string& data_dir) {
+  BackupRights::Config config{
+      .users = settings.backup_users, .super_users = settings.super_users, .read_file = read_login_file};
+  if (struct stat directory{}; ::stat(data_dir.c_str(), &directory) == 0) {
+    config.owners = {posix::unix_remote_of_user(directory.st_uid), posix::unix_remote_of_user(0)};
+  }
+  return config;
+}
+
 }  // namespace
 
 struct ZookeeperService::FrontEnd {
@@ -121,7 +141,9 @@ struct ZookeeperService::FrontEnd {
 };
 
 ZookeeperService::ZookeeperService(const server::ServiceContext& context, const ZookeeperSettings& settings)
-    : context_(context), settings_(settings) {}
+    : context_(context),
+      settings_(settings),
+      backup_rights_(backup_rights_of(settings, context.member.data_dir), *context.resources.loop) {}
 ZookeeperService::~ZookeeperService() = default;
 
 Status ZookeeperService::open() {
@@ -283,8 +305,8 @@ Status ZookeeperService::read_sasl_config(FrontEndConfig& config) {
 Status ZookeeperService::open_admin_server(const server::Url& place) {
   FrontEnd& front_end = *front_end_;
   posix::EventLoop& loop = *context_.resources.loop;
-  front_end.admin = std::make_unique<AdminServer>(front_end.protocol, *tree_, loop, loop, settings_.admin_url,
-                                                  settings_.sends_snapshots);
+  front_end.admin = std::make_unique<AdminServer>(front_end.protocol, *tree_, backup_rights_, loop, loop,
+                                                  settings_.admin_url, settings_.sends_snapshots);
   front_end.admin_port = std::make_unique<server::ClientPort>(context_, front_end.no_grpc, *front_end.admin);
   return front_end.admin_port->listen_for_monitoring({place}, *front_end.admin);
 }
@@ -326,29 +348,17 @@ void ZookeeperService::close() {
 }
 
 void ZookeeperService::add_operator_calls(service::OperatorCalls& calls) {
-  backup_source_ = std::make_unique<archive::Source>(context_.node, name(), group_,
-                                                     std::bind_front(&ZookeeperService::authorize_backup, this),
+  const auto authorize = [this](const service::OperatorCaller& caller, const archive::Request& request) {
+    return backup_rights_.check(caller, request.login);
+  };
+  backup_source_ = std::make_unique<archive::Source>(context_.node, name(), group_, authorize,
                                                      std::bind_front(&ZnodeService::read, tree_.get(), Buffer()));
   backup_source_->add_to(calls);
 }
 
-/// As for ZooKeeper's snapshot command, the login needs all permissions on /. Everyone has them in a new tree, so they
-/// then count only for the cluster's root, and only if the tree's own port admits anonymous clients.
-Status ZookeeperService::authorize_backup(bool is_root, ByteView login) const {
-  const std::optional<tree::Identity> user = identity_of("digest", login, {});
-  const auto identities = user ? front_end_->protocol.identities_of(*user) : std::vector<tree::Identity>();
-  const bool is_super = std::ranges::count(identities, "super", &tree::Identity::scheme) != 0;
-  if (!tree_->has_root(identities)) {
-    return fail(ErrorCode::permission_denied,
-                "permission denied: --user or --zookeeper-login must be a digest user with all permissions on /");
-  }
-  const bool admits_anyone = settings_.listen && settings_.required_schemes.empty();
-  if (!(is_root && admits_anyone) && !is_super && tree_->has_root({})) {
-    return fail(ErrorCode::permission_denied,
-                "permission denied: while / is open to everyone, a backup needs ZooKeeper's superuser" +
-                    std::string(admits_anyone ? " or the root role" : ""));
-  }
-  return {};
+void ZookeeperService::add_usage_rights(const service::OperatorCaller& caller, ByteView login,
+                                        service::UsageRights& rights) {
+  rights.own_rules[name()] = backup_rights_.check(caller, login).has_value();
 }
 
 /// The web UI has no ZooKeeper authentication, so it shows only world-readable znodes.

@@ -41,6 +41,7 @@ class ZookeeperService final : public server::HostedService {
   [[nodiscard]] bool has_clients() const override;
   void add_metrics(server::Metrics& metrics) const override;
   void add_watches(service::UsageTables& watches) const override;
+  void add_usage_rights(const service::OperatorCaller& caller, ByteView login, service::UsageRights& rights) override;
   void add_load(std::vector<server::ServiceLoad>& services) const override;
   void add_ui_handlers(ui::ApiHandlers& parts) const override;
   void add_operator_calls(service::OperatorCalls& calls) override;
@@ -58,12 +59,12 @@ class ZookeeperService final : public server::HostedService {
   /// Reads the SASL users and the Kerberos key from the JAAS file.
   [[nodiscard]] Status read_sasl_config(FrontEndConfig& config);
   [[nodiscard]] Status open_tls();
-  [[nodiscard]] Status authorize_backup(bool is_root, ByteView login) const;
   [[nodiscard]] Status open_admin_server(const server::Url& place);
   void add_broken_connections(server::Metrics& metrics) const;
 
   const server::ServiceContext context_;
   const ZookeeperSettings& settings_;
+  BackupRights backup_rights_;
   GroupId group_;
   std::string protocol_;
   quorum::PhaseSizes quorum_sizes_;

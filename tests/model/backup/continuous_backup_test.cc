@@ -34,7 +34,7 @@ constexpr int kPointsOfService = 25;
 class SourceService final : public Service {
  public:
   SourceService(Server& server, node::Node& node) {
-    const auto allow = [](bool, ByteView) { return Status(); };
+    const auto allow = [](const service::OperatorCaller&, const archive::Request&) { return Status(); };
     etcd_
         .emplace(node, "etcd", node::kFirstGroup, allow,
                  [&server](Instant by, service::ResponseCallback to) { kv_service_of(server).barrier_read(by, to); })
@@ -119,7 +119,8 @@ class BackupWorkload final : public Workload, private archive::Members {
     if (server.is_member() && !server.has_stopped && !cluster_.is_paused(server)) {
       static_cast<SourceService*>(server.find_service("backup"))
           ->calls.at(archive::call_of(name))
-          .check_and_serve(Buffer::adopt(codec::encode_message(request, archive::kRequestFields)), true,
+          .check_and_serve(Buffer::adopt(codec::encode_message(request, archive::kRequestFields)),
+                           {.is_local_root = true},
                            [response](const Result<std::string>& bytes) { *response = bytes; });
       cluster_.run_until(cluster_.election_timeout(), [&] { return response->has_value(); });
     }

@@ -37,6 +37,7 @@ class Api : public rpc::Handler {
   [[nodiscard]] std::span<const MethodStats> method_stats() const { return methods_.stats(); }
   [[nodiscard]] const CallLatencies& call_latencies() const { return responder_.times(); }
   [[nodiscard]] const ClientVersions& client_versions() const { return client_versions_; }
+  [[nodiscard]] const service::OperatorCalls& operator_calls() const { return config_.operator_calls; }
   [[nodiscard]] std::size_t watch_stream_count() const;
   /// True if a client watches, or keeps a lease alive.
   [[nodiscard]] bool has_streams() const;

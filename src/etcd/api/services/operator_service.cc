@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "etcd/api/authentication.h"
 #include "etcd/api/services/unary_handlers.h"
 #include "service/operator_call.h"
 
@@ -37,12 +38,16 @@ class OperatorsCall final : public rpc::CallOwner {
 };
 
 void pass_to_service(Request& request, bool is_root) {
+  const service::Response as_root = request.group.authorizer->check(Authorizer::Subject::maintenance, request.client);
+  const bool has_users = request.group.service->store().auth().is_enabled();
+  const service::OperatorCaller caller{.is_root = is_root,
+                                       .is_local_root = as_root.outcome == service::Outcome::ok,
+                                       .user = has_users ? request.client.user.view() : "",
+                                       .remote = is_from_gateway(request.call) ? "" : request.call.remote()};
   const auto call = std::make_shared<OperatorsCall>(request.api.responder, request.call);
   service::serve_operator_request(
-      request.api.config.operator_calls, request.message, is_root,
-      [call](const Result<std::string>& response) { call->respond(service::encode_operator_response(response)); },
-      request.group.authorizer->check(Authorizer::Subject::maintenance, request.client).outcome ==
-          service::Outcome::ok);
+      request.api.config.operator_calls, request.message, caller,
+      [call](const Result<std::string>& response) { call->respond(service::encode_operator_response(response)); });
 }
 
 void pass_if_root(Request& request, const service::Response& /*round*/) {

@@ -15,5 +15,6 @@ export async function followTop() {
     cell("Watches", whole(row.watches)))));
   $("top-note").textContent = top.error ? `Not available: ${top.error}`
     : top.errors.length ? `Some members are not included: ${top.errors.join("; ")}`
+    : top.withheld?.length ? `Rows of ${top.withheld.join(", ")} are left out, because they need the right to a backup.`
     : rows.length ? "" : "No requests in the last seconds.";
 }

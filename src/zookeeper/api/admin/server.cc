@@ -66,7 +66,7 @@ void AdminServer::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::Http
   } else if (std::optional<rpc::HttpResponse> refusal = is_snapshot ? refuse_snapshot(request) : refuse_digest()) {
     responder->respond(std::move(*refusal));
   } else if (is_snapshot) {
-    snapshot_.begin(std::move(responder), *identities_of(request));
+    snapshot_.begin(std::move(responder));
   } else {
     digest_.begin(std::move(responder));
   }
@@ -82,12 +82,12 @@ std::optional<rpc::HttpResponse> AdminServer::refuse_digest() const {
              : std::nullopt;
 }
 
-std::optional<std::vector<tree::Identity>> AdminServer::identities_of(const rpc::HttpRequest& request) const {
-  constexpr std::string_view kScheme = "digest ";
-  const std::string_view proof = request.header("authorization");
-  std::optional<tree::Identity> user =
-      proof.starts_with(kScheme) ? identity_of("digest", proof.substr(kScheme.size()), {}) : std::nullopt;
-  return user ? std::optional(front_end_.identities_of(std::move(*user))) : std::nullopt;
+/// ZooKeeper also sends a snapshot to anyone with all permissions on /, which any client has in a new tree.
+bool AdminServer::may_run(std::string_view command, std::string_view login) const {
+  if (command == "snapshot") {
+    return backup_rights_.check({}, login).has_value();
+  }
+  return service_.has_root(front_end_.identities_of(*identity_of("digest", login, {})));
 }
 
 // Returns the error response if the request is not authorized. The checks, their order and the errors are ZooKeeper's.
@@ -104,8 +104,7 @@ std::optional<rpc::HttpResponse> AdminServer::refuse_unauthorized(std::string_vi
   if (scheme != "digest" || scheme.size() == proof.size()) {
     return refuse(401, "Not authenticated");
   }
-  const std::optional<std::vector<tree::Identity>> identities = identities_of(request);
-  if (!identities || !service_.has_root(*identities)) {
+  if (!may_run(command, proof.substr(scheme.size() + 1))) {
     return refuse(403, "Not authorized");
   }
   return std::nullopt;

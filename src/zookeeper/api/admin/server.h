@@ -2,9 +2,8 @@
 // ZooKeeper's admin server: GET /commands lists its commands, and /commands/NAME runs one and returns JSON. `snapshot`
 // sends a file.
 //
-// Like ZooKeeper's, it serves anyone who can reach its port. Only `snapshot` and `shed_connections` need all
-// permissions on the root.
-// Owned by `server`, on the node's loop.
+// Like ZooKeeper's, it serves anyone who can reach its port. Only `shed_connections` needs all permissions on the root,
+// and `snapshot` needs the right to a backup. Owned by `server`, on the node's loop.
 
 #include <deque>
 #include <memory>
@@ -19,6 +18,7 @@
 #include "env/timer.h"
 #include "net/rpc/server.h"
 #include "zookeeper/api/admin/snapshot_download.h"
+#include "zookeeper/api/auth/backup_rights.h"
 #include "zookeeper/api/front_end.h"
 
 namespace quorate::zookeeper {
@@ -26,10 +26,11 @@ namespace quorate::zookeeper {
 class AdminServer final : public rpc::HttpHandler {
  public:
   /// `url`: the path prefix of the commands, such as "/commands".
-  AdminServer(FrontEnd& front_end, ZnodeService& service, const env::Clock& clock, env::Loop& loop, std::string url,
-              bool sends_snapshots)
+  AdminServer(FrontEnd& front_end, ZnodeService& service, BackupRights& backup_rights, const env::Clock& clock,
+              env::Loop& loop, std::string url, bool sends_snapshots)
       : front_end_(front_end),
         service_(service),
+        backup_rights_(backup_rights),
         clock_(clock),
         url_(std::move(url)),
         sends_snapshots_(sends_snapshots),
@@ -55,9 +56,9 @@ class AdminServer final : public rpc::HttpHandler {
   void collect_slice(std::uint64_t);
   /// Closes a percentage of the client connections.
   [[nodiscard]] rpc::HttpResponse shed_connections(const rpc::HttpRequest& request);
-  /// The identities from the `Authorization` header, or nothing if it has no digest credentials.
-  [[nodiscard]] std::optional<std::vector<tree::Identity>> identities_of(const rpc::HttpRequest& request) const;
-  /// Returns an error response unless the client has all permissions on the root.
+  /// `login`: NAME:PASSWORD.
+  [[nodiscard]] bool may_run(std::string_view command, std::string_view login) const;
+  /// Returns an error response unless the client may run the command.
   [[nodiscard]] std::optional<rpc::HttpResponse> refuse_unauthorized(std::string_view command,
                                                                      const rpc::HttpRequest& request) const;
   /// Returns an error response if this client may not download a snapshot.
@@ -66,6 +67,7 @@ class AdminServer final : public rpc::HttpHandler {
 
   FrontEnd& front_end_;
   ZnodeService& service_;
+  BackupRights& backup_rights_;
   const env::Clock& clock_;
   const std::string url_;
   const bool sends_snapshots_;

@@ -53,7 +53,8 @@ class AdminServerTest : public ::testing::Test {
   testing::FakeService service_;
   testing::FakeServerInfo info_;
   FrontEnd front_end_{service_, info_, clock_, {.super_users = {*identity_of("digest", "super:secret", {})}}};
-  AdminServer admin_{front_end_, service_, clock_, loop_, "/commands", true};
+  BackupRights rights_{{.super_users = {*identity_of("digest", "super:secret", {})}}, clock_};
+  AdminServer admin_{front_end_, service_, rights_, clock_, loop_, "/commands", true};
 };
 
 TEST_F(AdminServerTest, RespondsToEachName) {
@@ -121,7 +122,7 @@ TEST_F(AdminServerTest, ShedsAPartOfTheConnections) {
   EXPECT_EQ(count_open(), 2);
 }
 
-TEST_F(AdminServerTest, OnlyThoseWhoMayDoEverythingGetASnapshot) {
+TEST_F(AdminServerTest, ASnapshotNeedsTheRightToABackup) {
   for (const char* login : {"", "digest", "basic super:secret"}) {
     EXPECT_EQ(request_snapshot(login), 401) << login;
   }
@@ -142,20 +143,11 @@ TEST_F(AdminServerTest, AnOldOrEmptyTreeGivesNoRights) {
   service_.is_root_open = true;
   service_.tree.has_leader = service_.tree.is_serving = false;
   EXPECT_EQ(post("/commands/shed", R"({"percentage": 100})", "digest any:body").status, 503);
-  const std::shared_ptr<KeptResponse> download = begin("/commands/snapshot", "digest any:body");
-  service_.is_root_open = false;  // a snapshot from the leader has replaced the tree
-  tree::test::World world;
-  world.connect();
-  world.save(LogIndex(world.log.size()));
-  const group::RecordSpace space{GroupId(1), group::kFirstGeneration};
-  service_.pins.at(0)(
-      {.first = world.records.scan(space.first().view(), space.end_key().view()), .store = &world.records});
-  world.loop.pass(std::chrono::seconds(1));
-  EXPECT_EQ(download->response.status, 403);
+  EXPECT_EQ(request_snapshot("digest any:body"), 403);
 }
 
 TEST_F(AdminServerTest, SnapshotsMayBeSwitchedOff) {
-  AdminServer admin(front_end_, service_, clock_, loop_, "/commands", false);
+  AdminServer admin(front_end_, service_, rights_, clock_, loop_, "/commands", false);
   const auto kept = std::make_shared<KeptResponse>();
   admin.on_request({.method = "GET", .target = "/commands/snap", .headers = {{"authorization", "digest super:secret"}}},
                    kept);

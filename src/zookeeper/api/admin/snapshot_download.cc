@@ -9,9 +9,8 @@
 
 namespace quorate::zookeeper {
 
-void SnapshotDownload::begin(std::shared_ptr<rpc::HttpResponder> client, std::vector<tree::Identity> identities) {
+void SnapshotDownload::begin(std::shared_ptr<rpc::HttpResponder> client) {
   client_ = std::move(client);
-  identities_ = std::move(identities);
   client_->set_producer(this);
   client_->set_long_lived();
   service_.pin_records(Callback<group::PinnedRecords>::to<&SnapshotDownload::on_pinned>(this, ++number_));
@@ -19,10 +18,6 @@ void SnapshotDownload::begin(std::shared_ptr<rpc::HttpResponder> client, std::ve
 
 void SnapshotDownload::on_pinned(std::uint64_t number, group::PinnedRecords records) {
   if (number != number_ || !is_running()) {
-    return;
-  }
-  if (content_ == Content::file && !service_.has_root(identities_)) {
-    fail("Not authorized", 403);
     return;
   }
   if (!records.first->valid()) {

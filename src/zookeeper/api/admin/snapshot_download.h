@@ -7,12 +7,10 @@
 //   2. The storage engine's thread generates the chunks (snapshot_cursor.h); the loop only forwards them. Generation
 //      pauses while too much output is unsent.
 //   3. A response that cannot be completed is aborted, so that the client sees that the file is incomplete.
-//   4. Permissions are checked again when the records are pinned, because the records may be newer than the request.
 // Owned by the AdminServer, on the loop.
 
 #include <cstdint>
 #include <memory>
-#include <vector>
 
 #include "env/record_store.h"
 #include "net/rpc/server.h"
@@ -31,9 +29,8 @@ class SnapshotDownload final : public rpc::HttpProducer {
   SnapshotDownload& operator=(const SnapshotDownload&) = delete;
 
   [[nodiscard]] bool is_running() const { return client_ != nullptr; }
-  /// Starts a download. Call it only if none is running. To download the file, `identities` must have all permissions
-  /// on the root znode.
-  void begin(std::shared_ptr<rpc::HttpResponder> client, std::vector<tree::Identity> identities = {});
+  /// Starts a download. Call it only if none is running.
+  void begin(std::shared_ptr<rpc::HttpResponder> client);
 
   // ---- rpc::HttpProducer
   void on_client_gone() override { forget(); }
@@ -53,7 +50,6 @@ class SnapshotDownload final : public rpc::HttpProducer {
   const Content content_;
   std::uint64_t number_ = 0;  ///< identifies the current download; callbacks for earlier ones are ignored
   std::shared_ptr<rpc::HttpResponder> client_;
-  std::vector<tree::Identity> identities_;
   env::RecordStore* store_ = nullptr;
   std::shared_ptr<files::SnapshotCursor> file_;
   bool is_reading_ = false;

@@ -39,6 +39,16 @@ std::optional<tree::Identity> identity_of(std::string_view scheme, ByteView cred
   return std::nullopt;
 }
 
+std::string_view shown_name_of(const tree::Identity& identity) {
+  const std::string_view id = identity.id;
+  if (identity.scheme != "digest") {
+    return id;
+  }
+  // ZooKeeper takes a credential without a colon as the name, although all of it is the secret.
+  const std::string_view name = id.substr(0, id.find(':'));
+  return id.ends_with(digest_of(name)) ? "(unnamed)" : name;
+}
+
 bool is_multiple_of_key(ByteView credentials, ByteView key) {
   const std::optional<std::int64_t> multiple = parse_number<std::int32_t>(credentials);
   const std::optional<std::int64_t> divisor = parse_number<std::int32_t>(key);

@@ -17,6 +17,9 @@ namespace quorate::zookeeper {
 [[nodiscard]] std::optional<tree::Identity> identity_of(std::string_view scheme, ByteView credentials,
                                                         std::string_view remote);
 
+/// The name for logs and statistics. It has no password, and no hash of one. It may point into `identity`.
+[[nodiscard]] std::string_view shown_name_of(const tree::Identity& identity);
+
 /// Implements the scheme `key`, ZooKeeper's sample authentication provider. Both arguments must be numbers, and `key`
 /// must be 0 or divide `credentials`. This provides no security, because 0 always passes.
 [[nodiscard]] bool is_multiple_of_key(ByteView credentials, ByteView key);
