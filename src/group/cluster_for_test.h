@@ -186,7 +186,7 @@ class Cluster : public fakes::TestCluster<HostNode> {
     Duration flush_interval = std::chrono::milliseconds(200);
     std::uint64_t tail_entries = 1'000'000;
     std::uint64_t catch_up_entries = 1'000'000;
-    Duration away_after{};
+    Duration log_retention{};
     bool records_quarantined = false;
     bool keeps_unflushed = true;  ///< a killed engine keeps some of the records that it had not flushed
     Duration scrub_interval{};
@@ -280,7 +280,7 @@ inline Status Cluster::start(std::uint64_t index) {
   config.engine_flush_interval = options.flush_interval;
   config.log_tail_entries = options.tail_entries;
   config.log_catch_up_entries = options.catch_up_entries;
-  config.away_after = options.away_after;
+  config.log_retention = options.log_retention;
   config.snapshots = options.snapshots;
   config.records_quarantined = options.records_quarantined;
   config.scrub_interval = options.scrub_interval;

@@ -69,6 +69,13 @@ void EngineWriter::flush_soon(Callback<Status> done) {
   }
 }
 
+void EngineWriter::discard_soon() {
+  while (!parked_.empty()) {
+    wait_flush(*parked_.begin()->second);
+  }
+  arm_shared_flush();
+}
+
 void EngineWriter::arm_shared_flush() {
   if (flush_runs_ || stopped_) {
     return;

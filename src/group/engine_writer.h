@@ -92,6 +92,8 @@ class EngineWriter {
   /// Like env::RecordStore::flush(), but one flush serves many callers, in the order of their calls. When `done` is
   /// called, each client's WriteProgress is up to date. `done` is not called after a failure or stop().
   void flush_soon(Callback<Status> done);
+  /// Soon asks all clients that still keep entries to discard them, including the parked ones.
+  void discard_soon();
   void stop();
   /// The bytes that the log has written since the last completed flush began. The engine will store about as much.
   [[nodiscard]] std::uint64_t unflushed_log_bytes() const { return log_.stats().bytes_written - log_bytes_flushed_; }

@@ -361,8 +361,8 @@ class FakeHost : public ReplicaOwner {
   void on_configuration_changed(GroupId, const consensus::ConfigurationChanged&) override {}
   [[nodiscard]] std::vector<consensus::MemberUrls> member_urls() const override { return {}; }
   [[nodiscard]] bool has_backpressure(std::uint64_t) const override { return pushes_back_; }
-  [[nodiscard]] bool is_log_full() const override { return false; }
-  [[nodiscard]] bool is_away(NodeId) const override { return false; }
+  [[nodiscard]] LogUsage log_usage() const override { return {}; }
+  [[nodiscard]] Duration absence_of(NodeId) const override { return {}; }
 
   Events events_;
   fakes::TestLoop loop_;

@@ -28,17 +28,16 @@ struct HostConfig {
   std::size_t max_uncommitted_bytes = 64U << 20;
   std::size_t max_unsynced_bytes = 64U << 20;  ///< limit for unsynced log bytes; above it, proposals fail with `busy`
   std::uint64_t apply_slice_work = 2048;       ///< initial estimate of the work per slice; see ReplicaLimits
-  /// Number of entries that each group's log retains for disconnected members, even though the engine has already
-  /// stored them. A member that needs older entries gets a snapshot. The groups share the byte limit evenly.
-  std::uint64_t log_tail_entries = 250'000;
+  // The log that is retained for followers and backups: see retention/log_retention.h.
+  /// A disconnected member that lacks more entries of a group gets a snapshot.
+  std::uint64_t log_tail_entries = 1'000'000;
+  /// This much log is kept regardless of age and disk space. The groups share it evenly.
   std::uint64_t log_tail_bytes = 64U << 20;
-  /// While a member catches up, from the log or from a snapshot, the log retains every entry that the member still
-  /// needs, until the node's log reaches one of these limits. Each entry also takes about 64 bytes of memory.
+  /// The node's log is full at either of these limits. The number of entries bounds its memory.
   std::uint64_t log_catch_up_entries = 1'000'000;
   std::uint64_t log_catch_up_bytes = 2ULL << 30;
-  /// For this long after a member's link goes down, the log retains up to log_catch_up_bytes for it, so that a member
-  /// that merely restarts needs no snapshot.
-  Duration away_after = std::chrono::seconds(60);
+  /// How long more than the tail is kept for an absent reader. A restart of this node starts the time again.
+  Duration log_retention = std::chrono::hours(3);
   /// True if the record store was damaged and has been moved aside. A replica whose log prefix was discarded cannot
   /// rebuild its state by replay. With this flag it starts empty and gets the state from other members; without it,
   /// recovery fails.

@@ -19,6 +19,7 @@
 #include "env/entropy.h"
 #include "env/loop.h"
 #include "env/record_store.h"
+#include "group/retention/backup_holds.h"
 #include "net/peer/mesh.h"
 #include "wal/log.h"
 
@@ -48,10 +49,13 @@ class ReplicaOwner {
   virtual void on_fatal(const Error& reason) = 0;
   /// True while the log or the engine cannot keep up, so that a proposal of `bytes` must be refused.
   [[nodiscard]] virtual bool has_backpressure(std::uint64_t bytes) const = 0;
-  /// True if the node's log has reached the size limit up to which it retains entries for members that are catching up.
-  [[nodiscard]] virtual bool is_log_full() const = 0;
-  /// True if `node` has been disconnected for longer than a restart normally takes.
-  [[nodiscard]] virtual bool is_away(NodeId node) const = 0;
+  [[nodiscard]] virtual LogUsage log_usage() const = 0;
+  /// For how long `node`, which has no link, has been disconnected.
+  [[nodiscard]] virtual Duration absence_of(NodeId node) const = 0;
+  /// See LogReader::hold_log().
+  virtual void hold_log(GroupId /*group*/, const BackupProgress& /*progress*/) {}
+  /// The holds of the group's backups. Drops those that have expired.
+  [[nodiscard]] virtual std::vector<LogHold> poll_backup_holds(GroupId /*group*/) { return {}; }
   /// Called when `peer` has another history. It closes the link, so no core may be running.
   virtual void on_fork(NodeId /*peer*/, const peer::Divergence& /*fork*/) {}
   /// See Host::quarantine().

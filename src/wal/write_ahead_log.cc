@@ -94,6 +94,10 @@ void WriteAheadLog::append(GroupId group, WriteSeq write_seq, std::vector<LogOp>
                op.kind == LogOp::Kind::restore_base) {
       generation = op.generation;
     }
+    if (op.kind == LogOp::Kind::discard_below && stats_.live_segments > 2ULL * options_.rewrite_from_segments) {
+      // A few old records must not keep a long log until the next segment begins, which on a full disk is never.
+      move_budget_ = options_.segment_bytes / kBatchesPerSegment;
+    }
     bytes += op.entry.payload.size() + op.blob.size() + op.key.size() + 32;
   }
   if (!ops.empty() && ops.front().kind == LogOp::Kind::remove_group) {

@@ -4,6 +4,7 @@
 
 #include "backup/services.h"
 #include "cluster/health_evaluation.h"
+#include "codec/crc32c.h"
 #include "service/operator_call.h"
 
 namespace quorate::backup_cli {
@@ -20,7 +21,9 @@ Result<MemberClient> MemberClient::discover(const Options& options) {
   std::ranges::stable_sort(responses, {}, [](const NodeResponse& one) {
     return !one.view ? 2 : one.view->told_by_leader ? 1 : 0;
   });
-  Cluster cluster{.security = client.security(), .zookeeper_login = options.zookeeper_login};
+  Cluster cluster{.security = client.security(),
+                  .zookeeper_login = options.zookeeper_login,
+                  .repository = codec::crc32c(options.repository)};
   if (cluster.zookeeper_login.empty() && options.security.login != nullptr) {
     cluster.zookeeper_login = options.security.login->user_and_password();
   }
@@ -85,6 +88,7 @@ Result<std::string> MemberClient::send(std::size_t member, std::string_view path
 
 Result<archive::Response> MemberClient::call(std::size_t member, const std::string& service, archive::Request request) {
   request.login = service == kTree ? cluster_.zookeeper_login : "";
+  request.repository = cluster_.repository;
   const Result<std::string> sent =
       send(member, service::kInspectMethod,
            service::encode_operator_request(archive::call_of(service),

@@ -37,6 +37,7 @@ class MemberClient final : public archive::Members {
     std::set<std::string> services{};
     client::Security security{};
     std::string zookeeper_login{};
+    std::uint32_t repository = 0;  ///< see archive::Request
   };
   explicit MemberClient(Cluster cluster) : cluster_(std::move(cluster)) {}
 

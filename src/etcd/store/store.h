@@ -239,6 +239,7 @@ class Store : public group::StateMachine {
   [[nodiscard]] virtual bool is_index_due() const { return false; }
   /// Approximate bytes of all live records, for quota and status.
   [[nodiscard]] virtual std::uint64_t size_bytes() const = 0;
+  [[nodiscard]] std::uint64_t snapshot_bytes() const override { return size_bytes(); }
   /// The size of the key's latest record; 0 if the key does not exist.
   [[nodiscard]] virtual std::uint64_t record_bytes(ByteView /*key*/) const { return 0; }
   [[nodiscard]] virtual std::uint64_t key_count() const = 0;

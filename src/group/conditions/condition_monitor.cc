@@ -18,6 +18,7 @@ constexpr std::uint64_t kAllowanceWithoutReserveBytes = 8U << 20;
 constexpr std::uint64_t kOverheadOfAWriteBytes = 256;
 constexpr std::size_t kSmallMessageBytes = 64U << 10;
 constexpr std::uint64_t kTicksOfAnAllowance = 60;
+constexpr std::uint64_t kTicksToReleaseLog = 5;
 
 /// A key that is the same for all ranges of a key space, and different for each other group.
 std::uint64_t service_of(GroupId group) { return is_range(group) ? group.value() >> 32 << 32 : group.value(); }
@@ -91,22 +92,42 @@ void ConditionMonitor::measure_space() {
   // the engine.
   const std::uint64_t pending_bytes =
       2 * node_.log.unsynced_bytes() + std::min(node_.engine->unflushed_log_bytes(), 8 * config_.log.segment_bytes);
-  const auto state_of = [&](std::string_view directory) {
-    env::DiskSpace space = files_.space(directory);
-    space.free_bytes -= std::min(space.free_bytes, pending_bytes);
+  const auto state_of = [&](env::DiskSpace space, std::uint64_t released_bytes) {
+    space.free_bytes = space.free_bytes - std::min(space.free_bytes, pending_bytes) + released_bytes;
     return disk_state_of(space, config_.disk_reserve_bytes, disk_pressure_);
   };
   const auto urgency = [](const DiskState& disk) {
     return std::pair(disk.pressure,
                      static_cast<double>(disk.reserve_bytes + 1) / static_cast<double>(disk.free_bytes + 1));
   };
-  const DiskState data = state_of("");
-  const DiskState log = state_of(config_.log_directory);
+  const env::DiskSpace data_space = files_.space("");
+  const env::DiskSpace log_space = files_.space(config_.log_directory);
+  const std::uint64_t released_bytes = release_log_if_low(state_of(log_space, 0));
+  const DiskState data = state_of(data_space, data_space.total_bytes == log_space.total_bytes ? released_bytes : 0);
+  const DiskState log = state_of(log_space, released_bytes);
   own_.disk = log.total_bytes != 0 && urgency(log) > urgency(data) ? log : data;
   disk_pressure_ = own_.disk.pressure;
   own_.disk.pressure = std::max(disk_pressure_, memory_pressure_);
   unmeasured_bytes_ = 0;
   update_pressure();
+}
+
+/// Returns the bytes that the log is about to free. They count as free for a moment, so that no write is refused
+/// meanwhile if another program has suddenly taken the space.
+std::uint64_t ConditionMonitor::release_log_if_low(const DiskState& log_disk) {
+  if (!is_space_low(log_disk)) {
+    low_space_at_.reset();
+    return 0;
+  }
+  if (!low_space_at_) {
+    low_space_at_ = ticks_;
+    node_.engine->discard_soon();
+  }
+  if (ticks_ >= *low_space_at_ + kTicksToReleaseLog || log_disk.pressure == DiskPressure::exhausted) {
+    return 0;
+  }
+  const std::uint64_t log_bytes = node_.log.stats().live_segments * config_.log.segment_bytes;
+  return log_bytes - std::min(log_bytes, config_.log_tail_bytes);
 }
 
 /// Returns true if the log's writes since the last tick were much slower than those of at least half the peers.

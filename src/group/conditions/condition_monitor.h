@@ -94,6 +94,8 @@ class ConditionMonitor {
   /// The two causes of this node's own pressure.
   [[nodiscard]] bool is_below_reserve() const { return disk_pressure_ != DiskPressure::none; }
   [[nodiscard]] bool is_memory_full() const { return memory_pressure_ != DiskPressure::none; }
+  /// is_space_low(), for the disk of the log.
+  [[nodiscard]] bool has_low_log_space() const { return low_space_at_.has_value(); }
   /// True if a write may add `bytes` to `group`. The bytes then count against its service's allowance.
   [[nodiscard]] bool admit_growth(GroupId group, const consensus::CoreStatus& status, std::size_t bytes);
   /// See Replica::admit_rewrite() and Replica::min_free_disk_bytes().
@@ -105,6 +107,7 @@ class ConditionMonitor {
 
  private:
   void measure_space();
+  [[nodiscard]] std::uint64_t release_log_if_low(const DiskState& log_disk);
   [[nodiscard]] bool measure_writes();
   [[nodiscard]] bool measure_engine();
   void on_probed(std::uint64_t) { probe_ticks_ = 0; }
@@ -133,6 +136,7 @@ class ConditionMonitor {
   std::uint64_t engine_bytes_ = 0;  ///< the engine's size at the last note_written()
   std::uint64_t unmeasured_bytes_ = 0;
   std::uint64_t ticks_ = 0;
+  std::optional<std::uint64_t> low_space_at_;  ///< the tick at which the log's disk became low on space
 
   wal::LogStats log_at_tick_;
   std::optional<Instant> waits_since_;  ///< the first tick that saw a log write which is still not durable

@@ -10,6 +10,10 @@ namespace {
 constexpr std::uint64_t kMaxDefaultReserveBytes = 2ULL << 30;
 constexpr std::uint64_t kMinFileBytes = 256U << 10;
 
+std::uint64_t default_reserve_of(std::uint64_t total_bytes) {
+  return std::min(total_bytes / 4, kMaxDefaultReserveBytes);
+}
+
 DiskPressure pressure_at(std::uint64_t free_bytes, std::uint64_t reserve_bytes) {
   return free_bytes >= reserve_bytes           ? DiskPressure::none
          : free_bytes >= reserve_bytes / 3 * 2 ? DiskPressure::almost_full
@@ -20,8 +24,7 @@ DiskPressure pressure_at(std::uint64_t free_bytes, std::uint64_t reserve_bytes) 
 }  // namespace
 
 DiskState disk_state_of(const env::DiskSpace& space, std::optional<std::uint64_t> configured, DiskPressure before) {
-  const std::uint64_t reserve =
-      space.total_bytes == 0 ? 0 : configured.value_or(std::min(space.total_bytes / 4, kMaxDefaultReserveBytes));
+  const std::uint64_t reserve = space.total_bytes == 0 ? 0 : configured.value_or(default_reserve_of(space.total_bytes));
   const std::uint64_t margin = std::min(space.free_bytes, reserve / 8);
   return {.pressure = std::clamp(before, pressure_at(space.free_bytes, reserve),
                                  pressure_at(space.free_bytes - margin, reserve)),
@@ -35,6 +38,10 @@ DiskPressure memory_pressure_of(std::uint64_t bytes, std::uint64_t limit_bytes, 
   return bytes > limit_bytes / 4 * 5    ? DiskPressure::exhausted
          : bytes + margin > limit_bytes ? DiskPressure::full
                                         : DiskPressure::none;
+}
+
+bool is_space_low(const DiskState& disk) {
+  return disk.free_bytes < disk.reserve_bytes + default_reserve_of(disk.total_bytes) / 2;
 }
 
 std::uint64_t max_file_bytes(const env::DiskSpace& space) {

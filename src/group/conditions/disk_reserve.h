@@ -36,6 +36,9 @@ struct DiskState {
 /// The pressure that corresponds to `bytes` of data in memory: `full` above the limit, `exhausted` above 5/4 of it.
 [[nodiscard]] DiskPressure memory_pressure_of(std::uint64_t bytes, std::uint64_t limit_bytes, DiskPressure before);
 
+/// True if the free space is so close to the reserve that the log of absent readers must be released.
+[[nodiscard]] bool is_space_low(const DiskState& disk);
+
 /// The largest size for a log segment, a memtable or a table file, such that the default reserve holds 32 of them.
 [[nodiscard]] std::uint64_t max_file_bytes(const env::DiskSpace& space);
 

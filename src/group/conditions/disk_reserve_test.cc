@@ -30,6 +30,13 @@ TEST(DiskReserve, ItsSizeIsLimitedAndCanBeSet) {
   EXPECT_EQ(disk_state_of({}, 7, {}).pressure, DiskPressure::none) << "the space is unknown";
 }
 
+TEST(DiskReserve, SpaceIsLowWellBeforeWritesAreRefused) {
+  EXPECT_FALSE(is_space_low(disk_state_of({375, 1000}, {}, {})));
+  EXPECT_TRUE(is_space_low(disk_state_of({374, 1000}, {}, {})));
+  EXPECT_TRUE(is_space_low(disk_state_of({124, 1000}, 0, {}))) << "also without a reserve";
+  EXPECT_FALSE(is_space_low(disk_state_of({}, 7, {}))) << "the space is unknown";
+}
+
 TEST(DiskReserve, OnlyASmallDiskShrinksTheLog) {
   HostConfig config;
   fit_to_disk(config, {0, 16ULL << 30});

@@ -38,11 +38,10 @@ ReplicaLimits limits_of(const HostConfig& config) {
   limits.throttle.snapshot_bytes = config.log_catch_up_bytes / 2;
   // A message with its entries must fit into one frame of the links, so leave room for the rest of the message.
   limits.max_attached_bytes = std::min(limits.max_attached_bytes, config.mesh.max_frame_bytes / 4);
-  limits.tail_entries = config.log_tail_entries;
   limits.slice_work = config.apply_slice_work;
-  limits.tail_bytes = config.log_tail_bytes;
-  limits.catch_up_entries = config.log_catch_up_entries;
-  limits.catch_up_bytes = config.log_catch_up_bytes;
+  limits.retention = {.max_absence = config.log_retention,
+                      .min_snapshot_cost_bytes = config.log_tail_bytes,
+                      .absent_follower_entries = config.log_tail_entries};
   limits.snapshots = config.snapshots;
   limits.snapshots.chunk_bytes = std::min(limits.snapshots.chunk_bytes, config.mesh.max_frame_bytes / 4);
   return limits;
@@ -136,12 +135,10 @@ class HostImpl final : public Host, private ReplicaOwner, private wal::LogEvents
         node_.conditions->poll_engine_stalled() && (bytes > kSmallWriteBytes || !node_.records.accepts_small_writes());
     return groups_.is_stopped() || waits_for_engine || log_->unsynced_bytes() > config_.max_unsynced_bytes;
   }
-  [[nodiscard]] bool is_log_full() const override {
-    const wal::LogStats& stats = log_->stats();
-    return stats.live_segments * config_.log.segment_bytes >= config_.log_catch_up_bytes ||
-           stats.live_records >= config_.log_catch_up_entries;
-  }
-  [[nodiscard]] bool is_away(NodeId node) const override { return router_.is_down_for(node, config_.away_after); }
+  [[nodiscard]] LogUsage log_usage() const override;
+  [[nodiscard]] Duration absence_of(NodeId node) const override { return router_.absence_of(node); }
+  void hold_log(GroupId group, const BackupProgress& progress) override;
+  [[nodiscard]] std::vector<LogHold> poll_backup_holds(GroupId group) override;
   void on_leader_chosen(GroupId group, NodeId node) override { leaders_.on_leader_chosen(group, node); }
 
   // wal::LogEvents
@@ -154,6 +151,7 @@ class HostImpl final : public Host, private ReplicaOwner, private wal::LogEvents
   [[nodiscard]] Result<ReplicaStart> recover(const GroupConfig& config, StateMachine* state_machine);
   void add(GroupId group, HostedGroups::Hosted hosted);
   void share_limits();
+  void save_backup_holds();
   void on_tick(std::uint64_t);
   void measure_data_memory();
   [[nodiscard]] Status leave(GroupId group, Leaving how);
@@ -184,6 +182,7 @@ class HostImpl final : public Host, private ReplicaOwner, private wal::LogEvents
   HostedGroups groups_;
   MemberLinks members_;
   std::unique_ptr<peer::KnownIncarnations> incarnations_;
+  BackupHolds backup_holds_{incarnations_->own().backup_holds, node_.clock.now()};
   HistoryGuard history_;
   MessageRouter router_;
   GroupRecovery recovery_;
@@ -347,9 +346,8 @@ void HostImpl::share_limits() {
   const auto share = [this](ReplicaLimits& limits, std::uint64_t groups) {
     const std::uint64_t count = std::max<std::uint64_t>(groups, 1);
     limits.uncommitted_share_bytes = static_cast<std::size_t>(config_.max_uncommitted_bytes / count);
-    limits.tail_bytes = config_.log_tail_bytes / count;
-    limits.catch_up_entries = config_.log_catch_up_entries / count;
-    limits.catch_up_bytes = config_.log_catch_up_bytes / count;
+    limits.retention.tail_bytes = config_.log_tail_bytes / count;
+    limits.retention.share = {config_.log_catch_up_entries / count, config_.log_catch_up_bytes / count};
   };
   groups_with_entries_ = log_->stats().groups_with_entries;
   share(limits_, groups_.all().size() - ranges_);
@@ -423,6 +421,32 @@ void HostImpl::begin_removal(GroupId group, std::unique_ptr<CoreDriver> replica,
 }
 
 // ---- log and engine ---------------------------------------------------------------------------------------
+
+LogUsage HostImpl::log_usage() const {
+  const wal::LogStats& stats = log_->stats();
+  return {.is_full = stats.live_segments * config_.log.segment_bytes >= config_.log_catch_up_bytes ||
+                     stats.live_records >= config_.log_catch_up_entries,
+          .has_low_space = conditions_.has_low_log_space()};
+}
+
+void HostImpl::hold_log(GroupId group, const BackupProgress& progress) {
+  backup_holds_.note(group, progress, node_.clock.now());
+  save_backup_holds();
+}
+
+std::vector<LogHold> HostImpl::poll_backup_holds(GroupId group) {
+  if (backup_holds_.expire(node_.clock.now(), config_.log_retention)) {
+    save_backup_holds();
+  }
+  return backup_holds_.of(group, node_.clock.now());
+}
+
+void HostImpl::save_backup_holds() {
+  const std::string holds = backup_holds_.encode();
+  if (std::exchange(incarnations_->own().backup_holds, holds) != holds) {
+    incarnations_->save(NodeId());
+  }
+}
 
 void HostImpl::on_durable(GroupId group, WriteSeq write_seq) {
   if (groups_.is_stopped()) {

@@ -114,12 +114,12 @@ void MessageRouter::announce_change(GroupId group) {
   }
 }
 
-bool MessageRouter::is_down_for(NodeId node, Duration time) const {
-  if (mesh_ == nullptr || mesh_->is_up(node)) {
-    return false;
+Duration MessageRouter::absence_of(NodeId node) const {
+  if (mesh_ == nullptr) {
+    return {};
   }
   const auto lost = lost_at_.find(node);
-  return node_.clock.now() - (lost == lost_at_.end() ? started_at_ : lost->second) >= time;
+  return node_.clock.now() - (lost == lost_at_.end() ? started_at_ : lost->second);
 }
 
 void MessageRouter::on_message(NodeId from, peer::Channel channel, GroupId group, Buffer message) {

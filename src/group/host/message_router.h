@@ -41,8 +41,8 @@ class MessageRouter final : private peer::MeshEvents {
   /// replicas receive a PeerUp input, because a quiesced group would otherwise not notice the change.
   void announce_change(GroupId group);
 
-  /// True if the node has had no link for at least `time`.
-  [[nodiscard]] bool is_down_for(NodeId node, Duration time) const;
+  /// The time since the link to `node` last went down, or else since the start.
+  [[nodiscard]] Duration absence_of(NodeId node) const;
 
  private:
   struct HeldMessage {

@@ -10,6 +10,7 @@
 #include "base/result.h"
 #include "group/lineage/lineage.h"
 #include "group/replica/replica.h"
+#include "group/retention/backup_holds.h"
 
 namespace quorate::group {
 
@@ -32,9 +33,8 @@ class LogReader {
   [[nodiscard]] virtual LogIndex last_discarded() const = 0;
   /// The lineage of the applied entries; empty unless the replica is running.
   [[nodiscard]] virtual Lineage applied_lineage() = 0;
-  /// Keeps the entries after `index` within the limits for a disconnected member, while disk space is ample. None
-  /// releases them.
-  virtual void retain_after(LogIndex index) = 0;
+  /// Keeps the entries that the backup lacks, also across restarts, within the limits of retention/log_retention.h.
+  virtual void hold_log(const BackupProgress& progress) = 0;
   /// Appends to `out` one slice of the entries from `first` to `last`, which must be in the log. Returns false if the
   /// entries must first be read from disk; call again after `ready` is called.
   [[nodiscard]] virtual bool read_entries(LogIndex first, LogIndex last, std::vector<consensus::Entry>& out,

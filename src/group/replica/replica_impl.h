@@ -143,7 +143,7 @@ class ReplicaImpl final : public CoreDriver,
   [[nodiscard]] SlotTerms slot_terms() override;
   [[nodiscard]] LogIndex last_discarded() const override { return discarded_.index; }
   [[nodiscard]] Lineage applied_lineage() override;
-  void retain_after(LogIndex index) override { retained_after_ = index; }
+  void hold_log(const BackupProgress& progress) override { node_.owner.hold_log(group_, progress); }
   [[nodiscard]] bool read_entries(LogIndex first, LogIndex last, std::vector<consensus::Entry>& out,
                                   Callback<Status> ready) override;
 
@@ -207,14 +207,9 @@ class ReplicaImpl final : public CoreDriver,
   void on_snapshot_event(std::uint64_t, const SnapshotEvent& event) { events_.on_snapshot_event(event); }
   /// The term of an entry in the log, or of the last discarded one; else none.
   [[nodiscard]] Term term_at(LogIndex index) const;
-  /// The index up to which the log may be discarded, given what the other members still need from it.
+  /// The index up to which the log may be discarded, given what followers and backups still need from it.
   [[nodiscard]] LogIndex discardable() const;
-  /// Describes how much of the log must be kept so that other members can catch up.
-  struct LogNeeds {
-    LogIndex not_needed;        ///< connected members that catch up from the log need no entry up to this index
-    bool any_restarts = false;  ///< some member disconnected recently, and may just be restarting
-  };
-  [[nodiscard]] LogNeeds log_needs(const consensus::CoreStatus& status) const;
+  void add_follower_holds(const consensus::CoreStatus& status, std::vector<LogHold>& holds) const;
   void serve_pins(std::uint64_t);
 
   // for a FileStateMachine
@@ -269,7 +264,6 @@ class ReplicaImpl final : public CoreDriver,
   SnapshotSender sender_;
   SnapshotReceiver receiver_;
   RecordPins pins_;
-  LogIndex retained_after_;
   struct Opening {
     LogIndex min_index;
     bool replaces_payloads = false;

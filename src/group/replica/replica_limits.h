@@ -5,6 +5,7 @@
 #include <cstdint>
 
 #include "group/replica/write_throttle.h"
+#include "group/retention/log_retention.h"
 #include "group/snapshot_limits.h"
 
 namespace quorate::group {
@@ -24,11 +25,7 @@ struct ReplicaLimits {
   /// and the log write of the current iteration then go out first, so the other nodes and the disk can work while this
   /// node applies.
   std::uint64_t postponed_entries = 8;
-  std::uint64_t tail_entries = 250'000;  ///< entries kept in the log for disconnected members
-  std::uint64_t tail_bytes = 64U << 20;  ///< maximum payload bytes of the entries kept for disconnected members
-  /// The maximum number of entries kept for members that are catching up. Applies only once the node's log is full.
-  std::uint64_t catch_up_entries = 1'000'000;
-  std::uint64_t catch_up_bytes = 2ULL << 30;  ///< maximum payload bytes kept for members that are catching up
+  RetentionLimits retention;
   WriteThrottleLimits throttle;
   SnapshotLimits snapshots;
 };

@@ -2,7 +2,6 @@
 // state. Also decides how much of the log may be discarded, and which transfers are paced.
 
 #include <algorithm>
-#include <limits>
 #include <memory>
 #include <utility>
 #include <variant>
@@ -41,50 +40,49 @@ Term ReplicaImpl::term_at(LogIndex index) const {
   return index == discarded_.index ? discarded_.term : node_.log.term_of(group_, index).value_or(Term());
 }
 
-/// Returns the index up to which the log may be discarded. Entries that every member has can go. The newest entries are
-/// kept for absent members. A member that is catching up keeps all entries that it needs, within the catch-up limits.
-/// Otherwise it would need another snapshot, and under load that could repeat forever.
 LogIndex ReplicaImpl::discardable() const {
-  const CoreStatus status = core_->status();
-  const auto before_last = [this](std::uint64_t entries, std::uint64_t bytes) {
-    return node_.log.tail_begin(group_, entries, bytes).previous();
-  };
-  const LogNeeds needs = log_needs(status);
-  const std::uint64_t tail_bytes = needs.any_restarts ? limits_.catch_up_bytes : limits_.tail_bytes;
-  const bool retains = !retained_after_.is_none() && !node_.owner.is_log_full() && !has_disk_pressure();
-  const LogIndex copied = retains ? std::min(retained_after_, status.min_match) : status.min_match;
-  const LogIndex target = std::max(copied, before_last(limits_.tail_entries, tail_bytes));
-  const LogIndex not_needed = std::min(needs.not_needed, sender_.oldest().value_or(target));
-  if (not_needed >= target || !node_.owner.is_log_full()) {
-    return std::min(not_needed, target);
+  std::vector<LogHold> holds = node_.owner.poll_backup_holds(group_);
+  for (LogHold& hold : holds) {
+    if (!hold.after.is_none() && hold.after < discarded_.index) {
+      hold.absence = Duration::max();  // this log can no longer continue the backup
+    }
   }
-  return std::min(std::max(not_needed, before_last(limits_.catch_up_entries, limits_.catch_up_bytes)), target);
+  add_follower_holds(core_->status(), holds);
+  const LogUsage usage = node_.owner.log_usage();
+  LogIndex target(UINT64_MAX);
+  for (const LogHold& hold : holds) {
+    if (hold.after < target) {
+      const LogSize size = retained_for(hold, limits_.retention, usage, state_machine_.snapshot_bytes());
+      const LogIndex released =
+          size == LogSize() ? LogIndex() : node_.log.tail_begin(group_, size.entries, size.bytes).previous();
+      target = std::min(target, std::max(hold.after, released));
+    }
+  }
+  return target;
 }
 
-/// Determines which log entries other members still need. The leader knows the progress of each member. A non-leader
-/// knows only the lowest match index of all members, and retains the entries after that index only while all members
-/// are connected.
-ReplicaImpl::LogNeeds ReplicaImpl::log_needs(const CoreStatus& status) const {
-  constexpr LogIndex kAll{std::numeric_limits<std::uint64_t>::max()};
-  LogNeeds needs{.not_needed = kAll};
+/// Only the leader knows the progress of each member. The others know the lowest match index, and attribute it to an
+/// absent member if there is one.
+void ReplicaImpl::add_follower_holds(const CoreStatus& status, std::vector<LogHold>& holds) const {
+  std::optional<Duration> absence;
+  for (const NodeId node : status.membership.all_nodes()) {
+    if (node != self_ && !linked_since(node)) {
+      absence = std::min(absence.value_or(Duration::max()), node_.owner.absence_of(node));
+    }
+  }
   const std::vector<MemberProgress> members = core_->progress();
   for (const MemberProgress& member : members) {
-    if (!linked_since(member.node)) {
-      needs.any_restarts |= !node_.owner.is_away(member.node);
-    } else if (!sender_.index_for(member.node)) {
-      needs.not_needed = std::min(needs.not_needed, std::max(member.settled, status.min_match));
+    if (linked_since(member.node) && !sender_.index_for(member.node)) {
+      holds.push_back({LogHold::Reader::connected_follower, std::max(member.settled, status.min_match)});
     }
   }
-  if (members.empty()) {
-    needs.not_needed = status.min_match;
-    for (const NodeId node : status.membership.all_nodes()) {
-      if (node != self_ && !linked_since(node)) {
-        needs.not_needed = kAll;
-        needs.any_restarts |= !node_.owner.is_away(node);
-      }
-    }
+  if (members.empty() && !absence) {
+    holds.push_back({LogHold::Reader::connected_follower, status.min_match});
   }
-  return needs;
+  if (const std::optional<LogIndex> snapshot = sender_.oldest()) {
+    holds.push_back({LogHold::Reader::connected_follower, *snapshot});
+  }
+  holds.push_back({LogHold::Reader::absent_follower, status.min_match, absence.value_or(Duration::max())});
 }
 
 // ---- pacing -------------------------------------------------------------------------------------------------
@@ -104,8 +102,8 @@ bool ReplicaImpl::is_urgent(NodeId node, LogIndex first) const {
   constexpr std::uint64_t kPacedPart = 4;
   const CoreStatus status = core_->status();
   if (throttle_.bytes_after(first) > limits_.throttle.snapshot_bytes / kPacedPart ||
-      status.last.value() > first.value() + limits_.catch_up_entries / kPacedPart || node_.owner.is_log_full() ||
-      has_disk_pressure()) {
+      status.last.value() > first.value() + limits_.retention.share.entries / kPacedPart ||
+      node_.owner.log_usage().is_full || has_disk_pressure()) {
     return true;
   }
   return is_needed_for_quorum(node);

@@ -82,6 +82,9 @@ class StateMachine {
   /// The memory that grows with the stored data, without caches. An estimate, in constant time.
   [[nodiscard]] virtual std::uint64_t memory_bytes() const { return 0; }
 
+  /// The size of a snapshot, which decides whether the log is cheaper to send. An estimate, in constant time.
+  [[nodiscard]] virtual std::uint64_t snapshot_bytes() const { return memory_bytes(); }
+
   /// The total time of the apply() calls in this loop iteration. Only for metrics.
   virtual void on_time_spent(Duration /*took*/) {}
 

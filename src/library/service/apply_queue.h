@@ -73,6 +73,7 @@ class ApplyQueue final : public group::FileStateMachine, private RunnerEvents, p
                                         Callback<> ready) override;
   void skip(LogIndex index) override { enqueued_ = index; }
   [[nodiscard]] LogIndex applied() const override { return enqueued_; }
+  [[nodiscard]] std::uint64_t snapshot_bytes() const override { return status_.saved_bytes; }
   [[nodiscard]] LogIndex collect(LogIndex durable, env::RecordBatch& batch) override;
   void on_saved(LogIndex index) override;
   void begin_restore(Generation generation) override { snapshots_.begin_receiving(generation); }

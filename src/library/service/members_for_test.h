@@ -98,7 +98,7 @@ class TestMembers : public testing::Test, public fakes::TestCluster<fakes::TestN
     host.log = {.segment_bytes = 64U << 10};
     host.engine_flush_interval = std::chrono::milliseconds(200);
     host.log_tail_entries = 2;
-    host.away_after = {};
+    host.log_retention = {};
     host.snapshots = {
         .chunk_bytes = 100, .repeat_after = std::chrono::milliseconds(50), .stall_timeout = std::chrono::seconds(1)};
     configure(number, config);

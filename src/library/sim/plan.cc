@@ -81,9 +81,9 @@ MemberConfig draw_config(const Plan& plan, const v1::Options& options, node::Clu
   node.host.log.cache_bytes = random.chance(1, 3) ? 2048 : 1U << 20;
   node.host.log_tail_entries = random.between(0, 20);
   if (random.chance(1, 3)) {
-    node.host.away_after = tenths(1, 50);
+    node.host.log_retention = tenths(1, 50);
   } else {
-    node.host.away_after = {};
+    node.host.log_retention = {};
     node.host.log_catch_up_entries = random.between(0, 100);
   }
   if (random.chance(1, 2)) {

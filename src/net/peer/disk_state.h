@@ -44,6 +44,7 @@ struct DiskState {
   /// The log has lost frames, and the node has not yet added all of its groups again.
   bool may_lack_groups = false;
   bool has_unique_incarnations = false;  ///< set from cluster version 4 on
+  std::string backup_holds{};            ///< an encoded group::BackupHolds
 
   /// The number that identifies a process in requests and commands. A rollback repeats the number of the start, and
   /// an old command would then be taken for the result of a new request. So 32 random bits follow that number.

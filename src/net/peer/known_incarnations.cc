@@ -15,8 +15,10 @@ namespace {
 constexpr std::string_view kFileMagic = "quorlife";
 constexpr std::uint32_t kVersion = 2;
 constexpr std::uint64_t kDisksField = 1;
+constexpr std::uint64_t kBackupHoldsField = 2;
+constexpr std::size_t kMaxBackupHoldsBytes = 80;  // eight repositories for each of two groups
 constexpr std::uint64_t kVersionWithDisks = 4;
-constexpr std::size_t kFramingBytes = 32;  // for the sizes and the number of the added field, and the checksum
+constexpr std::size_t kFramingBytes = 32;  // for the sizes and the numbers of the added fields, and the checksum
 constexpr std::uint8_t kMayLackGroups = 1;
 constexpr std::uint8_t kHasUniqueIncarnations = 2;
 constexpr std::uint8_t kIsQuarantined = 4;
@@ -24,7 +26,9 @@ constexpr std::size_t kMaxOwnBytes = 6000;  // of a DiskState without the member
 constexpr std::size_t kCopyBytes = std::size_t{16} << 10;
 constexpr std::size_t kHeadBytes = 24;
 constexpr std::size_t kNodeBytes = 32;
-static_assert(kHeadBytes + KnownIncarnations::kMaxNodes * kNodeBytes + kMaxOwnBytes + kFramingBytes <= kCopyBytes);
+static_assert(kHeadBytes + KnownIncarnations::kMaxNodes * kNodeBytes + kMaxOwnBytes + kMaxBackupHoldsBytes +
+                  kFramingBytes <=
+              kCopyBytes);
 
 bool was_never_written(ByteView copy) {
   return std::ranges::all_of(copy, [](char byte) { return byte == '\0'; });
@@ -247,12 +251,16 @@ std::string KnownIncarnations::encode(const Contents& kept) {
     writer.u64(instance.data_dir_id);
     writer.u64(instance.start);
   }
-  const std::string disks = encode_disks(kept, kCopyBytes - writer.size() - kFramingBytes);
+  const ByteView holds = ByteView(kept.own.backup_holds).substr(0, kMaxBackupHoldsBytes);
+  const std::string disks = encode_disks(kept, kCopyBytes - writer.size() - holds.size() - kFramingBytes);
   codec::Writer fields;
   if (kept.own.quarantine || !kept.own.provers.empty()) {  // an older program would vote with this disk
     codec::write_critical_field(fields, kDisksField, kVersionWithDisks, disks);
   } else {
     codec::write_added_field(fields, kDisksField, disks);
+  }
+  if (!holds.empty()) {
+    codec::write_added_field(fields, kBackupHoldsField, holds);
   }
   writer.sized_bytes(fields.view());
   writer.u32(codec::crc32c(writer.view()));
@@ -279,6 +287,7 @@ Result<KnownIncarnations::Contents> KnownIncarnations::decode(ByteView copy) {
   }
   codec::AddedFields added;
   const std::optional<ByteView> disks = added.find(fields, kDisksField);
+  kept.own.backup_holds = added.find(fields, kBackupHoldsField).value_or(ByteView());
   if (!added.finish(fields) || (disks && !decode_disks(*disks, kept))) {
     const codec::UnknownField& unknown = added.unknown();
     return unknown.is_present() ? fail(ErrorCode::newer_format, "a newer program wrote it: there is " + unknown.text())

@@ -124,7 +124,9 @@ Status Archiver::copy_segment(const Response& head) {
   std::string bytes;
   LogPoint last = archived_;
   do {
-    const Result<Response> more = call({.kind = Request::Kind::log, .position = last});
+    // Only a position that the repository has may move the hold on the log.
+    const Result<Response> more =
+        call({.kind = Request::Kind::log, .backup = bytes.empty() ? part_.backup : "", .position = last});
     QUORATE_TRY(more);
     if (more->bytes.empty() && last.index < head.position.index) {
       return fail(ErrorCode::busy, "the member has restarted");

@@ -57,17 +57,19 @@ struct Request {
   };
 
   Kind kind = Kind::head;
-  std::string backup{};  ///< its id. With `head` and `report`, the member retains the log for it
+  std::string backup{};  ///< its id. With `head`, `log` and `report`, the member retains the log for it
   LogPoint position{};
   std::uint64_t number = 0;
   std::string service{};
   std::int64_t time_ms = 0;
   std::int64_t max_age_ms = 0;
-  std::string login{};  ///< NAME:PASSWORD, for a service with its own users
+  std::string login{};           ///< NAME:PASSWORD, for a service with its own users
+  std::uint32_t repository = 0;  ///< see group::BackupProgress
 };
 inline constexpr auto kRequestFields = [](auto& field, auto& one) {
   field.in_order(one.kind, one.backup, one.position.index, one.position.term, one.position.leadership, one.number,
                  one.service, one.time_ms, one.max_age_ms, one.login);
+  field(15, one.repository);
 };
 
 struct Response {

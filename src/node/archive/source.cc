@@ -95,7 +95,7 @@ void Source::on_barrier(std::uint64_t number, const service::Response& round) {
     return;
   }
   const Call& call = calls_.at(number);
-  hold(call.request.backup, replica().applied());
+  hold(call.request, replica().applied());
   respond(number, {.position = {replica().applied()}, .time_ms = call.arrived_ms});
 }
 
@@ -162,6 +162,7 @@ void Source::read_log(std::uint64_t number, Status fetched) {
   } else if (after.index >= call.authorized ||
              log().read_entries(after.index.next(), call.authorized, entries,
                                 Callback<Status>::to<&Source::read_log>(this, number))) {
+    hold(call.request, after.index);
     codec::Writer out;
     for (const consensus::Entry& entry : entries) {
       Entry{position_in(lineage, entry.id.index), entry.kind, entry.payload.view()}.write(out);
@@ -174,26 +175,22 @@ void Source::read_log(std::uint64_t number, Status fetched) {
 void Source::take_report(std::uint64_t number, bool is_root) {
   const Call& call = calls_.at(number);
   const Request& report = call.request;
-  hold(report.backup, report.position.index);
+  hold(report, report.position.index);
   if (report.time_ms > 0 && (is_root || report.service == service_)) {
     node_.health().on_backup(report.service, {std::min(report.time_ms, call.arrived_ms), report.max_age_ms});
   }
   respond(number, {});
 }
 
-void Source::hold(const std::string& backup, LogIndex archived) {
-  if (!backup.empty() && !archived.is_none()) {
-    holds_[backup] = {clock().now(), archived};
-    expire(0);
+void Source::hold(const Request& request, LogIndex archived) {
+  if (!request.backup.empty() && !archived.is_none()) {
+    log().hold_log({request.backup, request.repository, archived, request.kind == Request::Kind::report});
   }
 }
 
 void Source::expire(std::uint64_t) {
   drop_unused(pins_, clock().now());
-  drop_unused(holds_, clock().now());
-  const auto oldest = std::ranges::min_element(holds_, {}, [](const auto& one) { return one.second.archived; });
-  log().retain_after(holds_.empty() ? LogIndex() : oldest->second.archived);
-  if (!pins_.empty() || !holds_.empty()) {
+  if (!pins_.empty()) {
     timer_.arm_no_later_than(clock().now() + kIdleTimeout / 10);
   }
 }

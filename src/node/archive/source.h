@@ -43,10 +43,6 @@ class Source {
     std::uint64_t next_page = 0;
     bool is_reading = false;
   };
-  struct Hold {
-    Instant used;
-    LogIndex archived;
-  };
 
   [[nodiscard]] group::Replica& replica() const { return node_.host().replica(group_); }
   [[nodiscard]] group::LogReader& log() const { return group::LogReader::of(replica()); }
@@ -60,7 +56,7 @@ class Source {
   void on_page(std::uint64_t number, Result<env::RecordPage> page);
   void read_log(std::uint64_t number, Status fetched);
   void take_report(std::uint64_t number, bool is_root);
-  void hold(const std::string& backup, LogIndex archived);
+  void hold(const Request& request, LogIndex archived);
   void expire(std::uint64_t);
   /// Completes the timeline and the position of the response, and sends it.
   void respond(std::uint64_t number, Response response);
@@ -73,8 +69,7 @@ class Source {
   const Barrier barrier_;
   std::map<std::uint64_t, Call> calls_;
   std::uint64_t last_call_ = 0;
-  std::map<std::string, Pin> pins_;  ///< by backup, as is `holds_`
-  std::map<std::string, Hold> holds_;
+  std::map<std::string, Pin> pins_;  ///< by backup
   env::Timer timer_{node_.context().loop, Callback<>::to<&Source::expire>(this)};
 };
 

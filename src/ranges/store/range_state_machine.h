@@ -103,6 +103,7 @@ class RangeStateMachine final : public group::StateMachine {
   void skip(LogIndex index) override;
   void configure(LogIndex index, const group::Members& members) override;
   [[nodiscard]] LogIndex applied() const override { return applied_; }
+  [[nodiscard]] std::uint64_t snapshot_bytes() const override { return state_.size_bytes; }
   [[nodiscard]] LogIndex collect(LogIndex durable, env::RecordBatch& batch) override;
   void on_saved(LogIndex index) override;
   void begin_restore(Generation generation) override;

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "group/retention/log_retention.h"
+
 namespace quorate::server {
 namespace {
 
@@ -75,6 +77,9 @@ node::NodeOptions node_options_of(const ServerOptions& server) {
   host.log.segment_bytes = options.log_segment_bytes;
   host.log_tail_entries = options.snapshot_catchup_entries;
   host.log_catch_up_bytes = options.log_catch_up_bytes;
+  host.log_retention = options.log_retention;
+  host.log_catch_up_entries =
+      server.memory_share(host.log_catch_up_entries * group::kMemoryPerEntryBytes, 16) / group::kMemoryPerEntryBytes;
   host.scrub_interval = options.scrub_interval;
   host.snapshot_bytes_per_second = options.snapshot_bytes_per_second;
   node.comparison.interval = options.compare_interval;

@@ -115,8 +115,9 @@ struct ReplicationOptions {
   bool strict_reconfiguration = true;
   std::uint32_t max_inflight_appends = 64;
   std::uint32_t max_entries_per_append = 1024;
-  std::uint64_t snapshot_catchup_entries = 250'000;  ///< log entries that each group retains for lagging members
-  std::uint64_t log_catch_up_bytes = 2ULL << 30;     ///< see group::HostConfig
+  std::uint64_t snapshot_catchup_entries = 1'000'000;  ///< log entries that each group retains for absent members
+  std::chrono::nanoseconds log_retention = std::chrono::hours(3);     ///< see group::HostConfig
+  std::uint64_t log_catch_up_bytes = 2ULL << 30;                      ///< see group::HostConfig
   std::chrono::nanoseconds scrub_interval = std::chrono::hours(24);   ///< time between checksum scans; 0: never
   std::chrono::nanoseconds compare_interval = std::chrono::hours(6);  ///< between comparisons of replicas; 0: never
   std::uint64_t snapshot_bytes_per_second = 0;  ///< total rate limit for outgoing snapshots; 0: by load

@@ -194,8 +194,10 @@ Flags replication_flags(ReplicationOptions& options) {
       flag("pre-vote", "true", "run a pre-vote round before starting an election", options.pre_vote),
       flag("strict-reconfig-check", "true", "reject membership changes that could cause quorum loss",
            options.strict_reconfiguration),
-      flag("snapshot-catchup-entries", "250000", "number of log entries retained for slow or offline members",
+      flag("snapshot-catchup-entries", "1000000", "maximum number of log entries retained for an offline member",
            options.snapshot_catchup_entries),
+      flag("wal-retention", "3h", "how long the log is retained for an offline member or backup; Quorate only",
+           options.log_retention),
       flag("max-inflight-appends", "64",
            "maximum in-flight append messages per follower; 1 disables pipelining; Quorate only",
            options.max_inflight_appends)

@@ -70,7 +70,7 @@ NodeSettings draw_nodes(const consensus::CoreFactory& factory, Random random) {
     nodes.weights = draw_weights(nodes.node_count, random);
   }
   if (random.chance(1, 2)) {  // keep the log for lagging members; otherwise they soon need a snapshot
-    nodes.away_after = milliseconds(1, 1000);
+    nodes.log_retention = milliseconds(1, 1000);
   } else {
     nodes.log_catch_up_entries = random.between(0, 100);
   }

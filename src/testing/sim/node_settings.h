@@ -41,7 +41,7 @@ struct NodeSettings {
   Duration engine_flush_interval = std::chrono::milliseconds(200);
   std::uint64_t log_tail_entries = 50'000;
   std::uint64_t log_catch_up_entries = 1'000'000;
-  Duration away_after{};
+  Duration log_retention{};
   std::size_t max_uncommitted_bytes = 64U << 20;
   std::uint64_t apply_slice_work = 2048;  ///< see HostConfig::apply_slice_work
   group::SnapshotLimits snapshots;
@@ -93,7 +93,7 @@ struct NodeSettings {
   config.engine_flush_interval = settings.engine_flush_interval;
   config.log_tail_entries = settings.log_tail_entries;
   config.log_catch_up_entries = settings.log_catch_up_entries;
-  config.away_after = settings.away_after;
+  config.log_retention = settings.log_retention;
   config.max_uncommitted_bytes = settings.max_uncommitted_bytes;
   config.apply_slice_work = settings.apply_slice_work;
   config.snapshots = settings.snapshots;

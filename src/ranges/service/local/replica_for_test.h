@@ -159,7 +159,7 @@ class StubReplica final : public group::Replica, public group::LogReader {
   group::SlotTerms slot_terms() override { return {}; }
   LogIndex last_discarded() const override { return {}; }
   group::Lineage applied_lineage() override { return {}; }
-  void retain_after(LogIndex) override {}
+  void hold_log(const group::BackupProgress&) override {}
   bool read_entries(LogIndex first, LogIndex last, std::vector<consensus::Entry>& out,
                     Callback<Status> ready) override {
     fetched = ready;
