@@ -1,46 +1,67 @@
 // A repository in an S3 bucket. Objects are small, so each takes one request.
 
+#include <array>
+#include <atomic>
 #include <chrono>
-#include <cstdlib>
 #include <thread>
+#include <utility>
 
+#include <openssl/evp.h>
+
+#include "backup/aws.h"
+#include "backup/aws_credentials.h"
+#include "backup/read_ahead.h"
 #include "backup/repository.h"
 #include "base/text.h"
-#include "cluster/http_client.h"
 #include "codec/sha256.h"
+#include "env/posix/entropy.h"
+#include "range/client.h"
 
 namespace quorate::backup_cli {
 namespace {
 
-constexpr int kBucketTimeoutMs = 30'000;
-constexpr int kBucketAttempts = 5;
+constexpr int kBucketTimeoutMs = 15'000;
+constexpr int kMinBucketAttempts = 2;
 
-std::string variable_or(const char* name, const std::string& otherwise = "") {
-  const char* const value = std::getenv(name);
-  return value != nullptr && *value != 0 ? value : otherwise;
+/// In base64. Empty if OpenSSL does not offer the algorithm.
+std::string encoded_digest(const EVP_MD* algorithm, ByteView bytes) {
+  std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
+  std::array<unsigned char, 2UL * EVP_MAX_MD_SIZE> text{};
+  unsigned size = 0;
+  if (EVP_Digest(bytes.data(), bytes.size(), digest.data(), &size, algorithm, nullptr) != 1) {
+    return "";
+  }
+  return {text.data(), text.data() + EVP_EncodeBlock(text.data(), digest.data(), static_cast<int>(size))};
 }
 
-/// The texts of all XML elements with this tag. Our names have no characters that XML escapes.
-std::vector<std::string_view> elements_of(std::string_view xml, const std::string& tag) {
-  const std::string open = "<" + tag + ">";
-  std::vector<std::string_view> texts;
-  for (std::size_t at = xml.find(open); at != std::string_view::npos; at = xml.find(open, at)) {
-    at += open.size();
-    texts.push_back(xml.substr(at, xml.find('<', at) - at));
-  }
-  return texts;
+/// Object Lock requires a checksum. Every S3 server knows MD5, but OpenSSL lacks it in FIPS mode.
+std::string checksum_header_of(ByteView bytes) {
+  const std::string md5 = encoded_digest(EVP_md5(), bytes);
+  return md5.empty() ? "x-amz-checksum-sha256: " + encoded_digest(EVP_sha256(), bytes) : "Content-MD5: " + md5;
 }
 
 class BucketStore final : public archive::ObjectStore {
  public:
-  /// `bucket` has the URL and the credentials. `prefix` is empty, or ends with a slash.
-  BucketStore(HttpCall bucket, std::string prefix) : bucket_(std::move(bucket)), prefix_(std::move(prefix)) {}
+  /// `bucket` has what all requests share. `prefix` is empty, or ends with a slash.
+  BucketStore(HttpCall bucket, std::string prefix, AwsCredentials::Source source, std::chrono::seconds patience)
+      : bucket_(std::move(bucket)), prefix_(std::move(prefix)), patience_(patience), credentials_(source) {}
 
   Status put(const std::string& name, ByteView bytes) override {
     QUORATE_TRY(send("PUT", prefix_ + name, bytes));
     return {};
   }
   Result<std::string> get(const std::string& name) override { return send("GET", prefix_ + name); }
+  NextObject read_in_order(std::vector<std::string> names) override {
+    if (names.size() <= 1) {
+      return ObjectStore::read_in_order(std::move(names));
+    }
+    const auto fetch = [this](const std::string& name, std::size_t max_bytes) {
+      HttpCall call = request("GET", prefix_ + name, {});
+      call.max_response_bytes = max_bytes;
+      return attempt(std::move(call));
+    };
+    return std::bind_front(&ReadAhead::next, std::make_shared<ReadAhead>(*this, std::move(names), fetch));
+  }
   Status remove(const std::string& name) override {
     const Result<std::string> done = send("DELETE", prefix_ + name);
     return done || done.error().code == ErrorCode::not_found ? Status() : std::unexpected(done.error());
@@ -65,59 +86,80 @@ class BucketStore final : public archive::ObjectStore {
           }
         }
       }
-      token = join(elements_of(*page, "NextContinuationToken"), "");
+      token = element_of(*page, "NextContinuationToken");
     } while (!token.empty());
     return names;
   }
 
  private:
-  Result<std::string> send(const std::string& method, const std::string& path,
-                           std::optional<ByteView> body = {}) const {
+  [[nodiscard]] HttpCall request(const std::string& method, const std::string& path,
+                                 std::optional<ByteView> body) const {
     HttpCall call = bucket_;
     call.method = method;
     call.url += path;
     call.body = body;
     call.headers.push_back("x-amz-content-sha256: " + bytes_to_hex(codec::sha256(body.value_or(""))));
-    Result<HttpResult> result = http_call(call);
-    for (int attempt = 1; attempt < kBucketAttempts && (!result || result->status >= 500 || result->status == 429);
-         ++attempt) {
-      std::this_thread::sleep_for(std::chrono::milliseconds(50 << attempt));
-      result = http_call(call);
+    if (body) {
+      call.headers.push_back(checksum_header_of(*body));
     }
-    const std::string what = method + " " + call.url.substr(0, call.url.find('?')) + ": ";
-    if (!result) {
-      return fail(result.error().code, what + result.error().text);
+    return call;
+  }
+
+  Result<std::string> attempt(HttpCall call) {
+    const Result<AwsKeys> keys = credentials_.keys();
+    QUORATE_TRY(keys);
+    call.aws_credentials = keys->id + ":" + keys->secret;
+    if (!keys->token.empty()) {
+      call.headers.push_back("x-amz-security-token: " + keys->token);
     }
-    if (result->status / 100 == 2) {
-      return std::move(result->body);
+    Result<std::string> body = aws_call(call);
+    if (!body && body.error().lacks_rights()) {
+      credentials_.note_refused(*keys);
     }
-    const std::string code = join(elements_of(result->body, "Code"), "");
-    return fail(
-        code == "NoSuchKey"     ? ErrorCode::not_found
-        : result->status <= 404 ? ErrorCode::invalid
-                                : ErrorCode::io,
-        what + std::to_string(result->status) + " " + code + ": " + join(elements_of(result->body, "Message"), ""));
+    return body;
+  }
+
+  /// All requests are idempotent, so even one without a response can be repeated.
+  Result<std::string> send(const std::string& method, const std::string& path, std::optional<ByteView> body = {}) {
+    const HttpCall call = request(method, path, body);
+    const auto deadline = std::chrono::steady_clock::now() + (is_down_ ? std::chrono::seconds() : patience_);
+    range_cli::Progress progress;
+    bool was_refused = false;
+    for (int attempts = 1;; ++attempts) {
+      Result<std::string> result = attempt(call);
+      if (!result && result.error().lacks_rights() && !std::exchange(was_refused, true)) {
+        continue;  // with new credentials
+      }
+      const bool is_transient = !result && result.error().code == ErrorCode::io;
+      const bool has_time = attempts < kMinBucketAttempts || std::chrono::steady_clock::now() < deadline;
+      if (!is_transient || !has_time || range_cli::is_interrupted()) {
+        is_down_ = is_transient;
+        return result;
+      }
+      progress.report("retrying: " + result.error().text);
+      std::this_thread::sleep_for(archive::retry_pause(attempts, posix::SystemEntropy().next()));
+    }
   }
 
   const HttpCall bucket_;
   const std::string prefix_;
+  const std::chrono::seconds patience_;
+  AwsCredentials credentials_;
+  /// The last request has given up. Later ones, such as those that clean up, do not wait for the same outage again.
+  std::atomic<bool> is_down_ = false;
 };
 
 }  // namespace
 
-Result<StorePointer> open_bucket(std::string_view bucket_and_prefix) {
+Result<StorePointer> open_bucket(std::string_view bucket_and_prefix, std::chrono::seconds patience) {
   const std::vector<std::string_view> words = split_items(bucket_and_prefix, '/');
   if (words.empty() || percent_encoded(join(words, "")).contains('%')) {
     return fail(ErrorCode::invalid, "s3://BUCKET/PREFIX needs a bucket, and may have only letters, digits and -._~/");
   }
-  const std::string key_id = variable_or("AWS_ACCESS_KEY_ID");
-  const std::string secret = variable_or("AWS_SECRET_ACCESS_KEY");
-  if (key_id.empty() || secret.empty()) {
-    return fail(ErrorCode::invalid, "an S3 repository needs the variables AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
-  }
+  const Result<AwsCredentials::Source> source = AwsCredentials::select_source();
+  QUORATE_TRY(source);
   const std::string bucket(words.front());
-  const std::string region = variable_or("AWS_REGION", variable_or("AWS_DEFAULT_REGION", "us-east-1"));
-  const std::string aws = "s3." + region + ".amazonaws.com/";
+  const std::string aws = aws_host_of("s3") + "/";
   // AWS has no certificate for the host name of a bucket with a dot.
   const std::string endpoint =
       variable_or("AWS_ENDPOINT_URL_S3", variable_or("AWS_ENDPOINT_URL", bucket.contains('.') ? "https://" + aws : ""));
@@ -127,13 +169,9 @@ Result<StorePointer> open_bucket(std::string_view bucket_and_prefix) {
       .timeout_ms = kBucketTimeoutMs,
       .max_response_bytes = kMaxObjectBytes,
       .ca_file = variable_or("AWS_CA_BUNDLE"),
-      .aws_scope = region + ":s3",
-      .aws_credentials = key_id + ":" + secret};
-  if (const std::string token = variable_or("AWS_SESSION_TOKEN"); !token.empty()) {
-    call.headers.push_back("x-amz-security-token: " + token);
-  }
-  return std::make_unique<BucketStore>(std::move(call),
-                                       join(std::span(words).subspan(1), "/") + (words.size() > 1 ? "/" : ""));
+      .aws_scope = aws_region() + ":s3"};
+  return std::make_unique<BucketStore>(
+      std::move(call), join(std::span(words).subspan(1), "/") + (words.size() > 1 ? "/" : ""), *source, patience);
 }
 
 }  // namespace quorate::backup_cli

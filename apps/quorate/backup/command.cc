@@ -65,6 +65,7 @@ CLI::App& add_repository(CLI::App& command, Options& options) {
   command.add_option("--encryption-key-file", options.key_file, "the repository is encrypted with this secret")
       ->type_name("FILE")
       ->envname("QUORATE_ENCRYPTION_KEY_FILE");
+  add_seconds_flag(command, "--wait", options.wait_s, "give up after this many seconds without progress");
   return command;
 }
 
@@ -102,7 +103,6 @@ void add_writers(CLI::App& app, Options& options) {
     add_duration(*command, "--max-age", options.max_age,
                  "the cluster warns when its last restorable point is older (default for run: 5m)");
     command->add_flag("--full", options.is_full, "store all transactional keys, not only the changed ones");
-    add_seconds_flag(*command, "--wait", options.wait_s, "give up after this many seconds without progress");
     add_cluster(*command, options);
   }
   create.add_flag("--without-quorum", options.lacks_quorum,
@@ -173,7 +173,8 @@ int run_on_repository(const std::string& command, Run run, Options& options) {
   std::setvbuf(stdout, nullptr, _IOLBF, 0);
   std::signal(SIGPIPE, SIG_IGN);  // scratch directories must be deleted
   range_cli::catch_interruptions();
-  const Result<StorePointer> store = open_repository(options.repository, options.key_file);
+  const Result<StorePointer> store =
+      open_repository(options.repository, options.key_file, std::chrono::seconds(options.wait_s));
   const Status done = store ? run(**store, options) : std::unexpected(store.error());
   return done ? 0 : print_error(command, done.error().text);
 }
@@ -191,8 +192,7 @@ int backup_main(std::span<const std::string> arguments) {
   add_writers(app, options);
   add_readers(app, options);
   app.footer(
-      "S3 needs `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. `AWS_REGION`, `AWS_ENDPOINT_URL`, `AWS_SESSION_TOKEN` "
-      "and `AWS_CA_BUNDLE` are optional.\n"
+      "S3 takes its credentials, region and endpoint from AWS's usual variables: see `docs/operating/s3.md`.\n"
       "To create a cluster from a backup, use `quorate restore`.");
   if (const std::optional<int> ended = parse_command_line(app, arguments)) {
     return *ended;

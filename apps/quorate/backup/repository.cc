@@ -80,8 +80,26 @@ class Repository final : public archive::ObjectStore {
     return base_->put(name, object.view());
   }
 
-  Result<std::string> get(const std::string& name) override {
-    const Result<std::string> object = base_->get(name);
+  Result<std::string> get(const std::string& name) override { return content_of(name, base_->get(name)); }
+  NextObject read_in_order(std::vector<std::string> names) override {
+    return [this, names, next = base_->read_in_order(names), at = std::size_t{0}]() mutable {
+      return content_of(names[at++], next());
+    };
+  }
+  Result<std::vector<std::string>> list(const std::string& folder) override { return base_->list(folder); }
+  Status remove(const std::string& name) override { return base_->remove(name); }
+
+ private:
+  /// An object counts as damaged only after a second read, because the network may have changed it.
+  Result<std::string> content_of(const std::string& name, const Result<std::string>& object) {
+    Result<std::string> content = unpack(name, object);
+    if (!content && content.error().code == ErrorCode::corrupt) {
+      return unpack(name, base_->get(name));
+    }
+    return content;
+  }
+
+  Result<std::string> unpack(const std::string& name, const Result<std::string>& object) {
     QUORATE_TRY(object);
     Result<ByteView> body = body_of(name, *object);
     QUORATE_TRY(body);
@@ -102,10 +120,6 @@ class Repository final : public archive::ObjectStore {
     return bytes;
   }
 
-  Result<std::vector<std::string>> list(const std::string& folder) override { return base_->list(folder); }
-  Status remove(const std::string& name) override { return base_->remove(name); }
-
- private:
   Result<ByteView> body_of(const std::string& name, ByteView object) const {
     const ByteView content = object.substr(0, std::max(object.size(), kChecksumBytes) - kChecksumBytes);
     if (!content.starts_with(kObjectMagic) ||
@@ -161,7 +175,8 @@ Result<std::string> read_key(const std::string& path) {
 
 }  // namespace
 
-Result<StorePointer> open_repository(const std::string& location, const std::string& key_file) {
+Result<StorePointer> open_repository(const std::string& location, const std::string& key_file,
+                                     std::chrono::seconds patience) {
   constexpr std::string_view kS3 = "s3://";
   if (location.empty() || (location.contains("://") && !location.starts_with(kS3))) {
     return fail(ErrorCode::invalid, "the repository '" + location + "' is neither a directory nor s3://BUCKET/PREFIX");
@@ -169,7 +184,7 @@ Result<StorePointer> open_repository(const std::string& location, const std::str
   const Result<std::string> key = key_file.empty() ? Result<std::string>() : read_key(key_file);
   QUORATE_TRY(key);
   Result<StorePointer> base =
-      location.starts_with(kS3) ? open_bucket(location.substr(kS3.size())) : open_directory(location);
+      location.starts_with(kS3) ? open_bucket(location.substr(kS3.size()), patience) : open_directory(location);
   QUORATE_TRY(base);
   return std::make_unique<Repository>(std::move(*base), *key);
 }

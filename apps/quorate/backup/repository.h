@@ -1,6 +1,7 @@
 #pragma once
 // The object stores behind a repository. Blocking and thread-safe. Format: docs/internals/formats/backup.md.
 
+#include <chrono>
 #include <memory>
 #include <string>
 
@@ -14,10 +15,12 @@ using StorePointer = std::unique_ptr<archive::ObjectStore>;
 
 /// `location` is a directory or s3://BUCKET/PREFIX. Objects are compressed, checksummed and bound to their names. With
 /// a `key_file` they are encrypted, and no others are accepted. Reports progress, and fails after an interruption.
-[[nodiscard]] Result<StorePointer> open_repository(const std::string& location, const std::string& key_file);
+/// A bucket retries each request for up to `patience`.
+[[nodiscard]] Result<StorePointer> open_repository(const std::string& location, const std::string& key_file,
+                                                   std::chrono::seconds patience);
 
 // These store the bytes as they are.
 [[nodiscard]] StorePointer open_directory(const std::string& path);
-[[nodiscard]] Result<StorePointer> open_bucket(std::string_view bucket_and_prefix);
+[[nodiscard]] Result<StorePointer> open_bucket(std::string_view bucket_and_prefix, std::chrono::seconds patience);
 
 }  // namespace quorate::backup_cli

@@ -82,6 +82,7 @@ void HttpClient::Transfer::prepare(const HttpCall& next) {
     return;
   }
   set_text(CURLOPT_URL, call.url);
+  set_text(CURLOPT_NOPROXY, call.bypasses_proxy ? "*" : "");
   set(CURLOPT_LOW_SPEED_LIMIT, 1L);
   set(CURLOPT_LOW_SPEED_TIME, call.timeout_ms / 1000 + 1L);
   if (!call.ca_file.empty()) {
@@ -126,7 +127,10 @@ Result<HttpResult> HttpClient::send(const HttpCall& call) {
     return fail(ErrorCode::corrupt, "the response has more than " + std::to_string(call.max_response_bytes) + " bytes");
   }
   if (code != CURLE_OK) {
-    return fail(ErrorCode::io, transfer_->reason.front() != 0 ? transfer_->reason.data() : curl_easy_strerror(code));
+    const bool is_misconfigured = code == CURLE_URL_MALFORMAT || code == CURLE_UNSUPPORTED_PROTOCOL ||
+                                  code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE;
+    return fail(is_misconfigured && !call.member ? ErrorCode::invalid : ErrorCode::io,
+                transfer_->reason.front() != 0 ? transfer_->reason.data() : curl_easy_strerror(code));
   }
   return HttpResult{transfer_->status(), std::move(transfer_->body)};
 }
@@ -182,6 +186,16 @@ std::string percent_encoded(std::string_view text) {
   const std::unique_ptr<char, decltype(&curl_free)> encoded(
       curl_easy_escape(nullptr, std::string(text).c_str(), static_cast<int>(text.size())), curl_free);
   return encoded ? encoded.get() : "";
+}
+
+std::string host_in_url(const std::string& url) {
+  const std::unique_ptr<CURLU, decltype(&curl_url_cleanup)> parsed(curl_url(), curl_url_cleanup);
+  char* host = nullptr;
+  if (curl_url_set(parsed.get(), CURLUPART_URL, url.c_str(), 0) == CURLUE_OK) {
+    curl_url_get(parsed.get(), CURLUPART_HOST, &host, 0);
+  }
+  const std::unique_ptr<char, decltype(&curl_free)> owned(host, curl_free);
+  return owned ? owned.get() : "";
 }
 
 }  // namespace quorate

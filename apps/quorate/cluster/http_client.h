@@ -26,6 +26,7 @@ struct HttpCall {
   std::optional<client::Endpoint> member{};
   std::string aws_scope{};        ///< "REGION:SERVICE", to sign the request
   std::string aws_credentials{};  ///< "KEY-ID:SECRET"
+  bool bypasses_proxy = false;
 };
 
 struct HttpResult {
@@ -39,7 +40,7 @@ class HttpClient {
   HttpClient();
   ~HttpClient();
 
-  /// Fails only if there is no complete response.
+  /// Fails only if there is no complete response. ErrorCode::invalid, without `member`: a retry cannot help.
   [[nodiscard]] Result<HttpResult> send(const HttpCall& call);
   /// Reads an endless response with status 200, until it is silent for `timeout_ms` or `consume` returns false.
   /// `consume` gets all the bytes that have arrived, and erases those that it has used.
@@ -61,5 +62,7 @@ class HttpClient {
 [[nodiscard]] std::optional<HttpResult> http_get(const client::Endpoint& endpoint, const std::string& path,
                                                  int timeout_ms, std::vector<std::string> headers = {});
 [[nodiscard]] std::string percent_encoded(std::string_view text);
+/// The host to which a call would connect; empty if the URL is malformed.
+[[nodiscard]] std::string host_in_url(const std::string& url);
 
 }  // namespace quorate

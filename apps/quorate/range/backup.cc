@@ -90,7 +90,7 @@ class Saver {
     QUORATE_TRY(client_.repeat([&service_safe_point] { return service_safe_point.take(); }));
     QUORATE_TRY(sink_.set_timestamp(service_safe_point.at()));
     do {
-      QUORATE_TRY(client_.repeat([&] { return save_page(service_safe_point); }));
+      QUORATE_TRY(save_page(service_safe_point));
     } while (!from_.empty());
     return {};
   }
@@ -119,11 +119,15 @@ class Saver {
     from_ = range.end;
     return {};
   }
-  /// Makes one attempt to save the page that starts at `from_`.
+  /// Saves the page that starts at `from_`. Only the read is repeated, because the sink cannot take back half a page.
   Status save_page(ServiceSafePointGuard& service_safe_point) {
-    QUORATE_TRY(service_safe_point.renew());
-    const Result<ranges::Reply> page = read_page_at(client_, service_safe_point.at(), from_);
-    QUORATE_TRY(page);
+    Result<ranges::Reply> page;
+    const auto read = [&]() -> Status {
+      QUORATE_TRY(service_safe_point.renew());
+      page = read_page_at(client_, service_safe_point.at(), from_);
+      return page ? Status() : std::unexpected(page.error());
+    };
+    QUORATE_TRY(client_.repeat(read));
     const ranges::Descriptor& range = page->ranges.front();
     QUORATE_TRY(range.start == from_ ? sink_.begin_range(from_, range.is_manual_split) : Status());
     from_ = page->next.view();

@@ -37,7 +37,7 @@ Status Archiver::with_any_member(const std::function<Status()>& attempt) {
     }
     const Error& error = done.error();
     has_gap_ = has_gap_ || error.code == ErrorCode::not_found || error.code == ErrorCode::foreign;
-    const bool is_permanent = error.code == ErrorCode::invalid || error.code == ErrorCode::permission_denied;
+    const bool is_permanent = error.code == ErrorCode::invalid || error.lacks_rights();
     all = {is_permanent ? error.code : all.code, all.text + "; " + error.text};
     member_ = (member_ + 1) % members_.size();
   }
@@ -108,19 +108,27 @@ Status Archiver::resume_log(const Window& window) {
   return {};
 }
 
-Status Archiver::save_log() {
-  return with_any_member([this]() -> Status {
+Status Archiver::save_log(UploadPace* pace) {
+  return with_any_member([&]() -> Status {
+    const std::uint64_t busy_rounds = pace == nullptr ? 0 : pace->busy_rounds();
+    const LogIndex before = archived_.index;
     const Result<Response> now = call({.kind = Request::Kind::head});
     QUORATE_TRY(now);
+    const bool skips_empty =
+        pace != nullptr && last_segment_ && !pace->is_due(now->time_ms - last_segment_->time_ms, busy_rounds_);
     do {
-      QUORATE_TRY(copy_segment(*now));
+      QUORATE_TRY(copy_segment(*now, skips_empty));
     } while (archived_.index < now->position.index);
+    busy_rounds_ = busy_rounds;
+    if (pace != nullptr && archived_.index > before) {
+      pace->note_busy_round();
+    }
     return {};
   });
 }
 
 /// Asks for entries even if there are no new ones, so that the member compares the histories.
-Status Archiver::copy_segment(const Response& head) {
+Status Archiver::copy_segment(const Response& head, bool skips_empty) {
   std::string bytes;
   LogPoint last = archived_;
   do {
@@ -134,6 +142,9 @@ Status Archiver::copy_segment(const Response& head) {
     bytes += more->bytes;
     last = more->position;
   } while (last.index < head.position.index && bytes.size() < kSegmentBytes);
+  if (bytes.empty() && skips_empty) {
+    return {};
+  }
 
   Segment segment{archived_.index, last.index, head.time_ms};
   if (last.index < head.position.index) {  // the next command may be from the same millisecond as the last one here

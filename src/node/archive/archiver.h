@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "node/archive/catalog.h"
+#include "node/archive/upload_pace.h"
 
 namespace quorate::archive {
 
@@ -42,7 +43,8 @@ class Archiver {
   /// Continues at the end of the log that an earlier process has written.
   [[nodiscard]] Status resume_log(const Window& window);
   /// Archives everything that is committed now. After an error, call it again unless has_gap().
-  [[nodiscard]] Status save_log();
+  /// With a `pace`, the window of an idle cluster may stay as it is.
+  [[nodiscard]] Status save_log(UploadPace* pace = nullptr);
   /// True if the last save_log() found that the members cannot continue the log. A new backup is needed.
   [[nodiscard]] bool has_gap() const { return has_gap_; }
   /// The report for all members, after a successful save_log().
@@ -53,7 +55,7 @@ class Archiver {
   [[nodiscard]] Status with_any_member(const std::function<Status()>& attempt);
   [[nodiscard]] Result<Response> call(Request request);
   [[nodiscard]] Status copy_snapshot(PartWriter& out, VersionIn version_in);
-  [[nodiscard]] Status copy_segment(const Response& head);
+  [[nodiscard]] Status copy_segment(const Response& head, bool skips_empty);
 
   Members& members_;
   ObjectStore& store_;
@@ -63,6 +65,7 @@ class Archiver {
   bool has_gap_ = false;
   LogPoint archived_;
   std::optional<Segment> last_segment_;
+  std::uint64_t busy_rounds_ = 0;  ///< UploadPace::busy_rounds() before the last round that succeeded
 };
 
 }  // namespace quorate::archive

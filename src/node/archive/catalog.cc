@@ -158,8 +158,12 @@ Result<std::vector<Entry>> read_segment(ObjectStore& store, const Part& part, co
   Result<std::string> object = segment.after == segment.last ? Result<std::string>() : store.get(segment.name(part));
   QUORATE_TRY(object);
   bytes = Buffer::adopt(std::move(*object));
+  return decode_segment(part, segment, bytes.view());
+}
+
+Result<std::vector<Entry>> decode_segment(const Part& part, const Segment& segment, ByteView bytes) {
   std::vector<Entry> entries;
-  codec::Reader in(bytes.view());
+  codec::Reader in(bytes);
   for (LogIndex index = segment.after; index < segment.last;) {
     index = index.next();
     if (entries.emplace_back(Entry::read(in)).position.index != index || !in.ok()) {

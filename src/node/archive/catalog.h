@@ -67,6 +67,8 @@ struct Catalog {
 /// The entries point into `bytes`.
 [[nodiscard]] Result<std::vector<Entry>> read_segment(ObjectStore& store, const Part& part, const Segment& segment,
                                                       Buffer& bytes);
+/// Like read_segment(), for an object that has been fetched.
+[[nodiscard]] Result<std::vector<Entry>> decode_segment(const Part& part, const Segment& segment, ByteView bytes);
 /// The leader's time of a command; 0 if the entry has none.
 [[nodiscard]] std::int64_t time_of(const Entry& entry);
 

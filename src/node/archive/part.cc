@@ -11,6 +11,14 @@ std::string chunk_name(const Part& part, std::uint64_t number) {
   return "data/" + part.backup + "/" + part.service + "-" + std::to_string(number);
 }
 
+std::vector<std::string> chunk_names(const Part& part) {
+  std::vector<std::string> names;
+  while (names.size() < part.chunks) {
+    names.push_back(chunk_name(part, names.size()));
+  }
+  return names;
+}
+
 }  // namespace
 
 std::uint32_t add_to_digest(std::uint32_t digest, ByteView key, ByteView value) {
@@ -31,7 +39,10 @@ Status PartWriter::flush(std::size_t min_bytes) {
 
 Status PartReader::next() {
   if (rest_.at_end() && next_chunk_ < part_.chunks) {
-    Result<std::string> chunk = store_.get(chunk_name(part_, next_chunk_++));
+    if (next_chunk_++ == 0) {
+      read_chunk_ = store_.read_in_order(chunk_names(part_));
+    }
+    Result<std::string> chunk = read_chunk_();
     QUORATE_TRY(chunk);
     chunk_ = std::move(*chunk);
     rest_ = codec::Reader(chunk_);

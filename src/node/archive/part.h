@@ -1,7 +1,8 @@
 #pragma once
 // A part is the snapshot of one service in one backup: its records in key order, stored in chunks.
 //
-// Invariant: a writer or reader has one chunk in memory. Blocking. Format: docs/internals/formats/backup.md.
+// Invariant: a writer or reader has one chunk in memory, apart from those that the store reads ahead.
+// Blocking. Format: docs/internals/formats/backup.md.
 
 #include <cstdint>
 #include <string>
@@ -69,6 +70,7 @@ class PartReader {
   ObjectStore& store_;
   const Part& part_;
   std::uint64_t next_chunk_ = 0;
+  ObjectStore::NextObject read_chunk_;
   std::string chunk_;
   codec::Reader rest_{ByteView()};
   std::uint32_t digest_ = 0;

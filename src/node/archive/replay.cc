@@ -1,5 +1,6 @@
 #include "node/archive/replay.h"
 
+#include <algorithm>
 #include <array>
 #include <utility>
 
@@ -46,12 +47,23 @@ Status Replay::load(const Part& part) {
 
 Status Replay::run(const Window& window, LogIndex last, std::optional<std::int64_t> version) {
   const auto is_done = [&] { return position_.index >= last || (version && state_.version() >= *version); };
+  std::vector<Segment> segments;
+  std::vector<std::string> names;
   for (const Segment& segment : window.segments) {
-    if (segment.last < position_.index || is_done()) {
-      continue;
+    if (segment.last >= position_.index && segment.after < std::min(segment.last, last)) {
+      segments.push_back(segment);
+      names.push_back(segment.name(window.part));
     }
-    Buffer bytes;
-    const Result<std::vector<Entry>> entries = read_segment(store_, window.part, segment, bytes);
+  }
+  const ObjectStore::NextObject next_object = store_.read_in_order(std::move(names));
+  for (const Segment& segment : segments) {
+    if (is_done()) {
+      break;
+    }
+    Result<std::string> object = next_object();
+    QUORATE_TRY(object);
+    const Buffer bytes = Buffer::adopt(std::move(*object));
+    const Result<std::vector<Entry>> entries = decode_segment(window.part, segment, bytes.view());
     QUORATE_TRY(entries);
     for (auto entry = entries->begin(); entry != entries->end() && !is_done(); ++entry) {
       if (entry->position.index == position_.index.next()) {
