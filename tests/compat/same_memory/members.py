@@ -1,0 +1,70 @@
+"""The members of the three systems, behind one interface. All have their defaults, except for ZooKeeper's connections per address."""
+
+import os
+
+from processes import Node, free_ports
+from zookeeper_servers import ask
+
+JVM_OVERHEAD_MIB = 96
+
+
+class EtcdApiMember(Node):
+    @property
+    def address(self):
+        """Where the load's clients connect."""
+        return self.endpoint
+
+    def serves(self):
+        """True after a linearizable read, also if the store is full."""
+        return self.get("/readyz/linearizable_read")[0] == 200
+
+
+class ZookeeperApiMember(EtcdApiMember):
+    def __init__(self, *arguments):
+        super().__init__(*arguments)
+        [self.tree_port] = free_ports(1)
+
+    @property
+    def address(self):
+        return f"127.0.0.1:{self.tree_port}"
+
+    def arguments(self):
+        return [*super().arguments(), f"--zookeeper-listen={self.address}", "--zookeeper-max-client-cnxns=0"]
+
+    def serves(self):
+        return "Mode: " in ask(self.tree_port, "srvr")
+
+    def is_leader(self):
+        return "Mode: leader" in ask(self.tree_port, "srvr")
+
+
+class RealEtcd(EtcdApiMember):
+    def arguments(self):
+        words = super().arguments()
+        flags = [word for word in words[words.index("serve") + 1:] if not word.startswith("--consensus")]
+        return [*self.prefix, os.environ["QUORATE_PEER_ETCD"], *flags]
+
+
+class RealZookeeper(ZookeeperApiMember):
+    """Its heap is as large as the cgroup safely allows."""
+
+    memory_mib = 0
+
+    def arguments(self):
+        heap_mib = min(self.memory_mib - JVM_OVERHEAD_MIB, self.memory_mib * 3 // 4)
+        return [*self.prefix, "java", f"-Xmx{heap_mib}m", "-XX:+ExitOnOutOfMemoryError", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC",
+                "-cp", f"{os.environ['QUORATE_PEER_ZOOKEEPER']}/*", "org.apache.zookeeper.server.quorum.QuorumPeerMain",
+                self.data_dir / "zoo.cfg"]
+
+    def start(self):
+        servers = [f"server.{node.number}=127.0.0.1:{node.peer_port}:{node.client_port}" for node in self.cluster.nodes]
+        self.data_dir.mkdir(exist_ok=True)
+        (self.data_dir / "myid").write_text(str(self.number))
+        (self.data_dir / "zoo.cfg").write_text("\n".join([
+            "tickTime=2000", "initLimit=10", "syncLimit=5", f"dataDir={self.data_dir}", f"clientPort={self.tree_port}", "maxClientCnxns=0",
+            "admin.enableServer=false", *(servers if len(servers) > 1 else [])]))
+        return super().start()
+
+
+QUORATE = {"etcd": EtcdApiMember, "zookeeper": ZookeeperApiMember}
+ORIGINAL = {"etcd": RealEtcd, "zookeeper": RealZookeeper}
