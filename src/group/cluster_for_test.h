@@ -78,7 +78,9 @@ class JournalStateMachine final : public StateMachine {
       hasher.add(command);
     }
   }
+  [[nodiscard]] std::uint64_t snapshot_bytes() const override { return claimed_bytes; }
 
+  std::uint64_t claimed_bytes = 0;
   std::map<std::uint64_t, std::string> journal;
 
  private:
@@ -187,6 +189,7 @@ class Cluster : public fakes::TestCluster<HostNode> {
     std::uint64_t tail_entries = 1'000'000;
     std::uint64_t catch_up_entries = 1'000'000;
     Duration log_retention{};
+    std::function<void(HostConfig&)> configure{};
     bool records_quarantined = false;
     bool keeps_unflushed = true;  ///< a killed engine keeps some of the records that it had not flushed
     Duration scrub_interval{};
@@ -285,6 +288,9 @@ inline Status Cluster::start(std::uint64_t index) {
   config.records_quarantined = options.records_quarantined;
   config.scrub_interval = options.scrub_interval;
   config.snapshot_bytes_per_second = options.snapshot_bytes_per_second;
+  if (options.configure) {
+    options.configure(config);
+  }
   const Environment environment{process.loop,    process.loop,     process.entropy, process.files,
                                 process.network, *process.records, traces};
   Result<std::unique_ptr<Host>> host = Host::open(config, environment, process);

@@ -9,6 +9,8 @@
 
 #include "consensus/protocols/each_protocol_for_test.h"
 #include "group/cluster_for_test.h"
+#include "group/conditions/condition_monitor.h"
+#include "group/replica/log_reader.h"
 
 namespace quorate::group {
 namespace {
@@ -322,6 +324,87 @@ TEST_P(SnapshotTest, AShortAbsenceIsRepairedFromTheLog) {
   (void)leave_one_behind();
   expect_all_there();
   EXPECT_EQ(count("group.snapshot_offered"), 0);
+}
+
+/// The tail is short, so only holds keep the log. Group 1 has a large state, and the other groups a small one.
+class RetainedLogTest : public ClusterTest {
+ protected:
+  static constexpr std::uint64_t kReserveBytes = 2U << 20;
+
+  RetainedLogTest() {
+    cluster_.options.log_retention = 1h;
+    cluster_.options.configure = [](HostConfig& config) {
+      config.log_tail_bytes = 1000;
+      config.disk_reserve_bytes = kReserveBytes;
+      config.mesh.gossips = true;
+    };
+    cluster_.before_start = [this](std::uint64_t node) { cluster_.state_machine(node, 1).claimed_bytes = 1U << 30; };
+  }
+  Host& host() { return *cluster_.process(1).host; }
+  LogReader& log() { return LogReader::of(host().replica(GroupId(1))); }
+  void start_with_backup() {
+    start_all();
+    log().hold_log({.backup = "paused", .archived = LogIndex(1)});
+  }
+  void write_and_flush(int entries, std::size_t bytes = 1) {
+    ASSERT_TRUE(cluster_.run_until([this] { return cluster_.all_led(); }));
+    propose(entries, std::string(bytes, 'v'));
+    ASSERT_TRUE(cluster_.run_until([this] { return all_applied(); }));
+    cluster_.run(2s);
+  }
+  void restart(std::uint64_t node) {
+    cluster_.kill(node);
+    ASSERT_TRUE(cluster_.start(node).has_value());
+  }
+};
+INSTANTIATE_TEST_SUITE_P(All, RetainedLogTest, protocols::each_ordered(), protocols::name_of_case);
+
+TEST_P(RetainedLogTest, AFollowerGetsWhateverIsCheaperEvenAfterRestarts) {
+  start_all();
+  cluster_.kill(3);
+  write_and_flush(200);
+  restart(1);
+  restart(2);
+  write_and_flush(200);
+  ASSERT_TRUE(cluster_.start(3).has_value());
+  expect_all_there();
+  EXPECT_TRUE(cluster_.process(3).services[0]->snapshot_events.empty());
+  EXPECT_FALSE(cluster_.process(3).services[1]->snapshot_events.empty());
+}
+
+TEST_P(RetainedLogTest, AHoldSurvivesARestartButNotItsAge) {
+  cluster_.options.log_retention = 10s;
+  start_with_backup();
+  write_and_flush(200);
+  restart(1);
+  write_and_flush(200);
+  EXPECT_LE(log().last_discarded(), LogIndex(1));
+  cluster_.run(10s);
+  EXPECT_GT(log().last_discarded(), LogIndex(350));
+}
+
+TEST_P(RetainedLogTest, TheEntriesInMemoryAreBounded) {
+  cluster_.options.catch_up_entries = 600;
+  start_with_backup();
+  cluster_.kill(3);
+  for (int round = 0; round < 10; ++round) {
+    write_and_flush(100);
+    EXPECT_LT(host().log_stats().live_records, 600U);
+  }
+}
+
+TEST_P(RetainedLogTest, IsReleasedBeforeAWriteIsRefused) {
+  start_with_backup();
+  for (int round = 0; round < 5; ++round) {
+    write_and_flush(100, 1000);
+  }
+  const auto log_bytes = [this] { return host().log_stats().live_segments * cluster_.options.log.segment_bytes; };
+  const std::uint64_t available_bytes = log_bytes() + kReserveBytes / 5 * 3;  // another program has taken the rest
+  for (int step = 0; step < 100; ++step) {
+    cluster_.process(1).files.reported_space = {available_bytes - log_bytes(), 4 * kReserveBytes};
+    cluster_.run(100ms);
+    ASSERT_FALSE(host().conditions().is_below_reserve()) << "step " << step << ", " << log_bytes() << " bytes";
+  }
 }
 
 /// For a while, a follower's disk is too slow for the writes of the others.

@@ -4,6 +4,7 @@
 // QUORATE_BACKUP_SEEDS=N runs more seeds.
 
 #include <cstdlib>
+#include <set>
 
 #include <gtest/gtest.h>
 
@@ -61,7 +62,9 @@ class SourceService final : public Service {
 
 class BackupWorkload final : public Workload, private archive::Members {
  public:
-  BackupWorkload(Cluster& cluster, Random random) : cluster_(cluster), random_(random) {
+  /// With `expects_no_gap`, the archiver also pauses, and the members must keep its log.
+  BackupWorkload(Cluster& cluster, Random random, bool expects_no_gap = false)
+      : cluster_(cluster), random_(random), expects_no_gap_(expects_no_gap) {
     cluster.services.emplace_back(
         [](Server& server, node::Node& node) { return std::make_unique<SourceService>(server, node); });
     store_.fault = [this] { return random_.chance(1, 12) ? fail(ErrorCode::io, "the bucket is down") : Status(); };
@@ -72,6 +75,10 @@ class BackupWorkload final : public Workload, private archive::Members {
 
   void operate() override {
     while (cluster_.now() < end_ && !cluster_.has_failed()) {
+      if (expects_no_gap_ && subjects_[0].is_held() && random_.chance(1, 4)) {
+        cluster_.run_for(milliseconds(random_.between(500, 1500)));
+        ++cluster_.result().trace_points["pauses"];
+      }
       for (Subject& subject : subjects_) {
         cluster_.run_for(milliseconds(random_.between(1, 20)));
         record_states(subject);
@@ -109,6 +116,10 @@ class BackupWorkload final : public Workload, private archive::Members {
     decltype(&etcd::backup::make_offline_store) make_state;
     std::optional<archive::Archiver> archiver{};
     std::map<LogIndex, std::uint64_t> states{};  ///< hashes of live replicas
+    int reports_to_all = 0;
+
+    /// True once all members have had time to store the hold.
+    [[nodiscard]] bool is_held() const { return reports_to_all >= 3; }
   };
 
   std::size_t size() const override { return cluster_.host_count(); }
@@ -162,17 +173,21 @@ class BackupWorkload final : public Workload, private archive::Members {
 
   Status continue_backup(Subject& subject) {
     const LogIndex applied_before = subject.states.rbegin()->first;
-    const Status saved = subject.archiver->save_log();
+    const Status saved = subject.archiver->save_log(&pace_);
     if (subject.archiver->has_gap()) {
+      cluster_.check(expects_no_gap_ && subject.is_held() ? "a backup: " + saved.error().text : "");
+      subject.reports_to_all = 0;
       subject.archiver.reset();
     }
     QUORATE_TRY(saved);
     const archive::Request report = subject.archiver->report();
     cluster_.check(report.position.index < applied_before ? "a backup: it claims a time, but lacks earlier writes"
                                                           : "");
+    std::size_t reached = 0;
     for (std::size_t member = 0; member < size(); ++member) {
-      static_cast<void>(call(member, subject.name, report));
+      reached += call(member, subject.name, report) ? 1 : 0;
     }
+    subject.reports_to_all += reached == size() ? 1 : 0;
     if (!random_.chance(1, 10)) {
       return {};
     }
@@ -218,6 +233,8 @@ class BackupWorkload final : public Workload, private archive::Members {
 
   Cluster& cluster_;
   Random random_;
+  const bool expects_no_gap_;
+  archive::UploadPace pace_{milliseconds(10), {}};
   archive::MemoryStore store_;
   Subject subjects_[2] = {{"etcd", etcd::backup::revision_in, etcd::backup::make_offline_store},
                           {"zookeeper", zookeeper::files::zxid_in, zookeeper::files::make_offline_tree}};
@@ -225,14 +242,18 @@ class BackupWorkload final : public Workload, private archive::Members {
   Instant end_;
 };
 
+std::uint64_t backup_seeds() {
+  const char* const wanted = std::getenv("QUORATE_BACKUP_SEEDS");
+  return parse_number(wanted == nullptr ? "" : wanted).value_or(6);
+}
+
 TEST(ContinuousBackup, RestoresTheStatesThatTheReplicasHad) {
   const Product backup{
       .name = "backup",
       .adapt = [](RunSettings& settings, Random) { settings.safety_phase = std::chrono::seconds(2); },
       .make_workload = [](Cluster& cluster, const RunSettings&,
                           Random random) { return std::make_unique<BackupWorkload>(cluster, random); }};
-  const char* const wanted = std::getenv("QUORATE_BACKUP_SEEDS");
-  const std::uint64_t seeds = parse_number(wanted == nullptr ? "" : wanted).value_or(6);
+  const std::uint64_t seeds = backup_seeds();
   std::uint64_t points = 0;
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
     const consensus::Protocol& protocol = *protocols::ordered()[seed % protocols::ordered().size()];
@@ -246,6 +267,34 @@ TEST(ContinuousBackup, RestoresTheStatesThatTheReplicasHad) {
   }
   EXPECT_GT(points, seeds * 10);
   std::cout << points << " replayed points\n";
+}
+
+TEST(ContinuousBackup, PausesAndRestartsLeaveNoGap) {
+  const Product backup{.name = "backup",
+                       .adapt = [](RunSettings& settings, Random) { settings.safety_phase = std::chrono::seconds(4); },
+                       .make_workload =
+                           [](Cluster& cluster, const RunSettings&, Random random) {
+                             return std::make_unique<BackupWorkload>(cluster, random, /*expects_no_gap=*/true);
+                           }};
+  const std::set faults{Fault::crash, Fault::crash_all, Fault::power_loss, Fault::restart, Fault::partition};
+  std::uint64_t pauses = 0;
+  for (std::uint64_t seed = 1; seed <= backup_seeds(); ++seed) {
+    const consensus::Protocol& protocol = *protocols::ordered()[seed % protocols::ordered().size()];
+    RunSettings settings =
+        draw_settings(seed, protocol.cores, {etcd_product(), zookeeper_product(), backup}, OperatorKind::none);
+    settings.operator_kind = OperatorKind::product;
+    settings.nodes.log_retention = std::chrono::hours(1);
+    settings.nodes.log_tail_entries = settings.nodes.log_catch_up_entries = 1'000'000;
+    for (std::size_t fault = 0; fault < kFaultCount; ++fault) {
+      if (!faults.contains(static_cast<Fault>(fault))) {
+        settings.faults.exclude(static_cast<Fault>(fault));
+      }
+    }
+    RunResult result = run(settings);
+    EXPECT_EQ(result.violation, "") << "seed " << seed;
+    pauses += result.trace_points["pauses"];
+  }
+  EXPECT_GT(pauses, 0U);
 }
 
 }  // namespace
