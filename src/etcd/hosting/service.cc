@@ -55,7 +55,8 @@ store::StoreOptions store_options_of(const EtcdOptions& options, const server::C
           .slow_command = options.warning_apply,
           .saved_index = saved_index,
           .reply_budget = {clients.command_budget.work,
-                           std::min(clients.max_memory_bytes, group::StreamedReply::kMaxBytes)}};
+                           std::min(clients.max_memory_bytes, group::StreamedReply::kMaxBytes)},
+          .last_compaction_bytes = node.cache_bytes / 4};
 }
 
 }  // namespace

@@ -233,6 +233,8 @@ class EtcdWorkload final : public Workload, private StoreEvents {
       options.store.max_read_keys = random_.between(1, 8);
       options.store.max_read_bytes = std::size_t{1} << random_.between(6, 12);
       options.store.max_events = random_.between(1, 4);
+      options.store.max_unwritten_bytes = 200 * (options.store.max_events - 1);
+      options.store.large_deletion_bytes = options.store.max_read_keys > 2 ? 0 : 1;
       options.service.read_burst_bytes = options.store.max_read_bytes;
     }
     options.auto_compaction.period = compacts_automatically_ ? kAutoCompactionPeriod : Duration();

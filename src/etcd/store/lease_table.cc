@@ -19,13 +19,16 @@ void LeaseTable::attach(KeyEntry& entry, std::int64_t id) {
   }
   if (old != 0) {
     if (const auto lease = leases_.find(old); lease != leases_.end()) {
-      lease->second.key_bytes -= lease->second.keys.erase(&entry) * entry.key().size();
+      const std::size_t erased = lease->second.keys.erase(&entry);
+      lease->second.key_bytes -= erased * entry.key().size();
+      attached_ -= erased;
     }
   }
   if (const auto lease = leases_.find(id); lease != leases_.end()) {
     // The end() hint makes loading a saved index fast, because its keys arrive in order.
     lease->second.keys.insert(lease->second.keys.end(), &entry);
     lease->second.key_bytes += entry.key().size();
+    ++attached_;
   }
   entry.set_lease(id);
 }

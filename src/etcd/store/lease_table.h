@@ -57,7 +57,12 @@ class LeaseTable {
 
   [[nodiscard]] std::vector<LeaseInfo> all() const;
   [[nodiscard]] std::size_t size() const { return leases_.size(); }
-  void clear() { leases_.clear(); }
+  /// Includes the expiry times, which the leader's service keeps.
+  [[nodiscard]] std::uint64_t memory_bytes() const { return 200 * leases_.size() + 48 * attached_; }
+  void clear() {
+    leases_.clear();
+    attached_ = 0;
+  }
 
   Term fence;  ///< see group::is_from_deposed_leader()
 
@@ -75,6 +80,7 @@ class LeaseTable {
     std::size_t key_bytes = 0;
   };
   std::map<std::int64_t, Lease> leases_;
+  std::uint64_t attached_ = 0;  ///< the number of keys of all leases
   std::vector<std::weak_ptr<LeaseCursor>> cursors_;
 };
 

@@ -164,16 +164,28 @@ Status LoadedState::add_revision(ByteView key, ByteView value) {
                         .checksum = codec::crc32c(view->key_value),
                         .tombstone = view->tombstone};
   read_bytes += version.size_bytes;
+  const bool has_left_index = at.main <= meta.compact_revision &&
+                              is_of_large_deletion(version, large_deletion_bytes_) &&
+                              index.find(view->kv.key) == nullptr;
+  if (has_left_index) {
+    count(version);
+    unindexed.add(version);
+    return {};
+  }
   add_row({view->kv.key, {version, view->kv.create_revision, view->kv.version}, view->kv.lease});
   return {};
+}
+
+void LoadedState::count(const Version& version) {
+  has_compacted_revision = has_compacted_revision || version.main == meta.compact_revision;
+  size_bytes += version.size_bytes;
 }
 
 KeyEntry& LoadedState::add_row(const IndexRow& row) {
   const Version& at = row.info.at;
   KeyEntry& entry = index.insert_live(row.key);
-  has_compacted_revision = has_compacted_revision || at.main == meta.compact_revision;
-  size_bytes += at.size_bytes;
-  ++version_count;
+  count(at);
+  history_bytes -= entry.history_bytes();
   if (at.tombstone) {
     leases.attach(entry, 0);
     entry.erase(at);
@@ -182,6 +194,7 @@ KeyEntry& LoadedState::add_row(const IndexRow& row) {
     entry.put(at, row.info.create_revision, row.info.version);
     leases.attach(entry, row.lease);
   }
+  history_bytes += entry.history_bytes();
   return entry;
 }
 
@@ -202,12 +215,13 @@ void LoadedState::add_saved(const IndexRow& row) {
   const std::size_t erased = entry.obsolete_at(saved_index->removed);
   for (std::size_t i = 0; i < erased; ++i) {
     size_bytes -= entry.version_at(i).size_bytes;
-    --version_count;
   }
+  history_bytes -= entry.history_bytes();
   if (erased == entry.version_count()) {
     index.remove(entry.key());
   } else {
     entry.drop_oldest(erased);
+    history_bytes += entry.history_bytes();
   }
 }
 

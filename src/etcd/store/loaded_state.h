@@ -19,6 +19,7 @@
 #include "etcd/auth/auth_state.h"
 #include "etcd/store/index/key_index.h"
 #include "etcd/store/index/saved_format.h"
+#include "etcd/store/index/version_runs.h"
 #include "etcd/store/lease_table.h"
 #include "etcd/store/records/record.h"
 #include "etcd/store/records/version_record.h"
@@ -29,7 +30,8 @@ namespace quorate::etcd::store {
 class LoadedState {
  public:
   /// `runs_as`: the format version that this node uses. Records that need a newer one are rejected.
-  explicit LoadedState(quorate::Version runs_as) : runs_as_(runs_as) {}
+  explicit LoadedState(quorate::Version runs_as, std::uint64_t large_deletion_bytes = UINT64_MAX)
+      : runs_as_(runs_as), large_deletion_bytes_(large_deletion_bytes) {}
 
   /// Loads one record. `key` excludes the group and generation prefix.
   [[nodiscard]] Status add(ByteView key, ByteView value);
@@ -54,7 +56,8 @@ class LoadedState {
   auth::AuthState auth;
   StandbyState standby;
   std::uint64_t size_bytes = 0;
-  std::uint64_t version_count = 0;
+  std::uint64_t history_bytes = 0;  ///< the sum of KeyEntry::history_bytes()
+  VersionRuns unindexed;            ///< see Mvcc::unindexed()
   /// True if a record exists at the compacted revision. False after a restore with a bumped revision, until the next
   /// compaction.
   bool has_compacted_revision = false;
@@ -70,9 +73,11 @@ class LoadedState {
   [[nodiscard]] Status add_auth(auth::ChangedRecord::Kind kind, ByteView name, ByteView value);
   [[nodiscard]] Status add_standby(ByteView value);
   [[nodiscard]] Status add_revision(ByteView key, ByteView value);
+  void count(const Version& version);
   KeyEntry& add_row(const IndexRow& row);
 
   quorate::Version runs_as_;
+  std::uint64_t large_deletion_bytes_;
   bool has_meta_ = false;
   std::optional<IndexHead> named_index_;
   std::string last_key_;

@@ -105,8 +105,8 @@ class StoreObserver {
   virtual void on_reply(const RequestOrigin& request, Reply reply) = 0;
   /// All changes of one main revision, in sub-revision order. The span is valid only during the call.
   virtual void on_events(std::int64_t revision, std::span<const Event> events) = 0;
-  /// A revision with more than StoreOptions::max_events changes is reported in parts. This delivers the earlier parts,
-  /// while the revision is not readable yet; on_events() delivers the last part.
+  /// A revision with several MiB, or more than StoreOptions::max_events changes, is reported in parts. This delivers
+  /// the earlier parts, while the revision is not readable yet; on_events() delivers the last part.
   virtual void on_first_events(std::int64_t /*revision*/, std::span<const Event> /*events*/) {}
   virtual void on_lease_granted(const LeaseInfo& lease) = 0;
   virtual void on_lease_revoked(std::int64_t lease) = 0;
@@ -162,6 +162,12 @@ struct StoreOptions {
   SavedIndexOptions saved_index{};
   /// The budget of this replica for the reply to one command.
   Cost reply_budget{.work = kDefaultCommandBudget.work, .bytes = group::StreamedReply::kMaxBytes};
+  /// If more records wait for collect(), the store writes them to the engine itself.
+  std::size_t max_unwritten_bytes = 4U << 20;
+  /// See Mvcc::unindexed().
+  std::size_t large_deletion_bytes = 256U << 10;
+  /// The memory for LastCompaction::removed.
+  std::size_t last_compaction_bytes = 24U << 20;
 };
 
 /// A page of history for an unsynced watcher.

@@ -56,6 +56,12 @@ void Applier::run(std::vector<consensus::Dropped>& dropped) {
   if (waiting_ != Waiting::nothing || stopped_ || applied_ >= committed_) {
     return;
   }
+  if (node_.records.has_full_memtables()) {
+    constexpr Duration kPollInterval = std::chrono::milliseconds(5);
+    waiting_ = Waiting::engine;
+    engine_timer_.arm(node_.clock.now() + kPollInterval);
+    return;
+  }
   if (budget_ != nullptr && budget_->is_used_up()) {
     wait_for_next_iteration();
     return;
@@ -254,6 +260,7 @@ void Applier::stop() {
   on_written(committed_);
   views_.lose_all();
   stopped_ = true;
+  engine_timer_.cancel();
   stop_waiting_for_iteration();
 }
 

@@ -8,6 +8,7 @@
 //    large entry delays heartbeats. If several replicas on a node have a backlog, they divide one slice's work budget
 //    among them. Replicas of ranges are served in rotation instead: see apply_time_budget.h.
 // 4. Payloads come from the log's cache. Missing ones are first read from the disk into it.
+// 5. Nothing is applied while the engine's memtables are full, so a backlog waits in the log and not in memory.
 // Owned by the replica's runtime, on the node's loop. After a wait it calls `resume`, and the runtime calls run()
 // again.
 
@@ -78,7 +79,7 @@ class Applier {
  private:
   /// The event that the next entry is waiting for. Other wake-ups are ignored, because a state machine that has
   /// requested several records wakes the applier once for each of them.
-  enum class Waiting : std::uint8_t { nothing, record, disk, next_iteration };
+  enum class Waiting : std::uint8_t { nothing, record, disk, engine, next_iteration };
 
   void run_slice(Work& work, std::vector<consensus::Dropped>& dropped);
   /// Applies one entry. Returns false if the entry must wait, or is only partly applied.
@@ -92,6 +93,7 @@ class Applier {
   void on_ready(std::uint64_t);
   void on_fetched(std::uint64_t, Status fetched);
   void on_next_iteration(std::uint64_t);
+  void on_engine_timer(std::uint64_t) { wake(Waiting::engine); }
   void on_budget(std::uint64_t);
 
   GroupId group_;
@@ -111,6 +113,7 @@ class Applier {
   ApplyTimeBudget* const budget_;  ///< the apply time budget that ranges share; null for other groups
   bool awaits_budget_ = false;
   env::Timer next_iteration_{node_.loop, Callback<>::to<&Applier::on_next_iteration>(this)};
+  env::Timer engine_timer_{node_.loop, Callback<>::to<&Applier::on_engine_timer>(this)};
   std::vector<wal::LogEntry> slice_;  ///< the entries being applied; empty between runs
   SliceWork slice_work_;
   StateViews views_;

@@ -4,6 +4,7 @@
 #include <new>
 
 #include "base/assert.h"
+#include "etcd/store/index/allocated_bytes.h"
 
 namespace quorate::etcd::store {
 
@@ -21,9 +22,29 @@ void KeyEntry::destroy(KeyEntry* entry) {
   ::operator delete(static_cast<void*>(entry));
 }
 
-std::size_t KeyEntry::version_count() const { return older_count() + (latest_.main == 0 ? 0 : 1); }
+void KeyEntry::set_lease(std::int64_t lease) {
+  QUORATE_ASSERT(is_live(), "only a live key has a lease", lease);
+  lease_or_deleted_main_ = lease;
+}
 
-const Version& KeyEntry::version_at(std::size_t i) const { return i < older_count() ? history_->older[i] : latest_; }
+std::uint64_t KeyEntry::history_bytes() const {
+  if (!history_) {
+    return 0;
+  }
+  return allocated_bytes(sizeof(History)) + allocated_bytes(history_->older.capacity() * sizeof(Version)) +
+         allocated_bytes(history_->closed.capacity() * sizeof(Generation));
+}
+
+std::size_t KeyEntry::version_count() const {
+  return older_count() + (has_deleted() ? 1 : 0) + (latest_.main == 0 ? 0 : 1);
+}
+
+Version KeyEntry::version_at(std::size_t i) const {
+  if (i < older_count()) {
+    return history_->older[i];
+  }
+  return i == older_count() && has_deleted() ? deleted() : latest_;
+}
 
 void KeyEntry::push_latest_down() {
   if (latest_.main == 0) {
@@ -32,12 +53,19 @@ void KeyEntry::push_latest_down() {
   if (!history_) {
     history_ = std::make_unique<History>();
   }
+  if (has_deleted()) {
+    history_->older.push_back(deleted());
+    history_->closed.push_back({create_revision_, version_, history_->dropped + history_->older.size()});
+    version_ = 0;
+  }
   history_->older.push_back(latest_);
 }
 
 void KeyEntry::put(const Version& at, std::int64_t create_revision, std::int64_t version) {
   QUORATE_ASSERT(at.revision() > latest_.revision(), "versions of a key rise", at.main, at.sub, latest_.main);
+  const std::int64_t kept_lease = lease();
   push_latest_down();
+  lease_or_deleted_main_ = kept_lease;
   latest_ = at;
   create_revision_ = create_revision;
   version_ = version;
@@ -45,20 +73,21 @@ void KeyEntry::put(const Version& at, std::int64_t create_revision, std::int64_t
 
 void KeyEntry::erase(const Version& at) {
   QUORATE_ASSERT(at.revision() > latest_.revision(), "versions of a key rise", at.main, at.sub, latest_.main);
-  const bool ends_generation = is_live();
-  push_latest_down();
-  if (ends_generation) {
-    history_->closed.push_back({create_revision_, version_, history_->dropped + history_->older.size()});
+  if (is_live()) {
+    lease_or_deleted_main_ = latest_.main;
+    deleted_sub_ = latest_.sub;
+    deleted_size_bytes_ = latest_.size_bytes;
+    deleted_checksum_ = latest_.checksum;
+  } else {
+    push_latest_down();
   }
   latest_ = at;
-  create_revision_ = 0;
-  version_ = 0;
 }
 
 VersionInfo KeyEntry::info_at(std::size_t i) const {
   const std::size_t count = older_count();
   if (i >= count) {
-    return latest_info();
+    return {version_at(i), create_revision_, version_};
   }
   const std::uint64_t number = history_->dropped + i;
   const auto generation = std::ranges::upper_bound(history_->closed, number, {}, &Generation::end);
@@ -74,41 +103,48 @@ bool KeyEntry::find_at(std::int64_t revision, VersionInfo& out) const {
     out = latest_info();
     return is_live();
   }
-  if (!history_) {
+  const std::size_t reached = count_up_to(revision);
+  if (reached == 0 || version_at(reached - 1).tombstone) {
     return false;
   }
-  const auto& older = history_->older;
-  const auto after = std::ranges::upper_bound(older, revision, {}, &Version::main);
-  if (after == older.begin() || std::prev(after)->tombstone) {
-    return false;
-  }
-  out = info_at(static_cast<std::size_t>(after - older.begin()) - 1);
+  out = info_at(reached - 1);
   return true;
 }
 
-const Version* KeyEntry::before(Revision at) const {
+std::optional<Version> KeyEntry::before(Revision at) const {
+  if (has_deleted() && deleted().revision() < at) {
+    return deleted();
+  }
   if (!history_) {
-    return nullptr;
+    return std::nullopt;
   }
   const auto& older = history_->older;
   const auto after = std::ranges::lower_bound(older, at, {}, &Version::revision);
-  return after == older.begin() ? nullptr : &*std::prev(after);
+  return after == older.begin() ? std::nullopt : std::optional(*std::prev(after));
+}
+
+std::size_t KeyEntry::count_up_to(std::int64_t revision) const {
+  if (latest_.main <= revision) {
+    return version_count();
+  }
+  if (has_deleted() && deleted().main <= revision) {
+    return older_count() + 1;
+  }
+  if (!history_) {
+    return 0;
+  }
+  const auto& older = history_->older;
+  return static_cast<std::size_t>(std::ranges::upper_bound(older, revision, {}, &Version::main) - older.begin());
 }
 
 std::size_t KeyEntry::obsolete_at(std::int64_t revision) const {
-  std::size_t reached = 0;  // number of versions with main <= revision
-  if (latest_.main <= revision) {
-    reached = version_count();
-  } else if (history_) {
-    const auto& older = history_->older;
-    reached = static_cast<std::size_t>(std::ranges::upper_bound(older, revision, {}, &Version::main) - older.begin());
-  }
+  const std::size_t reached = count_up_to(revision);
   if (reached == 0) {
     return 0;
   }
   // Keep the newest of these versions, because a read at `revision` sees it. If it is a tombstone, keep it only if it
   // is exactly at `revision`, where a watch from `revision` must see the deletion.
-  const Version& newest = version_at(reached - 1);
+  const Version newest = version_at(reached - 1);
   return newest.tombstone && newest.main < revision ? reached : reached - 1;
 }
 
@@ -123,6 +159,11 @@ bool KeyEntry::is_kept(const Version& version, std::int64_t revision) const {
 void KeyEntry::drop_oldest(std::size_t count) {
   QUORATE_ASSERT(count < version_count(), "an entry keeps at least one version", count, version_count());
   if (count == 0) {
+    return;
+  }
+  if (count > older_count()) {  // only the tombstone remains
+    version_ = 0;
+    history_.reset();
     return;
   }
   History& history = *history_;

@@ -6,10 +6,12 @@
 //   2. A generation begins with a put and ends with a tombstone. Compaction removes only the oldest versions, so the
 //      remaining versions of a generation are consecutive.
 //   3. An entry does not move while it is in the index, because leases point to it.
-// The key's bytes follow the entry in the same allocation: 64 bytes plus the key. Owned by KeyIndex.
+//   4. erase() allocates nothing, so a full member can delete all its keys. The deleted version stays inline.
+// The key's bytes follow the entry in the same allocation: 72 bytes plus the key. Owned by KeyIndex.
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "base/bytes.h"
@@ -50,13 +52,16 @@ class KeyEntry {
   static void destroy(KeyEntry* entry);
 
   [[nodiscard]] ByteView key() const { return {bytes(), key_size_}; }
-  [[nodiscard]] bool is_live() const { return version_ != 0; }
+  [[nodiscard]] bool is_live() const { return version_ != 0 && !latest_.tombstone; }
   [[nodiscard]] const Version& latest() const { return latest_; }
-  [[nodiscard]] std::int64_t create_revision() const { return create_revision_; }  ///< 0 if not live
-  [[nodiscard]] std::int64_t version() const { return version_; }                  ///< 0 if not live
-  [[nodiscard]] VersionInfo latest_info() const { return {latest_, create_revision_, version_}; }
-  [[nodiscard]] std::int64_t lease() const { return lease_; }
-  void set_lease(std::int64_t lease) { lease_ = lease; }
+  [[nodiscard]] std::int64_t create_revision() const { return is_live() ? create_revision_ : 0; }  ///< 0 if not live
+  [[nodiscard]] std::int64_t version() const { return is_live() ? version_ : 0; }                  ///< 0 if not live
+  [[nodiscard]] VersionInfo latest_info() const { return {latest_, create_revision(), version()}; }
+  [[nodiscard]] std::int64_t lease() const { return is_live() ? lease_or_deleted_main_ : 0; }
+  /// The key must be live.
+  void set_lease(std::int64_t lease);
+  /// The memory of the list of older versions.
+  [[nodiscard]] std::uint64_t history_bytes() const;
 
   /// Adds a put as the latest version, with the create_revision and version of its KeyValue.
   void put(const Version& at, std::int64_t create_revision, std::int64_t version);
@@ -65,8 +70,8 @@ class KeyEntry {
 
   /// Finds the version that a read at main revision `revision` sees. False if the key does not exist at that revision.
   [[nodiscard]] bool find_at(std::int64_t revision, VersionInfo& out) const;
-  /// The version before revision `at`, including tombstones; null if there is none.
-  [[nodiscard]] const Version* before(Revision at) const;
+  /// The version before revision `at`, including tombstones.
+  [[nodiscard]] std::optional<Version> before(Revision at) const;
   [[nodiscard]] std::size_t version_count() const;
 
   /// The number of oldest versions that a compaction at `revision` removes. That is all of them if the key was deleted
@@ -77,7 +82,7 @@ class KeyEntry {
   /// Removes the `count` oldest versions. At least one version must remain.
   void drop_oldest(std::size_t count);
   /// The i-th oldest version.
-  [[nodiscard]] const Version& version_at(std::size_t i) const;
+  [[nodiscard]] Version version_at(std::size_t i) const;
   /// The i-th oldest version, which must not be a tombstone, with etcd's `create_revision` and `version` fields.
   [[nodiscard]] VersionInfo info_at(std::size_t i) const;
 
@@ -88,7 +93,7 @@ class KeyEntry {
     std::uint64_t end = 0;     ///< ordinal of the generation's tombstone among all versions that the key ever had
   };
   struct History {
-    std::vector<Version> older;      ///< all versions except the latest, oldest first
+    std::vector<Version> older;      ///< the versions that are not inline, oldest first
     std::vector<Generation> closed;  ///< the finished generations, oldest first
     std::uint64_t dropped = 0;  ///< number of versions that compaction removed, which is also the ordinal of older[0]
   };
@@ -97,14 +102,25 @@ class KeyEntry {
   ~KeyEntry() = default;
   [[nodiscard]] const char* bytes() const { return reinterpret_cast<const char*>(this + 1); }
   [[nodiscard]] std::size_t older_count() const { return history_ ? history_->older.size() : 0; }
+  /// True if the latest version is a tombstone, and the put before it is inline.
+  [[nodiscard]] bool has_deleted() const { return version_ != 0 && latest_.tombstone; }
+  [[nodiscard]] Version deleted() const {
+    return {lease_or_deleted_main_, deleted_sub_, deleted_size_bytes_, deleted_checksum_};
+  }
+  /// The number of versions up to main revision `revision`.
+  [[nodiscard]] std::size_t count_up_to(std::int64_t revision) const;
   void push_latest_down();
 
   Version latest_;
+  // These two describe the inline put, which is live or deleted. Without one, `version_` is 0.
   std::int64_t create_revision_ = 0;
   std::int64_t version_ = 0;
-  std::int64_t lease_ = 0;
+  std::int64_t lease_or_deleted_main_ = 0;
   std::unique_ptr<History> history_;
   std::uint32_t key_size_ = 0;
+  std::uint32_t deleted_sub_ = 0;
+  std::uint32_t deleted_size_bytes_ = 0;
+  std::uint32_t deleted_checksum_ = 0;
 };
 
 }  // namespace quorate::etcd::store

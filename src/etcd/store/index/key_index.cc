@@ -54,7 +54,8 @@ void KeyIndex::swap(KeyIndex& other) noexcept {
   std::swap(root_, other.root_);
   std::swap(height_, other.height_);
   std::swap(size_, other.size_);
-  std::swap(key_bytes_, other.key_bytes_);
+  std::swap(entry_bytes_, other.entry_bytes_);
+  std::swap(leaves_, other.leaves_);
   std::swap(live_count_, other.live_count_);
 }
 

@@ -67,8 +67,8 @@ class KeyIndex {
   [[nodiscard]] std::uint64_t live_count() const { return live_count_; }
   /// The number of keys with any version left, live or not.
   [[nodiscard]] std::uint64_t size() const { return size_; }
-  /// The total length of those keys.
-  [[nodiscard]] std::uint64_t key_bytes() const { return key_bytes_; }
+  /// The memory of the tree and its entries, without KeyEntry::history_bytes().
+  [[nodiscard]] std::uint64_t memory_bytes() const;
 
   /// Walks the whole tree and asserts its invariants; for tests. Returns the number of leaves.
   std::uint64_t check() const;
@@ -98,7 +98,8 @@ class KeyIndex {
   Node* root_ = nullptr;
   unsigned height_ = 0;  ///< levels of inner nodes above the leaves
   std::uint64_t size_ = 0;
-  std::uint64_t key_bytes_ = 0;
+  std::uint64_t entry_bytes_ = 0;
+  std::uint64_t leaves_ = 0;
   std::uint64_t live_count_ = 0;
 };
 

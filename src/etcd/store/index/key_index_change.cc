@@ -4,6 +4,7 @@
 #include <string>
 
 #include "base/assert.h"
+#include "etcd/store/index/allocated_bytes.h"
 #include "etcd/store/index/key_index.h"
 #include "etcd/store/index/key_index_nodes.h"
 
@@ -15,9 +16,19 @@ constexpr unsigned kMerged = 48;  ///< maximum size of a merged node
 
 }  // namespace
 
+std::uint64_t KeyIndex::memory_bytes() const {
+  if (size_ == 0) {
+    return 0;
+  }
+  // Each leaf has a place in an inner node that is at least half full, and a separator that is at most a key.
+  constexpr std::uint64_t kLeafBytes = allocated_bytes(sizeof(Leaf)) + 2 * allocated_bytes(sizeof(Inner)) / kCapacity;
+  return entry_bytes_ + leaves_ * (kLeafBytes + entry_bytes_ / size_ - sizeof(KeyEntry));
+}
+
 KeyEntry& KeyIndex::insert_live(ByteView key) {
   if (root_ == nullptr) {
     root_ = new Leaf;
+    ++leaves_;
   }
   Path path;
   // Fast path: a key greater than all others needs no search. Loading a saved index inserts millions of such keys.
@@ -40,7 +51,7 @@ KeyEntry& KeyIndex::insert_live(ByteView key) {
     }
     leaf->insert(at, KeyEntry::make(key));
     ++size_;
-    key_bytes_ += key.size();
+    entry_bytes_ += allocated_bytes(sizeof(KeyEntry) + key.size());
   }
   const std::uint64_t bit = std::uint64_t{1} << at;
   if ((leaf->live & bit) == 0) {
@@ -74,6 +85,7 @@ void KeyIndex::set_live(ByteView key, bool live) {
 /// when keys are inserted in ascending order.
 void KeyIndex::split_leaf(Leaf& leaf, unsigned position, ByteView key, const Path& path) {
   auto* right = new Leaf;
+  ++leaves_;
   const bool append = leaf.next == nullptr && position == kCapacity;
   const unsigned middle = append ? kCapacity : kCapacity / 2;
   std::copy(leaf.entries.begin() + middle, leaf.entries.end(), right->entries.begin());
@@ -136,7 +148,7 @@ void KeyIndex::remove(ByteView key) {
   KeyEntry* entry = leaf->entries[at];
   leaf->erase(at);
   --size_;
-  key_bytes_ -= key.size();
+  entry_bytes_ -= allocated_bytes(sizeof(KeyEntry) + key.size());
   if (leaf->size < kSparse) {
     shrink_leaf(*leaf, path);
   }
@@ -148,6 +160,7 @@ void KeyIndex::shrink_leaf(Leaf& leaf, const Path& path) {
   if (height_ == 0) {
     if (leaf.size == 0) {
       delete &leaf;
+      --leaves_;
       root_ = nullptr;
     }
     return;
@@ -177,6 +190,7 @@ void KeyIndex::shrink_leaf(Leaf& leaf, const Path& path) {
     gone->next->previous = gone->previous;
   }
   delete gone;
+  --leaves_;
   remove_child(path, height_, right_child);
   drop_idle_root();
 }

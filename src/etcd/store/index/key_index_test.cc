@@ -147,7 +147,7 @@ TEST(KeyEntry, finds_versions_across_generations) {
   ASSERT_TRUE(entry.find_at(99, info));
   EXPECT_EQ(info.version, 2);
   EXPECT_EQ(entry.before({9, 0})->main, 6);
-  EXPECT_EQ(entry.before({2, 0}), nullptr);
+  EXPECT_EQ(entry.before({2, 0}), std::nullopt);
 }
 
 TEST(KeyEntry, keeps_what_a_read_at_the_compacted_revision_sees_and_a_deletion_exactly_at_it) {

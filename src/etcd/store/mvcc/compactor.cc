@@ -3,12 +3,6 @@
 #include <algorithm>
 
 namespace quorate::etcd::store {
-namespace {
-
-/// The maximum number of versions remembered from the last compaction (LastCompaction::removed). They take 24 MiB.
-constexpr std::size_t kMaxRemembered = 1U << 20;
-
-}  // namespace
 
 group::WorkStatus Compactor::compact(ApplyTask& task) {
   wire::CompactionRequest request;
@@ -41,14 +35,29 @@ void Compactor::remember_removed(const KeyEntry& entry, std::size_t count) {
   for (std::size_t i = entry.obsolete_at(last_.before); i < count; ++i) {
     last_.removed.push_back(entry.version_at(i));
   }
-  if (last_.removed.size() > kMaxRemembered) {
+  if (last_.removed.size() * sizeof(Version) > options_.last_compaction_bytes) {
     last_ = LastCompaction{};
   }
 }
 
-/// Removes up to `max_records` obsolete versions of the key, and returns their number. It may destroy the entry.
-std::size_t Compactor::compact_entry(KeyEntry& entry, std::size_t obsolete, std::size_t max_records) {
-  const std::size_t count = std::min(obsolete, max_records);
+/// The number of the key's oldest versions that may leave the index.
+std::size_t Compactor::removable_at(const KeyEntry& entry, std::int64_t revision) const {
+  const std::size_t obsolete = entry.obsolete_at(revision);
+  if (obsolete == entry.version_count() || revision != mvcc_.compact_revision()) {
+    return obsolete;
+  }
+  const Version kept = entry.version_at(obsolete);
+  return kept.main == revision && is_of_large_deletion(kept, options_.large_deletion_bytes) ? obsolete + 1 : obsolete;
+}
+
+/// Removes about `max_records` versions of the key at most, and returns their number. It may destroy the entry.
+std::size_t Compactor::compact_entry(KeyEntry& entry, std::size_t removable, std::size_t max_records) {
+  std::size_t count = std::min(removable, max_records);
+  // Recovery takes such a tombstone for a kept one if nothing precedes it. So it goes together with its put.
+  if (count < removable && entry.version_at(count).tombstone &&
+      entry.version_at(count).main == mvcc_.compact_revision()) {
+    ++count;
+  }
   remember_removed(entry, count);
   for (const auto& weak : compared_) {
     if (const std::shared_ptr<ComparedRecords> compared = weak.lock()) {
@@ -64,6 +73,7 @@ void Compactor::step(std::size_t max_records, std::int64_t max_revision) {
   if (pass_key_.empty()) {
     pass_revision_ = revision;
   }
+  mvcc_.remove_unindexed(revision, command_index_);
   // Limit the visited keys too. Visiting a key costs much less than removing a record, but it is not free.
   std::size_t keys_left = 8 * max_records;
   std::size_t records_left = max_records;
@@ -71,15 +81,15 @@ void Compactor::step(std::size_t max_records, std::int64_t max_revision) {
   while (at.valid() && keys_left > 0 && records_left > 0) {
     --keys_left;
     KeyEntry& entry = at.entry();
-    const std::size_t obsolete = entry.obsolete_at(revision);
-    if (obsolete == 0) {
+    const std::size_t removable = removable_at(entry, revision);
+    if (removable == 0) {
       at.next();
       continue;
     }
     pass_key_.assign(entry.key());
-    records_left -= compact_entry(entry, obsolete, records_left);
+    records_left -= std::min(records_left, compact_entry(entry, removable, records_left));
     at = mvcc_.index().lower_bound(pass_key_);
-    if (at.valid() && at.entry().key() == ByteView(pass_key_) && at.entry().obsolete_at(revision) == 0) {
+    if (at.valid() && at.entry().key() == ByteView(pass_key_) && removable_at(at.entry(), revision) == 0) {
       at.next();
     }
   }

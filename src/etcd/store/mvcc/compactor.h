@@ -5,6 +5,7 @@
 // Owned by the store, on the loop.
 
 #include <cstdint>
+#include <deque>
 #include <memory>
 #include <string>
 #include <vector>
@@ -18,21 +19,21 @@ namespace quorate::etcd::store {
 /// Remembers the versions that the last Compact command removed, because a HashKV at exactly the compacted revision
 /// must still hash them. Not persisted.
 struct LastCompaction {
-  std::int64_t before = -1;      ///< the compacted revision before the last Compact command
-  bool is_known = false;         ///< false after a restart or a snapshot, or if the command removed too many versions
-  std::vector<Version> removed;  ///< the versions that the Compact command removed
+  std::int64_t before = -1;     ///< the compacted revision before the last Compact command
+  bool is_known = false;        ///< false after a restart or a snapshot, or if the command removed too many versions
+  std::deque<Version> removed;  ///< the versions that the Compact command removed
 };
 
 class Compactor {
  public:
-  explicit Compactor(Mvcc& mvcc) : mvcc_(mvcc) {}
+  Compactor(Mvcc& mvcc, const StoreOptions& options) : mvcc_(mvcc), options_(options) {}
 
   [[nodiscard]] group::WorkStatus compact(ApplyTask& task);
   /// Resets the compactor's progress. Call it after recovery or a snapshot has replaced the store's keys.
   void restart();
   [[nodiscard]] bool is_active() const { return is_active_; }
   [[nodiscard]] bool is_in_pass() const { return !pass_key_.empty(); }
-  /// Removes at most `max_records` obsolete records. Compacts up to the store's compact revision or `max_revision`,
+  /// Removes about `max_records` obsolete records. Compacts up to the store's compact revision or `max_revision`,
   /// whichever is lower.
   void step(std::size_t max_records, std::int64_t max_revision);
   /// The revision to which the current or last pass over the key index compacts. Once that pass has finished, every
@@ -45,10 +46,12 @@ class Compactor {
   }
 
  private:
-  std::size_t compact_entry(KeyEntry& entry, std::size_t obsolete, std::size_t max_records);
+  [[nodiscard]] std::size_t removable_at(const KeyEntry& entry, std::int64_t revision) const;
+  std::size_t compact_entry(KeyEntry& entry, std::size_t removable, std::size_t max_records);
   void remember_removed(const KeyEntry& entry, std::size_t count);
 
   Mvcc& mvcc_;
+  const StoreOptions& options_;
   bool is_active_ = false;
   LogIndex command_index_;           ///< log index of the last Compact command
   std::int64_t pass_revision_ = -1;  ///< the revision with which the current pass began

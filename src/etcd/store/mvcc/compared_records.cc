@@ -38,13 +38,13 @@ bool ComparedRecords::counts(Revision at, ByteView user_key) const {
       return true;
     }
   }
-  return removed_later_.contains(at);
+  return removed_later_.contains(at) || (at.main == compacted_ && unindexed_.contains(at));
 }
 
 void ComparedRecords::before_removal(const KeyEntry& entry, std::size_t count) {
   if (const std::size_t kept = entry.obsolete_at(compacted_);
       kept < count && entry.version_at(kept).main <= compacted_) {
-    removed_later_.insert(entry.version_at(kept).revision());
+    removed_later_.add(entry.version_at(kept));
   }
 }
 

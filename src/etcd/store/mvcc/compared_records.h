@@ -6,7 +6,6 @@
 // Owned by a view, on the loop.
 
 #include <cstdint>
-#include <set>
 #include <string>
 
 #include "etcd/store/mvcc/mvcc.h"
@@ -16,7 +15,7 @@ namespace quorate::etcd::store {
 class ComparedRecords {
  public:
   explicit ComparedRecords(const Mvcc& mvcc)
-      : mvcc_(mvcc), revision_(mvcc.revision()), compacted_(mvcc.compact_revision()) {}
+      : mvcc_(mvcc), revision_(mvcc.revision()), compacted_(mvcc.compact_revision()), unindexed_(mvcc.unindexed()) {}
 
   /// See group::StateView::name_of.
   [[nodiscard]] std::string name_of(ByteView key, ByteView& value) const;
@@ -29,7 +28,8 @@ class ComparedRecords {
   const Mvcc& mvcc_;
   const std::int64_t revision_;
   const std::int64_t compacted_;
-  std::set<Revision> removed_later_;
+  const VersionRuns unindexed_;
+  VersionRuns removed_later_;
 };
 
 }  // namespace quorate::etcd::store

@@ -83,7 +83,7 @@ void HashJob::search() {
   }
   if (job_.is_before_compaction()) {
     for (const Version& version : last_compaction_.removed) {
-      add_found(version, false);
+      add_found(version, version.tombstone && version.main == job_.upto);
     }
   }
   job_.has_found_all = true;
@@ -98,7 +98,7 @@ std::optional<std::int64_t> HashJob::add_versions(const KeyEntry& entry, std::in
   const auto main_at = [&entry](std::size_t i) { return entry.version_at(i).main; };
   for (auto at = std::ranges::lower_bound(all, first_main, {}, main_at); at != all.end() && main_at(*at) <= job_.upto;
        ++at) {
-    const Version& version = entry.version_at(*at);
+    const Version version = entry.version_at(*at);
     if (job_.found.size() >= limit && version.main > first_main) {
       return version.main;
     }

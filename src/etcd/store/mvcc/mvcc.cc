@@ -13,10 +13,12 @@ void Mvcc::adopt(LoadedState& loaded) {
   compact_revision_ = loaded.meta.compact_revision;
   revision_without_records_ = loaded.has_compacted_revision ? -1 : compact_revision_;
   size_bytes_ = loaded.size_bytes;
-  version_count_ = loaded.version_count;
+  history_bytes_ = loaded.history_bytes;
+  unindexed_ = std::move(loaded.unindexed);
   added_bytes_ = loaded.read_bytes;
   changes_ = 0;
   events_.clear();
+  event_bytes_ = 0;
   leases_before_.clear();
   last_record_ = {};
 }
@@ -41,13 +43,25 @@ std::vector<Buffer> Mvcc::lease_keys(std::int64_t id) const {
   return result;
 }
 
+bool Mvcc::is_kept(ByteView key, Revision at) const {
+  if (at.main == compact_revision_ && unindexed_.contains(at)) {
+    return true;
+  }
+  const KeyEntry* entry = index_.find(key);
+  return entry != nullptr &&
+         entry->is_kept({.main = at.main, .sub = static_cast<std::uint32_t>(at.sub)}, compact_revision_);
+}
+
 void Mvcc::hash_into(Hasher& hasher) const {
   hasher.add(static_cast<std::uint64_t>(revision_));
   hasher.add(static_cast<std::uint64_t>(compact_revision_));
   for (KeyIndex::Cursor at = index_.first(); at.valid(); at.next()) {
     const KeyEntry& entry = at.entry();
     const std::size_t count = entry.version_count();
-    const std::size_t gone = entry.obsolete_at(compact_revision_);
+    std::size_t gone = entry.obsolete_at(compact_revision_);
+    if (gone < count && entry.version_at(gone).tombstone) {
+      ++gone;  // it is at the compacted revision, and may have left the index of another replica
+    }
     if (gone == count) {
       continue;
     }
@@ -56,7 +70,7 @@ void Mvcc::hash_into(Hasher& hasher) const {
     hasher.add(static_cast<std::uint64_t>(entry.version()));
     hasher.add(static_cast<std::uint64_t>(entry.lease()));
     for (std::size_t i = gone; i < count; ++i) {
-      const Version& version = entry.version_at(i);
+      const Version version = entry.version_at(i);
       hasher.add(static_cast<std::uint64_t>(version.main));
       hasher.add(static_cast<std::uint64_t>(version.sub) << 33 | static_cast<std::uint64_t>(version.tombstone) << 32 |
                  version.checksum);
@@ -106,7 +120,9 @@ void Mvcc::put(ByteView key, ByteView value, std::int64_t lease) {
   }
   const Version version = make_version(record, false);
   note_lease(entry);
+  history_bytes_ -= entry.history_bytes();
   entry.put(version, kv.create_revision, kv.version);
+  history_bytes_ += entry.history_bytes();
   leases_.attach(entry, lease);
   add_change(std::move(record), version, std::move(event));
 }
@@ -128,16 +144,18 @@ void Mvcc::erase(KeyEntry& entry) {
 }
 
 void Mvcc::add_change(NewRecord record, const Version& at, Event event) {
+  constexpr std::size_t kMaxEventBytes = 4U << 20;
   Buffer block = record.buffer();
   event.key = block.slice_of(record.user_key());
   event.value = block.slice_of(record.user_value());
   size_bytes_ += record.size_bytes();
-  ++version_count_;
   added_bytes_ += record.size_bytes();
-  if (events_.size() >= max_events_) {
+  if (events_.size() >= max_events_ || event_bytes_ >= kMaxEventBytes) {
     observer_.on_first_events(revision_ + 1, events_);
     events_.clear();
+    event_bytes_ = 0;
   }
+  event_bytes_ += record.size_bytes();
   events_.push_back(std::move(event));
   write_buffer_.add_revision(at.revision(), std::move(block));
   last_record_ = std::move(record);
@@ -163,6 +181,7 @@ void Mvcc::commit(LogIndex index) {
   write_buffer_.add_state({index, revision_, compact_revision_});
   observer_.on_events(revision_, events_);
   events_.clear();
+  event_bytes_ = 0;
 }
 
 // ---- compaction
@@ -175,9 +194,15 @@ void Mvcc::compact(LogIndex index, std::int64_t revision) {
 
 /// Removes the key's `count` oldest versions, oldest first, so that a crash leaves no gap in its history.
 void Mvcc::remove_oldest(KeyEntry& entry, std::size_t count, LogIndex index) {
-  stats_.compacted_records += count;
-  version_count_ -= count;
-  for (std::size_t i = 0; i < count; ++i) {
+  const std::size_t erased = std::min(count, entry.obsolete_at(compact_revision_));
+  if (erased < count) {
+    const Version kept = entry.version_at(erased);
+    QUORATE_ASSERT(erased + 1 == count && kept.tombstone, "only a tombstone leaves the index early", erased, count);
+    unindexed_.add(kept);
+  }
+  stats_.compacted_records += erased;
+  history_bytes_ -= entry.history_bytes();
+  for (std::size_t i = 0; i < erased; ++i) {
     const RevisionKey key = write_buffer_.keys().revision(entry.version_at(i).revision());
     write_buffer_.erase(index, Buffer::copy_of({key.data(), key.size()}));
     size_bytes_ -= entry.version_at(i).size_bytes;
@@ -186,7 +211,16 @@ void Mvcc::remove_oldest(KeyEntry& entry, std::size_t count, LogIndex index) {
     index_.remove(entry.key());
   } else {
     entry.drop_oldest(count);
+    history_bytes_ += entry.history_bytes();
   }
+}
+
+void Mvcc::remove_unindexed(std::int64_t revision, LogIndex index) {
+  unindexed_.remove_before(revision, [&](Revision first, const VersionRuns::Run& run) {
+    write_buffer_.erase_revisions(index, first, run.end);
+    size_bytes_ -= run.size_bytes;
+    stats_.compacted_records += static_cast<std::uint64_t>(run.end.sub - first.sub);
+  });
 }
 
 }  // namespace quorate::etcd::store

@@ -4,10 +4,12 @@
 // Invariants:
 //   1. The changes of the command in progress have the revision revision() + 1. Only that command reads them, until
 //      commit().
-//   2. Each change has a version in the index, a record in the write buffer, and an event for the observer.
+//   2. Each change has a version in the index, a record in the write buffer or the engine, and an event for the
+//   observer.
 // Owned by the store, on the loop.
 
 #include <cstdint>
+#include <deque>
 #include <utility>
 #include <vector>
 
@@ -40,6 +42,13 @@ class Mvcc {
   }
   /// The keys of a lease, as they were before the command in progress.
   [[nodiscard]] std::vector<Buffer> lease_keys(std::int64_t id) const;
+  /// The number of keys with a lease that the command in progress has changed.
+  [[nodiscard]] std::size_t changed_lease_keys() const { return leases_before_.size(); }
+  /// Tombstones that have a record, but no version in the index. A compaction must keep the tombstones of its own
+  /// revision for watchers. If they are many, they leave the index all the same, so that their keys' memory is freed.
+  [[nodiscard]] const VersionRuns& unindexed() const { return unindexed_; }
+  /// True if the record of `key` at `at` is not compacted.
+  [[nodiscard]] bool is_kept(ByteView key, Revision at) const;
 
   [[nodiscard]] std::int64_t revision() const { return revision_; }
   [[nodiscard]] bool has_changes() const { return changes_ > 0; }
@@ -50,17 +59,12 @@ class Mvcc {
   /// it. Otherwise -1.
   [[nodiscard]] std::int64_t revision_without_records() const { return revision_without_records_; }
   [[nodiscard]] std::uint64_t size_bytes() const { return size_bytes_; }
-  /// See group::StateMachine::memory_bytes(). A compaction keeps the keys that were deleted at its revision. They do
-  /// not count until the next write, because only a later revision lets a compaction remove them.
   [[nodiscard]] std::uint64_t memory_bytes() const {
-    const std::uint64_t keys = index_.key_bytes() + 80 * index_.size() + 40 * version_count_;
-    const bool omits_deleted = revision_ == compact_revision_ && index_.live_count() < index_.size();
-    return (omits_deleted ? keys / index_.size() * index_.live_count() : keys) + 200 * leases_.size();
+    return index_.memory_bytes() + history_bytes_ + leases_.memory_bytes();
   }
   /// Total size of the revision records read when the state was loaded, plus all later ones. Compaction does not reduce
   /// it.
   [[nodiscard]] std::uint64_t added_bytes() const { return added_bytes_; }
-  [[nodiscard]] bool has_backlog() const { return write_buffer_.recent().has_backlog(); }
   void hash_into(Hasher& hasher) const;
 
   void put(ByteView key, ByteView value, std::int64_t lease);
@@ -71,8 +75,10 @@ class Mvcc {
   /// Reads below `revision` are rejected from now on. The Compactor removes the old versions.
   void compact(LogIndex index, std::int64_t revision);
   /// Removes the oldest versions of a key, and destroys the entry if none is left. `index`: the log index of the
-  /// Compact command.
+  /// Compact command. If the last of them is not obsolete, it keeps its record and joins unindexed().
   void remove_oldest(KeyEntry& entry, std::size_t count, LogIndex index);
+  /// Erases the records of unindexed() that are obsolete at `revision`.
+  void remove_unindexed(std::int64_t revision, LogIndex index);
 
  private:
   [[nodiscard]] Version make_version(const NewRecord& record, bool tombstone) const;
@@ -85,20 +91,22 @@ class Mvcc {
   const std::size_t max_events_;
 
   KeyIndex index_;
+  VersionRuns unindexed_;
   LeaseTable leases_;
   std::int64_t revision_ = 1;
   std::int64_t compact_revision_ = -1;
   std::int64_t revision_without_records_ = -1;
   std::uint64_t size_bytes_ = 0;
-  std::uint64_t version_count_ = 0;
+  std::uint64_t history_bytes_ = 0;  ///< the sum of KeyEntry::history_bytes()
   std::uint64_t added_bytes_ = 0;
 
   // ---- the changes in progress
   std::int64_t changes_ = 0;  ///< the number of changes so far, which is also the next sub-revision
   NewRecord last_record_;
   std::vector<Event> events_;
+  std::size_t event_bytes_ = 0;  ///< of the records that `events_` holds
   /// The lease that each changed key had before the command in progress.
-  std::vector<std::pair<const KeyEntry*, std::int64_t>> leases_before_;
+  std::deque<std::pair<const KeyEntry*, std::int64_t>> leases_before_;
 };
 
 }  // namespace quorate::etcd::store

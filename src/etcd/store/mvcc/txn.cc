@@ -8,16 +8,6 @@
 #include "etcd/store/chunked_reply.h"
 
 namespace quorate::etcd::store {
-namespace {
-
-/// Bytes that a command copies are charged at a higher rate than kBytesPerUnit. They stay in memory until the end of
-/// the loop iteration, and a chunk of them may hold many small pairs.
-constexpr std::size_t kCopiedBytesPerUnit = 256;
-/// The rate while the storage engine is behind, as when a member catches up. Even the largest slice then copies less
-/// than the engine takes in one loop iteration.
-constexpr std::size_t kBacklogBytesPerUnit = 2;
-
-}  // namespace
 
 using wire::RequestOp;
 
@@ -31,8 +21,7 @@ bool apply_put(Mvcc& mvcc, View& view, const wire::PutRequest& request, bool wan
       !view.read_value(entry->latest(), previous)) {
     return false;
   }
-  work.spend(previous.size() /
-             (request.ignore_value && mvcc.has_backlog() ? kBacklogBytesPerUnit : kCopiedBytesPerUnit));
+  work.spend(previous.size() / kCopiedBytesPerUnit);
   const ByteView value = request.ignore_value && entry != nullptr ? view_of(previous).kv.value : request.value;
   mvcc.put(request.key, value, request.ignore_lease && entry != nullptr ? entry->lease() : request.lease);
   return true;
@@ -60,7 +49,7 @@ group::WorkStatus Deletion::run(Mvcc& mvcc, View& view, const wire::DeleteRangeR
     }
     mvcc.erase(entry);
     ++deleted_;
-    work.spend(1);
+    work.spend(1 + entry.key().size() / kCopiedBytesPerUnit);
     if (work.is_used_up()) {
       next_key_.assign(entry.key());  // resume here; this key is already deleted, so it will be skipped
       return group::WorkStatus::paused;

@@ -18,6 +18,10 @@
 
 namespace quorate::etcd::store {
 
+/// Bytes that a command copies are charged at a higher rate than kBytesPerUnit. They stay in memory until the end of
+/// the loop iteration, and a chunk of them may hold many small pairs.
+inline constexpr std::size_t kCopiedBytesPerUnit = 256;
+
 /// Applies a put. Returns false, and changes nothing, if the previous value is still being fetched. `previous` receives
 /// the previous record if the request needs it.
 [[nodiscard]] bool apply_put(Mvcc& mvcc, View& view, const wire::PutRequest& request, bool wants_reply,

@@ -26,8 +26,8 @@ Event Reads::make_event(const RecordView& view, Revision at, const Buffer& value
   // prev_kv is the pair that a read at the previous revision sees. There is none if that revision is compacted.
   if (at.main - 1 >= mvcc_.compact_revision() && (view.tombstone || view.kv.version > 1)) {
     const KeyEntry* entry = mvcc_.index().find(view.kv.key);
-    if (const Version* before = entry == nullptr ? nullptr : entry->before(at);
-        before != nullptr && !before->tombstone) {
+    if (const std::optional<Version> before = entry == nullptr ? std::nullopt : entry->before(at);
+        before && !before->tombstone) {
       event.previous_revision = before->main;
       event.previous_sub = before->sub;
     }
@@ -71,9 +71,7 @@ HistoryPage Reads::history(Revision from, ByteView key, ByteView end, std::size_
       }
       const RecordView view = view_of(value);
       whole = view.last;
-      const KeyEntry* entry = range.contains(view.kv.key) ? mvcc_.index().find(view.kv.key) : nullptr;
-      if (entry != nullptr &&
-          entry->is_kept({.main = main, .sub = static_cast<std::uint32_t>(sub)}, mvcc_.compact_revision())) {
+      if (range.contains(view.kv.key) && mvcc_.is_kept(view.kv.key, {main, sub})) {
         page.events.push_back(make_event(view, {main, sub}, value));
       }
     }
@@ -124,9 +122,7 @@ env::Lookup Reads::record_at(std::int64_t main, std::int64_t sub, Event& out, Ca
       main > mvcc_.revision() || main < 2 ? env::Lookup::State::absent : reader().read({main, sub}, result.value);
   if (result.state == env::Lookup::State::value) {
     const RecordView view = view_of(result.value);
-    const KeyEntry* entry = mvcc_.index().find(view.kv.key);
-    if (entry != nullptr &&
-        entry->is_kept({.main = main, .sub = static_cast<std::uint32_t>(sub)}, mvcc_.compact_revision())) {
+    if (mvcc_.is_kept(view.kv.key, {main, sub})) {
       out = make_event(view, {main, sub}, result.value);
       result.value = result.value.slice(1, result.value.size() - 1);
     } else {

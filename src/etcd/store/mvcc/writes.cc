@@ -114,7 +114,7 @@ group::WorkStatus Writes::revoke_lease(ApplyTask& task, group::Work& work) {
   while (KeyEntry* entry = mvcc_.leases().first_key(request.id)) {
     mvcc_.erase(*entry);
     ++stats_.deletes;
-    work.spend(1);
+    work.spend(1 + entry->key().size() / kCopiedBytesPerUnit);
     if (work.is_used_up()) {
       return group::WorkStatus::paused;
     }

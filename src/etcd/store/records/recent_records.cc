@@ -10,7 +10,7 @@ void RecentRecords::restart(std::int64_t next) {
   begin_ = 0;
   next_ = 0;
   first_main_ = next;
-  collected_ = next - 1;
+  uncollected_bytes_ = 0;
   bytes_ = 0;
 }
 
@@ -22,7 +22,8 @@ void RecentRecords::append(Revision at, Buffer block) {
   QUORATE_ASSERT(
       at.main == next_main() - 1 && begin_ + blocks_.size() == firsts_.back() + static_cast<std::uint64_t>(at.sub),
       "sub-revisions count the changes", at.main, at.sub);
-  bytes_ += block.size();
+  bytes_ += memory_of(block);
+  uncollected_bytes_ += memory_of(block);
   blocks_.push_back(std::move(block));
 }
 
@@ -31,32 +32,17 @@ const Buffer* RecentRecords::find(Revision at) const {
     return nullptr;
   }
   const std::uint64_t number = first_of(at.main) + static_cast<std::uint64_t>(at.sub);
-  return number < first_of(at.main + 1) ? &blocks_[number - begin_] : nullptr;
+  return number >= begin_ && number < first_of(at.main + 1) ? &blocks_[number - begin_] : nullptr;
 }
 
-void RecentRecords::mark_collected(std::int64_t last) {
-  QUORATE_ASSERT(last >= collected_ && last < next_main(), "only what is here is collected", last, collected_,
-                 next_main());
-  collected_ = last;
-  next_ = first_of(last + 1);
-}
-
-/// Evicts the oldest revisions while over the size limit. A revision becomes unreadable in one step, but its records
-/// are freed over several calls. They count toward bytes_ until they are freed.
 void RecentRecords::trim() {
-  constexpr std::size_t kMaxFreed = 16'384;  // records freed per call; more than one engine batch contains
-  for (std::size_t freed = 0; freed < kMaxFreed;) {
-    if (begin_ < first_of(first_main_)) {
-      bytes_ -= blocks_.front().size();
-      blocks_.pop_front();
-      ++begin_;
-      ++freed;
-    } else if (bytes_ > max_bytes_ && first_main_ <= collected_) {
-      firsts_.pop_front();
-      ++first_main_;
-    } else {
-      return;
-    }
+  for (; bytes_ > max_bytes_ && begin_ < next_; ++begin_) {
+    bytes_ -= memory_of(blocks_.front());
+    blocks_.pop_front();
+  }
+  // The latest main revision stays, because it may still grow.
+  for (; firsts_.size() > 1 && firsts_[1] <= begin_; ++first_main_) {
+    firsts_.pop_front();
   }
 }
 

@@ -111,14 +111,14 @@ TEST(ValueCache, is_bounded_and_forgets_the_oldest) {
 }
 
 TEST(RecentRecords, keeps_uncollected_records_and_a_bounded_rest) {
-  RecentRecords recent(2, 250);
+  RecentRecords recent(2, 450);
   const auto block = [](int i) { return Buffer::copy_of(std::string(100, static_cast<char>('a' + i))); };
   recent.append({2, 0}, block(0));
   recent.append({2, 1}, block(1));
   recent.append({3, 0}, block(2));
   recent.append({4, 0}, block(3));
   recent.trim();
-  EXPECT_EQ(recent.bytes(), 400U);
+  EXPECT_EQ(recent.bytes(), 800U);
   EXPECT_EQ(recent.find({2, 1})->view()[0], 'b');
   EXPECT_EQ(recent.find({2, 2}), nullptr);
   EXPECT_EQ(recent.find({5, 0}), nullptr);
@@ -134,7 +134,7 @@ TEST(RecentRecords, keeps_uncollected_records_and_a_bounded_rest) {
   recent.trim();
   EXPECT_EQ(recent.find({2, 0}), nullptr);
   EXPECT_NE(recent.find({3, 0}), nullptr);
-  EXPECT_EQ(recent.bytes(), 200U);
+  EXPECT_EQ(recent.bytes(), 400U);
 }
 
 }  // namespace

@@ -44,7 +44,7 @@ void ValueCache::insert(Revision at, const Buffer& value) {
   *oldest = {at, ++time_, value};
   ++filled_;
   bytes_ += value.size();
-  while (bytes_ > max_bytes_) {
+  while (bytes_ + (filled_ - 1) * kOverheadBytes > max_bytes_) {
     hand_ = hand_ + 1 < slots_.size() ? hand_ + 1 : 0;
     if (&slots_[hand_] != oldest) {
       evict(slots_[hand_]);

@@ -27,6 +27,7 @@ class ValueCache {
   static constexpr std::size_t kWays = 4;
   static constexpr std::size_t kFirstSlots = 64;
   static constexpr std::size_t kMaxSlots = 1U << 18;
+  static constexpr std::size_t kOverheadBytes = 200;  ///< of a value: its reference count, and up to four slots
   struct Slot {
     Revision at;
     std::uint64_t used = 0;  ///< logical time of insertion; 0 if the slot is empty

@@ -3,34 +3,75 @@
 #include <algorithm>
 
 namespace quorate::etcd::store {
+namespace {
+
+constexpr std::size_t kBatchCost = 2U << 20;  // the engine takes a few milliseconds to write such a batch
+
+auto put_blocks_into(env::RecordBatch& batch) {
+  return [&batch](const Buffer& block) {
+    batch.put(block.slice(0, kRevisionKeyBytes), block.slice(kRevisionKeyBytes, block.size() - kRevisionKeyBytes));
+  };
+}
+
+}  // namespace
 
 void WriteBuffer::restart(group::RecordSpace space, const Meta& state, Buffer index_head) {
   keys_ = RecordKeys(space);
   recent_.restart(state.revision + 1);
   states_.clear();
   ops_.clear();
+  failed_ = {};
   collected_ = state.applied;
   collected_state_ = state;
   index_head_ = std::move(index_head);
+}
+
+void WriteBuffer::add_revision(Revision at, Buffer block) {
+  while (recent_.uncollected_bytes() > max_unwritten_bytes_ && failed_.empty()) {
+    write_early(at.main);
+  }
+  recent_.append(at, std::move(block));
+}
+
+/// Writes a batch of revision records, but does not advance the meta record. It repeats that record, because a new
+/// store has none yet.
+void WriteBuffer::write_early(std::int64_t last) {
+  env::RecordBatch batch;
+  std::size_t budget = kBatchCost;
+  recent_.collect(last, budget, put_blocks_into(batch));
+  add_meta(batch);
+  if (records_.write(batch)) {
+    recent_.trim();
+  } else {
+    failed_ = std::move(batch);
+  }
+}
+
+void WriteBuffer::erase_revisions(LogIndex index, Revision first, Revision end) {
+  const auto key_of = [this](Revision at) {
+    const RevisionKey key = keys_.revision(at);
+    return Buffer::copy_of({key.data(), key.size()});
+  };
+  ops_.push_back({index, {Op::Kind::erase_range, key_of(first), key_of(end)}});
 }
 
 /// Moves buffered records to `batch`. A large revision takes several batches, and only the last one advances the
 /// applied index and the revision in the meta record. A crash in between is harmless, because records above the meta
 /// record's revision are ignored.
 LogIndex WriteBuffer::collect(LogIndex applied, env::RecordBatch& batch) {
-  constexpr std::size_t kBatchCost = 2U << 20;  // the engine takes a few milliseconds to write such a batch
-  recent_.trim();
+  if (failed_.empty()) {
+    recent_.trim();
+  }
   const bool has_ops = !ops_.empty() && ops_.front().index <= applied;
   if (applied <= collected_ && !has_ops) {
     return collected_;
   }
-  const auto put = [&batch](const Buffer& block) {
-    batch.put(block.slice(0, kRevisionKeyBytes), block.slice(kRevisionKeyBytes, block.size() - kRevisionKeyBytes));
-  };
+  batch.ops.insert(batch.ops.end(), failed_.ops.begin(), failed_.ops.end());
+  failed_ = {};
   std::size_t budget = kBatchCost;
   LogIndex reached = applied;
   while (!states_.empty() && states_.front().applied <= applied) {
-    if (!recent_.collect(states_.front().revision, budget, put)) {
+    if (!recent_.collect(states_.front().revision, budget, put_blocks_into(batch))) {
       reached = states_.front().applied.previous();
       break;
     }
@@ -51,9 +92,13 @@ std::size_t WriteBuffer::add_changes(env::RecordBatch& batch) {
       batch.ops.push_back(op);
     }
   }
+  add_meta(batch);
+  return count;
+}
+
+void WriteBuffer::add_meta(env::RecordBatch& batch) const {
   const Meta meta{collected_, collected_state_.revision, collected_state_.compact_revision};
   batch.put(keys_.meta(), encode_meta(meta, index_head_.view()));
-  return count;
 }
 
 void WriteBuffer::forget_changes(std::size_t count) {
@@ -62,9 +107,9 @@ void WriteBuffer::forget_changes(std::size_t count) {
   }
 }
 
-void WriteBuffer::write_late_changes(env::RecordStore& records) {
+void WriteBuffer::write_late_changes() {
   env::RecordBatch batch;
-  if (const std::size_t count = add_changes(batch); count > 0 && records.write(std::move(batch))) {
+  if (const std::size_t count = add_changes(batch); count > 0 && records_.write(std::move(batch))) {
     forget_changes(count);
   }
 }

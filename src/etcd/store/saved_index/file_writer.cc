@@ -10,7 +10,7 @@ constexpr std::size_t kIndexPageBytes = 256U << 10;  ///< a page ends with the r
 /// Builds the row for the key's i-th version. The index stores only the lease of the latest version, so older versions
 /// get lease 0. That is enough, because recovery also loads the later versions, which set the lease.
 IndexRow row_of(const KeyEntry& entry, std::size_t i) {
-  const Version& at = entry.version_at(i);
+  const Version at = entry.version_at(i);
   return {.key = entry.key(),
           .info = at.tombstone ? VersionInfo{.at = at} : entry.info_at(i),
           .lease = i + 1 == entry.version_count() ? entry.lease() : 0};

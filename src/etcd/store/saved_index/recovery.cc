@@ -61,12 +61,12 @@ bool read_with_saved_index(env::RecordStore& records, group::RecordSpace space, 
 
 Result<std::unique_ptr<LoadedState>> recover_state(env::RecordStore& records, group::RecordSpace space,
                                                    const StoreOptions& limits) {
-  auto loaded = std::make_unique<LoadedState>(limits.version);
+  auto loaded = std::make_unique<LoadedState>(limits.version, limits.large_deletion_bytes);
   if (limits.saved_index.files != nullptr &&
       read_with_saved_index(records, space, *limits.saved_index.files, *loaded)) {
     return loaded;
   }
-  loaded = std::make_unique<LoadedState>(limits.version);
+  loaded = std::make_unique<LoadedState>(limits.version, limits.large_deletion_bytes);
   QUORATE_TRY(add_records(records, space.first().view(), space.end_key().view(), *loaded));
   QUORATE_TRY(loaded->finish());
   return loaded;

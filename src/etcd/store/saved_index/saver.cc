@@ -15,7 +15,10 @@ void IndexSaver::restart(const LoadedState& loaded) {
 }
 
 bool IndexSaver::is_due() const {
-  if (options_.files == nullptr || (saved_ ? mvcc_.revision() == saved_->revision : is_small())) {
+  if (saved_ && !mvcc_.unindexed().empty()) {
+    return true;  // the file must go, because a start would load the deleted keys in addition to newer ones
+  }
+  if (options_.files == nullptr || (saved_ ? mvcc_.revision() == saved_->revision : !may_save())) {
     return false;
   }
   const std::uint64_t rows = saved_ ? saved_->rows : mvcc_.index().size();
@@ -28,7 +31,7 @@ void IndexSaver::try_to_begin(LogIndex index) {
     return;
   }
   added_bytes_at_save_ = mvcc_.added_bytes();
-  if (is_small()) {
+  if (!may_save()) {
     set_head(std::nullopt, index);
     return;
   }
@@ -88,7 +91,7 @@ void IndexSaver::set_head(const std::optional<IndexHead>& head, LogIndex index) 
 /// index head) is written. A change stays buffered if its log entry has not been passed to the engine yet; the runtime
 /// later writes and flushes both together.
 void IndexSaver::write() {
-  write_buffer_.write_late_changes(records_);
+  write_buffer_.write_late_changes();
   if (is_head_new_ && write_buffer_.written_index_head() == encode_index_head(saved_)) {
     is_head_new_ = false;
     ++running_flushes_;

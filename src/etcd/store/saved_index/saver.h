@@ -33,8 +33,8 @@ class IndexSaver {
   /// that index and would have to read all records.
   [[nodiscard]] std::int64_t removable_revision() const { return saved_ ? saved_->revision : INT64_MAX; }
 
-  /// Begins saving the key index, unless the previous save's IndexHead is not durable yet. If the store is smaller than
-  /// `min_bytes`, removes the saved index instead.
+  /// Begins saving the key index, unless the previous save's IndexHead is not durable yet. Unless may_save(), it
+  /// removes the saved index instead.
   void try_to_begin(LogIndex index);
   /// Finishes the save if its file is complete or has failed. Returns true in that case.
   [[nodiscard]] bool end_if_done(LogIndex index);
@@ -45,7 +45,8 @@ class IndexSaver {
   void write();
 
  private:
-  [[nodiscard]] bool is_small() const { return mvcc_.size_bytes() < options_.min_bytes; }
+  /// A saved index must list every record, which it cannot while some have left the index.
+  [[nodiscard]] bool may_save() const { return mvcc_.size_bytes() >= options_.min_bytes && mvcc_.unindexed().empty(); }
   void remove_file(std::uint8_t file);
   void set_head(const std::optional<IndexHead>& head, LogIndex index);
   /// Ignores errors: here a failed flush only slows the next start, and the storage engine reports it to the node.

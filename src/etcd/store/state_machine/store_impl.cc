@@ -54,7 +54,7 @@ class StoreImpl final : public Store {
   void adopt_restored() override;
   void abandon_restore() override { retire_loaded(); }
   void hash_into(Hasher& hasher) const override;
-  [[nodiscard]] std::uint64_t memory_bytes() const override { return mvcc_.memory_bytes(); }
+  [[nodiscard]] std::uint64_t memory_bytes() const override;
   [[nodiscard]] bool is_comparable() const override { return true; }
   void open_view(const std::shared_ptr<group::StateView>& view) override;
 
@@ -81,7 +81,8 @@ class StoreImpl final : public Store {
   std::vector<LeaseInfo> leases() const override { return mvcc_.leases().all(); }
   std::vector<Buffer> lease_keys(std::int64_t id) const override { return mvcc_.lease_keys(id); }
   bool is_large_lease(std::int64_t id) const override {
-    return mvcc_.leases().exceeds(id, limits_.max_read_keys, limits_.max_read_bytes);
+    return mvcc_.changed_lease_keys() > limits_.max_read_keys ||
+           mvcc_.leases().exceeds(id, limits_.max_read_keys, limits_.max_read_bytes);
   }
   std::shared_ptr<IncrementalScan> scan_lease(std::int64_t id, Buffer head, Callback<> ready) override {
     return reads_.scan_lease(id, std::move(head), ready);
@@ -174,11 +175,11 @@ StoreImpl::StoreImpl(GroupId group, env::RecordStore& records, StoreOptions limi
       limits_(limits),
       observer_(observer),
       cache_(limits.cache_bytes),
-      write_buffer_(group, limits.recent_bytes),
+      write_buffer_(group, records, limits.recent_bytes, limits.max_unwritten_bytes),
       mvcc_(write_buffer_, observer, stats_, limits.max_events),
       reads_(mvcc_, make_reader(), scan_source(), read_bound(), stats_),
       writes_(mvcc_, make_reader(), scan_source(), read_bound(), write_buffer_, observer, stats_),
-      compactor_(mvcc_),
+      compactor_(mvcc_, limits_),
       saver_(group, mvcc_, write_buffer_, records, limits.saved_index, stats_),
       hash_job_(mvcc_, compactor_.last()),
       members_(write_buffer_, observer, limits.version),
@@ -278,7 +279,8 @@ bool StoreImpl::compact_step(std::size_t max_records) {
   if (saver_.is_due() || pass_needs_save) {
     saver_.try_to_begin(index);
   }
-  if (compactor_.is_active() && !pass_needs_save && !saver_.is_saving() && !reads_.holds_compaction()) {
+  const bool must_wait = pass_needs_save || saver_.is_saving() || records_.has_full_memtables();
+  if (compactor_.is_active() && !must_wait && !reads_.holds_compaction()) {
     compactor_.step(max_records, saver_.removable_revision());
     if (!compactor_.is_in_pass()) {
       saver_.on_removed(compactor_.pass_revision(), index);
@@ -294,6 +296,15 @@ bool StoreImpl::compact_step(std::size_t max_records) {
 std::uint64_t StoreImpl::size_bytes() const {
   return size_before_additions_ ? std::min(mvcc_.size_bytes(), *size_before_additions_ + mvcc_.added_bytes())
                                 : mvcc_.size_bytes();
+}
+
+/// A running compaction is credited with a part of the deleted keys. So writes pass as soon as a Compact has returned.
+std::uint64_t StoreImpl::memory_bytes() const {
+  std::uint64_t bytes = mvcc_.memory_bytes();
+  if (const std::uint64_t keys = mvcc_.index().size(); compactor_.is_active() && keys > 0) {
+    bytes -= bytes / keys * std::min(keys - key_count(), keys / 8);
+  }
+  return bytes;
 }
 
 void StoreImpl::open_view(const std::shared_ptr<group::StateView>& view) {
@@ -335,7 +346,7 @@ Result<LogIndex> StoreImpl::recover(Generation generation) {
 }
 
 void StoreImpl::begin_restore(Generation generation) {
-  restoring_ = std::make_unique<LoadedState>(limits_.version);
+  restoring_ = std::make_unique<LoadedState>(limits_.version, limits_.large_deletion_bytes);
   restoring_generation_ = generation;
 }
 
