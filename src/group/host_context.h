@@ -56,6 +56,8 @@ class ReplicaOwner {
   virtual void hold_log(GroupId /*group*/, const BackupProgress& /*progress*/) {}
   /// The holds of the group's backups. Drops those that have expired.
   [[nodiscard]] virtual std::vector<LogHold> poll_backup_holds(GroupId /*group*/) { return {}; }
+  /// The memory of all state machines of the node.
+  [[nodiscard]] virtual std::uint64_t data_memory_bytes() const { return 0; }
   /// Called when `peer` has another history. It closes the link, so no core may be running.
   virtual void on_fork(NodeId /*peer*/, const peer::Divergence& /*fork*/) {}
   /// See Host::quarantine().

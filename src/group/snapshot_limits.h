@@ -24,6 +24,14 @@ struct SnapshotLimits {
   /// Maximum number of concurrent range snapshots per node, in each direction. Further ones wait.
   std::uint32_t at_once = 4;
   PacingLimits pacing{};
+  std::uint64_t max_data_memory_bytes = 0;  ///< see HostConfig; 0: no limit
+
+  /// True if a snapshot's state may be built beside a state of `current_bytes`. `total_bytes` is the memory of all
+  /// states of the node, including those two. Freeing a small state first would gain too little.
+  [[nodiscard]] bool fits_two_states(std::uint64_t current_bytes, std::uint64_t total_bytes) const {
+    return max_data_memory_bytes == 0 || current_bytes <= max_data_memory_bytes / 16 ||
+           total_bytes <= max_data_memory_bytes / 4 * 3;
+  }
 };
 
 }  // namespace quorate::group

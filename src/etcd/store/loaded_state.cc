@@ -26,6 +26,9 @@ Status LoadedState::add(ByteView key, ByteView value) {
     return fail(ErrorCode::corrupt, "the records are not in the order of their keys");
   }
   last_key_.assign(key);
+  if (!is_loading_) {
+    release(4);
+  }
   const auto kind = static_cast<RecordKind>(static_cast<unsigned char>(key.front()));
   key.remove_prefix(1);
   if (kind != RecordKind::meta && !has_meta_) {
@@ -157,6 +160,9 @@ Status LoadedState::add_revision(ByteView key, ByteView value) {
                                           " is missing; the store is at revision " + std::to_string(meta.revision));
     }
     expected_ = view->last ? Revision{at.main + 1, 0} : Revision{at.main, at.sub + 1};
+  }
+  if (!is_loading_) {
+    return {};
   }
   const Version version{.main = at.main,
                         .sub = static_cast<std::uint32_t>(at.sub),

@@ -42,6 +42,13 @@ class LoadedState {
   /// Fails if the records of the latest revisions are missing. Call it after all records were added.
   [[nodiscard]] Status finish() const;
 
+  /// From now on, add() only checks the records. It also frees the keys that were loaded, a few in each call.
+  void stop_loading() { is_loading_ = false; }
+  [[nodiscard]] bool is_loading() const { return is_loading_; }
+  [[nodiscard]] std::uint64_t memory_bytes() const {
+    return index.memory_bytes() + history_bytes + leases.memory_bytes();
+  }
+
   /// Frees at most `max_keys` keys. Freeing the memory of millions of keys at once would block the loop. Returns false
   /// if nothing is left.
   bool release(std::size_t max_keys);
@@ -78,6 +85,7 @@ class LoadedState {
 
   quorate::Version runs_as_;
   std::uint64_t large_deletion_bytes_;
+  bool is_loading_ = true;
   bool has_meta_ = false;
   std::optional<IndexHead> named_index_;
   std::string last_key_;

@@ -43,6 +43,9 @@ ReplicaLimits limits_of(const HostConfig& config) {
                       .min_snapshot_cost_bytes = config.log_tail_bytes,
                       .absent_follower_entries = config.log_tail_entries};
   limits.snapshots = config.snapshots;
+  if (config.max_data_memory_bytes != 0) {
+    limits.snapshots.max_data_memory_bytes = config.max_data_memory_bytes;
+  }
   limits.snapshots.chunk_bytes = std::min(limits.snapshots.chunk_bytes, config.mesh.max_frame_bytes / 4);
   return limits;
 }
@@ -139,6 +142,7 @@ class HostImpl final : public Host, private ReplicaOwner, private wal::LogEvents
   [[nodiscard]] Duration absence_of(NodeId node) const override { return router_.absence_of(node); }
   void hold_log(GroupId group, const BackupProgress& progress) override;
   [[nodiscard]] std::vector<LogHold> poll_backup_holds(GroupId group) override;
+  [[nodiscard]] std::uint64_t data_memory_bytes() const override { return groups_.memory_bytes(); }
   void on_leader_chosen(GroupId group, NodeId node) override { leaders_.on_leader_chosen(group, node); }
 
   // wal::LogEvents

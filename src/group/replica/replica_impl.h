@@ -116,7 +116,9 @@ class ReplicaImpl final : public CoreDriver,
     return send(to, peer::Channel::service, std::move(message));
   }
   void pin_records(Callback<PinnedRecords> to) override;
-  [[nodiscard]] std::uint64_t memory_bytes() const { return state_machine_.memory_bytes(); }
+  [[nodiscard]] std::uint64_t memory_bytes() const {
+    return state_machine_.memory_bytes() + state_machine_.restored_memory_bytes();
+  }
   [[nodiscard]] bool is_comparable() const override { return state_machine_.is_comparable(); }
   void open_view(const std::shared_ptr<StateView>& view) override;
   void persist_commit(LogIndex index) override;

@@ -170,6 +170,11 @@ Status SnapshotReceiver::store_chunk(const SnapshotChunk& chunk) {
       batch.put(Buffer::concat(parts), std::move(value));
     }
   }
+  if (state_machine_.restored_memory_bytes() > 0 &&
+      !limits_.fits_two_states(state_machine_.memory_bytes(), node_.owner.data_memory_bytes())) {
+    node_.traces.trace({"group.snapshot_restore_deferred", group_.value(), chunk.number});
+    state_machine_.defer_restore();
+  }
   incoming_->sum = extend_checksum(incoming_->sum, chunk.sum);
   incoming_->records += chunk.sizes.size();
   incoming_->bytes += chunk.bytes.size();

@@ -1,7 +1,7 @@
 #pragma once
 // Receives a snapshot. Its chunks become a new generation of records, and a second state in memory, while the old state
 // still serves. One frame of the log then replaces the old state with the new one. A group::FileStateMachine writes the
-// chunks to its own files instead.
+// chunks to its own files instead. If memory is short, the second state is not built (StateMachine::defer_restore()).
 //
 //  nothing  --an offer that the core accepts-->  arriving   (timeout, failure or another offer: back to nothing)
 //  arriving --last chunk, checksums match---->   settling   (the engine makes the records durable)

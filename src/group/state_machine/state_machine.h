@@ -111,6 +111,12 @@ class StateMachine {
   /// Adds the next record, in key order. `key` is without the common prefix of the space. An error means that these
   /// records are not a valid state.
   [[nodiscard]] virtual Status restore(ByteView key, ByteView value) = 0;
+  /// The memory of the state that is being built; see memory_bytes().
+  [[nodiscard]] virtual std::uint64_t restored_memory_bytes() const { return 0; }
+  /// Called between two records if memory is too short for two states. The state machine may then free what it has
+  /// built. In that case adopt_restored() first frees the current state, and then blocks while it reads the new one
+  /// from the engine.
+  virtual void defer_restore() {}
   /// Called after the last record. Returns the applied index of the new state.
   [[nodiscard]] virtual Result<LogIndex> finish_restore() = 0;
   /// Returns false while the current state or its log holds data that the restored state lacks and that must not be

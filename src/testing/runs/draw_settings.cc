@@ -81,6 +81,9 @@ NodeSettings draw_nodes(const consensus::CoreFactory& factory, Random random) {
   if (random.chance(1, 4)) {  // commands are applied in many slices, which differ between the nodes
     nodes.apply_slice_work = random.between(1, 20);
   }
+  if (random.chance(1, 2)) {  // a snapshot's state does not fit beside the current one
+    nodes.snapshots.max_data_memory_bytes = random.between(1, 10'000);
+  }
   return nodes;
 }
 

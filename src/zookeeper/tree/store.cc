@@ -336,7 +336,7 @@ void Store::on_saved(LogIndex index) {
   }
 }
 
-Result<LogIndex> Store::recover(Generation generation) {
+Status Store::load(Generation generation) {
   begin_restore(generation);
   const group::RecordSpace space{group_, generation};
   const auto cursor = records_.scan(space.first().view(), space.end_key().view());
@@ -347,11 +347,13 @@ Result<LogIndex> Store::recover(Generation generation) {
   }
   QUORATE_TRY(cursor->status());
   if (!is_empty) {
-    const Result<LogIndex> index = finish_restore();
-    if (!index) {
-      return index;
-    }
+    QUORATE_TRY(finish_restore());
   }
+  return {};
+}
+
+Result<LogIndex> Store::recover(Generation generation) {
+  QUORATE_TRY(load(generation));
   live_ = std::move(restored_);
   collected_ = step_end_ = live_->index;
   unconfirmed_ = {{live_->index, live_->zxid}};
@@ -361,6 +363,21 @@ Result<LogIndex> Store::recover(Generation generation) {
 void Store::begin_restore(Generation generation) {
   restored_ = std::make_unique<State>(hash_key_);
   restored_->generation = generation;
+}
+
+std::uint64_t Store::restored_memory_bytes() const {
+  if (restored_ == nullptr || restored_->is_deferred) {
+    return 0;
+  }
+  return restored_->tree.nodes().memory_bytes() + restored_->tree.acls().memory_bytes();
+}
+
+void Store::defer_restore() {
+  const std::unique_ptr<State> partial = std::move(restored_);
+  begin_restore(partial->generation);
+  restored_->index = partial->index;
+  restored_->has_record = partial->has_record;
+  restored_->is_deferred = true;
 }
 
 Status Store::restore(ByteView key, ByteView value) {
@@ -374,6 +391,9 @@ Status Store::restore(ByteView key, ByteView value) {
   };
   if (key.empty()) {
     return damaged("no kind");
+  }
+  if (restored_->is_deferred && static_cast<RecordKind>(key.front()) != RecordKind::state) {
+    return {};
   }
   const ByteView name = key.substr(1);
   switch (static_cast<RecordKind>(key.front())) {
@@ -425,6 +445,15 @@ Result<LogIndex> Store::finish_restore() {
 }
 
 void Store::adopt_restored() {
+  if (restored_->is_deferred) {
+    // There is no way back after a failure. But the log has not recorded the snapshot yet, so the next start finds the
+    // old state.
+    const LogIndex index = restored_->index;
+    live_.reset();
+    const Status loaded = load(restored_->generation);
+    QUORATE_ASSERT(loaded.has_value(), "a received snapshot can be read back", loaded.error().text);
+    QUORATE_ASSERT(restored_->index == index, "the engine has the snapshot", index);
+  }
   live_ = std::move(restored_);
   closing_.reset();
   batch_.reset();

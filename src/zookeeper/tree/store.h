@@ -100,6 +100,8 @@ class Store final : public group::StateMachine {
   void begin_restore(Generation generation) override;
   [[nodiscard]] Status restore(ByteView key, ByteView value) override;
   [[nodiscard]] Result<LogIndex> finish_restore() override;
+  [[nodiscard]] std::uint64_t restored_memory_bytes() const override;
+  void defer_restore() override;
   void adopt_restored() override;
   void abandon_restore() override { restored_.reset(); }
   void hash_into(Hasher& hasher) const override;
@@ -116,8 +118,9 @@ class Store final : public group::StateMachine {
     std::int64_t zxid = 0;
     LogIndex index;
     Generation generation;
-    Term fence;               ///< see group::is_from_deposed_leader()
-    bool has_record = false;  ///< used only during a restore: the state record was found
+    Term fence;                ///< see group::is_from_deposed_leader()
+    bool has_record = false;   ///< used only during a restore: the state record was found
+    bool is_deferred = false;  ///< used only during a restore: all other records are skipped
   };
   /// The session that the current entry is closing, while its ephemeral nodes are being deleted.
   struct ClosingSession {
@@ -153,6 +156,9 @@ class Store final : public group::StateMachine {
   [[nodiscard]] std::int64_t new_session(const EntryId& id, NodeId origin) const;
   /// Allocates the next zxid.
   [[nodiscard]] std::int64_t take_zxid(Term term);
+
+  /// Builds `restored_` from the engine. Blocking.
+  [[nodiscard]] Status load(Generation generation);
 
   void report_reply(const group::RequestOrigin& origin, Reply reply);
   /// Reports the changes to the observer and to unsaved_.

@@ -51,6 +51,10 @@ class StoreImpl final : public Store {
   void begin_restore(Generation generation) override;
   [[nodiscard]] Status restore(ByteView key, ByteView value) override;
   [[nodiscard]] Result<LogIndex> finish_restore() override;
+  [[nodiscard]] std::uint64_t restored_memory_bytes() const override {
+    return restoring_ != nullptr && restoring_->is_loading() ? restoring_->memory_bytes() : 0;
+  }
+  void defer_restore() override { restoring_->stop_loading(); }
   void adopt_restored() override;
   void abandon_restore() override { retire_loaded(); }
   void hash_into(Hasher& hasher) const override;
@@ -136,6 +140,8 @@ class StoreImpl final : public Store {
   [[nodiscard]] group::WorkStatus run(ApplyTask& task, group::Work& work);
   void adopt_loaded();
   void retire_loaded();
+  void release_retired(std::size_t max_keys);
+  void load_deferred();
 
   const GroupId group_;
   env::RecordStore& records_;
@@ -268,6 +274,7 @@ group::WorkStatus StoreImpl::run(ApplyTask& task, group::Work& work) {
 }
 
 bool StoreImpl::compact_step(std::size_t max_records) {
+  release_retired(kKeysReleasedAtOnce);
   hash_job_.step();
   const LogIndex index = task_ ? task_->id.index : applied_;
   const bool has_saved = saver_.end_if_done(index);
@@ -287,7 +294,7 @@ bool StoreImpl::compact_step(std::size_t max_records) {
     }
   }
   saver_.write();
-  return compactor_.is_active() || hash_job_.is_active() || saver_.is_saving() || saver_.is_due();
+  return compactor_.is_active() || hash_job_.is_active() || saver_.is_saving() || saver_.is_due() || !retired_.empty();
 }
 
 /// Returns the size that counts toward the quota. After a restart `mvcc_.size_bytes()` may be too high, because a saved
@@ -326,10 +333,14 @@ void StoreImpl::hash_into(Hasher& hasher) const {
 
 // ---- writing to the engine, recovery and snapshot restore
 
-LogIndex StoreImpl::collect(LogIndex durable, env::RecordBatch& batch) {
-  if (!retired_.empty() && !retired_.back()->release(kKeysReleasedAtOnce)) {
+void StoreImpl::release_retired(std::size_t max_keys) {
+  if (!retired_.empty() && !retired_.back()->release(max_keys)) {
     retired_.pop_back();
   }
+}
+
+LogIndex StoreImpl::collect(LogIndex durable, env::RecordBatch& batch) {
+  release_retired(kKeysReleasedAtOnce);
   return write_buffer_.collect(std::min(applied_, durable), batch);
 }
 
@@ -352,6 +363,7 @@ void StoreImpl::begin_restore(Generation generation) {
 
 Status StoreImpl::restore(ByteView key, ByteView value) {
   QUORATE_ASSERT(restoring_ != nullptr, "a restore was begun", group_);
+  release_retired(4);  // the states of failed transfers must not pile up
   return restoring_->add(key, value);
 }
 
@@ -361,7 +373,7 @@ Result<LogIndex> StoreImpl::finish_restore() {
   return restoring_->meta.applied;
 }
 
-/// Queues the loaded state for destruction. collect() frees its memory in slices.
+/// Queues the loaded state for destruction. release_retired() frees its memory in slices.
 void StoreImpl::retire_loaded() {
   if (restoring_ != nullptr) {
     retired_.push_back(std::move(restoring_));
@@ -391,9 +403,28 @@ void StoreImpl::adopt_loaded() {
   retire_loaded();
 }
 
+/// Frees all keys, and then loads the snapshot's state from the engine. There is no way back after a failure. But the
+/// log has not recorded the snapshot yet, so the next start finds the old state.
+void StoreImpl::load_deferred() {
+  const LogIndex index = restoring_->meta.applied;
+  restoring_ = std::make_unique<LoadedState>(limits_.version);
+  mvcc_.adopt(*restoring_);  // swaps the keys
+  restoring_.reset();
+  retired_.clear();
+  StoreOptions options = limits_;
+  options.saved_index.files = nullptr;  // the meta record names the sender's file
+  Result<std::unique_ptr<LoadedState>> loaded = recover_state(records_, {group_, restoring_generation_}, options);
+  QUORATE_ASSERT(loaded.has_value(), "a received snapshot can be read back", loaded.error().text);
+  QUORATE_ASSERT((*loaded)->meta.applied == index, "the engine has the snapshot", index);
+  restoring_ = std::move(*loaded);
+}
+
 void StoreImpl::adopt_restored() {
   QUORATE_ASSERT(restoring_ != nullptr && restoring_->meta.applied > applied_, "a snapshot brings a store forward",
                  applied_);
+  if (!restoring_->is_loading()) {
+    load_deferred();
+  }
   adopt_loaded();
   hash_job_.cancel();
   observer_.on_replaced(mvcc_.revision());
