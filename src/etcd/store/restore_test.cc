@@ -27,7 +27,8 @@ void fill(World& world) {
 }
 
 /// Gives `to` all records of `from`, like the chunks of a snapshot, and stores them as a new generation.
-Result<LogIndex> transfer(World& from, World& to, Generation generation, const std::string& without = "") {
+Result<LogIndex> transfer(World& from, World& to, Generation generation, const std::string& without = "",
+                          std::size_t defers_after = SIZE_MAX) {
   const group::RecordSpace source{GroupId(3), group::kFirstGeneration};
   const group::RecordSpace target{GroupId(3), generation};
   to.store->begin_restore(generation);
@@ -37,6 +38,9 @@ Result<LogIndex> transfer(World& from, World& to, Generation generation, const s
     const ByteView key = cursor->key().substr(group::kSpaceBytes);
     if (!without.empty() && cursor->value().find(without) != ByteView::npos) {
       continue;
+    }
+    if (batch.ops.size() == defers_after) {
+      to.store->defer_restore();
     }
     QUORATE_TRY(to.store->restore(key, cursor->value()));
     batch.put(Buffer::copy_of(std::string(target.first().view()) + std::string(key)), Buffer::copy_of(cursor->value()));
@@ -63,6 +67,21 @@ TEST(StoreRestore, the_new_state_serves_as_the_source_does) {
   EXPECT_EQ(test::to_bytes(behind.range({.key = "k", .range_end = "l"}).body),
             test::to_bytes(source.range({.key = "k", .range_end = "l"}).body));
   EXPECT_EQ(behind.store->lease_keys(7).size(), source.store->lease_keys(7).size());
+  EXPECT_EQ(behind.store->size_bytes(), source.store->size_bytes());
+}
+
+TEST(StoreRestore, a_deferred_one_is_checked_first_and_loaded_from_the_engine) {
+  World source;
+  fill(source);
+  World behind;
+  behind.put("old", "state");
+  EXPECT_FALSE(transfer(source, behind, Generation(2), "v45", 10).has_value());
+  behind.store->abandon_restore();
+  ASSERT_TRUE(transfer(source, behind, Generation(3), "", 10).has_value());
+  EXPECT_EQ(behind.store->restored_memory_bytes(), 0U);
+  EXPECT_EQ(behind.store->key_count(), 1U);
+  behind.store->adopt_restored();
+  EXPECT_EQ(behind.state_hash(), source.state_hash());
   EXPECT_EQ(behind.store->size_bytes(), source.store->size_bytes());
 }
 

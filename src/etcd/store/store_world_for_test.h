@@ -28,6 +28,7 @@ class FakeRecords final : public env::RecordStore {
   std::uint64_t pending_percent = 0;
   std::mt19937_64 random{7};
   std::vector<env::RecordBatch> batches;
+  bool discards_writes = false;  ///< for tests that measure the store's memory
 
   env::Lookup get(ByteView key, Callback<> ready) override {
     EXPECT_TRUE(static_cast<bool>(ready));
@@ -58,6 +59,9 @@ class FakeRecords final : public env::RecordStore {
     }
   }
   Status write(env::RecordBatch batch) override {
+    if (discards_writes) {
+      return {};
+    }
     apply(batch);
     batches.push_back(std::move(batch));
     return {};
@@ -180,6 +184,7 @@ inline void join_chunks(Reply& reply) {
 class Observer final : public StoreObserver {
  public:
   bool wants = true;
+  bool keeps_events = true;
   std::vector<SeenEvent> events;
   std::size_t largest_batch = 0;  ///< in one call
   std::optional<Reply> reply;
@@ -202,7 +207,9 @@ class Observer final : public StoreObserver {
     largest_batch = std::max(largest_batch, list.size());
     for (const Event& event : list) {
       EXPECT_EQ(event.mod_revision, revision);
-      events.push_back(seen(event));
+      if (keeps_events) {
+        events.push_back(seen(event));
+      }
     }
   }
   void on_first_events(std::int64_t revision, std::span<const Event> list) override { on_events(revision, list); }

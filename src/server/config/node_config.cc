@@ -53,6 +53,11 @@ node::NodeOptions node_options_of(const ServerOptions& server) {
   core.defers_appends = true;
   core.notifies_readers = true;
   core.window_messages = options.max_inflight_appends;
+  if (server.memory_limit_bytes != 0) {
+    // A follower holds each append, of up to 1 MiB, until its disk has it. That may take a sixteenth of its memory.
+    core.window_messages =
+        std::min<std::uint64_t>(core.window_messages, std::max<std::uint64_t>(server.memory_limit_bytes >> 24, 16));
+  }
   core.max_entries_per_message = options.max_entries_per_append;
 
   service::ServiceConfig& service = node.service;

@@ -446,8 +446,6 @@ Result<LogIndex> Store::finish_restore() {
 
 void Store::adopt_restored() {
   if (restored_->is_deferred) {
-    // There is no way back after a failure. But the log has not recorded the snapshot yet, so the next start finds the
-    // old state.
     const LogIndex index = restored_->index;
     live_.reset();
     const Status loaded = load(restored_->generation);

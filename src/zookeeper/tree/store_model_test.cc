@@ -211,6 +211,9 @@ class RandomRun {
          cursor->next()) {
       const ByteView key = cursor->key().substr(group::kSpaceBytes);
       ASSERT_TRUE(world_.store->restore(key, cursor->value()).has_value());
+      if (next.value() % 2 == 0 && copy.ops.size() == 2) {
+        world_.store->defer_restore();
+      }
       const std::string moved = std::string(group::RecordSpace{GroupId(1), next}.first().view()).append(key);
       copy.put(Buffer::copy_of(moved), Buffer::copy_of(cursor->value()));
     }

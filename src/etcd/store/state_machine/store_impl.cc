@@ -403,8 +403,7 @@ void StoreImpl::adopt_loaded() {
   retire_loaded();
 }
 
-/// Frees all keys, and then loads the snapshot's state from the engine. There is no way back after a failure. But the
-/// log has not recorded the snapshot yet, so the next start finds the old state.
+/// Frees all keys, and then loads the snapshot's state from the engine. A failure leaves no state to go on with.
 void StoreImpl::load_deferred() {
   const LogIndex index = restoring_->meta.applied;
   restoring_ = std::make_unique<LoadedState>(limits_.version);
@@ -425,6 +424,8 @@ void StoreImpl::adopt_restored() {
   if (!restoring_->is_loading()) {
     load_deferred();
   }
+  // The sender may have written later revisions early. If the engine fails here, it also fails the next batch.
+  static_cast<void>(erase_partial_revision(records_, {group_, restoring_generation_}, restoring_->meta.revision));
   adopt_loaded();
   hash_job_.cancel();
   observer_.on_replaced(mvcc_.revision());
