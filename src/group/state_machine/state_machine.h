@@ -4,7 +4,8 @@
 // Invariants:
 //   1. apply() depends only on the state and the entry, so every replica gets the same result.
 //   2. Changes of the state reach the engine only through collect(). The runtime calls it when the log is durable here
-//      up to the applied index. So the engine never contains an entry that the local log could lose.
+//      up to the applied index. So the engine never contains an entry that the local log could lose. Records that
+//      recover() would erase are not part of the state, and may be written earlier.
 //   3. The applied index is written in the same batch as the records that it covers.
 //   4. All records together are a snapshot at that index; nothing else is needed to rebuild the state.
 //   5. A large entry is applied in several calls. Their number does not change the result, and readers never see a

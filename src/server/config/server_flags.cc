@@ -199,7 +199,8 @@ Flags replication_flags(ReplicationOptions& options) {
       flag("wal-retention", "3h", "how long the log is retained for an offline member or backup; Quorate only",
            options.log_retention),
       flag("max-inflight-appends", "64",
-           "maximum in-flight append messages per follower; 1 disables pipelining; Quorate only",
+           "maximum in-flight append messages per follower, fewer below 1 GiB of memory; 1 disables pipelining; "
+           "Quorate only",
            options.max_inflight_appends)
           .at_least_one(),
       flag("max-entries-per-append", "1024", "maximum entries per append message; 1 disables batching; Quorate only",
