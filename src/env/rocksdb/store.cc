@@ -248,7 +248,11 @@ class RocksDbStore final : public RecordStore {
   [[nodiscard]] Status write(RecordBatch batch) override;
   void flush(Callback<Status> done) override;
   void verify(Callback<Status> done) override;
-  void reclaim_space(FreeSpace free) override { reclaimer_->reclaim(free); }
+  void reclaim_space(FreeSpace free) override {
+    // Drops the fetched records that no lookup has claimed.
+    std::erase_if(fetches_, [](const auto& fetch) { return fetch.second.waiting.empty(); });
+    reclaimer_->reclaim(free);
+  }
   void defragment(std::function<void(const Status&)> done) override { reclaimer_->defragment(std::move(done)); }
   void drain(Callback<> done) override;
   [[nodiscard]] bool stalled() const override { return watcher_->stalled(kBackpressureFiles); }
@@ -304,6 +308,9 @@ Lookup RocksDbStore::get(ByteView key, Callback<> ready) {
   rocksdb::PinnableSlice value;
   const rocksdb::Status status = db_->Get(cached_only_, db_->DefaultColumnFamily(), slice_of(key), &value);
   if (status.ok()) {
+    if (const auto fetch = fetches_.find(key); fetch != fetches_.end() && fetch->second.waiting.empty()) {
+      fetches_.erase(fetch);  // the block cache has the record too
+    }
     return {Lookup::State::value, Buffer::copy_of(view_of(value))};
   }
   if (status.IsNotFound()) {
