@@ -45,6 +45,8 @@ enum class OpenMode : std::uint8_t { existing, create_new };
 struct DiskSpace {
   std::uint64_t free_bytes = 0;   ///< available to this process
   std::uint64_t total_bytes = 0;  ///< 0: unknown
+  std::uint64_t free_inodes = 0;
+  std::uint64_t total_inodes = 0;  ///< 0: unknown, or not limited
 };
 
 class FileSystem {

@@ -133,9 +133,19 @@ int write_zeros(int descriptor, std::uint64_t size, const FileStats& stats) {
   return failed;
 }
 
+/// Returns the descriptor, or -1 and sets errno.
+int create_file(int root, const std::string& path, const InodeWait& inodes) {
+  int file = -1;
+  do {
+    file = ::openat(root, path.c_str(), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
+  } while (file < 0 && errno == ENOSPC && inodes.wait());
+  return file;
+}
+
 /// Creates the file with `size` bytes of written zeros, and makes it and its name durable.
-Status prepare_file(int root, const std::string& path, std::uint64_t size, const FileStats& stats) {
-  const Descriptor file(::openat(root, path.c_str(), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600));
+Status prepare_file(int root, const std::string& path, std::uint64_t size, const FileStats& stats,
+                    const InodeWait& inodes) {
+  const Descriptor file(create_file(root, path, inodes));
   if (!file.is_open()) {
     return refused("create", path, errno);
   }
@@ -321,9 +331,14 @@ Result<std::unique_ptr<PosixFiles>> PosixFiles::open(const std::string& root, Ev
 }
 
 PosixFiles::PosixFiles(Descriptor root, EventLoop& loop, SyncPolicy policy)
-    : root_(std::move(root)), loop_(loop), task_runner_(loop.shared_task_runner()), sync_policy_(policy) {}
+    : root_(std::move(root)), loop_(loop), task_runner_(loop.shared_task_runner()), sync_policy_(policy) {
+  inode_wait_.set_enabled(true);
+}
 
-PosixFiles::~PosixFiles() { *alive_ = false; }
+PosixFiles::~PosixFiles() {
+  *alive_ = false;
+  inode_wait_.set_enabled(false);
+}
 
 Result<std::vector<std::string>> PosixFiles::list(std::string_view directory) {
   const std::string path = directory.empty() ? "." : std::string(directory);
@@ -398,14 +413,17 @@ env::DiskSpace PosixFiles::space(std::string_view directory) {
   if (::fstatvfs(opened.is_open() ? opened.get() : root_.get(), &found) != 0) {
     return {};
   }
+  const bool limits_inodes = found.f_favail <= found.f_files;  // CephFS, for one, reports -1 free inodes
   return {.free_bytes = std::uint64_t{found.f_bavail} * found.f_frsize,
-          .total_bytes = std::uint64_t{found.f_blocks} * found.f_frsize};
+          .total_bytes = std::uint64_t{found.f_blocks} * found.f_frsize,
+          .free_inodes = found.f_favail,
+          .total_inodes = limits_inodes ? found.f_files : 0};
 }
 
 void PosixFiles::prepare_async(std::string path, std::uint64_t size, Callback<Status> done) {
   background_.add([task_runner = task_runner_, alive = alive_, stats = stats_, root = root_.get(),
-                   path = std::move(path), size, done] {
-    task_runner->post([alive, done, status = prepare_file(root, path, size, *stats)]() mutable {
+                   &inodes = inode_wait_, path = std::move(path), size, done] {
+    task_runner->post([alive, done, status = prepare_file(root, path, size, *stats, inodes)]() mutable {
       if (*alive) {
         done(std::move(status));
       }

@@ -23,6 +23,7 @@
 #include "base/result.h"
 #include "env/files.h"
 #include "env/posix/descriptor.h"
+#include "env/posix/inode_wait.h"
 #include "env/posix/loop.h"
 #include "env/posix/sync_policy.h"
 #include "env/posix/worker_thread.h"
@@ -90,6 +91,7 @@ class PosixFiles final : public env::FileSystem {
   Duration time_on_sync_thread_{};
   Duration write_delay_{};
   std::function<bool()> is_loop_needed_;
+  InodeWait inode_wait_;
   WorkerThread syncing_{"log-sync"};
   WorkerThread reading_{"file-read"};
   WorkerThread background_{"file-background"};

@@ -31,14 +31,17 @@ class GuardedFile final : public rocksdb::FSWritableFileOwnerWrapper {
 
 class GuardedFileSystem final : public rocksdb::FileSystemWrapper {
  public:
-  explicit GuardedFileSystem(std::uint64_t min_free_bytes)
-      : FileSystemWrapper(rocksdb::FileSystem::Default()), min_free_bytes_(min_free_bytes) {}
+  GuardedFileSystem(std::uint64_t min_free_bytes, const posix::InodeWait& inodes)
+      : FileSystemWrapper(rocksdb::FileSystem::Default()), min_free_bytes_(min_free_bytes), inodes_(inodes) {}
 
   [[nodiscard]] const char* Name() const override { return "GuardedFileSystem"; }
   rocksdb::IOStatus NewWritableFile(const std::string& path, const rocksdb::FileOptions& options,
                                     std::unique_ptr<rocksdb::FSWritableFile>* file,
                                     rocksdb::IODebugContext* debug) override {
-    rocksdb::IOStatus status = FileSystemWrapper::NewWritableFile(path, options, file, debug);
+    rocksdb::IOStatus status;
+    do {
+      status = FileSystemWrapper::NewWritableFile(path, options, file, debug);
+    } while (status.IsNoSpace() && inodes_.wait());
     if (status.ok() && (path.ends_with(".sst") || path.ends_with(".blob"))) {
       *file = std::make_unique<GuardedFile>(std::move(*file), path, min_free_bytes_);
     }
@@ -47,12 +50,13 @@ class GuardedFileSystem final : public rocksdb::FileSystemWrapper {
 
  private:
   const std::uint64_t min_free_bytes_;
+  const posix::InodeWait& inodes_;
 };
 
 }  // namespace
 
-std::unique_ptr<rocksdb::Env> make_space_guard(std::uint64_t min_free_bytes) {
-  return rocksdb::NewCompositeEnv(std::make_shared<GuardedFileSystem>(min_free_bytes));
+std::unique_ptr<rocksdb::Env> make_space_guard(std::uint64_t min_free_bytes, const posix::InodeWait& inodes) {
+  return rocksdb::NewCompositeEnv(std::make_shared<GuardedFileSystem>(min_free_bytes, inodes));
 }
 
 }  // namespace quorate::env

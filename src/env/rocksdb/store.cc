@@ -188,6 +188,7 @@ class RocksDbStore final : public RecordStore {
   ~RocksDbStore() override {
     *alive_ = false;
     is_closing_ = true;
+    inode_wait_.set_enabled(false);
     reclaimer_.reset();
     verifier_.reset();
     flusher_.reset();
@@ -203,7 +204,7 @@ class RocksDbStore final : public RecordStore {
     QUORATE_TRY(make_directory(directory));
     rocksdb::Options settings = make_rocksdb_options(options);
     if (options.guards_space) {
-      space_guard_ = make_space_guard((kBackpressureMemtables + 2) * options.memtable_bytes);
+      space_guard_ = make_space_guard((kBackpressureMemtables + 2) * options.memtable_bytes, inode_wait_);
       settings.env = space_guard_.get();
     }
     watcher_ = std::make_shared<Watcher>([post = hooks_.post, failed = hooks_.failed, alive = alive_](Error error) {
@@ -218,6 +219,7 @@ class RocksDbStore final : public RecordStore {
     Result<std::unique_ptr<rocksdb::DB>> db = open_database(settings, directory, DatabaseAccess::read_write);
     QUORATE_TRY(db);
     db_ = std::move(*db);
+    inode_wait_.set_enabled(true);  // only now, so that a start without inodes fails and gives the reason
     watcher_->look(db_.get());
     reader_ = std::make_unique<posix::WorkerThread>("engine-read");
     scanner_ = std::make_unique<posix::WorkerThread>("engine-scan");
@@ -284,6 +286,7 @@ class RocksDbStore final : public RecordStore {
   rocksdb::ReadOptions cached_only_;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  ///< false after destruction; loop thread only
   std::shared_ptr<Watcher> watcher_;
+  posix::InodeWait inode_wait_;
   std::unique_ptr<rocksdb::Env> space_guard_;  ///< may be null
   std::unique_ptr<rocksdb::DB> db_;
   std::map<std::string, Fetch, std::less<>> fetches_;

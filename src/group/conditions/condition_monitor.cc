@@ -52,10 +52,11 @@ void ConditionMonitor::tick(ProgressReport progress) {
           own_.has_slow_disk != before.has_slow_disk || own_.is_slow != before.is_slow ||
           (own_.write_stall > Duration()) != (before.write_stall > Duration()));
   // Deleted records take space until the engine compacts them, and without new writes it may never do that.
-  if (++ticks_ % (disk_pressure_ == DiskPressure::none ? 10 : 2) == 0) {
-    node_.records.reclaim_space(disk_pressure_ != DiskPressure::none                     ? env::FreeSpace::critical
-                                : own_.disk.free_bytes < own_.disk.reserve_bytes / 2 * 3 ? env::FreeSpace::low
-                                                                                         : env::FreeSpace::ample);
+  const bool is_critical = is_below_reserve() || inodes_.pressure != DiskPressure::none;
+  if (++ticks_ % (is_critical ? 2 : 10) == 0) {
+    const bool is_low = own_.disk.free_bytes < own_.disk.reserve_bytes / 2 * 3;
+    const env::FreeSpace above_reserve = is_low ? env::FreeSpace::low : env::FreeSpace::ample;
+    node_.records.reclaim_space(is_critical ? env::FreeSpace::critical : above_reserve);
   }
   for (std::uint64_t& bytes : rewritten_bytes_) {
     bytes -= std::min(bytes, allowance_bytes_);
@@ -107,7 +108,8 @@ void ConditionMonitor::measure_space() {
   const DiskState log = state_of(log_space, released_bytes);
   own_.disk = log.total_bytes != 0 && urgency(log) > urgency(data) ? log : data;
   disk_pressure_ = own_.disk.pressure;
-  own_.disk.pressure = std::max(disk_pressure_, memory_pressure_);
+  measure_inodes();
+  own_.disk.pressure = std::max({disk_pressure_, inodes_.pressure, memory_pressure_});
   unmeasured_bytes_ = 0;
   update_pressure();
 }
@@ -128,6 +130,17 @@ std::uint64_t ConditionMonitor::release_log_if_low(const DiskState& log_disk) {
   }
   const std::uint64_t log_bytes = node_.log.stats().live_segments * config_.log.segment_bytes;
   return log_bytes - std::min(log_bytes, config_.log_tail_bytes);
+}
+
+void ConditionMonitor::measure_inodes() {
+  const auto state_of = [this](std::string_view directory) {
+    return inode_state_of(files_.space(directory), config_.disk_reserve_bytes, inodes_.pressure);
+  };
+  const auto urgency = [](const Occupancy& inodes) {
+    return std::pair(inodes.pressure,
+                     static_cast<double>(inodes.used) / static_cast<double>(std::max<std::uint64_t>(inodes.limit, 1)));
+  };
+  inodes_ = std::ranges::max({state_of(""), state_of(config_.log_directory)}, {}, urgency);
 }
 
 /// Returns true if the log's writes since the last tick were much slower than those of at least half the peers.

@@ -91,11 +91,12 @@ class ConditionMonitor {
   // ---- disk space
   /// True if any node has disk pressure. If not, and the engine works, the next two functions return true.
   [[nodiscard]] bool has_pressure() const { return has_pressure_; }
-  /// The two causes of this node's own pressure.
+  /// The three causes of this node's own pressure.
   [[nodiscard]] bool is_below_reserve() const { return disk_pressure_ != DiskPressure::none; }
   [[nodiscard]] bool is_memory_full() const { return memory_pressure_ != DiskPressure::none; }
   /// is_space_low(), for the disk of the log.
   [[nodiscard]] bool has_low_log_space() const { return low_space_at_.has_value(); }
+  [[nodiscard]] const Occupancy& inodes() const { return inodes_; }
   /// True if a write may add `bytes` to `group`. The bytes then count against its service's allowance.
   [[nodiscard]] bool admit_growth(GroupId group, const consensus::CoreStatus& status, std::size_t bytes);
   /// See Replica::admit_rewrite() and Replica::min_free_disk_bytes().
@@ -107,6 +108,7 @@ class ConditionMonitor {
 
  private:
   void measure_space();
+  void measure_inodes();
   [[nodiscard]] std::uint64_t release_log_if_low(const DiskState& log_disk);
   [[nodiscard]] bool measure_writes();
   [[nodiscard]] bool measure_engine();
@@ -127,6 +129,7 @@ class ConditionMonitor {
   std::map<NodeId, NodeCondition> peers_;
   DiskPressure disk_pressure_ = DiskPressure::none;
   DiskPressure memory_pressure_ = DiskPressure::none;
+  Occupancy inodes_;
   bool has_pressure_ = false;
   std::uint64_t allowance_bytes_ = 0;
   std::map<std::uint64_t, std::uint64_t> added_bytes_;  ///< by service, since its quorum became almost full

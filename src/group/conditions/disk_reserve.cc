@@ -8,6 +8,7 @@ namespace quorate::group {
 namespace {
 
 constexpr std::uint64_t kMaxDefaultReserveBytes = 2ULL << 30;
+constexpr std::uint64_t kMaxReserveInodes = 1024;
 constexpr std::uint64_t kMinFileBytes = 256U << 10;
 
 std::uint64_t default_reserve_of(std::uint64_t total_bytes) {
@@ -21,16 +22,27 @@ DiskPressure pressure_at(std::uint64_t free_bytes, std::uint64_t reserve_bytes) 
                                                : DiskPressure::exhausted;
 }
 
+DiskPressure next_pressure(std::uint64_t free, std::uint64_t reserve, DiskPressure before) {
+  const std::uint64_t margin = std::min(free, reserve / 8);
+  return std::clamp(before, pressure_at(free, reserve), pressure_at(free - margin, reserve));
+}
+
 }  // namespace
 
 DiskState disk_state_of(const env::DiskSpace& space, std::optional<std::uint64_t> configured, DiskPressure before) {
   const std::uint64_t reserve = space.total_bytes == 0 ? 0 : configured.value_or(default_reserve_of(space.total_bytes));
-  const std::uint64_t margin = std::min(space.free_bytes, reserve / 8);
-  return {.pressure = std::clamp(before, pressure_at(space.free_bytes, reserve),
-                                 pressure_at(space.free_bytes - margin, reserve)),
+  return {.pressure = next_pressure(space.free_bytes, reserve, before),
           .free_bytes = space.free_bytes,
           .total_bytes = space.total_bytes,
           .reserve_bytes = reserve};
+}
+
+Occupancy inode_state_of(const env::DiskSpace& space, std::optional<std::uint64_t> configured, DiskPressure before) {
+  const std::uint64_t reserve = configured == 0 ? 0 : std::min(space.total_inodes / 4, kMaxReserveInodes);
+  const std::uint64_t free = std::min(space.free_inodes, space.total_inodes);
+  return {.pressure = next_pressure(free, reserve, before),
+          .used = space.total_inodes - free,
+          .limit = space.total_inodes - reserve};
 }
 
 DiskPressure memory_pressure_of(std::uint64_t bytes, std::uint64_t limit_bytes, DiskPressure before) {

@@ -6,7 +6,8 @@
 //   below 2/3 of the reserve     full         no write may add data
 //   below 1/3 of the reserve     exhausted    the node soon takes no entries that a quorum can commit without it
 //
-// The first two limits stop writes only if no quorum of the group has more space. Pure functions.
+// The first two limits stop writes only if no quorum of the group has more space. Inodes have a reserve with the same
+// levels. Pure functions.
 
 #include <cstdint>
 #include <optional>
@@ -28,10 +29,21 @@ struct DiskState {
   friend bool operator==(const DiskState&, const DiskState&) = default;
 };
 
+/// The use of inodes, or of the memory for data.
+struct Occupancy {
+  DiskPressure pressure = DiskPressure::none;
+  std::uint64_t used = 0;
+  std::uint64_t limit = 0;  ///< the pressure begins above it; 0: unknown, or not limited
+};
+
 /// Judges a measurement. `configured` is HostConfig::disk_reserve_bytes. A level ends only a little above its limit, so
 /// that it does not change with every file: `before` is the level so far.
 [[nodiscard]] DiskState disk_state_of(const env::DiskSpace& space, std::optional<std::uint64_t> configured,
                                       DiskPressure before);
+
+/// Like disk_state_of(). The reserve is a quarter of the inodes, and at most 1,024. There is none if `configured` is 0.
+[[nodiscard]] Occupancy inode_state_of(const env::DiskSpace& space, std::optional<std::uint64_t> configured,
+                                       DiskPressure before);
 
 /// The pressure that corresponds to `bytes` of data in memory: `full` above the limit, `exhausted` above 5/4 of it.
 [[nodiscard]] DiskPressure memory_pressure_of(std::uint64_t bytes, std::uint64_t limit_bytes, DiskPressure before);

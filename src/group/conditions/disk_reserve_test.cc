@@ -54,5 +54,17 @@ TEST(NodeCondition, IsReadBack) {
   EXPECT_EQ(decode_condition("\x08"), std::nullopt);
 }
 
+TEST(InodeReserve, HasTheLevelsOfTheDiskReserve) {
+  const auto at = [](std::uint64_t free, DiskPressure before = DiskPressure::none) {
+    return inode_state_of({.free_inodes = free, .total_inodes = 100'000}, std::nullopt, before).pressure;
+  };
+  EXPECT_EQ(at(1024), DiskPressure::none);
+  EXPECT_EQ(at(1024, DiskPressure::full), DiskPressure::almost_full);
+  EXPECT_EQ(at(500), DiskPressure::full);
+  EXPECT_EQ(at(0), DiskPressure::exhausted);
+  EXPECT_EQ(inode_state_of({}, std::nullopt, DiskPressure::full).pressure, DiskPressure::none);
+  EXPECT_EQ(inode_state_of({.total_inodes = 100}, 0, DiskPressure::none).pressure, DiskPressure::none);
+}
+
 }  // namespace
 }  // namespace quorate::group

@@ -39,6 +39,7 @@ struct DiskBehaviour {
   bool writes_in_order = false;               ///< a power loss keeps no sector that was written after a lost one
   /// If set, space() reports this much of a large disk as free. Other programs are assumed to use the rest.
   std::optional<std::uint64_t> free_bytes{};
+  std::optional<std::uint64_t> free_inodes{};  ///< likewise; the disk then has ample bytes
 };
 
 class Disk : public env::FileSystem {
@@ -57,6 +58,9 @@ class Disk : public env::FileSystem {
   [[nodiscard]] Status remove(std::string_view path) override;
   [[nodiscard]] Status sync_directory(std::string_view directory) override;
   [[nodiscard]] env::DiskSpace space(std::string_view /*directory*/) override {
+    if (behaviour.free_inodes) {
+      return {1ULL << 39, 1ULL << 40, *behaviour.free_inodes, 1U << 20};
+    }
     return behaviour.free_bytes ? env::DiskSpace{*behaviour.free_bytes, 1ULL << 40} : env::DiskSpace();
   }
   void prepare_async(std::string path, std::uint64_t size, Callback<Status> done) override;

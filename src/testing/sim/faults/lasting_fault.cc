@@ -78,6 +78,7 @@ class LastingFault {
     cluster_.network().heal_all();
     for (Server* one : cluster_.servers()) {
       one->disk().behaviour.free_bytes.reset();
+      one->disk().behaviour.free_inodes.reset();
       one->set_engine({});
     }
     what_ += ", after its repair";
@@ -328,6 +329,10 @@ class LastingFault {
     const std::uint64_t free_bytes = random_.chance(1, 2) ? kExhaustedBytes : kFullBytes;
     for (Server* one : cluster_.servers()) {
       one->disk().behaviour.free_bytes = free_bytes;
+      if (random_.chance(1, 3)) {
+        cluster_.log_event(one->name() + " lacks inodes instead of bytes");
+        one->disk().behaviour.free_inodes = free_bytes == kExhaustedBytes ? 0 : 500;
+      }
     }
     cluster_.run_for(kTimeOfARound * timeout());
     require(all_, Access::write, AccessResult::no_space);
