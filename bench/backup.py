@@ -14,9 +14,11 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "tests" / "harness"))
 
 from etcd_client import Client  # noqa: E402
+from fake_aws import FakeAws  # noqa: E402
 from processes import Cluster, Node  # noqa: E402
 from ranges import figures_of  # noqa: E402
 from repository import Repository, S3Server  # noqa: E402
+from zookeeper_tree import Tree  # noqa: E402
 
 VALUE_BYTES = 100_000
 
@@ -88,8 +90,33 @@ def size(folder, options):
         print("size: {}, {} GB: backup {:.1f} s ({:.1f} s CPU), restore {:.1f} s ({:.1f} s CPU)".format(name, options.gigabytes, *saved, *restored))
 
 
+def idle(folder, _):
+    with FakeAws() as aws, Cluster(folder / "c", 1) as cluster:
+        Tree(cluster)
+        with aws.repository().archiver(cluster.start()):
+            time.sleep(10)
+            aws.requests.clear()
+            time.sleep(120)
+            print(f"idle: {aws.requests.total() / 2} requests a minute for two services (goal 24); in two minutes {dict(aws.requests)}")
+
+
+def fetch(folder, _):
+    with FakeAws() as aws, Cluster(folder / "old", 1) as old, Cluster(folder / "new", 1) as new:
+        bucket, client = aws.repository(), Client(old.start().endpoints)
+        with bucket.archiver(old, "--interval=1ms"):
+            bucket.wait_until_archived()
+            while len(aws.objects) < 3605:  # an hour's segments, and the snapshot
+                client.put(os.urandom(1), os.urandom(100))
+            bucket.wait_until_archived()
+        aws.latency = 0.03
+        aws.requests.clear()
+        seconds, cpu = timed(bucket.restore, new)
+        assert Client(new.start().endpoints).range(b"\0", range_end=b"\0").kvs == client.range(b"\0", range_end=b"\0").kvs
+        print(f"fetch: an hour of log is restored in {seconds:.1f} s (goal 10), with {aws.requests.total()} requests of 30 ms and {cpu:.1f} s CPU")
+
+
 def main():
-    rows = {row.__name__: row for row in (archive, replay, size)}
+    rows = {row.__name__: row for row in (archive, replay, size, idle, fetch)}
     parser = argparse.ArgumentParser(prog="./dev bench backup", description=__doc__)
     parser.add_argument("--row", action="append", choices=rows)
     parser.add_argument("--pairs", type=int, default=5, help="of runs with and without the archiver (5)")
