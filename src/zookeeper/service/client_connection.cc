@@ -131,10 +131,7 @@ void ClientConnection::submit(std::int32_t xid, std::int32_t operation, Buffer b
     request.kind = Kind::local;
     request.error = ErrorCode::invalid_acl;
   }
-  if (group::Replica& replica = *node_.tree.context().replica;
-      request.kind == Kind::write && replica.has_disk_pressure() &&
-      may_add_data(static_cast<Operation>(operation), request.body.view()) &&
-      !replica.admit_growth(request.body.size())) {
+  if (request.kind == Kind::write && !has_space_for(request)) {
     request.kind = Kind::local;
     request.error = ErrorCode::quota_exceeded;  // ZooKeeper has no code for a full disk: its server exits
   }
@@ -159,6 +156,19 @@ void ClientConnection::submit(std::int32_t xid, std::int32_t operation, Buffer b
     ++syncs_;
   }
   run();
+}
+
+bool ClientConnection::has_space_for(const ClientRequest& write) {
+  group::Replica& replica = *node_.tree.context().replica;
+  if (!replica.has_disk_pressure() || !tree::is_write(write.operation)) {
+    return true;
+  }
+  const tree::Growth growth = growth_of(node_.tree.store().tree(), static_cast<Operation>(write.operation),
+                                        write.body.view(), tree::Caller(*identities_));
+  if (growth == tree::Growth::rewrite && replica.admit_rewrite(write.body.size(), /*is_essential=*/false)) {
+    return true;
+  }
+  return growth == tree::Growth::none || replica.admit_growth(write.body.size());
 }
 
 void ClientConnection::refuse(std::int32_t xid, ErrorCode error) {

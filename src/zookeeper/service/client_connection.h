@@ -115,6 +115,8 @@ class ClientConnection final : public ZnodeConnection {
   void on_connected(const tree::Reply& reply);
   void on_synced(const service::Response& response);
   [[nodiscard]] Kind kind_of(std::int32_t operation) const;
+  /// False if the members lack the disk space or the memory for the write.
+  [[nodiscard]] bool has_space_for(const ClientRequest& write);
   void send(ClientRequest& write);
   /// Proposes the writes collected in this loop iteration.
   void send_collected();

@@ -235,6 +235,11 @@ AclId AclTable::use(const Acl& list) {
   return found->second;
 }
 
+std::size_t AclTable::added_bytes(const Acl& list) const {
+  const std::string encoded = encode_acl(list);
+  return ids_.contains(encoded) ? 0 : kCopies * encoded.size() + kListBytes;
+}
+
 std::optional<AclId> AclTable::find_record(ByteView key) const {
   const auto found = records_.find(key);
   return found == records_.end() ? std::nullopt : std::optional(found->second);
@@ -249,7 +254,7 @@ void AclTable::release(AclId id) {
 void AclTable::sweep() {
   for (const AclId id : unused_) {
     if (lists_[id].users == 0 && ids_.erase(encode_acl(lists_[id].list)) > 0) {
-      lists_[id].list.clear();
+      lists_[id].list = Acl();
       encoded_bytes_ -= lists_[id].bytes;
       free_.push_back(id);
       if (records_.erase(lists_[id].record) > 0) {

@@ -50,7 +50,9 @@ class AclTable {
   /// The size of the encoded list.
   [[nodiscard]] std::size_t bytes(AclId id) const { return lists_[id].bytes; }
   /// An estimate for all lists, each of which is held both encoded and decoded.
-  [[nodiscard]] std::uint64_t memory_bytes() const { return 4 * encoded_bytes_ + 200 * ids_.size(); }
+  [[nodiscard]] std::uint64_t memory_bytes() const { return kCopies * encoded_bytes_ + kListBytes * ids_.size(); }
+  /// What use() would add to memory_bytes().
+  [[nodiscard]] std::size_t added_bytes(const Acl& list) const;
 
   /// The key of the list's own record; empty if it has none.
   [[nodiscard]] const std::string& record_of(AclId id) const { return lists_[id].record; }
@@ -61,6 +63,9 @@ class AclTable {
   [[nodiscard]] std::vector<std::string> take_dropped_records() { return std::exchange(dropped_records_, {}); }
 
  private:
+  static constexpr std::size_t kCopies = 4;
+  static constexpr std::size_t kListBytes = 200;
+
   struct Shared {
     Acl list;
     std::size_t bytes = 0;

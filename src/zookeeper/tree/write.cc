@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -394,6 +395,57 @@ ErrorCode apply_multi(Tree& tree, ByteView body, const WriteContext& context, Ju
   return ErrorCode::ok;
 }
 
+/// Adds up the bytes that the operations of one write store and free.
+class GrowthEstimate {
+ public:
+  GrowthEstimate(const Tree& tree, const Caller& caller) : tree_(tree), caller_(caller) {}
+
+  void add(const WriteRequest& request) {
+    const std::size_t data_bytes = request.data.value_or(ByteView()).size();
+    const NodeIndex node = tree_.nodes().find(request.path);
+    if (request.is_create()) {
+      stored_bytes_ += kNodeBytes + name_of(request.path).size() + data_bytes + new_acl_bytes(request);
+    } else if (request.operation == Operation::set_data) {
+      stored_bytes_ += data_bytes;
+      free(node, 0);
+    } else if (request.operation == Operation::set_acl) {
+      stored_bytes_ += new_acl_bytes(request);
+      rewrites_record_ = true;
+    } else if (request.operation == Operation::erase) {  // other deletions can succeed without deleting anything
+      free(node, kNodeBytes + name_of(request.path).size());
+    }
+  }
+
+  [[nodiscard]] Growth growth() const {
+    if (stored_bytes_ > freed_bytes_) {
+      return Growth::adds;
+    }
+    return stored_bytes_ > 0 || rewrites_record_ ? Growth::rewrite : Growth::none;
+  }
+
+ private:
+  static constexpr std::size_t kNodeBytes = 64;
+
+  /// Counts the node's data and `more_bytes`, but only once for each node.
+  void free(NodeIndex node, std::size_t more_bytes) {
+    if (node != kNoNode && freed_.insert(node).second) {
+      freed_bytes_ += tree_.nodes().data(node).value_or(ByteView()).size() + more_bytes;
+    }
+  }
+
+  [[nodiscard]] std::size_t new_acl_bytes(const WriteRequest& request) const {
+    const std::optional<Acl> acl = acl_for(request, {.caller = caller_});
+    return acl ? tree_.acls().added_bytes(*acl) : 0;
+  }
+
+  const Tree& tree_;
+  const Caller& caller_;
+  std::set<NodeIndex> freed_;
+  std::size_t stored_bytes_ = 0;
+  std::size_t freed_bytes_ = 0;
+  bool rewrites_record_ = false;
+};
+
 }  // namespace
 
 bool has_invalid_acl(Operation operation, ByteView body, const Caller& caller) {
@@ -417,15 +469,17 @@ bool has_invalid_acl(Operation operation, ByteView body, const Caller& caller) {
   return is_refused(read_write_request(operation, in));
 }
 
-bool may_add_data(Operation operation, ByteView body) {
-  const auto adds = [](const WriteRequest& request) {
-    return request.is_create() || request.operation == Operation::set_data || request.operation == Operation::set_acl;
-  };
+Growth growth_of(const Tree& tree, Operation operation, ByteView body, const Caller& caller) {
+  GrowthEstimate estimate(tree, caller);
   if (operation != Operation::multi) {
-    return adds({.operation = operation, .path = {}});
+    JuteReader in(body);
+    estimate.add(read_write_request(operation, in));
+  } else if (const std::optional<std::vector<WriteRequest>> requests = read_multi(body)) {
+    for (const WriteRequest& request : *requests) {
+      estimate.add(request);
+    }
   }
-  const std::optional<std::vector<WriteRequest>> requests = read_multi(body);
-  return requests && std::ranges::any_of(*requests, adds);
+  return estimate.growth();
 }
 
 ErrorCode apply_write(Tree& tree, Operation operation, ByteView body, const WriteContext& context, JuteWriter& result) {

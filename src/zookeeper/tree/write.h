@@ -37,7 +37,13 @@ struct WriteContext {
 /// request is logged: apply_write() cannot reject such an ACL, because all Quorate versions must apply an entry alike.
 [[nodiscard]] bool has_invalid_acl(Operation operation, ByteView body, const Caller& caller);
 
-/// True if the request creates a node, or sets data or an ACL.
-[[nodiscard]] bool may_add_data(Operation operation, ByteView body);
+enum class Growth : std::uint8_t {
+  none,     ///< the write only deletes, empties or checks znodes
+  rewrite,  ///< it stores data, but no more than it replaces or deletes
+  adds,
+};
+
+/// What the write would do to the size of `tree`. This is an estimate for admission: earlier writes may be in flight.
+[[nodiscard]] Growth growth_of(const Tree& tree, Operation operation, ByteView body, const Caller& caller);
 
 }  // namespace quorate::zookeeper::tree

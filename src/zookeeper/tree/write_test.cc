@@ -209,15 +209,35 @@ TEST(ZnodeWrite, AnAclIsCheckedForSizeAndNamesBeforeItIsLogged) {
   EXPECT_FALSE(has_invalid_acl(Operation::multi, "short", Caller({})));
 }
 
-TEST(ZnodeWrite, DeletionsAddNoData) {
-  const test::MultiOperation deletion{Operation::erase, test::erase_body("/e")};
-  for (const Operation operation : {Operation::create, Operation::set_data, Operation::set_acl, Operation::erase}) {
-    EXPECT_EQ(may_add_data(operation, {}), operation != Operation::erase);
-  }
-  EXPECT_FALSE(may_add_data(Operation::multi, "short"));
-  EXPECT_FALSE(may_add_data(Operation::multi, test::multi_body({deletion})));
-  EXPECT_TRUE(may_add_data(Operation::multi,
-                           test::multi_body({deletion, {Operation::set_data, test::set_data_body("/a", "x")}})));
+TEST(ZnodeWrite, GrowthIsWhatAWriteStoresBeyondWhatItFrees) {
+  Tree tree;
+  tree.create(kRoot, "/a", std::string(1000, 'x'), tree.acls().use(test::kOpen), 0, {});
+  const auto growth = [&](const test::MultiOperation& one) {
+    return growth_of(tree, one.operation, one.body, Caller({}));
+  };
+  const auto of_multi = [&](const std::vector<test::MultiOperation>& all) {
+    return growth({Operation::multi, test::multi_body(all)});
+  };
+  const auto setting = [](ByteView path, std::size_t bytes) {
+    return test::MultiOperation{Operation::set_data, test::set_data_body(path, std::string(bytes, 'y'))};
+  };
+  const auto creation = [](std::size_t bytes) {
+    return test::MultiOperation{Operation::create, test::create_body({.path = "/b", .data = std::string(bytes, 'y')})};
+  };
+  const test::MultiOperation deletion{Operation::erase, test::erase_body("/a")};
+  EXPECT_EQ(growth(deletion), Growth::none);
+  EXPECT_EQ(growth(setting("/a", 0)), Growth::none);
+  EXPECT_EQ(growth(setting("/a", 1000)), Growth::rewrite);
+  EXPECT_EQ(growth(setting("/a", 1001)), Growth::adds);
+  EXPECT_EQ(growth(creation(0)), Growth::adds);
+  EXPECT_EQ(growth({Operation::set_acl, test::set_acl_body("/a", test::kOpen)}), Growth::rewrite);
+  EXPECT_EQ(growth({Operation::set_acl, test::set_acl_body("/a", {{1, {"digest", "a:b"}}})}), Growth::adds);
+  EXPECT_EQ(growth({Operation::multi, "short"}), Growth::none);
+  EXPECT_EQ(of_multi({deletion, setting("/", 0)}), Growth::none);
+  EXPECT_EQ(of_multi({deletion, creation(1000)}), Growth::rewrite);
+  EXPECT_EQ(of_multi({deletion, creation(1001)}), Growth::adds);
+  EXPECT_EQ(of_multi({setting("/a", 0), setting("/a", 0), creation(1500)}), Growth::adds);
+  EXPECT_EQ(of_multi({{Operation::try_erase, test::erase_body("/a", 7)}, creation(0)}), Growth::adds);
 }
 
 }  // namespace
