@@ -10,9 +10,11 @@ namespace {
 constexpr WatchKinds kStandard = WatchKind::data | WatchKind::children;
 constexpr WatchKinds kRecursive = std::to_underlying(WatchKind::recursive);
 
-std::size_t size_of_watch(ByteView path) {
-  constexpr std::size_t kBesidePath = 100;  // memory overhead of one watch, excluding its path
-  return path.size() + kBesidePath;
+/// The memory of a path: its hash node and bucket, and the blocks of its text and of its list.
+std::size_t size_of_path(ByteView path) {
+  constexpr std::size_t kBesideText = 104;
+  constexpr std::size_t kBlockBytes = 16;  // a shorter text needs no block
+  return kBesideText + (path.size() < kBlockBytes ? 0 : path.size() + kBlockBytes);
 }
 
 ByteView above(ByteView path) {
@@ -30,10 +32,10 @@ void WatchTable::add(Watcher watcher, ByteView path, WatchKind kind) {
   Watches& watches = found->second;
   auto it = std::ranges::lower_bound(watches, watcher, {}, &Watch::watcher);
   if (it == watches.end() || it->watcher != watcher) {
+    uncharge(*found);
     it = watches.insert(it, {watcher, 0});
-    Own& own = by_watcher_[watcher];
-    own.paths.insert(&found->first);
-    own.bytes += size_of_watch(path);
+    by_watcher_[watcher].paths.insert(&found->first);
+    charge(*found);
     ++size_;
   }
   const WatchKinds before = it->kinds;
@@ -65,7 +67,24 @@ std::vector<std::pair<ByteView, std::size_t>> WatchTable::sample(Watcher watcher
 
 std::size_t WatchTable::bytes_of(Watcher watcher) const {
   const auto own = by_watcher_.find(watcher);
-  return own == by_watcher_.end() ? 0 : own->second.bytes;
+  if (own == by_watcher_.end()) {
+    return 0;
+  }
+  constexpr std::size_t kWatchBytes = 52;  // a node of Own::paths, and a Watch in a list that has spare capacity
+  const auto& [paths, path_bytes] = own->second;
+  return paths.size() * kWatchBytes + paths.bucket_count() * sizeof(void*) + path_bytes;
+}
+
+void WatchTable::uncharge(const Paths::value_type& path) {
+  if (!path.second.empty()) {
+    by_watcher_.at(path.second.front().watcher).path_bytes -= size_of_path(path.first);
+  }
+}
+
+void WatchTable::charge(const Paths::value_type& path) {
+  if (!path.second.empty()) {
+    by_watcher_.at(path.second.front().watcher).path_bytes += size_of_path(path.first);
+  }
 }
 
 WatchKinds WatchTable::remove(Watcher watcher, ByteView path, WatchKinds kinds) {
@@ -78,8 +97,10 @@ WatchKinds WatchTable::remove(Watcher watcher, ByteView path, WatchKinds kinds) 
   it->kinds = static_cast<WatchKinds>(it->kinds & ~removed);
   recursive_ -= (removed & kRecursive) != 0 ? 1 : 0;
   if (it->kinds == 0) {
+    uncharge(*found);
     found->second.erase(it);
     forget(watcher, found->first);
+    charge(*found);
   }
   if (found->second.empty()) {
     paths_.erase(found);
@@ -91,7 +112,6 @@ void WatchTable::forget(Watcher watcher, const std::string& path) {
   --size_;
   const auto own = by_watcher_.find(watcher);
   own->second.paths.erase(&path);
-  own->second.bytes -= size_of_watch(path);
   if (own->second.paths.empty()) {
     by_watcher_.erase(own);
   }
@@ -113,6 +133,7 @@ void WatchTable::take(ByteView path, WatchKinds kinds, std::vector<Watcher>& wat
   if (found == paths_.end()) {
     return;
   }
+  uncharge(*found);
   for (Watch& watch : found->second) {
     if ((watch.kinds & kinds) != 0) {
       watchers.push_back(watch.watcher);
@@ -123,6 +144,7 @@ void WatchTable::take(ByteView path, WatchKinds kinds, std::vector<Watcher>& wat
     }
   }
   std::erase_if(found->second, [](const Watch& watch) { return watch.kinds == 0; });
+  charge(*found);
   if (found->second.empty()) {
     paths_.erase(found);
   }

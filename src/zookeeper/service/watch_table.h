@@ -54,7 +54,7 @@ class WatchTable {
   /// Removes the watches of `watcher` from at most `max` paths. Returns true if it has no watches left.
   [[nodiscard]] bool remove_some(Watcher watcher, std::size_t max);
   [[nodiscard]] WatchKinds find(Watcher watcher, ByteView path) const;
-  /// The memory that the watches of one connection need.
+  /// The memory of the watches of one connection. A path is stored once, and counts for its oldest connection.
   [[nodiscard]] std::size_t bytes_of(Watcher watcher) const;
   /// See ZnodeConnection::sample_watches(). The choice is not deterministic.
   [[nodiscard]] std::vector<std::pair<ByteView, std::size_t>> sample(Watcher watcher, std::size_t max) const;
@@ -84,7 +84,7 @@ class WatchTable {
   using Watches = std::vector<Watch>;  ///< sorted by watcher
   struct Own {
     std::unordered_set<const std::string*> paths;  ///< keys of paths_
-    std::size_t bytes = 0;
+    std::size_t path_bytes = 0;                    ///< of the paths whose first watcher this is
   };
   using Paths = std::unordered_map<std::string, Watches, KeyedHash, std::equal_to<>>;
 
@@ -92,6 +92,9 @@ class WatchTable {
   void take(ByteView path, WatchKinds kinds, std::vector<Watcher>& watchers);
   /// Removes `path` from the watcher's set of watched paths. `path` must be the key in paths_ itself, not a copy.
   void forget(Watcher watcher, const std::string& path);
+  /// Remove and add the charge of a path. Call them before and after its list of watchers changes.
+  void uncharge(const Paths::value_type& path);
+  void charge(const Paths::value_type& path);
 
   Paths paths_;
   std::unordered_map<Watcher, Own> by_watcher_;

@@ -151,5 +151,30 @@ TEST(ZnodeCost, ARecursiveDeletionAboveTheBudgetChangesNothing) {
   }
 }
 
+TEST(ZnodeCost, TheChargeOfATreeIsWhatTheAllocatorReports) {
+  if (!fakes::kMeasuresHeap) {
+    GTEST_SKIP();
+  }
+  struct Shape {
+    std::size_t data_bytes = 0;
+    std::int64_t owner = 0;
+    bool has_own_acl = false;
+  };
+  for (const Shape shape : {Shape{}, {.data_bytes = 100}, {.data_bytes = 2100}, {.owner = 7}, {.has_own_acl = true}}) {
+    const std::int64_t before = fakes::heap_in_use_bytes();
+    Tree tree;
+    for (int i = 0; i < 30'000; ++i) {
+      const std::string name = std::to_string(i);
+      const Acl acl = shape.has_own_acl ? Acl{{31, {"digest", name + ":" + std::string(28, 'h')}}} : kOpen;
+      tree.create(kRoot, "/" + name, std::string(shape.data_bytes, 'x'), tree.acls().use(acl), shape.owner, {});
+      tree.finish();
+    }
+    const auto used = static_cast<double>(fakes::heap_in_use_bytes() - before);
+    EXPECT_NEAR(static_cast<double>(tree.nodes().memory_bytes() + tree.acls().memory_bytes()) / used, 1,
+                shape.has_own_acl ? 0.25 : 0.05)
+        << shape.data_bytes << " " << shape.owner;
+  }
+}
+
 }  // namespace
 }  // namespace quorate::zookeeper::tree::test

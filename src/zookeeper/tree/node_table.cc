@@ -155,15 +155,24 @@ NodeExtra NodeTable::extra(NodeIndex index, const NodeHistory& history) const {
 NodeExtra& NodeTable::mutable_extra(NodeIndex index) {
   Node& node = at(index);
   if (node.extra == 0) {
-    if (free_extras_.empty()) {
-      free_extras_.push_back(static_cast<std::uint32_t>(extras_.size()));
+    if (free_extra_ == 0) {
+      free_extra_ = static_cast<std::uint32_t>(extras_.size());
       extras_.grow();
     }
-    node.extra = free_extras_.back();
-    free_extras_.pop_back();
+    node.extra = free_extra_;
+    free_extra_ = extras_[node.extra].next_owned;
+    ++used_extras_;
     extras_[node.extra] = NodeExtra{.pzxid = history(index).czxid};
   }
   return extras_[node.extra];
+}
+
+/// The arrays never shrink, so their free elements count. Up to a quarter of them does not: scattered deletions free no
+/// page, but must make room for new nodes.
+std::uint64_t NodeTable::memory_bytes() const {
+  const auto counted = [](std::uint64_t used, std::uint64_t allocated) { return std::max(used, allocated / 4 * 3); };
+  return texts_.memory_bytes() + counted(size_, nodes_.size()) * sizeof(Node) +
+         counted(used_extras_, extras_.size()) * sizeof(NodeExtra) + slots_ * sizeof(NodeIndex);
 }
 
 // ---- names ----------------------------------------------------------------------------------------------------
@@ -203,9 +212,10 @@ NodeIndex NodeTable::find(ByteView path) const {
   return node;
 }
 
-void NodeTable::grow(Shard& shard) const {
+void NodeTable::grow(Shard& shard) {
   const std::vector<NodeIndex> old = std::exchange(shard.slots, {});
   shard.slots.resize(std::max<std::size_t>(4, old.size() * 2));
+  slots_ += shard.slots.size() - old.size();
   const std::size_t mask = shard.slots.size() - 1;
   for (const NodeIndex index : old) {
     if (index != kNoNode) {
@@ -256,12 +266,12 @@ void NodeTable::leave(NodeIndex index) {
 // ---- nodes ----------------------------------------------------------------------------------------------------
 
 NodeIndex NodeTable::add(NodeIndex parent, ByteView name, const NodeHistory& history, std::optional<ByteView> data) {
-  if (free_nodes_.empty()) {
-    free_nodes_.push_back(static_cast<NodeIndex>(nodes_.size()));
+  if (free_node_ == kNoNode) {
+    free_node_ = static_cast<NodeIndex>(nodes_.size());
     nodes_.grow();
   }
-  const NodeIndex index = free_nodes_.back();
-  free_nodes_.pop_back();
+  const NodeIndex index = free_node_;
+  free_node_ = at(index).next;
   NodeExtra& above = mutable_extra(parent);
   Node& node = at(index);
   node.text = make_text(name, history, data);
@@ -290,11 +300,12 @@ void NodeTable::remove(NodeIndex index) {
   }
   --above.child_count;
   if (node.extra != 0) {
-    free_extras_.push_back(node.extra);
+    extras_[node.extra].next_owned = std::exchange(free_extra_, node.extra);
+    --used_extras_;
   }
   texts_.deallocate(node.text);
   node = Node();
-  free_nodes_.push_back(index);
+  node.next = std::exchange(free_node_, index);
   --size_;
 }
 

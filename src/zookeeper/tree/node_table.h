@@ -106,9 +106,7 @@ class NodeTable {
   [[nodiscard]] std::size_t end_index() const { return nodes_.size(); }
   [[nodiscard]] std::size_t size() const { return size_; }
   [[nodiscard]] std::uint64_t data_bytes() const { return data_bytes_; }
-  [[nodiscard]] std::uint64_t memory_bytes() const {
-    return texts_.size_bytes() + size_ * (sizeof(Node) + sizeof(NodeExtra));
-  }
+  [[nodiscard]] std::uint64_t memory_bytes() const;
 
  private:
   /// A shard of the hash table, which is split so that no single rehash takes long. Uses open addressing with linear
@@ -127,14 +125,16 @@ class NodeTable {
                                             BlockPool::Handle present = {});
   void enter(NodeIndex index);
   void leave(NodeIndex index);
-  void grow(Shard& shard) const;
+  void grow(Shard& shard);
 
   KeyedHash hash_name_;
   BlockPool texts_;
   ChunkedVector<Node> nodes_{1};        ///< index 0 is unused
   ChunkedVector<NodeExtra> extras_{1};  ///< index 0 is unused
-  std::vector<NodeIndex> free_nodes_;
-  std::vector<std::uint32_t> free_extras_;
+  NodeIndex free_node_ = kNoNode;       ///< the head of a list through Node::next
+  std::uint32_t free_extra_ = 0;        ///< the head of a list through NodeExtra::next_owned
+  std::size_t used_extras_ = 0;
+  std::size_t slots_ = 0;  ///< of all shards
   std::array<Shard, kShards> shards_;
   std::size_t size_ = 0;
   std::uint64_t data_bytes_ = 0;

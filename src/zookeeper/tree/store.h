@@ -77,7 +77,8 @@ class Store final : public group::StateMachine {
   [[nodiscard]] std::int64_t zxid() const { return live_->zxid; }
   [[nodiscard]] std::int64_t next_zxid(Term term) const;
   [[nodiscard]] std::uint64_t memory_bytes() const override {
-    return live_->tree.nodes().memory_bytes() + live_->tree.acls().memory_bytes();
+    constexpr std::uint64_t kSessionBytes = 96;
+    return live_->tree.nodes().memory_bytes() + live_->tree.acls().memory_bytes() + sessions().size() * kSessionBytes;
   }
   [[nodiscard]] const std::map<std::int64_t, Session>& sessions() const { return live_->sessions; }
   [[nodiscard]] const Session* find_session(std::int64_t id) const;

@@ -34,6 +34,8 @@ class BlockPool {
   [[nodiscard]] char* at(Handle handle) const { return pages_[handle.page].bytes.get() + handle.unit * kUnitBytes; }
   /// The size of all pages.
   [[nodiscard]] std::uint64_t size_bytes() const { return size_bytes_; }
+  /// Includes the table of pages, and the allocator's overhead for each.
+  [[nodiscard]] std::uint64_t memory_bytes() const { return size_bytes_ + pages_.size() * sizeof(Page) + pages() * 16; }
   [[nodiscard]] std::size_t pages() const { return pages_.size() - 1 - free_numbers_.size(); }
 
  private:
