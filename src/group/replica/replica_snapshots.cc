@@ -222,7 +222,9 @@ void ReplicaImpl::pin_records(Callback<PinnedRecords> to) {
 /// Until it is, the old records stay in effect, but `write_progress.written` already refers to the snapshot's records.
 void ReplicaImpl::serve_pins(std::uint64_t) {
   if (!stopped_ && adopting_.is_none()) {
-    pins_.serve({group_, receiver_.present()}, write_progress.written);
+    if (!state_machine_.has_partial_records()) {
+      pins_.serve({group_, receiver_.present()}, write_progress.written);
+    }
     applier_.views().on_written(write_progress.written, {group_, receiver_.present()}, node_.records);
   }
 }

@@ -103,6 +103,10 @@ class StateMachine {
   /// Applied entries above `durable` stay in memory.
   [[nodiscard]] virtual LogIndex collect(LogIndex durable, env::RecordBatch& batch) = 0;
 
+  /// True while the collected records also have a part of the next entry, which recovery and restore complete. Other
+  /// readers of the records must wait.
+  [[nodiscard]] virtual bool has_partial_records() const { return false; }
+
   /// Called when the engine has durably stored everything up to `index`, which is an earlier result of collect().
   virtual void on_saved(LogIndex index) { static_cast<void>(index); }
 

@@ -26,13 +26,18 @@ std::vector<std::string> ContainerManager::find_ended() const {
   const Tree& tree = store_.tree();
   const env::MajorityTime time = context_.clock.majority_time();
   const std::int64_t now = time.has_majority ? time.earliest.unix_ms : 0;
+  constexpr std::size_t kMaxPathBytes = 4U << 20;  // further nodes wait for the next scan
+  std::size_t bytes = 0;
   std::vector<std::string> paths;
+  const auto is_full = [&] { return paths.size() >= config_.max_deleted_containers || bytes >= kMaxPathBytes; };
   const auto add_if = [&](std::int64_t owner, const auto& has_ended) {
-    for (const NodeIndex node : tree.owned_by(owner)) {
+    for (NodeIndex node = tree.first_owned(owner); node != tree::kNoNode && !is_full();) {
       const NodeExtra extra = tree.nodes().extra(node);
-      if (extra.child_count == 0 && paths.size() < config_.max_deleted_containers && has_ended(node, extra)) {
+      if (extra.child_count == 0 && has_ended(node, extra)) {
         paths.push_back(tree.nodes().path(node));
+        bytes += paths.back().size();
       }
+      node = extra.next_owned;
     }
   };
   // A container that never had a child may still get one, so it is deleted only after `unused_container_time`.

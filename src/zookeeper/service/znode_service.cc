@@ -73,6 +73,7 @@ class ZnodeServiceImpl final : public ZnodeService, private tree::StoreObserver 
     return tree_.engine().wants_reply(origin);
   }
   void on_changes(std::int64_t zxid, std::span<const tree::Change> changes) override;
+  [[nodiscard]] bool must_send_events() override;
   void on_quota_exceeded(const tree::ExceededQuota& quota) override;
   void on_session_connected(std::int64_t id, const tree::Session& session) override;
   void on_session_ended(std::int64_t id) override;
@@ -109,6 +110,7 @@ class ZnodeServiceImpl final : public ZnodeService, private tree::StoreObserver 
                                   watches_, watch_removal_, config_node_, reconfiguration_};
   /// The watch events that the current change fires; kept here to avoid reallocating.
   std::vector<WatchTable::Event> fired_;
+  std::size_t event_bytes_ = 0;  ///< since must_send_events() was last true
   WatcherCounts watchers_;
 };
 
@@ -236,6 +238,7 @@ std::vector<ZnodeSessionReport> ZnodeServiceImpl::report_sessions() const {
 // ---- events of the store --------------------------------------------------------------------------------------
 
 void ZnodeServiceImpl::on_changes(std::int64_t zxid, std::span<const tree::Change> changes) {
+  constexpr std::size_t kEventBytes = 32;
   for (const tree::Change& change : changes) {
     if (config_.on_ephemeral_deleted && store_.closing_session() != 0 && change.kind == tree::Change::Kind::erased) {
       config_.on_ephemeral_deleted(store_.closing_session(), zxid, change.path);
@@ -245,11 +248,21 @@ void ZnodeServiceImpl::on_changes(std::int64_t zxid, std::span<const tree::Chang
     count_watchers();
     for (const WatchTable::Event& event : fired_) {
       if (ClientConnection* const connection = table_.find(event.watcher)) {
+        event_bytes_ += kEventBytes + event.path.size();
         connection->on_event(event.type, zxid, event.path, event.acl);
       }
     }
   }
   container_manager_.check();
+}
+
+bool ZnodeServiceImpl::must_send_events() {
+  constexpr std::size_t kManyEventBytes = 1U << 20;
+  if (event_bytes_ < kManyEventBytes) {
+    return false;
+  }
+  event_bytes_ = 0;
+  return true;
 }
 
 void ZnodeServiceImpl::on_quota_exceeded(const tree::ExceededQuota& quota) {

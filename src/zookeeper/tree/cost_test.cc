@@ -176,5 +176,104 @@ TEST(ZnodeCost, TheChargeOfATreeIsWhatTheAllocatorReports) {
   }
 }
 
+/// A session whose 120 ephemeral nodes have 6 MB of paths.
+struct LargeSession {
+  LargeSession() {
+    for (const char name : {'a', 'b', 'c'}) {
+      world.create(other, {.path = parent(name)});
+      for (int i = 0; i < 40; ++i) {
+        world.create(owner, {.path = parent(name) + "/", .mode = CreateMode::ephemeral_sequential, .acl = long_acl(1)},
+                     kLoggedBudget);
+      }
+    }
+    world.save(world.store->applied());
+    world.create(owner, {.path = "/unsaved", .mode = CreateMode::ephemeral});
+  }
+  static std::string parent(char name) { return "/" + std::string(50'000, name); }
+
+  /// Ends the session in a batch with other writes. Then removes, restores and reuses its parents and paths.
+  void end() {
+    codec::Writer writes;
+    append_write(writes, std::to_underlying(Operation::set_data), set_data_body("/", "before"));
+    append_write(writes, std::to_underlying(Operation::close_session), {});
+    world.work_units = 500;
+    world.apply(CommandKind::write_batch, encode(WriteBatchCommand{owner.session, owner.connect_index,
+                                                                   owner.sequence + 1, kNobody, writes.view()}));
+    hash_at_end = world.hash();
+    world.write(other, Operation::multi,
+                multi_body({{Operation::erase, erase_body(parent('a'))},
+                            {Operation::create, create_body({.path = "/x", .mode = CreateMode::ephemeral})},
+                            {Operation::erase, erase_body("/missing")}}));
+    world.write(other, Operation::erase, erase_body(parent('a')));
+    world.create(other, {.path = parent('b') + "/0000000003"});
+  }
+
+  /// Returns the bytes of the keys.
+  std::size_t save_one_batch() {
+    env::RecordBatch batch;
+    static_cast<void>(world.store->collect(world.store->applied(), batch));
+    std::size_t bytes = 0;
+    for (const env::RecordBatch::Op& op : batch.ops) {
+      bytes += op.key.size();
+    }
+    EXPECT_TRUE(world.records.write(std::move(batch)).has_value());
+    return bytes;
+  }
+
+  /// Leaves the records as version 0.5 sees them.
+  void drop_added_field() {
+    const Buffer key = record_key(group::RecordSpace{GroupId(1), world.generation}.first(), RecordKind::state, {});
+    StateRecord state;
+    EXPECT_TRUE(decode((*world.records.get_blocking(key.view()))->view(), state));
+    state.ending.reset();
+    env::RecordBatch batch;
+    batch.put(key, Buffer::adopt(encode(state)));
+    EXPECT_TRUE(world.records.write(std::move(batch)).has_value());
+  }
+
+  World world;
+  Client owner = world.connect();
+  Client other = world.connect();
+  std::uint64_t hash_at_end = 0;
+};
+
+TEST(ZnodeCost, TheEndOfALargeSessionIsSavedInSlicesAndIsAtomicAcrossACrash) {
+  LargeSession whole;
+  whole.end();
+  const auto records = saved_records(whole.world).compared;
+  for (const bool is_old_version : {false, true}) {
+    for (const int batches : {1, 3, 6, 7}) {
+      LargeSession one;
+      one.end();
+      for (int i = 0; i < batches; ++i) {
+        EXPECT_LT(one.save_one_batch(), 3U << 19);
+      }
+      ASSERT_EQ(one.world.store->has_partial_records(), batches < 7);
+      if (is_old_version) {
+        one.drop_added_field();
+      } else if (batches < 7) {
+        const auto log = std::exchange(one.world.log, {});
+        one.world.restart();
+        EXPECT_EQ(one.world.hash(), whole.hash_at_end) << "even without the log";
+        EXPECT_FALSE(one.world.store->is_comparable());
+        one.world.log = log;
+      }
+      one.world.restart();
+      EXPECT_EQ(one.world.hash(), whole.world.hash()) << batches;
+      const SavedRecords saved = saved_records(one.world);
+      EXPECT_TRUE(saved.compared == records) << batches;
+      EXPECT_EQ(saved.acls, 0U);
+      one.world.restart();
+      EXPECT_EQ(one.world.hash(), whole.world.hash()) << batches;
+    }
+  }
+}
+
+TEST(ZnodeCost, TheEndOfALargeSessionCopiesNoPaths) {
+  LargeSession one;
+  one.world.keeps_events = false;
+  EXPECT_LT(fakes::heap_peak_of([&] { one.world.end(one.owner); }), 500'000U);
+}
+
 }  // namespace
 }  // namespace quorate::zookeeper::tree::test

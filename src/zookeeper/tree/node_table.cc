@@ -289,6 +289,42 @@ NodeIndex NodeTable::add(NodeIndex parent, ByteView name, const NodeHistory& his
 }
 
 void NodeTable::remove(NodeIndex index) {
+  detach(index);
+  if (first_retired_ != kNoNode && at(index).extra != 0) {
+    at(index).next = std::exchange(kept_ancestor_, index);
+  } else {
+    free(index);
+  }
+}
+
+void NodeTable::reclaim(NodeIndex index) {
+  if (kept_ancestor_ == index) {
+    kept_ancestor_ = at(index).next;
+    free(index);
+  }
+}
+
+void NodeTable::retire(NodeIndex index) {
+  detach(index);
+  mutable_extra(index).created_children = extra(at(index).parent).created_children;
+  at(index).next = kNoNode;
+  (first_retired_ == kNoNode ? first_retired_ : at(last_retired_).next) = index;
+  last_retired_ = index;
+}
+
+NodeTable::Retired NodeTable::take_retired() {
+  const NodeIndex index = first_retired_;
+  QUORATE_ASSERT(index != kNoNode, "only retired nodes are taken");
+  Retired retired{path(index), extra(index).created_children};
+  first_retired_ = at(index).next;
+  free(index);
+  while (first_retired_ == kNoNode && kept_ancestor_ != kNoNode) {
+    reclaim(kept_ancestor_);
+  }
+  return retired;
+}
+
+void NodeTable::detach(NodeIndex index) {
   QUORATE_ASSERT(index != kRoot && extra(index).child_count == 0, "only a leaf is removed", index);
   leave(index);
   data_bytes_ -= data(index).value_or(ByteView()).size();
@@ -299,6 +335,12 @@ void NodeTable::remove(NodeIndex index) {
     at(node.next).previous = node.previous;
   }
   --above.child_count;
+  node.acl = kRemoved;
+  --size_;
+}
+
+void NodeTable::free(NodeIndex index) {
+  Node& node = at(index);
   if (node.extra != 0) {
     extras_[node.extra].next_owned = std::exchange(free_extra_, node.extra);
     --used_extras_;
@@ -306,7 +348,6 @@ void NodeTable::remove(NodeIndex index) {
   texts_.deallocate(node.text);
   node = Node();
   node.next = std::exchange(free_node_, index);
-  --size_;
 }
 
 }  // namespace quorate::zookeeper::tree

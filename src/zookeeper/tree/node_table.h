@@ -9,6 +9,8 @@
 //   1. A node keeps its index until remove(). The index may then be reused.
 //   2. References to nodes stay valid until remove(). Any change to a node invalidates views of its name and data.
 //   3. The table enforces no rules about versions, times or permissions.
+//   4. A retired node is removed, but its path stays readable without a copy. So while there are retired nodes, removed
+//      nodes that may be their ancestors are not freed either.
 // Owned by the tree.
 
 #include <array>
@@ -82,7 +84,9 @@ class NodeTable {
   [[nodiscard]] NodeExtra& mutable_extra(NodeIndex index);
 
   /// False if no node has this index now.
-  [[nodiscard]] bool is_used(NodeIndex index) const { return nodes_[index].text != BlockPool::Handle(); }
+  [[nodiscard]] bool is_used(NodeIndex index) const {
+    return nodes_[index].text != BlockPool::Handle() && nodes_[index].acl != kRemoved;
+  }
 
   /// Returns the node at `path`, or kNoNode if there is none. "/" or "" is the root.
   [[nodiscard]] NodeIndex find(ByteView path) const;
@@ -101,6 +105,17 @@ class NodeTable {
   NodeIndex add(NodeIndex parent, ByteView name, const NodeHistory& history, std::optional<ByteView> data);
   /// Removes a node, which must have no children.
   void remove(NodeIndex index);
+  /// Frees the node that was removed last, despite invariant 4. The next add() gets its index. For undoing a change.
+  void reclaim(NodeIndex index);
+
+  struct Retired {
+    std::string path;
+    std::uint32_t created_siblings = 0;  ///< the parent's `created_children` when the node was retired
+  };
+  /// Like remove(), but queues the node for take_retired().
+  void retire(NodeIndex index);
+  /// Frees the oldest retired node, which must exist.
+  [[nodiscard]] Retired take_retired();
 
   /// All node indexes are below this value.
   [[nodiscard]] std::size_t end_index() const { return nodes_.size(); }
@@ -116,6 +131,7 @@ class NodeTable {
     std::uint32_t used = 0;
   };
   static constexpr std::size_t kShards = 256;
+  static constexpr AclId kRemoved = UINT32_MAX;  ///< the `acl` of a node that is removed, but not freed
 
   [[nodiscard]] std::uint64_t hash(NodeIndex parent, ByteView name) const;
   [[nodiscard]] std::uint64_t hash(NodeIndex index) const { return hash(at(index).parent, name(index)); }
@@ -123,6 +139,8 @@ class NodeTable {
   /// new one.
   [[nodiscard]] BlockPool::Handle make_text(ByteView name, const NodeHistory& history, std::optional<ByteView> data,
                                             BlockPool::Handle present = {});
+  void detach(NodeIndex index);
+  void free(NodeIndex index);
   void enter(NodeIndex index);
   void leave(NodeIndex index);
   void grow(Shard& shard);
@@ -133,6 +151,10 @@ class NodeTable {
   ChunkedVector<NodeExtra> extras_{1};  ///< index 0 is unused
   NodeIndex free_node_ = kNoNode;       ///< the head of a list through Node::next
   std::uint32_t free_extra_ = 0;        ///< the head of a list through NodeExtra::next_owned
+  // Lists through Node::next.
+  NodeIndex first_retired_ = kNoNode;
+  NodeIndex last_retired_ = kNoNode;
+  NodeIndex kept_ancestor_ = kNoNode;  ///< the newest first
   std::size_t used_extras_ = 0;
   std::size_t slots_ = 0;  ///< of all shards
   std::array<Shard, kShards> shards_;

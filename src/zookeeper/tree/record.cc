@@ -28,25 +28,36 @@ std::string acl_checksum(ByteView list) {
   return out.take();
 }
 
-/// `added` is the value of added field 1, which is omitted if it is 0.
-codec::Writer begin(std::uint64_t added = 0) {
+/// `added` is the value of added field 1, which is omitted if it is 0. `second` is field 2, unless it is empty.
+codec::Writer begin(std::uint64_t added = 0, ByteView second = {}) {
   codec::Writer out;
-  out.u8(added == 0 ? kFormat : kFormatWithAddedFields);
+  if (added == 0 && second.empty()) {
+    out.u8(kFormat);
+    return out;
+  }
+  codec::Writer fields;
   if (added != 0) {
     codec::Writer value;
-    codec::Writer fields;
     value.varint(added);
     codec::write_added_field(fields, 1, value.view());
-    out.sized_bytes(fields.view());
   }
+  if (!second.empty()) {
+    codec::write_added_field(fields, 2, second);
+  }
+  out.u8(kFormatWithAddedFields);
+  out.sized_bytes(fields.view());
   return out;
+}
+
+std::optional<ByteView> added_field(ByteView record, std::uint64_t number) {
+  codec::Reader in(record);
+  codec::Reader fields(in.u8() == kFormatWithAddedFields ? in.sized_bytes() : ByteView());
+  return codec::AddedFields().find(fields, number);
 }
 
 /// Returns the number that was passed to begin().
 std::uint64_t added_number(ByteView record) {
-  codec::Reader in(record);
-  codec::Reader fields(in.u8() == kFormatWithAddedFields ? in.sized_bytes() : ByteView());
-  const std::optional<ByteView> value = codec::AddedFields().find(fields, 1);
+  const std::optional<ByteView> value = added_field(record, 1);
   return value ? codec::Reader(*value).varint() : 0;
 }
 
@@ -91,7 +102,12 @@ std::optional<std::int64_t> session_of(ByteView key) {
 }
 
 std::string encode(const StateRecord& state) {
-  codec::Writer out = begin(state.fence.value());
+  codec::Writer ending;
+  if (state.ending) {
+    write_signed(ending, state.ending->session);
+    write_signed(ending, state.ending->zxid);
+  }
+  codec::Writer out = begin(state.fence.value(), ending.view());
   out.u64(state.index.value());
   out.u64(static_cast<std::uint64_t>(state.zxid));
   return out.take();
@@ -180,6 +196,13 @@ bool decode(ByteView bytes, StateRecord& state, codec::UnknownField* unknown) {
   codec::Reader in(bytes);
   const bool is_known = knows_format(in, unknown);
   state.fence = Term(added_number(bytes));
+  if (const std::optional<ByteView> field = added_field(bytes, 2)) {
+    codec::Reader ending(*field);
+    state.ending = SessionEnd{read_signed(ending), read_signed(ending)};
+    if (!ending.finished() || !Tree::is_session(state.ending->session)) {
+      return false;
+    }
+  }
   state.index = LogIndex(in.u64());
   state.zxid = static_cast<std::int64_t>(in.u64());
   return is_known && in.finished();

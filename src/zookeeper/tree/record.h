@@ -34,10 +34,18 @@ struct Session {
   friend bool operator==(const Session&, const Session&) = default;
 };
 
+/// The end of a session whose records are erased in several batches.
+struct SessionEnd {
+  std::int64_t session = 0;
+  std::int64_t zxid = 0;
+};
+
 struct StateRecord {
   LogIndex index;
   std::int64_t zxid = 0;
   Term fence{};  ///< see group::is_from_deposed_leader()
+  /// Set if the entry after `index` ends this session, and some of its ephemeral nodes are already missing.
+  std::optional<SessionEnd> ending{};
 };
 
 /// `space` is the common prefix of the group's record keys (group::RecordSpace::first()).

@@ -49,6 +49,9 @@ group::WorkStatus Store::apply(const EntryId& id, const Buffer& bytes, group::Wo
     if (closing_ && erase_ephemerals(work)) {
       finish_closing_session();
     }
+    if (observer_.must_send_events()) {
+      work.spend(work.left);
+    }
   } while (is_applying() && !work.is_used_up());
   if (is_applying()) {
     live_->index = before;
@@ -183,12 +186,13 @@ void Store::write(const WriteCommand& request, const group::CommandHeader& heade
     report_reply(origin, {.zxid = live_->zxid, .is_out_of_order = true});
     return;
   }
-  session.sequence = request.sequence;
   const auto operation = static_cast<Operation>(request.operation);
   if (operation == Operation::close_session) {
-    closing_ = ClosingSession{request.session, {next_zxid(id.term), header.time.unix_ms}, origin};
+    // The sequence stays, so that a replay on partial records accepts this write again.
+    begin_closing_session(request.session, header, id);
     return;
   }
+  session.sequence = request.sequence;
   const Caller caller(request.identities, has_decided(header, LeaderFlags::skips_acl));
   Reply reply = change(operation, request.body, caller, request.session, header, id);
   unsaved_.note_session(request.session);
@@ -201,8 +205,7 @@ void Store::expire(const group::Command& command, const EntryId& id) {
   const Session* const session = request ? find_session(request->session) : nullptr;
   const bool is_silent = session != nullptr && session->connect_index == request->connect_index;
   if (is_silent && !group::is_from_deposed_leader(command.header, id, live_->fence)) {
-    closing_ =
-        ClosingSession{request->session, {next_zxid(id.term), command.header.time.unix_ms}, command.header.request};
+    begin_closing_session(request->session, command.header, id);
     return;
   }
   report_reply(command.header.request, {.zxid = live_->zxid});
@@ -249,19 +252,57 @@ Reply Store::change(Operation operation, ByteView body, const Caller& caller, st
   return {.error = error, .zxid = zxid, .body = replies_.finish()};
 }
 
+void Store::begin_closing_session(std::int64_t session, const group::CommandHeader& header, const EntryId& id) {
+  closing_ = ClosingSession{session,
+                            {next_zxid(id.term), header.time.unix_ms},
+                            header.request,
+                            unsaved_.is_large_session(live_->tree, session)};
+  if (closing_->is_large) {
+    unsaved_.end_step(
+        {LogIndex(id.index.value() - 1), live_->zxid, live_->fence, SessionEnd{session, closing_->stamp.zxid}},
+        live_->tree, live_->sessions, {group_, live_->generation});
+  }
+}
+
+/// The entry that ends the session is applied again afterwards. It finds no session, and so changes nothing.
+void Store::resume_closing_session() {
+  const std::optional<SessionEnd> ending = std::exchange(live_->ending, std::nullopt);
+  has_partial_records_ = ending.has_value();
+  comparable_from_ = ending ? live_->index.next() : LogIndex();
+  if (!ending) {
+    return;
+  }
+  Tree& tree = live_->tree;
+  unsaved_.end_step({live_->index, live_->zxid, live_->fence, ending}, tree, live_->sessions,
+                    {group_, live_->generation});
+  while (tree.has_owned(ending->session)) {
+    tree.retire(tree.first_owned(ending->session), {.zxid = ending->zxid});
+    unsaved_.note(tree, tree.changes());
+    tree.finish();
+  }
+  live_->zxid = ending->zxid;
+  live_->sessions.erase(ending->session);
+  unsaved_.note_session(ending->session);
+}
+
 bool Store::erase_ephemerals(group::Work& work) {
   constexpr std::uint64_t kUnitsANode = 4;  // cost of a node: its record, the lists that it is in, and its watches
-  NodeIndex next = live_->tree.first_owned(closing_->session);
+  constexpr std::uint64_t kPathBytesAUnit = 1024;
+  Tree& tree = live_->tree;
+  NodeIndex next = tree.first_owned(closing_->session);
   while (next != kNoNode) {
-    live_->tree.erase(next, closing_->stamp);
-    work.spend(kUnitsANode);
-    next = live_->tree.first_owned(closing_->session);
+    closing_->is_large ? tree.retire(next, closing_->stamp) : tree.erase(next, closing_->stamp);
+    work.spend(kUnitsANode + tree.changes().front().path.size() / kPathBytesAUnit);
+    report_changes(closing_->stamp.zxid);
+    tree.finish();
+    next = tree.first_owned(closing_->session);
+    if (observer_.must_send_events()) {
+      work.spend(work.left);
+    }
     if (work.is_used_up()) {
       break;
     }
   }
-  report_changes(closing_->stamp.zxid);
-  live_->tree.finish();
   return next == kNoNode;
 }
 
@@ -318,7 +359,9 @@ LogIndex Store::collect(LogIndex durable, env::RecordBatch& batch) {
   if (!unsaved_.has_step() && step_end_ < live_->index && !is_applying() && !defer_step()) {
     end_step();
   }
-  if (const std::optional<StateRecord> end = unsaved_.take_step(durable, batch)) {
+  if (const std::optional<StateRecord> end =
+          unsaved_.take_step(std::min(durable, live_->index), live_->tree, {group_, live_->generation}, batch)) {
+    has_partial_records_ = end->ending.has_value();
     collected_ = end->index;
     unconfirmed_.push_back(*end);
   }
@@ -355,8 +398,10 @@ Status Store::load(Generation generation) {
 Result<LogIndex> Store::recover(Generation generation) {
   QUORATE_TRY(load(generation));
   live_ = std::move(restored_);
+  unsaved_ = {};
   collected_ = step_end_ = live_->index;
   unconfirmed_ = {{live_->index, live_->zxid}};
+  resume_closing_session();
   return live_->index;
 }
 
@@ -407,6 +452,7 @@ Status Store::restore(ByteView key, ByteView value) {
       restored_->index = state.index;
       restored_->zxid = state.zxid;
       restored_->fence = state.fence;
+      restored_->ending = state.ending;
       restored_->has_record = true;
       return {};
     }
@@ -458,6 +504,7 @@ void Store::adopt_restored() {
   unsaved_ = {};
   collected_ = step_end_ = live_->index;
   unconfirmed_ = {{live_->index, live_->zxid}};
+  resume_closing_session();
   observer_.on_replaced();
 }
 

@@ -10,7 +10,8 @@
 //   3. Ephemeral nodes are deleted by the entry that ends their session. If there are many, several calls of apply()
 //      delete them. In between, is_readable() is false.
 //   4. Each write of a batch is a separate transaction, with its own zxid and reply. apply() may pause between two
-//      of them, and the tree may be read then. The storage engine receives only whole entries.
+//      of them, and the tree may be read then. The storage engine receives only whole entries, except for the
+//      end of a large session (unsaved_records.h).
 // Owned by the service, on the loop.
 
 #include <cstdint>
@@ -55,6 +56,8 @@ class StoreObserver {
 
   /// Called with the changes of one zxid. Their ACL ids are valid only during the call.
   virtual void on_changes(std::int64_t zxid, std::span<const Change> changes) = 0;
+  /// True if apply() should pause, so that the events of the changes can be sent.
+  [[nodiscard]] virtual bool must_send_events() { return false; }
   /// Called when a change has made a subtree exceed its soft quota.
   virtual void on_quota_exceeded(const ExceededQuota& /*quota*/) {}
   /// Called when a session is opened, or resumed on another connection.
@@ -97,6 +100,7 @@ class Store final : public group::StateMachine {
   void skip(LogIndex index) override { live_->index = index; }
   [[nodiscard]] LogIndex applied() const override { return live_->index; }
   [[nodiscard]] LogIndex collect(LogIndex durable, env::RecordBatch& batch) override;
+  [[nodiscard]] bool has_partial_records() const override { return has_partial_records_; }
   void on_saved(LogIndex index) override;
   void begin_restore(Generation generation) override;
   [[nodiscard]] Status restore(ByteView key, ByteView value) override;
@@ -106,7 +110,7 @@ class Store final : public group::StateMachine {
   void adopt_restored() override;
   void abandon_restore() override { restored_.reset(); }
   void hash_into(Hasher& hasher) const override;
-  [[nodiscard]] bool is_comparable() const override { return true; }
+  [[nodiscard]] bool is_comparable() const override { return live_->index >= comparable_from_; }
   void open_view(const std::shared_ptr<group::StateView>& view) override;
 
  private:
@@ -119,15 +123,17 @@ class Store final : public group::StateMachine {
     std::int64_t zxid = 0;
     LogIndex index;
     Generation generation;
-    Term fence;                ///< see group::is_from_deposed_leader()
-    bool has_record = false;   ///< used only during a restore: the state record was found
-    bool is_deferred = false;  ///< used only during a restore: all other records are skipped
+    Term fence;                        ///< see group::is_from_deposed_leader()
+    bool has_record = false;           ///< used only during a restore: the state record was found
+    bool is_deferred = false;          ///< used only during a restore: all other records are skipped
+    std::optional<SessionEnd> ending;  ///< used only during a restore: StateRecord::ending
   };
   /// The session that the current entry is closing, while its ephemeral nodes are being deleted.
   struct ClosingSession {
     std::int64_t session = 0;
     Stamp stamp;
     group::RequestOrigin origin;
+    bool is_large = false;
   };
   /// The remaining writes of the current entry.
   struct Batch {
@@ -151,6 +157,9 @@ class Store final : public group::StateMachine {
   /// Changes the tree, and returns the reply.
   [[nodiscard]] Reply change(Operation operation, ByteView body, const Caller& caller, std::int64_t session,
                              const group::CommandHeader& header, const EntryId& id);
+  void begin_closing_session(std::int64_t session, const group::CommandHeader& header, const EntryId& id);
+  /// Completes the end of a session that the restored records have only in part.
+  void resume_closing_session();
   /// Deletes ephemeral nodes of the closing session until `work` is used up. Returns false if some remain.
   [[nodiscard]] bool erase_ephemerals(group::Work& work);
   void finish_closing_session();
@@ -188,6 +197,8 @@ class Store final : public group::StateMachine {
   std::uint32_t deferred_saves_ = 0;  ///< how often collect() has postponed saving the latest changes
   LogIndex deferred_at_;              ///< the applied index at the last call of defer_step()
   LogIndex collected_;                ///< log index of the last step passed to the storage engine
+  bool has_partial_records_ = false;
+  LogIndex comparable_from_;  ///< before this index, the state has effects of a later entry
   /// The StateRecord of each batch of entries that the storage engine has received, but may not have made durable yet.
   std::deque<StateRecord> unconfirmed_;
 };

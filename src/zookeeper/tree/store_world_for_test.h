@@ -127,7 +127,9 @@ class World final : public StoreObserver {
   void on_changes(std::int64_t, std::span<const Change> changes) override {
     for (const Change& change : changes) {
       constexpr std::string_view kSigns = "+-=!";
-      events.push_back(kSigns[std::to_underlying(change.kind)] + change.path);
+      if (keeps_events) {
+        events.push_back(kSigns[std::to_underlying(change.kind)] + change.path);
+      }
     }
   }
   void on_session_connected(std::int64_t id, const Session&) override { connected = id; }
@@ -155,6 +157,7 @@ class World final : public StoreObserver {
   std::optional<std::int64_t> fixed_time_ms;  ///< the time of all entries; if unset, each has its own
   std::uint64_t work_units = UINT64_MAX;      ///< the budget for one call of Store::apply()
   bool crashes_when_paused = false;
+  bool keeps_events = true;
   int pauses = 0;
   std::uint64_t spent = 0;  ///< work units spent by the last call
   Reply reply;

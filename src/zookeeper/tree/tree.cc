@@ -169,7 +169,24 @@ void Tree::erase(NodeIndex node, Stamp stamp) {
   }
   acls_.release(nodes_.at(node).acl);
   unlink(node, path);
+  nodes_.remove(node);
   set_children(parent, {stamp.zxid, before.created});
+}
+
+void Tree::retire(NodeIndex node, Stamp stamp) {
+  QUORATE_ASSERT(!undo_, "a multi retires no node", node);
+  const std::string path = nodes_.path(node);
+  if (has_had_children(node) || !Quotas::target_of_limits(path).empty()) {
+    erase(node, stamp);  // further records must change together with this one
+    return;
+  }
+  const NodeIndex parent = nodes_.at(node).parent;
+  note(Change::Kind::erased, node, path);
+  changes_.back().is_retired = true;
+  acls_.release(nodes_.at(node).acl);
+  unlink(node, path);
+  nodes_.retire(node);
+  set_children(parent, {stamp.zxid, children(parent).created});
 }
 
 void Tree::set_data(NodeIndex index, ByteView path, std::optional<ByteView> data, Stamp stamp) {
@@ -220,6 +237,8 @@ void Tree::roll_back() {
       case Change::Kind::created:
         acls_.release(nodes_.at(node).acl);
         unlink(node, undo.path);
+        nodes_.remove(node);
+        nodes_.reclaim(node);
         set_children(parent, undo.siblings);
         if (undo.usage) {
           nodes_.change(usage_node_of(undo.path), history_of(*undo.usage), undo.usage->data);
@@ -227,6 +246,7 @@ void Tree::roll_back() {
         break;
       case Change::Kind::erased: {
         acls_.use_again(undo.image.acl);
+        nodes_.reclaim(undo.node);
         const NodeIndex again = link(parent, undo.path, undo.image, undo.image.data, undo.quota);
         QUORATE_ASSERT(again == undo.node, "a node comes back at its index: see Change::node", again, undo.node);
         set_children(again, undo.children);
@@ -304,7 +324,6 @@ void Tree::unlink(NodeIndex node, ByteView path) {
   if (nodes_.extra(node).owner != 0) {
     disown(node);
   }
-  nodes_.remove(node);
 }
 
 void Tree::set_children(NodeIndex node, const ChildrenImage& children) {

@@ -40,6 +40,7 @@ struct Change {
   NodeIndex node = kNoNode;  ///< may be stale: a later operation of the same multi may have deleted the node
   AclId acl = kOpenAcl;
   bool had_children = false;  ///< only for an erased node
+  bool is_retired = false;    ///< erased by Tree::retire()
   // The next two fields are only for created and erased nodes.
   NodeIndex parent = kNoNode;
   AclId parent_acl = kOpenAcl;
@@ -113,6 +114,9 @@ class Tree {
   NodeIndex create(NodeIndex parent, ByteView path, std::optional<ByteView> data, AclId acl, std::int64_t owner,
                    Stamp stamp);
   void erase(NodeIndex node, Stamp stamp);
+  /// Like erase(), but keeps the path for take_retired(). Cannot be rolled back.
+  void retire(NodeIndex node, Stamp stamp);
+  [[nodiscard]] NodeTable::Retired take_retired() { return nodes_.take_retired(); }
   void set_data(NodeIndex node, ByteView path, std::optional<ByteView> data, Stamp stamp);
   void set_acl(NodeIndex node, AclId acl);
 
@@ -156,6 +160,7 @@ class Tree {
   /// Inserts a node into the tree. When undoing a deletion, pass the quota that the node defined, if any.
   NodeIndex link(NodeIndex parent, ByteView path, const NodeImage& image, std::optional<ByteView> data,
                  const std::optional<Quotas::Quota>& quota = {});
+  /// Does all that the removal of a node needs, except for the change of `nodes_`.
   void unlink(NodeIndex node, ByteView path);
   void before_change(NodeIndex node);
   /// Charges a change of an existing node.

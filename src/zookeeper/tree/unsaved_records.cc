@@ -4,17 +4,24 @@
 #include <iterator>
 #include <utility>
 
+#include "zookeeper/tree/path.h"
+
 namespace quorate::zookeeper::tree {
 namespace {
 
 using Op = env::RecordBatch::Op;
 
 constexpr std::size_t kManyChanges = 4096;
+constexpr std::size_t kManyChangedBytes = 1U << 20;
 
 }  // namespace
 
 void UnsavedRecords::note(const Tree& tree, std::span<const Change> changes) {
   for (const Change& change : changes) {
+    if (change.is_retired) {
+      ++steps_.back().retired;
+      continue;
+    }
     const std::size_t bytes =
         change.path.size() + (tree.acls().record_of(change.acl).empty() ? tree.acls().bytes(change.acl) : 0);
     if (change.kind == Change::Kind::erased) {
@@ -44,8 +51,20 @@ void UnsavedRecords::note_node(NodeIndex node, std::size_t bytes) {
 void UnsavedRecords::note_session(std::int64_t id) { sessions_.insert(id); }
 
 bool UnsavedRecords::is_step_full() const {
-  constexpr std::size_t kManyBytes = 1U << 20;
-  return nodes_.size() + erased_.size() + sessions_.size() >= kManyChanges || bytes_ >= kManyBytes;
+  return nodes_.size() + erased_.size() + sessions_.size() >= kManyChanges || bytes_ >= kManyChangedBytes;
+}
+
+bool UnsavedRecords::is_large_session(const Tree& tree, std::int64_t session) const {
+  const std::size_t part = has_backlog() ? kManySteps : 1;
+  std::size_t count = 0;
+  std::size_t bytes = 0;
+  for (NodeIndex node = tree.first_owned(session); node != kNoNode; node = tree.nodes().extra(node).next_owned) {
+    bytes += tree.nodes().path(node).size();
+    if (++count > kManyChanges / part || bytes > kManyChangedBytes / part) {
+      return true;
+    }
+  }
+  return false;
 }
 
 /// True if nearly all unsaved changes are to records that change often. Only then does it pay to defer encoding them;
@@ -114,18 +133,46 @@ void UnsavedRecords::end_step(const StateRecord& state, Tree& tree, const Sessio
   }
 }
 
-std::optional<StateRecord> UnsavedRecords::take_step(LogIndex durable, env::RecordBatch& batch) {
-  if (steps_.empty() || steps_.front().end.index > durable) {
+std::optional<StateRecord> UnsavedRecords::take_step(LogIndex durable, Tree& tree, group::RecordSpace space,
+                                                     env::RecordBatch& batch) {
+  if (steps_.empty()) {
     return std::nullopt;
   }
-  Step step = std::move(steps_.front());
-  steps_.pop_front();
-  if (batch.ops.empty()) {
-    batch.ops = std::move(step.ops);
-  } else {
-    std::ranges::move(step.ops, std::back_inserter(batch.ops));
+  Step& step = steps_.front();
+  const StateRecord end = step.end;
+  const LogIndex last_entry = end.ending ? end.index.next() : end.index;
+  if (last_entry > durable) {
+    return std::nullopt;
   }
-  return step.end;
+  std::vector<Op> ops = std::exchange(step.ops, {});
+  if (batch.ops.empty()) {
+    batch.ops = std::move(ops);
+  } else {
+    std::ranges::move(ops, std::back_inserter(batch.ops));
+  }
+  erase_retired(step, tree, space.first(), batch);
+  if (step.retired == 0) {
+    steps_.pop_front();
+  }
+  return end;
+}
+
+/// A parent's pzxid changes in the same batch, because a replay of the entry finds only the remaining nodes.
+void UnsavedRecords::erase_retired(Step& step, Tree& tree, const Buffer& prefix, env::RecordBatch& batch) {
+  std::string last_parent;
+  std::size_t bytes = 0;
+  for (std::size_t count = 0; step.retired > 0 && count < kManyChanges && bytes < kManyChangedBytes; ++count) {
+    const NodeTable::Retired node = tree.take_retired();
+    --step.retired;
+    bytes += node.path.size();
+    batch.erase(record_key(prefix, RecordKind::node, node.path));
+    const ByteView parent = parent_of(node.path).empty() ? ByteView("/") : parent_of(node.path);
+    if (parent != last_parent) {
+      last_parent = parent;
+      batch.put(record_key(prefix, RecordKind::children, parent),
+                Buffer::adopt(encode(ChildrenImage{step.end.ending->zxid, node.created_siblings})));
+    }
+  }
 }
 
 }  // namespace quorate::zookeeper::tree

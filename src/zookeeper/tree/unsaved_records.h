@@ -8,6 +8,8 @@
 // Invariants:
 //   1. A step contains the records of all changes up to its last entry, as they were after that entry.
 //   2. The storage engine receives whole steps, in order.
+//   3. The end of a large session follows a step whose state has `ending`. Its nodes are retired, and their records are
+//      erased in slices between that step and the next (docs/internals/decisions/large-sessions.md).
 // Owned by the store.
 
 #include <cstddef>
@@ -39,6 +41,8 @@ class UnsavedRecords {
   void share_acls() { shares_acls_ = true; }
   /// True if the open step has reached its size limit.
   [[nodiscard]] bool is_step_full() const;
+  /// True if the records of the session's ephemeral nodes are too many for one step, or would add to a backlog.
+  [[nodiscard]] bool is_large_session(const Tree& tree, std::int64_t session) const;
   /// True if nearly all dirty nodes also changed in recent steps. They will probably change again.
   [[nodiscard]] bool is_repetitive() const;
 
@@ -48,8 +52,9 @@ class UnsavedRecords {
   /// True if steps are encoded faster than the storage engine takes them.
   [[nodiscard]] bool has_backlog() const { return steps_.size() > kManySteps; }
   /// Moves the records of the oldest step (a run of log entries) to `batch`, and returns the state after it. Returns
-  /// nullopt if there is no step, or if it ends after the log index `durable`.
-  [[nodiscard]] std::optional<StateRecord> take_step(LogIndex durable, env::RecordBatch& batch);
+  /// nullopt if there is no step, or if it ends after the log index `durable`. Of retired nodes, it moves one slice.
+  [[nodiscard]] std::optional<StateRecord> take_step(LogIndex durable, Tree& tree, group::RecordSpace space,
+                                                     env::RecordBatch& batch);
 
  private:
   static constexpr std::size_t kManySteps = 16;
@@ -61,6 +66,7 @@ class UnsavedRecords {
   struct Step {
     StateRecord end;  ///< the state after the step's last entry
     std::vector<env::RecordBatch::Op> ops;
+    std::size_t retired = 0;  ///< the nodes of `end.ending` that still have records
   };
   struct Recent {
     std::uint64_t step = 0;  ///< the last step in which the node changed
@@ -69,6 +75,7 @@ class UnsavedRecords {
 
   /// Marks the node as dirty. `bytes` is the approximate size of its record.
   void note_node(NodeIndex node, std::size_t bytes);
+  static void erase_retired(Step& step, Tree& tree, const Buffer& prefix, env::RecordBatch& batch);
 
   // The dirty nodes and sessions. They may have been deleted since.
   std::vector<NodeIndex> nodes_;

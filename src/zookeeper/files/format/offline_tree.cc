@@ -85,6 +85,12 @@ class OfflineTree final : public group::OfflineState, private tree::StoreObserve
 
   /// Sessions get new passwords, so that no client resumes one with its cache and its locks from a later time.
   Status begin_timeline(LogIndex index, int bumps) override {
+    while (store_.has_partial_records()) {
+      store_.skip(store_.applied().next());  // the store saves the rest of a session's end only with a later entry
+      env::RecordBatch rest;
+      static_cast<void>(store_.collect(store_.applied(), rest));
+      QUORATE_TRY(records.write(std::move(rest)));
+    }
     env::RecordBatch batch;
     const auto put = [&](tree::RecordKind kind, ByteView name, const auto& value) {
       batch.put(tree::record_key(space.first(), kind, name), Buffer::adopt(tree::encode(value)));
@@ -122,7 +128,10 @@ std::unique_ptr<group::OfflineState> make_offline_tree(GroupId group, env::Recor
 std::optional<std::int64_t> zxid_in(ByteView key, ByteView value) {
   tree::StateRecord state;
   const bool is_state = key.starts_with(std::to_underlying(tree::RecordKind::state)) && tree::decode(value, state);
-  return is_state ? std::optional(state.zxid) : std::nullopt;
+  if (!is_state) {
+    return std::nullopt;
+  }
+  return state.ending ? state.ending->zxid : state.zxid;
 }
 
 }  // namespace quorate::zookeeper::files
