@@ -96,6 +96,22 @@ groups:
           summary: "{{ $labels.instance }} took part in a comparison that found different data on the members."
           runbook: docs/operating/failures.md#data-inconsistency
 
+      - alert: QuorateResourceNearlyFull
+        expr: quorate_resource_nearly_full > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is running out of {{ $labels.resource }}."
+          runbook: docs/operating/monitoring.md#full-resources
+
+      - alert: QuorateResourceFull
+        expr: quorate_resource_full > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has run out of {{ $labels.resource }}, and may refuse writes or clients."
+          runbook: docs/operating/monitoring.md#full-resources
+
       - alert: QuorateClientMemoryExhausted
         expr: increase(quorate_client_memory_cut_offs_total[10m]) > 0
         labels: {severity: warning}

@@ -263,6 +263,19 @@ TEST_P(ClusterTest, AFollowerThatWasCutOffCatchesUpFromTheDisk) {
   EXPECT_GT(cluster_.traces.counts["group.send_fetches"], 0);
 }
 
+TEST_P(ClusterTest, AFollowerWithASlowDiskDropsEntriesInsteadOfFillingItsMemory) {
+  cluster_.options.groups = 1;
+  cluster_.options.configure = [](HostConfig& config) { config.max_unsynced_bytes = 16U << 10; };
+  start_all();
+  cluster_.nodes[follower_of(1) - 1].disk_delay = 20ms;
+  for (int i = 0; i < 40; ++i) {
+    propose(1, std::string(5000, 'x') + std::to_string(i));
+    cluster_.run(1ms);
+  }
+  expect_all_there();
+  EXPECT_GT(count("group.data_dropped_for_memory"), 0);
+}
+
 /// The log keeps few entries, so a member that was away needs a snapshot.
 class SnapshotTest : public ClusterTest {
  protected:

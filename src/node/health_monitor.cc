@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <iterator>
 #include <utility>
 
 #include "base/utc_text.h"
@@ -19,6 +20,25 @@ constexpr Duration kTickInterval = std::chrono::seconds(1);
 std::string span_text(Duration span) {
   const auto seconds = span / std::chrono::seconds(1);
   return seconds < 120 ? std::to_string(seconds) + " s" : std::to_string(seconds / 60) + " min";
+}
+
+std::vector<health::ResourceUsage> data_resources(const group::ConditionMonitor& conditions) {
+  const auto usage_of = [](health::Resource resource, const group::Occupancy& state) {
+    return health::ResourceUsage{.resource = resource,
+                                 .used = state.used,
+                                 .limit = state.limit,
+                                 .is_full = state.pressure != group::DiskPressure::none};
+  };
+  const group::DiskState& disk = conditions.own().disk;
+  std::vector<health::ResourceUsage> resources = {
+      usage_of(health::Resource::memory, conditions.data_memory()),
+      {.resource = health::Resource::disk,
+       .used = disk.total_bytes - std::min(disk.total_bytes, disk.free_bytes),
+       .limit = disk.total_bytes - std::min(disk.total_bytes, disk.reserve_bytes),
+       .is_full = conditions.is_below_reserve()},
+      usage_of(health::Resource::inodes, conditions.inodes())};
+  std::erase_if(resources, [](const health::ResourceUsage& usage) { return usage.limit == 0 && !usage.is_full; });
+  return resources;
 }
 
 }  // namespace
@@ -74,18 +94,21 @@ void HealthMonitor::announce(const health::ConditionEvent& event) {
 
 health::NodeReport HealthMonitor::report() {
   const group::NodeCondition& own = node_.host().conditions().own();
-  health::NodeReport report{.self = context_.self,
-                            .name = node_.options().published.name,
-                            .cluster = node_.identity().cluster,
-                            .process = node_.options().host.mesh.instance.start,
-                            .disk = {.free_bytes = own.disk.free_bytes,
-                                     .total_bytes = own.disk.total_bytes,
-                                     .is_slow = own.has_slow_disk,
-                                     .reserve_bytes = own.disk.reserve_bytes,
-                                     .is_below_reserve = node_.host().conditions().is_below_reserve(),
-                                     .is_memory_full = node_.host().conditions().is_memory_full()},
-                            .responds_slowly = own.is_slow};
+  health::NodeReport report{
+      .self = context_.self,
+      .name = node_.options().published.name,
+      .cluster = node_.identity().cluster,
+      .process = node_.options().host.mesh.instance.start,
+      .disk = {.free_bytes = own.disk.free_bytes,
+               .total_bytes = own.disk.total_bytes,
+               .is_slow = own.has_slow_disk,
+               .reserve_bytes = own.disk.reserve_bytes,
+               .is_below_reserve = node_.host().conditions().is_below_reserve(),
+               .is_memory_full = node_.host().conditions().data_memory().pressure != group::DiskPressure::none},
+      .responds_slowly = own.is_slow};
   report.disk.has_hung_engine = node_.host().conditions().has_hung_engine();
+  report.resources = data_resources(node_.host().conditions());
+  std::ranges::copy(owner_.client_resources(), std::back_inserter(report.resources));
   for (const auto& service : node_.services()) {
     if (const std::vector<GroupId> groups = node_.groups_of(*service); !groups.empty()) {
       report.services.push_back(describe(*service, groups));

@@ -98,6 +98,8 @@ class NodeEvents {
 
   /// Statistics of the log's fsyncs. Called once a second; the node adds the other measurements.
   [[nodiscard]] virtual history::Reading read_syncs() { return {}; }
+  /// The resources of the owner's client ports. The node adds those of its data.
+  [[nodiscard]] virtual std::vector<health::ResourceUsage> client_resources() const { return {}; }
   /// Describes a group whose data is on this node but whose service is not running: gives the service's name and how to
   /// start it.
   [[nodiscard]] virtual health::ServiceReport describe_absent(GroupId group) const;

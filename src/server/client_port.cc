@@ -5,7 +5,6 @@
 
 #include "env/posix/unix_socket.h"
 #include "server/config/node_config.h"
-#include "server/listen/connection_limits.h"
 #include "server/listen/tls_setup.h"
 
 namespace quorate::server {
@@ -16,9 +15,13 @@ ClientPort::ClientPort(const ServiceContext& context, rpc::Handler& handler, rpc
       loop_(*context.resources.loop),
       log_(context.log),
       memory_(context.client_memory),
+      connections_(context.connections),
       browsers_(options_, http, log_),
-      transport_(loop_, options_.threads, threads::GrpcPort{client_limits_of(options_), handler, browsers_}),
-      clients_(client_limits_of(options_), handler, browsers_, loop_, loop_, kMaxClientConnections, &memory_) {}
+      transport_(loop_, options_.threads,
+                 threads::GrpcPort{client_limits_of(options_), handler, browsers_, &context.client_memory}),
+      clients_(client_limits_of(options_), handler, browsers_, loop_, loop_, SIZE_MAX, &memory_) {
+  clients_.share_limit(connections_);
+}
 
 ClientPort::~ClientPort() = default;
 
@@ -35,7 +38,8 @@ Status ClientPort::listen_at_client_urls(rpc::HttpHandler& monitoring) {
 
 Status ClientPort::listen_for_monitoring(const std::vector<Url>& urls, rpc::HttpHandler& monitoring) {
   monitoring_clients_ = std::make_unique<ClientListener>(client_limits_of(options_), no_grpc_, monitoring, loop_, loop_,
-                                                         kMaxMonitoringConnections, &memory_);
+                                                         SIZE_MAX, &memory_);
+  monitoring_clients_->share_limit(connections_);
   return listen(urls, *monitoring_clients_);
 }
 

@@ -52,6 +52,7 @@ class ClientPort {
   posix::EventLoop& loop_;
   EventLog& log_;
   rpc::ClientMemory& memory_;
+  ConnectionLimit& connections_;
   UnimplementedHandler no_grpc_;
   BrowserAccess browsers_;
   ClientTransport transport_;

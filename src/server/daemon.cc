@@ -203,7 +203,7 @@ Status Daemon::open_node() {
   faults_.reset();
   peers_.reset();
   transport_ = std::make_unique<posix::TcpTransport>(loop_, kConnectTime + options->core.election_timeout);
-  transport_->accept_below(posix::descriptor_limit() / 8 * 7);  // the rest is for storage
+  transport_->accept_below(descriptor_ceilings(posix::descriptor_limit()).peers);
   TlsTransportOrError peers = add_peer_tls(options_.peers, options_.member.data_dir, loop_, *transport_, log_);
   QUORATE_TRY(peers);
   peers_ = std::move(*peers);
@@ -264,8 +264,9 @@ Status Daemon::open_records() {
     return {};
   }
   env::EngineOptions engine{.has_scattered_writes = options_.replication.has_scattered_writes};
-  engine.memtable_bytes = options_.memory_share(engine.memtable_bytes, 32);
-  engine.block_cache_bytes = options_.memory_share(engine.block_cache_bytes, 16);
+  const node::MemoryPlan plan = node::plan_memory(options_.memory_limit_bytes);
+  engine.memtable_bytes = plan.memtable_bytes;
+  engine.block_cache_bytes = plan.block_cache_bytes;
   if (options_.replication.disk_reserve_bytes != 0) {
     engine.guards_space = true;
     engine.memtable_bytes =
@@ -328,6 +329,7 @@ Status Daemon::open_services() {
                                .resources = resources_,
                                .log = log_,
                                .client_memory = client_memory_,
+                               .connections = connections_,
                                .scheduler = scheduler_,
                                .metrics = [this] { return metrics_text(); },
                                .ui_handlers = ui_handlers,
@@ -377,6 +379,7 @@ void Daemon::close() {
   for (ServiceFrontend* frontend : std::exchange(frontends_, {})) {
     frontend->release_client_api();
   }
+  resource_monitor_.reset();
   members_port_.reset();
   node_.reset();
   records_.reset();
@@ -385,6 +388,7 @@ void Daemon::close() {
 // ---- running --------------------------------------------------------------------------------------------
 
 Status Daemon::run() {
+  resource_monitor_ = std::make_unique<ResourceMonitor>(options_, loop_, node_->host(), client_memory_, connections_);
   watch_for_stop(0);
   loop_.run();
   if (ended_) {
@@ -472,6 +476,10 @@ history::Reading Daemon::read_syncs() {
           .round_trips = {}};
 }
 
+std::vector<health::ResourceUsage> Daemon::client_resources() const {
+  return resource_monitor_ == nullptr ? std::vector<health::ResourceUsage>() : resource_monitor_->usage();
+}
+
 std::vector<peer::MemberNames> Daemon::configured_names() const {
   std::vector<peer::MemberNames> names;
   for (const node::ListedServer& server : server_list_of(options_.member.initial_cluster)) {
@@ -516,7 +524,7 @@ void Daemon::log_evicted_client(std::string_view remote, std::size_t bytes) {
   }
   next_eviction_log_ = loop_.now() + std::chrono::seconds(1);
   log_.warn(
-      "client memory limit exceeded; closed the connection that held the most memory",
+      "client memory is short; closed a connection that was too slow, or that flooded the node",
       {{"remote", std::string(remote)},
        {"held bytes", std::to_string(bytes)},
        {"limit bytes", std::to_string(client_memory_.limit_bytes())},
@@ -528,7 +536,9 @@ std::string Daemon::metrics_text() const {
   for (const ServiceFrontend* front : frontends_) {
     front->add_metrics(metrics);
   }
-  for (const health::ServiceReport& service : node_->health().report().services) {
+  const health::NodeReport report = node_->health().report();
+  add_resource_metrics(metrics, report.resources);
+  for (const health::ServiceReport& service : report.services) {
     if (service.is_hosted && service.needs_leader) {
       metrics.gauge("quorate_service_has_leader",
                     "1 if every group in the service has a leader known to this member, 0 otherwise.",

@@ -19,6 +19,7 @@
 #include "server/metrics/trace_counts.h"
 #include "server/process/crash_record.h"
 #include "server/product.h"
+#include "server/resource_monitor.h"
 
 namespace quorate::server {
 
@@ -67,6 +68,7 @@ class Daemon final : private node::NodeEvents, private TraceSink {
   void on_link_event(NodeId peer, peer::LinkEvent update) override;
   [[nodiscard]] std::vector<peer::MemberNames> configured_names() const override;
   [[nodiscard]] history::Reading read_syncs() override;
+  [[nodiscard]] std::vector<health::ResourceUsage> client_resources() const override;
   [[nodiscard]] health::ServiceReport describe_absent(GroupId group) const override;
   // TraceSink
   void trace(const TraceEvent& event) override { traces_.count(event); }
@@ -105,9 +107,10 @@ class Daemon final : private node::NodeEvents, private TraceSink {
   posix::SystemEntropy entropy_;
   TraceCounts traces_;
   rpc::ClientMemory client_memory_{
-      options_.clients.max_memory_bytes,
+      options_.clients.max_memory_bytes, loop_, loop_,
       [this](std::string_view remote, std::size_t bytes) { log_evicted_client(remote, bytes); }};
   service::ClientScheduler scheduler_{loop_, loop_};
+  ConnectionLimit connections_{[this] { return client_memory_.may_keep(0); }};
   env::MemoryRecords memory_records_;
   std::unique_ptr<env::RecordStore> records_;
   std::unique_ptr<posix::TcpTransport> transport_;
@@ -116,6 +119,7 @@ class Daemon final : private node::NodeEvents, private TraceSink {
   std::unique_ptr<node::Node> node_;
   std::unique_ptr<ServiceFrontend> members_port_;  ///< serves the client URLs; null if a service such as etcd does
   std::vector<ServiceFrontend*> frontends_;
+  std::unique_ptr<ResourceMonitor> resource_monitor_;  ///< null until run()
 
   Status ended_;
   std::atomic<bool> stop_requested_{false};

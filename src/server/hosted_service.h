@@ -10,10 +10,11 @@
 #include <vector>
 
 #include "consensus/contract/protocol.h"
-#include "net/rpc/client_memory_limit.h"
+#include "net/rpc/client_memory.h"
 #include "net/rpc/server.h"
 #include "node/node.h"
 #include "server/config/options.h"
+#include "server/listen/connection_limit.h"
 #include "server/logging/event_log.h"
 #include "server/metrics/load_report.h"
 #include "server/metrics/metrics.h"
@@ -34,6 +35,7 @@ struct ServiceContext {
   NodeResources& resources;
   EventLog& log;
   rpc::ClientMemory& client_memory;
+  ConnectionLimit& connections;
   service::ClientScheduler& scheduler;
   std::function<std::string()> metrics;                    ///< the text of /metrics
   std::function<ui::ApiHandlers()> ui_handlers;            ///< the web UI handlers of all services

@@ -101,7 +101,7 @@ void run(ByteView input) {
   rpc::testing::TestHandler handler;
   rpc::testing::TestHttp http;
   {
-    const rpc::ServerLimits limits{.max_message_bytes = 100'000, .max_partial_bytes = 200'000};
+    const rpc::ServerLimits limits{.max_buffered_bytes = 200'000, .max_message_bytes = 100'000};
     rpc::testing::TestOutput output;
     const auto connection = rpc::make_connection(limits, handler, http, output);
     Instant now{};

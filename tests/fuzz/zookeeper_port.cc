@@ -27,7 +27,7 @@ void run(ByteView input) {
   zookeeper::testing::FakeClock clock;
   zookeeper::testing::FakeService service;
   zookeeper::testing::FakeServerInfo info;
-  zookeeper::FrontEnd front_end(service, info, clock, {.max_frame_bytes = 5000, .max_unsent_bytes = 20'000});
+  zookeeper::FrontEnd front_end(service, info, clock, {.max_frame_bytes = 5000});
   const auto open_session = [&service] {
     service.sessions.back()->client->on_connected({.id = 1, .timeout_ms = 4000, .password = std::string(16, 'p')});
   };
@@ -56,7 +56,7 @@ void run(ByteView input) {
       }
       client.flush();
     }
-    QUORATE_ASSERT(client.unread.size() < 100'000, "unsent answers have a limit", client.unread.size());
+    QUORATE_ASSERT(client.unread.size() < 5'000'000, "unsent answers have a limit", client.unread.size());
     (void)client.connection->check_timeouts(clock.time + std::chrono::seconds(20));
   }
   QUORATE_ASSERT(service.sessions.empty() || service.sessions.back()->client == nullptr,

@@ -6,14 +6,14 @@ import subprocess
 
 
 @contextlib.contextmanager
-def small_disks(directory, megabytes):
+def small_disks(directory, megabytes, inodes=100_000):
     """Mounts a file system for each size, and gives a data directory on each."""
     points = []
     try:
         for size in megabytes:
             point = directory / f"disk{len(points)}"
             point.mkdir(parents=True)
-            subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={size}m,mode=0700", "quorate-test", point], check=True)
+            subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={size}m,nr_inodes={inodes},mode=0700", "quorate-test", point], check=True)
             points.append(point)
         yield [point / "data" for point in points]
     finally:

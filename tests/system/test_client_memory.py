@@ -1,6 +1,7 @@
-"""One limit for the requests and unread answers of all clients of a node. The largest holder is cut off."""
+"""One limit for the requests and unread answers of all clients of a node. Clients wait for it, and only stalled ones are cut off."""
 
 import base64
+import concurrent.futures
 import contextlib
 import pathlib
 import re
@@ -77,21 +78,34 @@ def cut_offs(node):
 def await_release(node, links):
     for link in links:
         link.close()
-    wait_for(lambda: node.metric("quorate_client_memory_bytes") < PART / 10, 30, "the release of the memory")
+    wait_for(lambda: node.metric("quorate_client_memory_bytes") < PART / 2, 30, "the release of the memory")
 
 
-def test_all_ports_share_the_limit_and_a_small_client_stays(node):
+@pytest.mark.parametrize("kind", KINDS)
+def test_stalled_clients_make_way_and_a_small_client_stays(node, kind):
     small = Link(node.tree_port, 40_000)
-    Client(node.endpoint).put(b"large", bytes(PART))
-    for kinds in [KINDS, *([kind] * HOLDERS for kind in KINDS)]:
-        before = cut_offs(node)
-        links = [kind(node) for kind in kinds]
-        wait_for(lambda: cut_offs(node) > before, 30, f"a cut-off with {[kind.__name__ for kind in kinds]}")
-        assert node.metric("quorate_client_memory_bytes") <= LIMIT
-        assert small.ask(3, text("/") + b"\0", "")[2] == 0
-        await_release(node, links)
+    client = Client(node.endpoint)
+    client.put(b"large", bytes(PART))
+    before = cut_offs(node)
+    links = [kind(node) for _ in range(HOLDERS if kind is incomplete_websocket else 4)]
+    wait_for(lambda: client.put(b"large", bytes(PART), timeout=30) and cut_offs(node) > before, 30, "a cut-off")
+    assert small.ask(3, text("/") + b"\0", "")[2] == 0
+    await_release(node, links)
     assert "--max-client-memory-bytes" in node.log()
     assert node.metric('quorate_client_connections_ended_total{reason="client_memory_limit"}') > 0
+
+
+def test_a_burst_of_large_requests_waits(node):
+    def put_and_get(number):
+        key = b"burst/%d" % number
+        client.put(key, bytes(PART), timeout=60)
+        return len(client.range(key, timeout=60).kvs[0].value)
+
+    before = cut_offs(node)
+    client = Client(node.endpoint)
+    with concurrent.futures.ThreadPoolExecutor(20) as pool:
+        assert set(pool.map(put_and_get, range(40))) == {PART}
+    assert cut_offs(node) == before
 
 
 def test_a_client_of_zookeeper_that_reads_nothing_is_cut_off(node):
@@ -105,7 +119,7 @@ def test_a_client_of_zookeeper_that_reads_nothing_is_cut_off(node):
 
 
 @pytest.mark.parametrize("is_serializable", [False, True])
-def test_a_burst_of_reads_is_cut_off_before_its_responses_are_built(node, is_serializable):
+def test_responses_are_not_built_for_a_client_that_reads_nothing(node, is_serializable):
     def peak_bytes():
         return 1024 * int(re.search(r"VmHWM:\s+(\d+)", pathlib.Path(f"/proc/{node.process.pid}/status").read_text())[1])
 
@@ -114,7 +128,7 @@ def test_a_burst_of_reads_is_cut_off_before_its_responses_are_built(node, is_ser
     request = pb.RangeRequest(key=b"large", serializable=is_serializable).SerializeToString()
     calls = grpc_call("/etcdserverpb.KV/Range", struct.pack(">BI", 0, len(request)) + request, True, count=250)
     links = [sent(node.client_port, calls) for _ in range(HOLDERS)]
-    wait_for(lambda: cut_offs(node) >= before + HOLDERS, 30, "the cut-offs")
+    wait_for(lambda: cut_offs(node) > before, 30, "a cut-off")
     await_release(node, links)
     assert peak_bytes() - peak_before < 250 * PART  # less than the responses of one connection
 

@@ -111,9 +111,7 @@ def test_watches_are_client_memory(tmp_path):
                 next(watch)
         requests.put(None)
         link = connect(tree)
-        with pytest.raises(ConnectionError):
-            for i in range(40):
-                link.ask(3, text(f"/{i}" + "x" * 500_000) + b"\1", "")
+        assert any(link.ask(3, text(f"/{i}" + "x" * 500_000) + b"\1", "")[2] == QUOTA_EXCEEDED for i in range(40))
 
 
 def test_data_that_would_exceed_the_memory_is_refused(tmp_path):

@@ -86,7 +86,8 @@ def test_a_client_that_reads_nothing_takes_limited_memory(tmp_path, is_on_disk):
         with grpc.insecure_channel(node.tikv_address, [("grpc.http2.bdp_probe", 0)]) as channel:
             unread = channel.stream_stream("/tikvpb.Tikv/BatchCommands")(iter([batch]))
             wait_for(lambda: node.metric('quorate_tikv_commands_total{key_space="raw",command="RawGet"}') == 500 and
-                     node.metric('quorate_tikv_pending_commands{key_space="raw"}') == 0, 60, "an end of all commands")
+                     node.metric('quorate_tikv_pending_commands{key_space="raw"}') <= 484, 60, "32 MiB of responses")
+            time.sleep(1)  # further responses would be built now
             assert node.resident_bytes() < 600 << 20
             assert len(call(node, "RawGet", get)) > 2 << 20
             unread.cancel()

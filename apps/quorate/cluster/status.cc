@@ -55,6 +55,17 @@ std::string log_of(const MembershipView& view, const MemberStatus& status) {
   return member.unreachable() || member.name().empty() ? "-" : state_of(view, member);
 }
 
+/// Empty if no member has a memory limit.
+std::string describe_memory(const health::ClusterSummary& summary) {
+  std::vector<std::string> members;
+  for (const health::NodeReport& node : summary.reports()) {
+    if (const health::ResourceUsage* const memory = node.find_resource(health::Resource::memory)) {
+      members.push_back(node.name + " " + size_text(memory->used) + " of " + size_text(memory->limit));
+    }
+  }
+  return members.empty() ? "" : "memory for keys and znodes: " + join(members, ", ") + "\n";
+}
+
 }  // namespace
 
 std::string size_text(std::uint64_t bytes) {
@@ -131,6 +142,7 @@ std::string describe_status(const ClusterStatus& status) {
   }
   std::string text = table_of(std::move(rows)) + "\n" + describe_services(*status.summary) + "\ncluster version " +
                      std::to_string(status.view->node.cluster_version()) + "\n";
+  text += describe_memory(*status.summary);
   text += describe_backups(*status.summary);
   text += status.standby.empty() ? "" : status.standby + "\n";
   text += status.problems.empty() ? "cluster is healthy: " + status.summary->scope() + "\n" : "cluster is unhealthy:\n";

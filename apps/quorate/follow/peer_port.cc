@@ -52,7 +52,7 @@ class SnapshotDetector final : public rpc::Connection {
   bool check_timeouts(Instant now) override { return inner_->check_timeouts(now); }
   void shut_down() override { inner_->shut_down(); }
   bool wants_flush() const override { return inner_->wants_flush(); }
-  std::size_t held_bytes() const override { return inner_->held_bytes(); }
+  rpc::MemoryUse memory_use() const override { return inner_->memory_use(); }
 
  private:
   std::unique_ptr<rpc::Connection> inner_;
@@ -67,7 +67,7 @@ PeerPort::PeerPort(posix::EventLoop& loop, client::Security security)
       transport_(loop),
       listener_(
           [this](rpc::Output& output) {
-            static constexpr rpc::ServerLimits kLimits{.max_partial_bytes = 4U << 20};
+            static constexpr rpc::ServerLimits kLimits{.max_buffered_bytes = 4U << 20};
             const auto on_snapshot = [this](ByteView head) {
               const std::scoped_lock lock(mutex_);
               if (head.contains(hex(cluster_))) {

@@ -68,6 +68,19 @@ std::optional<std::uint64_t> cgroup_memory_bytes(const std::string& root) {
   return bytes < INT64_MAX / 2 ? std::optional(static_cast<std::uint64_t>(bytes)) : std::nullopt;
 }
 
+std::uint64_t machine_memory_bytes() {
+  return static_cast<std::uint64_t>(std::max(::sysconf(_SC_PHYS_PAGES), 0L)) *
+         static_cast<std::uint64_t>(::getpagesize());
+}
+
+std::uint64_t anonymous_memory_bytes() {
+  std::uint64_t mapped = 0;
+  std::uint64_t resident = 0;
+  std::uint64_t of_files = 0;
+  std::ifstream("/proc/self/statm") >> mapped >> resident >> of_files;
+  return (resident - std::min(resident, of_files)) * static_cast<std::uint64_t>(::getpagesize());
+}
+
 int descriptor_limit() {
   rlimit limit{};
   return ::getrlimit(RLIMIT_NOFILE, &limit) == 0 ? static_cast<int>(std::min<rlim_t>(limit.rlim_cur, INT_MAX))

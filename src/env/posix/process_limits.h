@@ -12,6 +12,10 @@ namespace quorate::posix {
 [[nodiscard]] std::uint32_t usable_cores(const std::string& root = "");
 /// The smallest memory limit of the process's cgroup and its ancestors, if any has one.
 [[nodiscard]] std::optional<std::uint64_t> cgroup_memory_bytes(const std::string& root = "");
+/// The machine's physical memory, or 0 if it is unknown.
+[[nodiscard]] std::uint64_t machine_memory_bytes();
+/// The process's resident memory without mapped files, or 0 if it is unknown.
+[[nodiscard]] std::uint64_t anonymous_memory_bytes();
 
 /// The soft limit of open descriptors.
 [[nodiscard]] int descriptor_limit();

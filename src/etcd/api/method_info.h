@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "etcd/api/call_latencies.h"
-#include "etcd/service/request_estimate.h"
+#include "etcd/service/cost/request_estimate.h"
 #include "net/rpc/server.h"
 
 namespace quorate::etcd {

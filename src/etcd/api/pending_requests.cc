@@ -18,6 +18,10 @@ void count_usage(const Request& request, Duration surplus, std::uint64_t respons
   }
 }
 
+bool needs_memory(const Request& request) {
+  return request.response_bytes > rpc::kSmallMessageBytes && request.api.config.client_memory != nullptr;
+}
+
 }  // namespace
 
 void Request::reply(std::int64_t revision, Term term, Buffer body) {
@@ -59,18 +63,45 @@ bool Requests::admit(Request& request, ByteView user, Continuation then) {
                                                  : scheduler->requests;
   service::FairQueue::Flow& flow = *queue.flow_of(user, request.call.remote());
   request.key = estimate.key;
+  request.response_bytes = estimate.response_bytes;
   request.permit = queue.try_admit(flow, estimate.cost);
-  if (request.permit) {
+  if (request.permit && !needs_memory(request)) {
     return true;
   }
   Slot& slot = occupy(std::move(request), Purpose::response, then);
-  queue.enqueue(flow, estimate.cost, slot.waiter, Callback<service::FairQueue::Permit>::to<&Slot::on_admitted>(&slot));
+  if (slot.request->permit) {
+    slot.on_room(0);
+  } else {
+    queue.enqueue(flow, estimate.cost, slot.waiter,
+                  Callback<service::FairQueue::Permit>::to<&Slot::on_admitted>(&slot));
+  }
   return false;
 }
 
 void Requests::Slot::on_admitted(std::uint64_t, service::FairQueue::Permit permit) {
+  request->permit = std::move(permit);
+  on_room(0);
+}
+
+bool Requests::Slot::reserve_response() {
+  constexpr auto kAccount = rpc::ClientMemory::Account::responses;
+  rpc::ClientMemory* memory = request->api.config.client_memory;
+  if (!room) {
+    room.emplace(memory, kAccount, Callback<>::to<&Slot::on_room>(this));
+  }
+  if (!room->has_room()) {
+    return false;
+  }
+  request->response_charge = std::make_unique<rpc::ClientMemory::Charge>(memory, kAccount);
+  request->response_charge->set(std::min<std::uint64_t>(request->response_bytes, memory->share_bytes(kAccount)));
+  return true;
+}
+
+void Requests::Slot::on_room(std::uint64_t) {
+  if (needs_memory(*request) && !reserve_response()) {
+    return;
+  }
   Request admitted = release();
-  admitted.permit = std::move(permit);
   // Without a leader, the queue would otherwise lose only one window of requests in each timeout.
   const Duration leaderless =
       std::min(admitted.group.service->time_without_leader(), admitted.api.responder.age_of(admitted.call));
@@ -87,6 +118,7 @@ Request Requests::Slot::release() {
   QUORATE_ASSERT(request.has_value(), "a request is completed once", ticket);
   Request released = std::move(*request);
   request.reset();
+  room.reset();
   released.call.owner = nullptr;
   released.api.requests.free_.push_back(this);
   return released;
@@ -115,10 +147,11 @@ void Requests::Slot::on_response(std::uint64_t, const service::Response& respons
 }
 
 void Requests::Slot::on_call_gone(rpc::Call& call) {
+  const bool is_at_service = !waiter.is_waiting() && !room;
   Request gone = release();
   count_usage(gone, {}, 0);
   gone.permit.abandon();
-  waiter.is_waiting() ? waiter.cancel() : gone.group.authorizer->abandon(ticket);
+  is_at_service ? gone.group.authorizer->abandon(ticket) : waiter.cancel();
   const ByteView message = purpose == Purpose::response ? gone.message.view() : ByteView();
   gone.api.responder.report_if_slow(call, {.user = gone.client.user.view(),
                                            .took = gone.api.responder.age_of(call),

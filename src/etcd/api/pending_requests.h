@@ -4,6 +4,7 @@
 // Invariants:
 //   1. If the client disconnects, its request is abandoned at the service.
 //   2. Waiting does not allocate, because the slots are reused.
+//   3. A write with a large response waits for memory before it is proposed, and holds it until the response is sent.
 // Owned by the Api, on the loop.
 
 #include <cstdint>
@@ -13,6 +14,7 @@
 #include <vector>
 
 #include "etcd/api/responder.h"
+#include "net/rpc/client_memory.h"
 
 namespace quorate::etcd {
 
@@ -27,7 +29,9 @@ struct Request {
   Buffer message;
   Duration took{};  ///< the service's latency for this request
   service::FairQueue::Permit permit{};
-  ByteView key{};  ///< RequestEstimate::key, in `message`
+  ByteView key{};                    ///< RequestEstimate::key, in `message`
+  std::uint64_t response_bytes = 0;  ///< RequestEstimate::response_bytes
+  std::unique_ptr<rpc::ClientMemory::Charge> response_charge{};
 
   /// Moves the request into a slot and calls `begin(request, callback)`, which returns the service's ticket. If the
   /// service fails the request, the call ends with that error. Otherwise `then` gets the response.
@@ -65,8 +69,8 @@ class Requests {
     Slot& slot = occupy(std::move(request), purpose, then);
     slot.ticket = begin(*slot.request, service::ResponseCallback::to<&Slot::on_response>(&slot));
   }
-  /// Returns true if the request may run now. Otherwise it moves into a fair queue, and `then` gets it later, with an
-  /// empty response.
+  /// Returns true if the request may run now. Otherwise it waits for its turn and for memory, and `then` gets it, with
+  /// an empty response.
   [[nodiscard]] bool admit(Request& request, ByteView user, Continuation then);
   [[nodiscard]] std::size_t count() const { return slots_.size() - free_.size(); }
 
@@ -74,6 +78,9 @@ class Requests {
   struct Slot final : rpc::CallOwner {
     void on_response(std::uint64_t, const service::Response& response);
     void on_admitted(std::uint64_t, service::FairQueue::Permit permit);
+    void on_room(std::uint64_t);
+    /// Returns false if the request must wait for on_room().
+    [[nodiscard]] bool reserve_response();
     void on_call_gone(rpc::Call& call) override;
     [[nodiscard]] Request release();
 
@@ -82,6 +89,7 @@ class Requests {
     Continuation then = nullptr;
     Ticket ticket = 0;
     service::FairQueue::Waiter waiter;
+    std::optional<rpc::ClientMemory::Waiter> room;
   };
 
   [[nodiscard]] Slot& occupy(Request&& request, Purpose purpose, Continuation then);

@@ -191,13 +191,24 @@ void GatewayCall::send(std::span<const Buffer> parts) {
   }
 }
 
-void GatewayCall::begin_message(std::size_t /*size*/) { long_response_.emplace(*route_.output); }
+void GatewayCall::begin_message(std::size_t size) {
+  long_response_.emplace(*route_.output);
+  missing_bytes_ = size;
+  if (method_.server_streams) {
+    send_text("{\"result\":");
+  }
+}
 
 void GatewayCall::add_part(Buffer bytes) {
   std::optional<std::string> text = long_response_->add(bytes.view());
   is_broken_ = is_broken_ || !text.has_value();
   if (!is_broken_ && !text->empty()) {
     send_text(std::move(*text));
+  }
+  missing_bytes_ -= bytes.size();
+  if (missing_bytes_ == 0 && method_.server_streams) {
+    send_text((is_broken_ ? "" : long_response_->end() + "}") + "\n");  // a truncated line must not be valid JSON
+    long_response_.reset();
   }
 }
 
@@ -224,7 +235,9 @@ void GatewayCall::send_end(rpc::Code code, std::string_view text) {
     text = kUntranslatable;
   }
   const bool has_failed = code != rpc::Code::ok;
-  if (method_.server_streams) {
+  if (method_.server_streams && missing_bytes_ > 0) {
+    responder_->abort();
+  } else if (method_.server_streams) {
     const std::string line = has_failed ? "{\"error\":" + error_json(code, text) + "}\n" : std::string();
     if (!has_head_) {
       rpc::HttpResponse head = has_failed ? error_page(code, text) : head_of_success();

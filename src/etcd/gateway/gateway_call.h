@@ -93,6 +93,7 @@ class GatewayCall final : public rpc::Call, public rpc::HttpProducer, public std
   bool is_broken_ = false;  ///< the response could not be translated
   std::string response_;    ///< the response of a unary call
   std::optional<LongMessage> long_response_;
+  std::size_t missing_bytes_ = 0;  ///< of long_response_
 };
 
 }  // namespace quorate::etcd::gateway

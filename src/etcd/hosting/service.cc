@@ -39,7 +39,6 @@ KvConfig kv_config_of(const EtcdOptions& options, const server::ClientOptions& c
   config.max_unapplied_entries = 50'000;
   config.quota_bytes = options.quota_bytes();
   config.command_budget = clients.command_budget;
-  config.max_scan_bytes = clients.max_memory_bytes;
   config.min_lease_ttl = min_lease_ttl(node.core);
   config.progress_interval = options.progress_interval;
   config.auth_token_ttl = std::chrono::seconds(options.auth_token_ttl_s);
@@ -54,8 +53,7 @@ store::StoreOptions store_options_of(const EtcdOptions& options, const server::C
           .cache_bytes = node.cache_bytes / 3,
           .slow_command = options.warning_apply,
           .saved_index = saved_index,
-          .reply_budget = {clients.command_budget.work,
-                           std::min(clients.max_memory_bytes, group::StreamedReply::kMaxBytes)},
+          .reply_budget = {clients.command_budget.work, group::StreamedReply::kMaxBytes},
           .last_compaction_bytes = node.cache_bytes / 4};
 }
 
@@ -339,7 +337,6 @@ health::ServiceReport EtcdService::health() const {
                   options_.auth_token.substr(0, options_.auth_token.find(',')) + ", --auth-token-ttl " +
                   std::to_string(options_.auth_token_ttl_s);
   report.quorum_sizes = node_.identity().quorum_sizes;
-  report.limits = front_end_->port->clients().reached_limits();
   for (const store::Alarm& alarm : store_->alarms()) {
     report.alarms.push_back(etcd_alarm(alarm.type == kNoSpaceAlarm, node_.name_of(NodeId(alarm.member))));
   }

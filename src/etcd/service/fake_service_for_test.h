@@ -46,8 +46,9 @@ class FakeStore final : public store::Store {
   std::shared_ptr<store::IncrementalScan> scan(Buffer) override { return nullptr; }
   std::shared_ptr<store::IncrementalScan> scan_txn(Buffer) override { return nullptr; }
   group::WorkStatus hash_kv(std::int64_t, store::Reply&, Callback<>) override { return group::WorkStatus::done; }
-  store::HistoryPage history(store::Revision, ByteView, ByteView, std::size_t, Callback<>) override { return {}; }
-  env::Lookup record_at(std::int64_t, std::int64_t, store::Event&, Callback<>) override { return {}; }
+  store::HistoryPage history(const store::HistoryQuery&, Callback<>) override { return {}; }
+  env::Lookup record_at(store::Revision, std::int64_t, Callback<>) override { return {}; }
+  std::shared_ptr<store::IncrementalScan> pin(std::int64_t) override { return nullptr; }
   std::int64_t revision() const override { return revision_now; }
   std::int64_t compact_revision() const override { return compact_now; }
   std::vector<store::LeaseInfo> leases() const override { return {}; }

@@ -18,8 +18,9 @@ struct KvConfig : service::ServiceConfig {
   Duration auth_token_ttl = std::chrono::minutes(5);  ///< how long an unused simple token stays valid
   /// After building this many bytes of responses, reads wait for the next loop iteration. At least 1.
   std::size_t read_burst_bytes = 8U << 20;
+  /// The history that a watcher reads at once. A larger revision is delivered in parts. At least 1.
+  std::size_t watch_slice_bytes = 1U << 20;
   Cost command_budget = kDefaultCommandBudget;  ///< while this node leads, it logs this with each transaction
-  std::uint64_t max_scan_bytes = 64U << 20;     ///< the memory that one large read may hold; see large_reads.h
 };
 
 }  // namespace quorate::etcd

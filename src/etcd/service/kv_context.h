@@ -5,6 +5,7 @@
 
 #include <utility>
 
+#include "etcd/service/cost/memory_gate.h"
 #include "etcd/service/kv_config.h"
 #include "etcd/service/kv_stats.h"
 #include "etcd/store/store.h"
@@ -33,6 +34,7 @@ struct KvContext : service::EngineContext {
   using service::EngineContext::requests;
 
   const KvConfig settings;
+  MemoryGates memory;
   store::Store* store = nullptr;  ///< set by attach()
   KvStats kv_stats;               ///< all counters except the RequestStats, which are in `stats`
 };

@@ -1,5 +1,6 @@
 #include "etcd/service/kv_reads.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "codec/proto_fields.h"
@@ -33,7 +34,7 @@ std::int64_t revision_to_hash(const store::Store& store, ByteView bytes, service
 
 void KvReads::serve(service::Request& request) {
   if (!is_burst_over()) {
-    serve_now(request);
+    serve_or_wait(request);
     return;
   }
   request.stage = service::Stage::fetching;
@@ -43,11 +44,56 @@ void KvReads::serve(service::Request& request) {
 
 void KvReads::begin_burst(std::uint64_t) {
   burst_bytes_ = 0;
+  built_bytes_ = 0;
+  charge();
   for (; !postponed_.empty() && !is_burst_over(); postponed_.pop_front()) {
-    resume(postponed_.front());
+    if (service::Request* request = find(postponed_.front()); request != nullptr) {
+      serve_or_wait(*request);
+    }
   }
+  serve_waiting(0);
   if (!postponed_.empty()) {
     timer_.arm(context_.clock.now());
+  }
+}
+
+service::Request* KvReads::find(Ticket number) const {
+  service::Request* request = context_.requests.find(number);
+  return request != nullptr && request->stage == service::Stage::fetching ? request : nullptr;
+}
+
+std::uint64_t KvReads::estimate(const service::Request& request) const {
+  const MemoryEstimate memory = estimate_read(request, *context_.store);
+  // A larger response is left to a scan.
+  return std::min<std::uint64_t>(memory.record_bytes(), context_.settings.max_request_bytes);
+}
+
+void KvReads::serve_or_wait(service::Request& request) {
+  const bool has_memory = waiting_.empty() && !context_.memory.reads->is_short();
+  if (has_memory || estimate(request) <= kSmallResponseBytes) {
+    serve_now(request);
+    return;
+  }
+  request.stage = service::Stage::fetching;
+  context_.requests.forget_deadline(request);
+  waiting_.push_back(request.number);
+  timer_.arm_no_later_than(context_.clock.now());
+}
+
+void KvReads::serve_waiting(std::uint64_t) {
+  for (; !waiting_.empty(); waiting_.pop_front()) {
+    service::Request* request = find(waiting_.front());
+    if (request == nullptr) {
+      continue;
+    }
+    if (is_burst_over()) {
+      timer_.arm_no_later_than(context_.clock.now());
+      return;
+    }
+    if (!context_.memory.reads->has_room(Callback<>::to<&KvReads::serve_waiting>(this))) {
+      return;
+    }
+    serve_now(*request);
   }
 }
 
@@ -87,17 +133,30 @@ void KvReads::serve_now(service::Request& request) {
     request.stage = service::Stage::fetching;
     if (kind == ReadKind::hash_kv) {
       context_.requests.forget_deadline(request);  // hash_kv visits every version, so its duration is unbounded
+    } else {
+      const std::uint64_t expected_bytes = estimate(request);
+      fetching_[request.number] += expected_bytes;
+      fetching_bytes_ += expected_bytes;
+      charge();
     }
     return;
   }
   burst_bytes_ += reply.body.size();
+  if (reply.body.size() > kSmallResponseBytes) {
+    built_bytes_ += reply.body.size();
+    charge();
+    timer_.arm_no_later_than(context_.clock.now());
+  }
   context_.finish(request, KvContext::response_of(std::move(reply)));
 }
 
 /// A read whose records have arrived is not postponed, because they might be evicted meanwhile.
 void KvReads::resume(std::uint64_t number) {
-  if (service::Request* request = context_.requests.find(number);
-      request != nullptr && request->stage == service::Stage::fetching) {
+  if (const auto fetched = fetching_.extract(number)) {
+    fetching_bytes_ -= fetched.mapped();
+    charge();
+  }
+  if (service::Request* request = find(number); request != nullptr) {
     serve_now(*request);
   }
 }

@@ -17,6 +17,7 @@
 #include "env/entropy.h"
 #include "env/loop.h"
 #include "etcd/service/client.h"
+#include "etcd/service/cost/memory_gate.h"
 #include "etcd/service/kv_config.h"
 #include "etcd/service/kv_stats.h"
 #include "etcd/service/simple_tokens.h"
@@ -76,6 +77,8 @@ class KvService : public store::StoreObserver {
   [[nodiscard]] virtual const service::ServingState& serving() const = 0;
   /// Sets the frontend's callback for ServiceState::on_serving_tick(). It may be empty.
   virtual void set_serving_listener(Callback<> listener) = 0;
+  /// The gates must stay valid until they are replaced.
+  virtual void set_memory_gates(MemoryGates /*gates*/) {}
   /// Returns `ok` if this member may serve its local state (service/serving/serving_state.h). Once `ok`, it
   /// stays `ok`. Otherwise returns the reason: `waits_for_leader` or `catching_up`. Serializable reads and lists check
   /// this themselves.

@@ -6,10 +6,10 @@
 #include <utility>
 
 #include "base/hash.h"
+#include "etcd/service/cost/request_estimate.h"
 #include "etcd/service/lease_messages.h"
 #include "etcd/service/min_lease_ttl.h"
 #include "etcd/service/read_permissions.h"
-#include "etcd/service/request_estimate.h"
 #include "etcd/store/records/version_record.h"
 #include "etcd/store/validate.h"
 #include "etcd/wire/reply.h"
@@ -320,7 +320,7 @@ std::size_t KvServiceImpl::growth_of(std::uint8_t kind, ByteView request) const 
 
 std::uint64_t KvServiceImpl::work_of(std::uint8_t kind, ByteView request) const {
   unpack(kind, request);
-  return static_cast<CommandKind>(kind) == CommandKind::txn ? estimate_txn(request, *context_.store).work : 0;
+  return static_cast<CommandKind>(kind) == CommandKind::txn ? estimate_txn_work(request, *context_.store) : 0;
 }
 
 std::optional<service::Growth> KvServiceImpl::admit(std::uint8_t kind, ByteView request,

@@ -68,6 +68,7 @@ class KvServiceImpl final : public KvService, private service::ServiceState {
   void pin_records(Callback<group::PinnedRecords> to) override { context_.replica->pin_records(to); }
   [[nodiscard]] const service::ServingState& serving() const override { return context_.serving(); }
   void set_serving_listener(Callback<> listener) override { serving_listener_ = listener; }
+  void set_memory_gates(MemoryGates gates) override { context_.memory = gates; }
   [[nodiscard]] service::Outcome catch_up_state() const override { return context_.serving().catch_up_state(); }
   [[nodiscard]] Version cluster_version() const override { return context_.replica->cluster_version(); }
   [[nodiscard]] std::vector<consensus::MemberUrls> member_urls() const override {
@@ -93,6 +94,7 @@ class KvServiceImpl final : public KvService, private service::ServiceState {
   [[nodiscard]] bool wants_reply(const store::RequestOrigin& request) const override {
     return engine_.wants_reply(request);
   }
+  [[nodiscard]] std::uint64_t max_reply_bytes() const override { return context_.memory.reads->max_item_bytes(); }
   void on_reply(const store::RequestOrigin& request, store::Reply reply) override;
   void on_events(std::int64_t revision, std::span<const store::Event> events) override;
   void on_first_events(std::int64_t revision, std::span<const store::Event> events) override;

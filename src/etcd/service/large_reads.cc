@@ -7,41 +7,91 @@
 
 namespace quorate::etcd {
 
+MemoryEstimate estimate_read(const service::Request& request, const store::Store& store) {
+  MemoryEstimate memory(store);
+  const ReadRequest read = read_of(request);
+  if (read.kind == ReadKind::range) {
+    memory.add_encoded<wire::RangeRequest>(read.bytes);
+  } else if (read.kind == ReadKind::txn) {
+    memory.add_encoded<wire::TxnRequest>(read.bytes);
+  } else if (read.kind == ReadKind::lease_keys) {
+    memory.add_lease_keys();
+  }
+  return memory;
+}
+
 void LargeReads::add(service::Request& request) {
   request.stage = service::Stage::scanning;
   context_.requests.forget_deadline(request);  // the read ends only when it completes or its client disconnects
-  reads_.push_back({.number = request.number});
+  const MemoryEstimate memory = estimate_read(request, *context_.store);
+  Read read{.number = request.number,
+            .reserved_bytes = std::min(memory.scan_bytes(), context_.memory.scans->max_item_bytes()),
+            .has_large_request = request.bytes.size() > kSmallResponseBytes};
+  if (constexpr std::uint64_t kSmallScanBytes = 16U << 10; read.reserved_bytes <= kSmallScanBytes) {
+    start(std::move(read));
+    return;
+  }
+  waiting_.push_back(std::move(read));
+  start_waiting(0);
   schedule(Duration());
 }
 
 void LargeReads::shut_down() {
   timer_.cancel();
   reads_.clear();
+  waiting_.clear();
 }
 
 void LargeReads::schedule(Duration after) {
-  if (!timer_.is_armed() && !context_.is_stopped) {
-    timer_.arm(context_.clock.now() + after);
+  if (!context_.is_stopped) {
+    timer_.arm_no_later_than(context_.clock.now() + after);
   }
 }
 
-bool LargeReads::may_grow(const Read& read) {
-  constexpr std::uint64_t kSmallScanBytes = 64U << 10;
-  if (read.scan->is_lost() || read.scan->held_bytes() <= kSmallScanBytes ||
-      held_bytes_ <= context_.settings.max_scan_bytes / 2) {
-    return true;
+void LargeReads::start(Read read) {
+  held_bytes_ += read.reserved_bytes;
+  context_.memory.scans->set_held_bytes(held_bytes_);
+  reads_.push_back(std::move(read));
+  schedule(Duration());
+}
+
+void LargeReads::start_waiting(std::uint64_t) {
+  for (; !waiting_.empty(); waiting_.pop_front()) {
+    if (context_.requests.find_waiting(waiting_.front().number) == nullptr) {
+      continue;
+    }
+    if (!context_.memory.scans->has_room(Callback<>::to<&LargeReads::start_waiting>(this))) {
+      return;
+    }
+    start(std::move(waiting_.front()));
   }
-  if (std::ranges::find(reads_, growing_, &Read::number) == reads_.end()) {
-    growing_ = read.number;
+}
+
+/// A large request may itself hold the memory that its scan waits for. To prevent a deadlock, one such read at a time
+/// starts without room.
+void LargeReads::start_one_large_request() {
+  if (!reads_.empty() || !unqueued_scan_.expired()) {
+    return;
   }
-  return growing_ == read.number;
+  if (const auto read = std::ranges::find(waiting_, true, &Read::has_large_request); read != waiting_.end()) {
+    unqueued_ = read->number;
+    start(std::move(*read));
+    waiting_.erase(read);
+  }
+}
+
+/// A finished scan stays charged until the next step. The frontend has then taken over.
+void LargeReads::charge() {
+  held_bytes_ = 0;
+  for (const Read& read : reads_) {
+    held_bytes_ += std::max(read.reserved_bytes, read.scan == nullptr ? 0 : read.scan->held_bytes());
+  }
+  context_.memory.scans->set_held_bytes(held_bytes_);
 }
 
 void LargeReads::step(std::uint64_t) {
-  held_bytes_ = 0;
-  for (const Read& read : reads_) {
-    held_bytes_ += read.scan == nullptr ? 0 : read.scan->held_bytes();
-  }
+  charge();
+  start_one_large_request();
   bool has_worked = false;
   for (std::size_t left = reads_.size(); left > 0 && !has_worked; --left) {
     Read read = std::move(reads_.front());
@@ -57,9 +107,9 @@ void LargeReads::step(std::uint64_t) {
       reads_.push_back(std::move(read));
     }
   }
-  if (has_worked && !reads_.empty()) {
+  if (has_worked) {
     schedule(Duration());
-  } else if (!reads_.empty()) {
+  } else if (!reads_.empty() || !waiting_.empty() || held_bytes_ > 0) {
     schedule(kPause);
   }
 }
@@ -98,14 +148,14 @@ bool LargeReads::serve(Read& read, service::Request& request) {
       return false;
     }
   }
-  if (!may_grow(read)) {
-    return false;
+  if (read.number == unqueued_) {
+    unqueued_scan_ = read.scan;
   }
   group::Work work{kSliceKeys};
   const group::WorkStatus progress =
       read.scan->prepare(work, Callback<>::to<&LargeReads::on_fetched>(this, read.number));
   read.work += kSliceKeys - work.left;
-  if (read.scan->held_bytes() > context_.settings.max_scan_bytes) {
+  if (read.scan->held_bytes() > context_.memory.scans->max_item_bytes()) {
     context_.finish(request,
                     KvContext::response_of(
                         {.failure = store::Failure::read_too_large, .revision = request.revision, .work = read.work}));
@@ -133,7 +183,6 @@ void LargeReads::on_fetched(std::uint64_t number) {
   const auto read = std::ranges::find(reads_, number, &Read::number);
   if (read != reads_.end()) {
     read->is_fetching = false;
-    timer_.cancel();
     schedule(Duration());
   }
 }

@@ -1,6 +1,7 @@
 #include "etcd/service/watch_event_delivery.h"
 
 #include <algorithm>
+#include <ranges>
 #include <tuple>
 #include <utility>
 
@@ -44,6 +45,7 @@ Watchers::Watchers(KvContext& context) : context_(context), index_(salt_of(conte
 
 void Watchers::shut_down() {
   sync_timer_.cancel();
+  queue_.clear();
   for (auto& [number, sink] : sinks_) {
     streams_.at(sink).timer.cancel();
   }
@@ -132,6 +134,7 @@ WatcherId Watchers::create(const WatchSpec& spec, WatchSink& sink) {
     ++streams_made_;
     sinks_.emplace(stream.number, &sink);
   }
+  watcher.stream = &stream;
   stream.watchers.insert(watcher.id);
   if (spec.progress_notify && !stream.timer.is_armed()) {
     arm_progress(stream);
@@ -153,12 +156,13 @@ void Watchers::remove(Watcher& watcher) {
   }
   const auto stream = streams_.find(watcher.sink);
   stream->second.watchers.erase(watcher.id);
+  end_large(watcher);
   if (stream->second.watchers.empty()) {
     sinks_.erase(stream->second.number);
     streams_.erase(stream);
   }
   context_.set_local_readers(--count_);
-  release_slice(watcher);
+  end_fetch(watcher);
   free_.push_back(static_cast<std::uint32_t>(watcher.id & ((1U << kSlotBits) - 1)));
   watcher = Watcher{};
 }
@@ -174,6 +178,10 @@ bool Watchers::all_synced(std::span<const WatcherId> watchers, std::int64_t& rev
 void Watchers::on_sink_ready(WatchSink& sink) {
   const auto stream = streams_.find(&sink);
   if (stream == streams_.end()) {
+    return;
+  }
+  if (Watcher* sender = find(stream->second.sending); sender != nullptr) {
+    queue(*sender);
     return;
   }
   // The first watcher that is served may fill the sink again and starve the others. So alternate which kind goes first:
@@ -198,6 +206,11 @@ void Watchers::on_sink_ready(WatchSink& sink) {
 
 bool Watchers::wants(const Watcher& watcher, const store::Event& event) const {
   return event.type == store::Event::Type::put ? !watcher.no_put : !watcher.no_delete;
+}
+
+bool Watchers::may_send(const Watcher& watcher) {
+  const WatcherId sending = watcher.stream->sending;
+  return (sending == 0 || sending == watcher.id) && watcher.sink->can_take();
 }
 
 void Watchers::on_replaced(std::int64_t revision) {
@@ -284,11 +297,28 @@ void Watchers::flush(std::uint64_t) {
   for (const WatcherId id : touched) {
     flush_watcher(id, events, hits);
   }
+  out_.clear();
   events.clear();
   hits.clear();
   new_events_ = std::move(events);
   hits_ = std::move(hits);
   is_flushing_ = false;
+}
+
+bool Watchers::fit_at_once(const Watcher& watcher, std::uint32_t first, const std::vector<SharedEvent>& events,
+                           const std::vector<Hit>& hits) const {
+  std::size_t bytes = 0;
+  std::size_t unfetched_bytes = 0;
+  for (std::uint32_t at = first; at != kNone; at = hits[at].next) {
+    const SharedEvent& event = events[hits[at].event];
+    bytes += event.bytes() + (watcher.prev_kv ? event.event().previous_bytes : 0);
+    unfetched_bytes += watcher.prev_kv ? event.unfetched_bytes() : 0;
+  }
+  if (bytes > kLiveSlices * context_.settings.watch_slice_bytes ||
+      (unfetched_bytes > kSmallResponseBytes && !may_fetch())) {
+    return false;
+  }
+  return !context_.memory.watchers->is_short() || (bytes <= kSmallResponseBytes && watcher.sink->is_drained());
 }
 
 void Watchers::flush_watcher(WatcherId id, std::vector<SharedEvent>& events, const std::vector<Hit>& hits) {
@@ -299,18 +329,23 @@ void Watchers::flush_watcher(WatcherId id, std::vector<SharedEvent>& events, con
   const std::uint32_t first = std::exchange(watcher->first_hit, kNone);
   watcher->last_hit = kNone;
   const std::int64_t from = events[hits[first].event].event().mod_revision;
-  if (!watcher->sink->can_take()) {
+  if (!may_send(*watcher)) {
     context_.trace(service::TracePoint::watcher_sink_full, id);
     become_unsynced(*watcher, from);
     return;
   }
+  if (!fit_at_once(*watcher, first, events, hits)) {
+    become_unsynced(*watcher, from);
+    queue(*watcher);
+    return;
+  }
   out_.clear();
+  const auto ready = Callback<>::to<&Watchers::on_fetched>(this, id);
   for (std::uint32_t at = first; at != kNone; at = hits[at].next) {
     SharedEvent& event = events[hits[at].event];
-    if (watcher->prev_kv && !event.fetch_previous(*context_.store, Callback<>::to<&Watchers::on_fetched>(this, id))) {
-      context_.trace(service::TracePoint::watcher_fetches, id);
+    if (watcher->prev_kv && !event.fetch_previous(*context_.store, context_.store->compact_revision(), ready)) {
       become_unsynced(*watcher, from);
-      watcher->is_fetching = true;
+      wait_for_engine(*watcher, event.unfetched_bytes());
       return;
     }
     out_.push_back({&event.event(), watcher->prev_kv ? event.with_previous() : event.plain()});
@@ -360,7 +395,6 @@ void Watchers::become_synced(Watcher& watcher) {
   index_.add(watcher.key.view(), watcher.end.view(), watcher.id);
   watcher.is_synced = true;
   watcher.unsynced_siblings = 1;
-  watcher.slice.reset();
   --unsynced_count_;
 }
 
@@ -380,78 +414,40 @@ void Watchers::schedule_sync() {
 void Watchers::sync_watchers(std::uint64_t) {
   std::size_t slices = 0;
   std::size_t left = queue_.size();
+  bool waits = false;  // for the engine or for memory; both resume this function
   for (; left > 0 && slices < kSlicesPerIteration; --left) {
     Watcher* watcher = find(queue_.front());
+    const bool reads = watcher != nullptr && watcher->slice == nullptr && !shares_last_slice(*watcher);
+    waits =
+        (reads && !may_fetch()) || !context_.memory.watchers->has_room(Callback<>::to<&Watchers::sync_watchers>(this));
+    if (waits) {
+      break;
+    }
     queue_.pop_front();
     if (watcher == nullptr) {
       continue;
     }
     watcher->is_queued = false;
-    if (watcher->is_synced || watcher->is_fetching || !watcher->sink->can_take()) {
-      continue;  // if the watcher is blocked, on_sink_ready() or on_fetched() queues it again
+    if (watcher->is_synced || watcher->is_fetching) {
+      continue;
+    }
+    if (!may_send(*watcher)) {
+      watcher->slice.reset();
+      continue;  // on_sink_ready() queues it again
     }
     if (growing_ != 0 && watcher->next >= growing_) {
       late_.push_back(watcher->id);
       continue;
     }
-    const bool is_shared = last_slice_ != nullptr && last_slice_->from == watcher->next &&
-                           last_slice_->key == watcher->key && last_slice_->end == watcher->end;
-    const bool is_large = watcher->slice != nullptr && watcher->slice->events.size() > kManyEvents;
-    slices += is_large ? kSlicesPerIteration : is_shared ? 0 : 1;
+    slices += reads ? 1 : 0;
     serve_slice(*watcher);
   }
   last_slice_.reset();
+  out_.clear();
   unqueue_blocked(left);
-  free_events();
-  if (!queue_.empty() || !released_.empty()) {
+  if (!queue_.empty() && !waits) {
     schedule_sync();
   }
-}
-
-void Watchers::release_slice(Watcher& watcher) {
-  if (std::shared_ptr<Slice> slice = std::move(watcher.slice); slice != nullptr && slice->events.size() > kManyEvents) {
-    released_.push_back(std::move(slice));
-    schedule_sync();
-  }
-}
-
-/// Incrementally frees the large slices of history that watchers no longer need. Each call frees more events than one
-/// catch-up step reads, so the slices cannot pile up.
-void Watchers::free_events() {
-  if (released_.empty()) {
-    return;
-  }
-  std::deque<SharedEvent>& events = released_.back()->events;
-  const bool is_shared = released_.back().use_count() > 1;
-  for (std::size_t left = 2 * kManyEvents; left > 0 && !events.empty() && !is_shared; --left) {
-    events.pop_back();
-  }
-  if (events.empty() || is_shared) {
-    released_.pop_back();
-  }
-}
-
-bool Watchers::prepare_previous(Watcher& watcher) {
-  Slice& slice = *watcher.slice;
-  if (!watcher.prev_kv || slice.events.size() <= kManyEvents || slice.with_previous == slice.events.size()) {
-    return true;
-  }
-  const std::size_t end = std::min(slice.events.size(), slice.with_previous + kLargestSlice);
-  std::size_t bytes = 0;
-  for (std::size_t i = slice.with_previous; i < end && bytes < kLargeSliceBytes; ++i) {
-    // After the first missing record, the remaining ones are only prefetched.
-    const auto ready = watcher.is_fetching ? Callback<>() : Callback<>::to<&Watchers::on_fetched>(this, watcher.id);
-    if (slice.events[i].fetch_previous(*context_.store, ready)) {
-      bytes += slice.events[i].with_previous().size();
-      slice.with_previous += watcher.is_fetching ? 0 : 1;
-    } else {
-      watcher.is_fetching = true;
-    }
-  }
-  if (!watcher.is_fetching) {
-    queue(watcher);
-  }
-  return false;
 }
 
 /// Removes from the queue the watchers whose sink (client stream) is full. This is for fairness: if they stayed queued,
@@ -460,7 +456,7 @@ void Watchers::unqueue_blocked(std::size_t from) {
   const auto is_blocked = [this](WatcherId id) {
     Watcher* watcher = find(id);
     if (watcher != nullptr) {
-      watcher->is_queued = watcher->sink->can_take();
+      watcher->is_queued = may_send(*watcher);
     }
     return watcher != nullptr && !watcher->is_queued;
   };
@@ -470,43 +466,29 @@ void Watchers::unqueue_blocked(std::size_t from) {
 
 void Watchers::serve_slice(Watcher& watcher) {
   const WatcherId id = watcher.id;
-  if (watcher.slice == nullptr) {
-    if (watcher.next < context_.store->compact_revision()) {
-      end_compacted(watcher);
-      return;
-    }
-    watcher.slice = read_slice(watcher);
-    if (watcher.slice == nullptr) {
-      return;
-    }
-  } else if (watcher.slice->next_sub > 0) {
-    if (watcher.slice->next < context_.store->compact_revision()) {
-      end_compacted(watcher);
-      return;
-    }
-    if (!extend_slice(watcher)) {
-      return;
-    }
-  }
-  if (watcher.slice->next_sub > 0) {
-    queue(watcher);
+  if (!check_readable(watcher)) {
     return;
   }
-  if (!prepare_previous(watcher)) {
+  const std::shared_ptr<Slice> slice = watcher.slice != nullptr ? std::move(watcher.slice) : read_slice(watcher);
+  if (slice == nullptr) {
     return;
   }
-  const std::shared_ptr<Slice> slice = watcher.slice;
   watcher.served_at = ++serving_order_;
-  const std::int64_t next = deliver(watcher, *slice);
-  if (find(id) == nullptr) {
+  if (watcher.large != nullptr) {
+    deliver_large(watcher, *slice);
+  } else if (slice->next.sub > 0) {
+    watcher.next = slice->next.main;
+    watcher.large = std::make_unique<LargeRevision>(watcher.next, *context_.store);
+  } else {
+    deliver(watcher, *slice);
+  }
+  if (watcher.id != id) {
     return;  // the sink cancelled the watcher
   }
-  watcher.next = next;
   if (watcher.is_fetching) {
+    watcher.slice = slice;
     return;
   }
-  release_slice(watcher);
-  size_next_slice(watcher, *slice);
   if (watcher.next > context_.store->revision() && growing_ == 0) {
     context_.trace(service::TracePoint::watcher_caught_up, id);
     become_synced(watcher);
@@ -515,115 +497,194 @@ void Watchers::serve_slice(Watcher& watcher) {
   }
 }
 
+bool Watchers::check_readable(Watcher& watcher) {
+  if (watcher.large != nullptr) {
+    if (watcher.large->keep_readable(*context_.store)) {
+      return true;
+    }
+    watcher.slice.reset();
+    if (!watcher.large->has_sent()) {
+      watcher.large.reset();  // the revision itself may have survived, without its previous versions
+    }
+  }
+  const std::int64_t compacted = context_.store->compact_revision();
+  if (watcher.large == nullptr && (watcher.slice != nullptr || watcher.next >= compacted)) {
+    return true;
+  }
+  const WatcherId id = watcher.id;
+  WatchSink* sink = watcher.sink;
+  context_.trace(service::TracePoint::watcher_compacted, id);
+  remove(watcher);
+  sink->on_compacted(id, compacted);
+  return false;
+}
+
 /// Sets how many past events the watcher reads in its next slice. If a stream has many unsynced watchers, each gets
 /// small slices, so that none of them waits long.
-void Watchers::size_next_slice(Watcher& watcher, const Slice& last) {
-  const std::size_t large = kLargeSliceBytes / watcher.unsynced_siblings;
+void Watchers::size_next_slice(Watcher& watcher, const Slice& last) const {
+  const std::size_t large = 1 + context_.settings.watch_slice_bytes / watcher.unsynced_siblings;
   std::size_t events = watcher.slice_events;
   if (last.bytes > large) {
     events = std::min(events, last.events.size()) / (last.bytes / large + 1);
-  } else if (last.bytes < kSmallSliceBytes / watcher.unsynced_siblings) {
+  } else if (last.bytes < large / 4) {
     events *= 2;
   }
   watcher.slice_events = static_cast<std::uint16_t>(std::clamp<std::size_t>(events, 1, kLargestSlice));
 }
 
+store::HistoryQuery Watchers::query_of(const Watcher& watcher) const {
+  store::HistoryQuery query{.from = {watcher.next, 0},
+                            .key = watcher.key.view(),
+                            .end = watcher.end.view(),
+                            .max_events = watcher.slice_events,
+                            .max_bytes = context_.settings.watch_slice_bytes,
+                            .counts_previous = watcher.prev_kv};
+  if (watcher.large != nullptr) {
+    watcher.large->narrow(query);
+    query.counts_previous = watcher.prev_kv && watcher.large->is_measured();
+  }
+  return query;
+}
+
+bool Watchers::shares_last_slice(const Watcher& watcher) const {
+  if (last_slice_ == nullptr) {
+    return false;
+  }
+  store::HistoryQuery query = query_of(watcher);
+  query.max_events = last_slice_->query.max_events;
+  return query == last_slice_->query;
+}
+
 std::shared_ptr<Watchers::Slice> Watchers::read_slice(Watcher& watcher) {
-  if (last_slice_ != nullptr && last_slice_->from == watcher.next && last_slice_->key == watcher.key &&
-      last_slice_->end == watcher.end) {
+  if (shares_last_slice(watcher)) {
     context_.trace(service::TracePoint::slice_shared, watcher.id);
     return last_slice_;
   }
-  store::HistoryPage page =
-      context_.store->history({watcher.next, 0}, watcher.key.view(), watcher.end.view(), watcher.slice_events,
-                              Callback<>::to<&Watchers::on_fetched>(this, watcher.id));
+  const store::HistoryQuery query = query_of(watcher);
+  store::HistoryPage page = context_.store->history(query, Callback<>::to<&Watchers::on_fetched>(this, watcher.id));
   if (page.pending) {
-    context_.trace(service::TracePoint::watcher_fetches, watcher.id);
-    watcher.is_fetching = true;
+    wait_for_engine(watcher, query.max_bytes / 2);  // an estimate: the sizes of the records are unknown
     // Skip the revisions that were already searched without finding a matching event.
     watcher.next = std::max(watcher.next, page.next_revision);
     return nullptr;
   }
-  QUORATE_ASSERT(
-      page.next_revision > watcher.next || page.next_sub > 0 || page.next_revision > context_.store->revision(),
-      "a page of history makes progress", watcher.next, page.next_revision);
-  auto slice = std::make_shared<Slice>();
-  slice->key = watcher.key;
-  slice->end = watcher.end;
-  slice->from = watcher.next;
-  add_page(*slice, std::move(page));
-  if (slice->next_sub == 0) {
-    last_slice_ = slice;
+  const store::Revision next{page.next_revision, page.next_sub};
+  QUORATE_ASSERT(next > query.from || next.main > context_.store->revision(), "a page of history makes progress",
+                 watcher.next, next.main);
+  last_slice_ = std::make_shared<Slice>(Slice{.key = watcher.key, .end = watcher.end, .query = query, .next = next});
+  last_slice_->events.reserve(page.events.size());
+  for (store::Event& event : page.events) {
+    last_slice_->bytes += last_slice_->events.emplace_back(std::move(event)).bytes();
   }
-  return slice;
+  return last_slice_;
 }
 
-void Watchers::add_page(Slice& slice, store::HistoryPage page) {
-  slice.next = page.next_revision;
-  slice.next_sub = page.next_sub;
-  for (store::Event& event : page.events) {
-    slice.events.emplace_back(std::move(event));
-    slice.bytes += slice.events.back().bytes();
-    if (slice.next_sub > 0) {
-      (void)slice.events.back().plain();  // encodes it now, to spread the cost of a very large revision
+bool Watchers::fetch_previous(Watcher& watcher, Slice& slice) {
+  store::Store& store = *context_.store;
+  const std::int64_t compacted = slice.query.compacted.value_or(store.compact_revision());
+  // Request all records at once, and then wait for the last one. The engine reads them in order.
+  const bool requests = !std::exchange(slice.has_requested_previous, true);
+  std::size_t bytes = slice.bytes + slice.events.size() * sizeof(SharedEvent);
+  for (SharedEvent& event : slice.events) {
+    bytes += event.event().previous_bytes;
+    if (requests && wants(watcher, event.event())) {
+      (void)event.fetch_previous(store, compacted, {});
     }
   }
-}
-
-bool Watchers::extend_slice(Watcher& watcher) {
-  Slice& slice = *watcher.slice;
-  store::HistoryPage page =
-      context_.store->history({slice.next, slice.next_sub}, watcher.key.view(), watcher.end.view(), kLargestSlice,
-                              Callback<>::to<&Watchers::on_fetched>(this, watcher.id));
-  if (page.pending) {
-    context_.trace(service::TracePoint::watcher_fetches, watcher.id);
-    watcher.is_fetching = true;
-    return false;
+  const auto ready = Callback<>::to<&Watchers::on_fetched>(this, watcher.id);
+  for (SharedEvent& event : std::views::reverse(slice.events)) {
+    if (wants(watcher, event.event()) && !event.fetch_previous(store, compacted, ready)) {
+      wait_for_engine(watcher, bytes);
+      return false;
+    }
   }
-  add_page(slice, std::move(page));
   return true;
 }
 
-std::int64_t Watchers::deliver(Watcher& watcher, Slice& slice) {
-  const WatcherId id = watcher.id;
-  std::int64_t next = slice.next;
+bool Watchers::encode(Watcher& watcher, Slice& slice) {
+  if (watcher.prev_kv && !fetch_previous(watcher, slice)) {
+    return false;
+  }
   out_.clear();
   for (SharedEvent& event : slice.events) {
-    if (event.event().mod_revision < watcher.next || !wants(watcher, event.event())) {
-      continue;
+    if (wants(watcher, event.event())) {
+      out_.push_back({&event.event(), watcher.prev_kv ? event.with_previous() : event.plain()});
     }
-    if (watcher.prev_kv && !event.fetch_previous(*context_.store, Callback<>::to<&Watchers::on_fetched>(this, id))) {
-      context_.trace(service::TracePoint::watcher_fetches, id);
-      watcher.is_fetching = true;
-      next = event.event().mod_revision;  // only whole revisions are delivered; this one must wait
-      break;
-    }
-    out_.push_back({&event.event(), watcher.prev_kv ? event.with_previous() : event.plain()});
   }
-  while (!out_.empty() && out_.back().event->mod_revision >= next) {
-    out_.pop_back();
+  return true;
+}
+
+void Watchers::deliver(Watcher& watcher, Slice& slice) {
+  if (!encode(watcher, slice)) {
+    return;
   }
+  watcher.next = slice.next.main;
+  size_next_slice(watcher, slice);
   if (!out_.empty()) {
     send(watcher, context_.store->revision());
   }
-  // Drop these references, so that the Slice is the last owner of its events and can free them incrementally.
-  out_.clear();
-  return next;
 }
 
-void Watchers::on_fetched(std::uint64_t id) {
-  if (Watcher* watcher = find(id); watcher != nullptr && watcher->is_fetching) {
-    watcher->is_fetching = false;
-    queue(*watcher);
+void Watchers::deliver_large(Watcher& watcher, Slice& slice) {
+  LargeRevision& large = *watcher.large;
+  RevisionPart part;
+  if (!large.is_measured()) {
+    for (const SharedEvent& event : slice.events) {
+      if (wants(watcher, event.event())) {
+        large.measure(event.event(), event.encoded_size(watcher.prev_kv));
+      }
+    }
+  } else if (!encode(watcher, slice)) {
+    return;
+  } else if (!out_.empty()) {
+    part = large.make_part(out_, *context_.store);
+  }
+  large.advance(slice.next);
+  if (large.is_done()) {
+    ++watcher.next;
+    end_large(watcher);
+  } else if (large.has_sent()) {
+    watcher.stream->sending = watcher.id;
+  }
+  if (part.is_first && part.is_last) {
+    send(watcher, context_.store->revision());
+  } else if (!part.events.empty()) {
+    watcher.had_events = true;
+    context_.kv_stats.events_sent += part.events.size();
+    watcher.sink->on_part(watcher.id, context_.store->revision(), part);
   }
 }
 
-void Watchers::end_compacted(Watcher& watcher) {
-  const WatcherId id = watcher.id;
-  WatchSink* sink = watcher.sink;
-  context_.trace(service::TracePoint::watcher_compacted, id);
-  remove(watcher);
-  sink->on_compacted(id, context_.store->compact_revision());
+void Watchers::end_large(Watcher& watcher) {
+  watcher.large.reset();
+  if (watcher.stream->sending == watcher.id) {
+    watcher.stream->sending = 0;
+    on_sink_ready(*watcher.sink);
+  }
+}
+
+void Watchers::wait_for_engine(Watcher& watcher, std::size_t bytes) {
+  context_.trace(service::TracePoint::watcher_fetches, watcher.id);
+  watcher.is_fetching = true;
+  watcher.fetching_bytes = static_cast<std::uint32_t>(bytes);
+  fetching_bytes_ += watcher.fetching_bytes;
+}
+
+void Watchers::end_fetch(Watcher& watcher) {
+  if (std::exchange(watcher.is_fetching, false)) {
+    fetching_bytes_ -= watcher.fetching_bytes;
+    schedule_sync();
+  }
+}
+
+/// The watcher goes first, so that it uses its records before other watchers fetch more.
+void Watchers::on_fetched(std::uint64_t id) {
+  if (Watcher* watcher = find(id); watcher != nullptr && watcher->is_fetching) {
+    end_fetch(*watcher);
+    if (!std::exchange(watcher->is_queued, true)) {
+      queue_.push_front(id);
+    }
+  }
 }
 
 // ---- progress notifications ---------------------------------------------------------------------------------

@@ -2,7 +2,7 @@
 // The watchers of one group. A synced watcher gets a loop iteration's events at the end of that iteration. An unsynced
 // watcher reads the store's history, one slice at a time, between loop iterations.
 //
-//                     caught up                 sink full, or prev_kv not in memory
+//                     caught up                 sink full, large events, prev_kv on disk
 //   unsynced ----------------------> synced -----------------------------------------> unsynced
 //     | history compacted: removed
 //
@@ -14,6 +14,8 @@
 //   4. When a full sink has capacity again, the watcher that is furthest behind is served first, so the watchers of a
 //      stream lag evenly. Every other time, however, priority goes to the watchers that were created with a past start
 //      revision and are still catching up, round robin.
+//   5. A watcher holds a slice only while it waits for the engine. All watchers together fetch about kFetchedSlices.
+//   6. While client memory is short, no history is read, and synced watchers get only small events.
 // Owned by the group's service, on the loop.
 
 #include <cstdint>
@@ -25,6 +27,7 @@
 
 #include "env/timer.h"
 #include "etcd/service/kv_context.h"
+#include "etcd/service/large_revision.h"
 #include "etcd/service/shared_event.h"
 #include "etcd/service/watch_interface.h"
 #include "etcd/service/watcher_index.h"
@@ -61,22 +64,23 @@ class Watchers final : public WatchHub {
   static constexpr std::size_t kSlicesPerIteration = 16;
   static constexpr std::size_t kFirstSlice = 64;  ///< initial events per slice; doubled while the events are small
   static constexpr std::size_t kLargestSlice = 1024;
-  static constexpr std::size_t kManyEvents = 8192;  ///< a slice with more events is prepared and freed incrementally
-  static constexpr std::size_t kSmallSliceBytes = 256U << 10;
-  static constexpr std::size_t kLargeSliceBytes = 1U << 20;
   static constexpr std::size_t kMaxUnsyncedSiblings = 16;
+  // In units of KvConfig::watch_slice_bytes:
+  static constexpr std::size_t kLiveSlices = 4;  ///< the most that a synced watcher gets in one loop iteration
+  static constexpr std::size_t kFetchedSlices = 4;
 
   /// Events from the history, shared by all watchers that read from the same revision.
   struct Slice {
     Buffer key;
     Buffer end;
-    std::int64_t from = 0;
-    std::int64_t next = 0;
-    std::int64_t next_sub = 0;  ///< next sub-revision to read; if > 0, revision `next` is too incomplete to deliver
+    store::HistoryQuery query;  ///< points into `key` and `end`
+    store::Revision next;       ///< with a sub-revision above 0, the events are only a part of that revision
     std::size_t bytes = 0;
-    std::deque<SharedEvent> events;
-    std::size_t with_previous = 0;  ///< for a large slice: how many of `events` already have their prev_kv encoded
+    std::vector<SharedEvent> events;
+    bool has_requested_previous = false;
   };
+
+  struct Stream;
 
   struct Watcher {
     WatcherId id = 0;  ///< 0 if the slot is free
@@ -95,14 +99,17 @@ class Watchers final : public WatchHub {
     std::uint8_t unsynced_siblings = 1;
     std::uint32_t first_hit = kNone;  ///< index in hits_ of the watcher's first event in this loop iteration
     std::uint32_t last_hit = kNone;
+    std::uint32_t fetching_bytes = 0;  ///< its share of fetching_bytes_
     std::int64_t next = 0;
     std::int64_t created_at = 0;  ///< the store's revision when the watcher was created
     std::int64_t served_at = 0;   ///< the value of serving_order_ when the watcher was last served, or created
     WatchSink* sink = nullptr;
+    Stream* stream = nullptr;
     Buffer key;
     Buffer end;
     Buffer user;
-    std::shared_ptr<Slice> slice;  ///< events kept while their previous values (prev_kv) are being fetched
+    std::shared_ptr<Slice> slice;          ///< events kept while their previous values (prev_kv) are being fetched
+    std::unique_ptr<LargeRevision> large;  ///< set if revision `next` needs several slices
   };
 
   struct Hit {
@@ -120,15 +127,20 @@ class Watchers final : public WatchHub {
     env::Timer timer;
     Duration interval{};
     bool are_replays_first = false;
+    WatcherId sending = 0;  ///< the watcher that has sent a part of a revision; the others wait for its last part
   };
 
   [[nodiscard]] Watcher* find(WatcherId id);
   [[nodiscard]] const Watcher* find(WatcherId id) const;
   [[nodiscard]] bool wants(const Watcher& watcher, const store::Event& event) const;
+  [[nodiscard]] static bool may_send(const Watcher& watcher);
 
   // ---- synced watchers
   void hit(WatcherId id, const store::Event& event, bool& is_kept);
   void flush(std::uint64_t);
+  /// False if the events from `hits[first]` on need too much memory now. The watcher then reads them in slices.
+  [[nodiscard]] bool fit_at_once(const Watcher& watcher, std::uint32_t first, const std::vector<SharedEvent>& events,
+                                 const std::vector<Hit>& hits) const;
   void flush_watcher(WatcherId id, std::vector<SharedEvent>& events, const std::vector<Hit>& hits);
   /// Sends the events in out_. If `header_revision` is 0, each response gets the revision of its last event.
   void send(Watcher& watcher, std::int64_t header_revision);
@@ -143,23 +155,28 @@ class Watchers final : public WatchHub {
   /// Removes the watchers of full sinks from the queue, from position `from` on.
   void unqueue_blocked(std::size_t from);
   void serve_slice(Watcher& watcher);
-  static void size_next_slice(Watcher& watcher, const Slice& last);
+  /// Returns false, and removes the watcher, if its next events were compacted.
+  [[nodiscard]] bool check_readable(Watcher& watcher);
+  void size_next_slice(Watcher& watcher, const Slice& last) const;
+  [[nodiscard]] store::HistoryQuery query_of(const Watcher& watcher) const;
+  [[nodiscard]] bool shares_last_slice(const Watcher& watcher) const;
+  /// Returns null if the watcher must wait for the engine.
   [[nodiscard]] std::shared_ptr<Slice> read_slice(Watcher& watcher);
-  /// Reads more events of a large revision. Returns false if it must wait for records from the storage engine.
-  [[nodiscard]] bool extend_slice(Watcher& watcher);
-  /// For a watcher that requested prev_kv: fetches and encodes the previous values of the next events of its large
-  /// slice. Returns true if that was already done for all events.
-  [[nodiscard]] bool prepare_previous(Watcher& watcher);
-  /// Releases the watcher's batch of history events. A large batch is freed incrementally.
-  void release_slice(Watcher& watcher);
-  void free_events();
-  void add_page(Slice& slice, store::HistoryPage page);
+  /// Puts the watcher's events into out_. Returns false if it must wait for their previous versions.
+  [[nodiscard]] bool encode(Watcher& watcher, Slice& slice);
+  [[nodiscard]] bool fetch_previous(Watcher& watcher, Slice& slice);
   /// Serves the watchers that had to wait until a revision with many changes was fully applied.
   void serve_late();
-  /// Delivers the events of the slice that are in memory. Returns the first revision that was not delivered.
-  [[nodiscard]] std::int64_t deliver(Watcher& watcher, Slice& slice);
+  /// These two advance the watcher past the slice, unless it must wait for the engine. The sink may cancel it.
+  void deliver(Watcher& watcher, Slice& slice);
+  void deliver_large(Watcher& watcher, Slice& slice);
+  void end_large(Watcher& watcher);
+  [[nodiscard]] bool may_fetch() const {
+    return fetching_bytes_ < kFetchedSlices * context_.settings.watch_slice_bytes;
+  }
+  void wait_for_engine(Watcher& watcher, std::size_t bytes);
+  void end_fetch(Watcher& watcher);
   void on_fetched(std::uint64_t id);
-  void end_compacted(Watcher& watcher);
   void remove(Watcher& watcher);
 
   // ---- progress notifications
@@ -188,8 +205,7 @@ class Watchers final : public WatchHub {
   std::vector<WatcherId> late_;  ///< watchers that wait until revision `growing_` is fully applied
   env::Timer sync_timer_{context_.loop, Callback<>::to<&Watchers::sync_watchers>(this)};
   std::int64_t serving_order_ = 0;
-  /// Large slices that are no longer needed, and are being freed incrementally.
-  std::vector<std::shared_ptr<Slice>> released_;
+  std::size_t fetching_bytes_ = 0;
   /// The history events that the current sync_watchers() call read last. The next watcher reuses them if it resumes
   /// from the same revision.
   std::shared_ptr<Slice> last_slice_;

@@ -57,6 +57,7 @@ class Sink final : public WatchSink {
   void on_events(WatcherId watcher, std::int64_t header_revision, std::span<const WatchEvent> events) override {
     EXPECT_FALSE(is_full);
     EXPECT_FALSE(events.empty());
+    EXPECT_EQ(missing_bytes, 0U) << "nothing comes between the parts of a revision";
     ++calls;
     if (!reported[watcher].empty()) {
       EXPECT_GT(events.front().event->mod_revision, reported[watcher].back().revision) << "a revision comes whole";
@@ -72,6 +73,26 @@ class Sink final : public WatchSink {
     fills_up_after -= fills_up_after > 0 ? 1 : 0;
     is_full = is_full || fills_up_after == 0;
   }
+  void on_part(WatcherId watcher, std::int64_t, const RevisionPart& part) override {
+    EXPECT_FALSE(is_full);
+    EXPECT_EQ(part.is_first, missing_bytes == 0);
+    if (part.is_first) {
+      sender = watcher;
+      missing_bytes = part.revision_bytes;
+    }
+    EXPECT_EQ(watcher, sender);
+    const std::uint64_t before = missing_bytes;
+    for (const WatchEvent& event : part.events) {
+      reported[watcher].push_back(read_output(event));
+      missing_bytes -= field_size_of(event.encoded.size());
+    }
+    max_bytes = std::max<std::size_t>(max_bytes, before - missing_bytes);
+    EXPECT_EQ(part.is_last, missing_bytes == 0);
+    if (part.is_last) {
+      ends[watcher].push_back(reported[watcher].size());
+    }
+    is_full = fills_up_after > 0 && --fills_up_after == 0;
+  }
   void on_compacted(WatcherId watcher, std::int64_t revision) override { compacted[watcher] = revision; }
   void on_progress(WatcherId watcher, std::int64_t revision) override {
     progress[watcher].emplace_back(reported[watcher].size(), revision);
@@ -80,7 +101,9 @@ class Sink final : public WatchSink {
   bool is_full = false;
   int fills_up_after = -1;
   int calls = 0;
-  std::size_t max_bytes = 0;  ///< in one call
+  WatcherId sender = 0;
+  std::uint64_t missing_bytes = 0;  ///< of the revision that `sender` gets in parts
+  std::size_t max_bytes = 0;        ///< in one call
   std::map<WatcherId, std::vector<ReceivedEvent>> reported;
   std::map<WatcherId, std::vector<std::size_t>> ends;  ///< number of received events after each call
   std::map<WatcherId, std::int64_t> compacted;
@@ -141,8 +164,8 @@ TEST(Watchers, HistoryComesFirstAndNeverInsideTheCall) {
   EXPECT_EQ(node.hub().slow_watcher_count(), 0U);
 }
 
-// A deletion of many keys comes from the history, complete, in one call. This includes watchers that were created while
-// it was being applied.
+// A deletion of many keys comes from the history, complete, as one response. This includes watchers that were created
+// while it was being applied.
 TEST(Watchers, ALargeRevisionIsDeliveredWhole) {
   constexpr std::size_t kKeys = 10'000;
   OneNode node;
@@ -261,6 +284,33 @@ void read_one_response(OneNode& node) {
   node.sink.fills_up_after = 1;
   node.hub().on_sink_ready(node.sink);
   node.cluster.pass(1ms);
+}
+
+TEST(Watchers, ARevisionInPartsOutlastsACompaction) {
+  OneNode node;
+  for (int i = 0; i < 100; ++i) {
+    node.put("k" + std::to_string(i), std::string(100'000, 'v'));
+  }
+  WatchSpec spec = spec_of("k", 0, "l");
+  spec.prev_kv = true;
+  const WatcherId first = node.hub().create(spec, node.sink);
+  const WatcherId second = node.hub().create(spec, node.sink);
+  node.sink.fills_up_after = 1;
+  KvService& service = *node.cluster[1].service;
+  service.delete_range(encode_request(wire::DeleteRangeRequest{.key = "k", .range_end = "l"}), Instant::max(), {});
+  node.put("k", "after");
+  ASSERT_GT(node.sink.missing_bytes, 0U);
+  service.compact(encode_request(wire::CompactionRequest{.revision = 103}), Instant::max(), {});
+  node.cluster.pass(1s);
+  for (int i = 0; i < 20; ++i) {
+    read_one_response(node);
+  }
+  EXPECT_EQ(node.sink.ends[first], (std::vector<std::size_t>{100, 101}));
+  EXPECT_EQ(node.sink.reported[first].at(99).previous, 101);
+  EXPECT_LT(node.sink.max_bytes, 1'200'000U);
+  EXPECT_EQ(node.sink.compacted[second], 103);
+  node.cluster.pass(1s);
+  EXPECT_LT(service.store().size_bytes(), 100'000U);
 }
 
 TEST(Watchers, WatchersOfOneStreamLagAlike) {
@@ -432,7 +482,7 @@ TEST(Watchers, SinksMayCancelAndCreateInsideTheirCallbacks) {
 /// late. Each watcher must get exactly the matching events of the whole history.
 class Model {
  public:
-  explicit Model(std::uint64_t seed) : random_(seed), cluster_(1, config()) {
+  explicit Model(std::uint64_t seed) : random_(seed), cluster_(1, config(seed)) {
     cluster_.elect(1);
     cluster_.wait_for_catch_up(1);
     cluster_[1].records->behaviour.lookup_delay = 3ms;
@@ -481,8 +531,11 @@ class Model {
     Sink sink;
   };
 
-  static KvConfig config() {
+  static KvConfig config(std::uint64_t seed) {
     KvConfig config;
+    if (seed % 2 == 0) {
+      config.watch_slice_bytes = 2 * seed;
+    }
     config.progress_interval = 100ms;
     return config;
   }
@@ -598,6 +651,9 @@ class Model {
     const auto victim = std::next(watches_.begin(), static_cast<std::ptrdiff_t>(random_() % watches_.size()));
     cluster_[1].service->watches().cancel(victim->first);
     victim->second.is_cancelled = true;
+    if (Sink& sink = sinks_[victim->second.sink]; sink.sender == victim->first) {
+      sink.missing_bytes = 0;
+    }
   }
 
   /// The whole history is read from the log, by a separate store that is never compacted.

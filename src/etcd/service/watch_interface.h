@@ -6,7 +6,7 @@
 //
 // Invariants:
 //   1. A watcher gets every matching event with mod_revision >= its start revision exactly once and in order. All
-//      events of a revision are delivered together.
+//      events of a revision are delivered together: in one call, or in parts with no other events of the sink between.
 //   2. A progress notification for revision R is sent only after all events <= R were delivered.
 //   3. A full sink (can_take() is false) is skipped and catches up later. Its memory is bounded.
 //   4. A watcher gets no event that was applied after its client lost permission to read its keys.
@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "codec/varint.h"
 #include "etcd/service/client.h"
 #include "etcd/store/store.h"
 
@@ -32,14 +33,32 @@ struct WatchEvent {
   Buffer encoded;
 };
 
+/// The bytes that a nested message of this size takes in its parent, such as an event in a WatchResponse.
+[[nodiscard]] inline std::size_t field_size_of(std::size_t size) { return 1 + codec::varint_size(size) + size; }
+
+/// Some events of a revision that is too large to be in memory at once.
+struct RevisionPart {
+  std::span<const WatchEvent> events;
+  std::uint64_t revision_bytes = 0;  ///< the sum of field_size_of() over the events of all parts
+  bool is_first = false;
+  bool is_last = false;
+};
+
 /// The stream of one client. It receives the events of its watchers. Called on the loop.
 class WatchSink {
  public:
   virtual ~WatchSink() = default;
   /// False if the client does not read fast enough. Its watchers become unsynced and catch up from the history later.
   [[nodiscard]] virtual bool can_take() const = 0;
+  /// True if the client has read nearly everything. It then gets small events even while client memory is short.
+  [[nodiscard]] virtual bool is_drained() const { return true; }
   /// Delivers whole revisions to one watcher, in ascending order. `header_revision` has the same meaning as in etcd.
   virtual void on_events(WatcherId watcher, std::int64_t header_revision, std::span<const WatchEvent> events) = 0;
+  /// Delivers a large revision. From the first part to the last, compaction cannot remove it. The watcher may still be
+  /// removed in between, if a snapshot replaces the store or the client loses its permission.
+  virtual void on_part(WatcherId watcher, std::int64_t header_revision, const RevisionPart& part) {
+    on_events(watcher, header_revision, part.events);
+  }
   /// The watcher's next revision was compacted; the watcher is removed.
   virtual void on_compacted(WatcherId watcher, std::int64_t compact_revision) = 0;
   /// The client lost permission to read the keys; the watcher is removed.

@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "etcd/service/cluster_for_test.h"
-#include "etcd/service/request_estimate.h"
+#include "etcd/service/cost/request_estimate.h"
 #include "etcd/store/store_world_for_test.h"
 
 namespace quorate::etcd {

@@ -12,8 +12,8 @@
 #include <map>
 #include <string>
 
+#include "etcd/service/cost/request_estimate.h"
 #include "etcd/service/kv_service.h"
-#include "etcd/service/request_estimate.h"
 
 namespace quorate::sim {
 

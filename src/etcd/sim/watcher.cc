@@ -1,6 +1,7 @@
 #include "etcd/sim/watcher.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "etcd/sim/store_service.h"
 
@@ -111,6 +112,18 @@ void Watcher::on_events(etcd::WatcherId watcher, std::int64_t header_revision,
   }
 }
 
+/// A client sees a response only when it is complete.
+void Watcher::on_part(etcd::WatcherId watcher, std::int64_t header_revision, const etcd::RevisionPart& part) {
+  const std::int64_t next = next_;
+  on_events(watcher, header_revision, part.events);
+  if (part.is_last) {
+    incomplete_events_ = 0;
+  } else {
+    incomplete_events_ += part.events.size();
+    next_ = next;
+  }
+}
+
 void Watcher::on_compacted(etcd::WatcherId watcher, std::int64_t compact_revision) {
   if (!active_ || watcher != watch_) {
     return;
@@ -141,6 +154,7 @@ void Watcher::finish() {
 }
 
 void Watcher::file_record(bool alive) {
+  record_.reported.resize(record_.reported.size() - std::exchange(incomplete_events_, 0));
   record_.alive_at_end = alive;
   histories_[group_].watches.push_back(std::move(record_));
   record_ = WatchRecord{};

@@ -35,6 +35,7 @@ class Watcher : public etcd::WatchSink {
   [[nodiscard]] bool can_take() const override { return !full_; }
   void on_events(etcd::WatcherId watcher, std::int64_t header_revision,
                  std::span<const etcd::WatchEvent> events) override;
+  void on_part(etcd::WatcherId watcher, std::int64_t header_revision, const etcd::RevisionPart& part) override;
   void on_compacted(etcd::WatcherId watcher, std::int64_t compact_revision) override;
   void on_progress(etcd::WatcherId watcher, std::int64_t revision) override;
 
@@ -58,7 +59,8 @@ class Watcher : public etcd::WatchSink {
   bool reads_on_ = false;
   etcd::WatcherId watch_ = 0;
   WatchRecord record_;
-  std::int64_t next_ = 1;  ///< the revision to resume from
+  std::size_t incomplete_events_ = 0;  ///< the last events of record_, if the rest of their revision has not arrived
+  std::int64_t next_ = 1;              ///< the revision to resume from
 };
 
 }  // namespace quorate::sim

@@ -236,6 +236,7 @@ class EtcdWorkload final : public Workload, private StoreEvents {
       options.store.max_unwritten_bytes = 200 * (options.store.max_events - 1);
       options.store.large_deletion_bytes = options.store.max_read_keys > 2 ? 0 : 1;
       options.service.read_burst_bytes = options.store.max_read_bytes;
+      options.service.watch_slice_bytes = options.store.max_read_bytes / 4;
     }
     options.auto_compaction.period = compacts_automatically_ ? kAutoCompactionPeriod : Duration();
     if (settings_.nodes.mix.flags) {

@@ -40,8 +40,7 @@ void RangeScan::lose() {
 }
 
 std::uint64_t RangeScan::held_bytes() const {
-  constexpr std::uint64_t kEmptyBytes = 2560;  // this object, and the first block of each deque
-  return kEmptyBytes + (items_.size() + merged_.size()) * sizeof(Item) + value_bytes_;
+  return kEmptyBytes + (items_.size() + merged_.size()) * kBytesOfKey + value_bytes_;
 }
 
 VersionInfo RangeScan::info_of(const KeyEntry& entry) const {
@@ -138,7 +137,7 @@ group::WorkStatus RangeScan::sort_runs(group::Work& work, Callback<> ready) {
       for (const Buffer& record : batch_.records) {
         items_[values_.size()].number = static_cast<std::int64_t>(values_.size());
         values_.push_back(record.slice_of(view_of(record).kv.value));
-        value_bytes_ += sizeof(Buffer) + record.size();
+        value_bytes_ += sizeof(Buffer) + kRevisionKeyBytes + record.size();
         work.spend(record.size() / kBytesPerWork);
       }
       batch_ = {};
@@ -207,8 +206,7 @@ const KeyEntry& RangeScan::shown(std::size_t i) const {
 std::size_t RangeScan::pair_size(std::size_t i) const {
   const KeyEntry& entry = shown(i);
   const VersionInfo info = info_of(entry);
-  return request_.keys_only ? wire::key_value_size(key_only(entry, info))
-                            : info.at.size_bytes - kRevisionKeyBytes - kFlagBytes;
+  return request_.keys_only ? wire::key_value_size(key_only(entry, info)) : pair_size_of(info.at.size_bytes);
 }
 
 bool RangeScan::measure(group::Work& work) {
@@ -263,7 +261,9 @@ void RangeScan::on_records(std::uint64_t, Result<env::RecordPage> page) {
   if (!page || page->sizes.size() != batch_.missing.size()) {
     is_lost_ = true;
   } else {
-    const Buffer bytes = Buffer::adopt(std::move(page->bytes));
+    // A sort keeps the page, so it drops the spare capacity.
+    const Buffer bytes =
+        stage_ == Stage::sort_runs ? Buffer::copy_of(page->bytes) : Buffer::adopt(std::move(page->bytes));
     std::size_t at = 0;
     for (std::size_t i = 0; i < page->sizes.size(); ++i) {
       at += page->sizes[i].key;
@@ -289,6 +289,12 @@ group::WorkStatus RangeScan::read(Buffer& chunk, Callback<> ready) {
     return group::WorkStatus::done;
   }
   std::string out;
+  // A chunk is charged by its size, so it must not have much spare capacity.
+  std::size_t capacity = 2 * codec::kMaxVarintBytes;
+  for (const Buffer& record : batch_.records) {
+    capacity += codec::varint_size(record.size()) + record.size();
+  }
+  out.reserve(capacity);
   const std::size_t end = request_.keys_only ? std::min(sent_ + kBatchItems, shown_) : batch_.end;
   for (; sent_ < end && (!request_.keys_only || out.size() < kBatchBytes); ++sent_) {
     const std::size_t size = pair_size(sent_);
@@ -307,10 +313,8 @@ group::WorkStatus RangeScan::read(Buffer& chunk, Callback<> ready) {
   batch_ = {};
   if (sent_ == shown_) {
     out.append(wire::encode_reply(wire::RangeFields{.more = has_more_, .count = count_}).view());
-  } else if (!request_.keys_only) {
-    begin_batch(sent_, shown_, entry_of);  // prefetches the next chunk while this one is being sent
   }
-  chunk = Buffer::adopt(std::move(out));
+  chunk = request_.keys_only ? Buffer::copy_of(out) : Buffer::adopt(std::move(out));
   return group::WorkStatus::done;
 }
 

@@ -6,7 +6,7 @@
 //   1. The concatenated chunks equal the response that a single step would build. Their total size is known before the
 //      first chunk.
 //   2. Each call does a bounded amount of work.
-//   3. Only the values of the current and the next chunk are in memory, unless the response is sorted by value.
+//   3. No values are in memory between two chunks. While a scan sorts by value, it holds all of them.
 //   4. While the scan exists, the store removes nothing that its revision needs.
 // Created by the store, owned by the sender of the response, on the loop.
 
@@ -56,6 +56,9 @@ class IncrementalScan : public group::StreamedReply {
 
 class RangeScan final : public IncrementalScan, public std::enable_shared_from_this<RangeScan> {
  public:
+  static constexpr std::uint64_t kEmptyBytes = 2560;  ///< this object, and the first block of each deque
+  static constexpr std::uint64_t kBytesOfKey = 17;    ///< an Item in a deque; twice as much during a sort
+
   /// The parts of the store that a scan reads.
   struct Source {
     const KeyIndex& index;

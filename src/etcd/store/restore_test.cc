@@ -168,7 +168,7 @@ TEST(StoreRestore, history_begins_after_a_compacted_revision_without_records) {
   World restored;
   ASSERT_TRUE(transfer(source, restored, Generation(2), "raised").has_value());
   restored.store->adopt_restored();
-  const auto history = [&restored] { return restored.store->history({3, 0}, "k", "l", 10, {}); };
+  const auto history = [&restored] { return restored.store->history({.from = {3, 0}, .key = "k", .end = "l"}, {}); };
   EXPECT_EQ(history().next_revision, 4);
   restored.put("k3", "later");
   const HistoryPage page = history();

@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -88,6 +89,7 @@ struct Event {
   /// mod_revision of the previous version, for prev_kv; 0 if the key is new.
   std::int64_t previous_revision = 0;
   std::int64_t previous_sub = 0;
+  std::uint32_t previous_bytes = 0;  ///< Version::size_bytes of the previous version
 };
 
 struct LeaseInfo {
@@ -102,6 +104,8 @@ class StoreObserver {
   virtual ~StoreObserver() = default;
   /// True if a client of this node is waiting for the reply. Otherwise no reply is built.
   [[nodiscard]] virtual bool wants_reply(const RequestOrigin& request) const = 0;
+  /// The memory that one reply may take now. It lowers StoreOptions::reply_budget.
+  [[nodiscard]] virtual std::uint64_t max_reply_bytes() const { return UINT64_MAX; }
   virtual void on_reply(const RequestOrigin& request, Reply reply) = 0;
   /// All changes of one main revision, in sub-revision order. The span is valid only during the call.
   virtual void on_events(std::int64_t revision, std::span<const Event> events) = 0;
@@ -170,9 +174,23 @@ struct StoreOptions {
   std::size_t last_compaction_bytes = 24U << 20;
 };
 
+struct HistoryQuery {
+  Revision from;  ///< must not be compacted
+  std::int64_t last = INT64_MAX;
+  ByteView key{};
+  ByteView end{};  ///< as etcd's range_end
+  /// The page ends with the revision that reaches `max_events`, or with the record that reaches `max_bytes`.
+  std::size_t max_events = SIZE_MAX;
+  std::size_t max_bytes = 1U << 20;
+  bool counts_previous = false;  ///< the previous versions count toward `max_bytes`
+  /// Reads as if this were the compacted revision. If it is below the real one, it must be pinned.
+  std::optional<std::int64_t> compacted{};
+  friend bool operator==(const HistoryQuery&, const HistoryQuery&) = default;
+};
+
 /// A page of history for an unsynced watcher.
 struct HistoryPage {
-  std::vector<Event> events;       ///< ascending; whole revisions unless next_sub > 0
+  std::vector<Event> events;       ///< ascending; whole revisions, or a part of one if next_sub > 0
   std::int64_t next_revision = 0;  ///< where to resume; above the current revision once all events were read
   std::int64_t next_sub = 0;       ///< > 0 if the page ends partway through the large revision next_revision
   bool pending = false;            ///< records are being fetched; retry after the callback
@@ -197,12 +215,12 @@ class Store : public group::StateMachine {
   [[nodiscard]] virtual group::WorkStatus hash_kv(std::int64_t revision, Reply& reply, Callback<> ready) = 0;
 
   // ---- for watchers ----
-  // Returns up to about `max_events` events, starting at revision `from`, for the keys in [key, end). `end` has etcd's
-  // meaning of range_end. `from` must not be compacted.
-  [[nodiscard]] virtual HistoryPage history(Revision from, ByteView key, ByteView end, std::size_t max_events,
-                                            Callback<> ready) = 0;
-  /// The record at exactly this revision (for prev_kv); absent if compacted.
-  [[nodiscard]] virtual env::Lookup record_at(std::int64_t main, std::int64_t sub, Event& out, Callback<> ready) = 0;
+  [[nodiscard]] virtual HistoryPage history(const HistoryQuery& query, Callback<> ready) = 0;
+  /// The encoded KeyValue at exactly this revision, for prev_kv. It is absent if a compaction at `compacted` removes
+  /// it.
+  [[nodiscard]] virtual env::Lookup record_at(Revision at, std::int64_t compacted, Callback<> ready) = 0;
+  /// Until the result is destroyed or lost, compaction removes nothing that `revision` or a later one needs.
+  [[nodiscard]] virtual std::shared_ptr<IncrementalScan> pin(std::int64_t revision) = 0;
 
   [[nodiscard]] virtual std::int64_t revision() const = 0;
   [[nodiscard]] virtual std::int64_t compact_revision() const = 0;

@@ -263,7 +263,7 @@ class Trial {
       std::vector<test::SeenEvent> got;
       Revision next{from, 0};
       world->until_done([&](Callback<> ready) {
-        const HistoryPage page = world->store->history(next, key, end, 3, ready);
+        const HistoryPage page = world->store->history({.from = next, .key = key, .end = end, .max_events = 3}, ready);
         if (page.pending) {
           EXPECT_TRUE(page.events.empty());
           next = {page.next_revision, page.next_sub};

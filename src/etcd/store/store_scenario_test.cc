@@ -241,7 +241,7 @@ TEST(StoreScenario, a_deletion_at_the_compacted_revision_is_still_in_the_history
   EXPECT_EQ(world.compact(4).failure, Failure::none);
   while (world.store->compact_step(10)) {
   }
-  const HistoryPage page = world.store->history({4, 0}, "a", {}, 10, {});
+  const HistoryPage page = world.store->history({.from = {4, 0}, .key = "a"}, {});
   ASSERT_EQ(page.events.size(), 1U);
   EXPECT_EQ(page.events[0].type, Event::Type::erase);
   EXPECT_EQ(page.events[0].previous_revision, 0);  // compacted
@@ -478,16 +478,16 @@ TEST(StoreScenario, a_record_is_readable_until_it_is_compacted) {
   World world;
   world.put("a", "1");
   world.put("a", "2");
-  Event event;
-  EXPECT_EQ(world.store->record_at(2, 0, event, {}).state, env::Lookup::State::value);
-  EXPECT_EQ(event.value.view(), "1");
-  EXPECT_EQ(world.store->record_at(3, 0, event, {}).state, env::Lookup::State::value);
-  EXPECT_EQ(event.previous_revision, 2);
-  EXPECT_EQ(world.store->record_at(3, 1, event, {}).state, env::Lookup::State::absent);
-  EXPECT_EQ(world.store->record_at(9, 0, event, {}).state, env::Lookup::State::absent);
+  const Buffer pair = world.store->record_at({2, 0}, 0, {}).value;
+  wire::KeyValue kv;
+  ASSERT_TRUE(wire::read_key_value(pair.view(), kv));
+  EXPECT_EQ(kv.value, "1");
+  EXPECT_EQ(world.store->record_at({3, 0}, world.store->compact_revision(), {}).state, env::Lookup::State::value);
+  EXPECT_EQ(world.store->record_at({3, 1}, world.store->compact_revision(), {}).state, env::Lookup::State::absent);
+  EXPECT_EQ(world.store->record_at({9, 0}, world.store->compact_revision(), {}).state, env::Lookup::State::absent);
   world.compact(3);
-  EXPECT_EQ(world.store->record_at(2, 0, event, {}).state, env::Lookup::State::absent);
-  EXPECT_EQ(world.store->record_at(3, 0, event, {}).state, env::Lookup::State::value);
+  EXPECT_EQ(world.store->record_at({2, 0}, world.store->compact_revision(), {}).state, env::Lookup::State::absent);
+  EXPECT_EQ(world.store->record_at({3, 0}, world.store->compact_revision(), {}).state, env::Lookup::State::value);
 }
 
 TEST(StoreScenario, counts_and_limits_over_many_keys) {

@@ -80,8 +80,13 @@ void ConditionMonitor::note_written(std::uint64_t bytes) {
 }
 
 void ConditionMonitor::note_data_memory(std::uint64_t bytes) {
-  const DiskPressure pressure = memory_pressure_of(bytes, config_.max_data_memory_bytes, memory_pressure_);
-  if (pressure != std::exchange(memory_pressure_, pressure)) {
+  const std::uint64_t max_bytes = config_.max_data_memory_bytes;
+  const std::uint64_t lent_bytes = std::min(lent_memory_bytes_, max_bytes - 1);  // a limit of 0 would mean none
+  const DiskPressure before = data_memory_.pressure;
+  data_memory_ = {.pressure = memory_pressure_of(bytes + lent_bytes, max_bytes, before),
+                  .used = bytes,
+                  .limit = max_bytes - lent_bytes};
+  if (data_memory_.pressure != before) {
     measure_space();
     publish(/*is_urgent=*/true);
   }
@@ -109,7 +114,7 @@ void ConditionMonitor::measure_space() {
   own_.disk = log.total_bytes != 0 && urgency(log) > urgency(data) ? log : data;
   disk_pressure_ = own_.disk.pressure;
   measure_inodes();
-  own_.disk.pressure = std::max({disk_pressure_, inodes_.pressure, memory_pressure_});
+  own_.disk.pressure = std::max({disk_pressure_, inodes_.pressure, data_memory_.pressure});
   unmeasured_bytes_ = 0;
   update_pressure();
 }
@@ -366,6 +371,12 @@ bool ConditionMonitor::admit_rewrite(GroupId group, const consensus::Membership&
   const auto is_within = [&](DiskPressure pressure) {
     return own_.disk.pressure != DiskPressure::exhausted && has_quorum_within(group, members, pressure);
   };
+  const auto lacks_bytes = [this](NodeId voter) {
+    return find(voter) != nullptr && find(voter)->disk.free_bytes < find(voter)->disk.reserve_bytes;
+  };
+  if (is_within(DiskPressure::full) && std::ranges::none_of(members.voters, lacks_bytes)) {
+    return true;  // only memory or inodes are short, and a rewrite takes neither for long
+  }
   // If most disks are nearly full, the fullest sets the rate. Otherwise it would lose the space to compact.
   const auto is_full = [this](NodeId voter) {
     return find(voter) != nullptr && find(voter)->disk.pressure >= DiskPressure::full;

@@ -57,6 +57,8 @@ class ConditionMonitor {
   void note_written(std::uint64_t bytes);
   /// Reports the memory of the state machines. Call it only if HostConfig::max_data_memory_bytes is set.
   void note_data_memory(std::uint64_t bytes);
+  /// See Host::lend_data_memory(). It takes effect with the next note_data_memory().
+  void set_lent_memory(std::uint64_t bytes) { lent_memory_bytes_ = bytes; }
   void set_leader_state(MovePause pause, std::vector<ChosenLeader> chosen_leaders);
   /// Raises the penalty for transfers of this reason.
   void note_move(MoveReason reason, std::uint32_t penalty);
@@ -93,7 +95,7 @@ class ConditionMonitor {
   [[nodiscard]] bool has_pressure() const { return has_pressure_; }
   /// The three causes of this node's own pressure.
   [[nodiscard]] bool is_below_reserve() const { return disk_pressure_ != DiskPressure::none; }
-  [[nodiscard]] bool is_memory_full() const { return memory_pressure_ != DiskPressure::none; }
+  [[nodiscard]] const Occupancy& data_memory() const { return data_memory_; }
   /// is_space_low(), for the disk of the log.
   [[nodiscard]] bool has_low_log_space() const { return low_space_at_.has_value(); }
   [[nodiscard]] const Occupancy& inodes() const { return inodes_; }
@@ -103,6 +105,9 @@ class ConditionMonitor {
   [[nodiscard]] bool admit_rewrite(GroupId group, const consensus::Membership& members, std::uint64_t bytes,
                                    bool is_essential);
   [[nodiscard]] std::uint64_t min_free_bytes() const { return min_free_bytes_; }
+  /// True if entries arrive faster than the log is synced, so that further ones would fill the memory. A member that
+  /// a leader waits for stays below this limit, because the leader limits its uncommitted bytes.
+  [[nodiscard]] bool is_log_overrun() const { return node_.log.unsynced_bytes() / 2 > config_.max_unsynced_bytes; }
   /// False if this node must drop a message with `bytes` of entries or of a snapshot.
   [[nodiscard]] bool admit_data(GroupId group, const consensus::Membership& members, std::size_t bytes);
 
@@ -128,7 +133,8 @@ class ConditionMonitor {
   NodeCondition own_;
   std::map<NodeId, NodeCondition> peers_;
   DiskPressure disk_pressure_ = DiskPressure::none;
-  DiskPressure memory_pressure_ = DiskPressure::none;
+  Occupancy data_memory_;
+  std::uint64_t lent_memory_bytes_ = 0;
   Occupancy inodes_;
   bool has_pressure_ = false;
   std::uint64_t allowance_bytes_ = 0;

@@ -97,6 +97,7 @@ class HostImpl final : public Host, private ReplicaOwner, private wal::LogEvents
     return incarnations_->find(member) != nullptr;
   }
   [[nodiscard]] const ConditionMonitor& conditions() const override { return conditions_; }
+  void lend_data_memory(std::uint64_t bytes) override { conditions_.set_lent_memory(bytes); }
   [[nodiscard]] const wal::LogStats& log_stats() const override { return log_->stats(); }
   [[nodiscard]] const Histogram& flush_times() const override { return engine_.flush_times(); }
   [[nodiscard]] const wal::Recovery& recovery() const override { return logged().found(); }

@@ -182,6 +182,8 @@ class Host {
   [[nodiscard]] virtual std::vector<peer::LinkStatus> links() const = 0;
   /// The conditions of this node and its peers.
   [[nodiscard]] virtual const ConditionMonitor& conditions() const = 0;
+  /// Lowers HostConfig::max_data_memory_bytes by `bytes`, which others use, until the next call.
+  virtual void lend_data_memory(std::uint64_t bytes) = 0;
   [[nodiscard]] virtual const wal::LogStats& log_stats() const = 0;
   /// The latencies of the storage engine's flushes.
   [[nodiscard]] virtual const Histogram& flush_times() const = 0;

@@ -12,6 +12,8 @@ namespace {
 /// The message that announce_change() sends: a consensus message with no core bytes and no entries.
 constexpr ByteView kReplicaChanged("\0\0", 2);
 constexpr std::size_t kMaxHeldBytes = 64U << 20;
+/// Such messages pass a full log, so that one busy group does not delay the sessions and locks of another.
+constexpr std::size_t kSmallAppendBytes = 4096;
 
 }  // namespace
 
@@ -191,9 +193,20 @@ void MessageRouter::on_message(NodeId from, peer::Channel channel, GroupId group
 
 bool MessageRouter::admits(const HostedGroups::Hosted& hosted, NodeId from, std::size_t bytes) const {
   ReplicaImpl* const replica = hosted.replica;
-  return replica == nullptr ||
-         (replica->check_lineage(from, received_) && !replica->is_fenced() &&
-          (received_.entries.empty() || (!drops_data(*replica, bytes) && replica->admit_entries(bytes))));
+  if (replica == nullptr) {
+    return true;
+  }
+  if (!replica->check_lineage(from, received_) || replica->is_fenced()) {
+    return false;
+  }
+  if (received_.entries.empty()) {
+    return true;
+  }
+  if (bytes > kSmallAppendBytes && node_.conditions->is_log_overrun()) {
+    node_.traces.trace({"group.data_dropped_for_memory", replica->group().value(), bytes});
+    return false;
+  }
+  return !drops_data(*replica, bytes) && replica->admit_entries(bytes);
 }
 
 /// Heartbeats and votes still arrive, and the leader sends the rest again later.

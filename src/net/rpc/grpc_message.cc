@@ -46,7 +46,9 @@ MessageReader::Event MessageReader::next(ByteView& input, std::size_t max_bytes,
   const std::size_t size = std::min<std::size_t>(input.size(), length_ - partial_.size());
   const std::size_t needed = partial_.size() + size;
   if (needed > partial_.capacity()) {
-    partial_.reserve(std::min<std::size_t>(length_, needed * 2));
+    std::string larger;  // partial_.reserve() would double the capacity, even beyond the length
+    larger.reserve(std::min<std::size_t>(length_, needed * 2));
+    larger.append(partial_).swap(partial_);
   }
   partial_.append(input.substr(0, size));
   input.remove_prefix(size);

@@ -45,10 +45,12 @@ class MessageReader {
 
   /// True if no part of an incomplete message has arrived.
   [[nodiscard]] bool at_boundary() const { return prefix_filled_ == 0; }
-  /// The bytes buffered for an incomplete message.
+  /// The memory of an incomplete message.
   [[nodiscard]] std::size_t held_bytes() const {
-    return partial_.size() + (decompressor_ != nullptr ? Decompressor::kOwnBytes : 0);
+    return (partial_.empty() ? 0 : partial_.capacity()) + (decompressor_ != nullptr ? Decompressor::kOwnBytes : 0);
   }
+  /// The length of the message that is being read. 0 until its prefix is complete.
+  [[nodiscard]] std::size_t announced_bytes() const { return prefix_filled_ == kMessagePrefixBytes ? length_ : 0; }
   /// Length of the message being read or refused.
   [[nodiscard]] std::uint32_t length() const { return length_; }
   [[nodiscard]] std::uint8_t flag() const { return static_cast<std::uint8_t>(prefix_[0]); }

@@ -34,7 +34,7 @@ class GzipTest : public ::testing::Test {
 
   testing::TestHandler handler;
   testing::TestHttp http;
-  testing::Wire wire{handler, http, {.max_message_bytes = kLimit, .max_partial_bytes = 8 * kLimit}};
+  testing::Wire wire{handler, http, {.max_buffered_bytes = 8 * kLimit, .max_message_bytes = kLimit}};
   const std::string bomb = gzip(std::string(kLimit, 'x'));
 };
 

@@ -79,7 +79,7 @@ TEST_F(LimitsTest, AMessageIsRefusedByItsLengthBeforeItArrives) {
 }
 
 TEST_F(LimitsTest, PartialMessagesOfAConnection) {
-  connect({.max_message_bytes = 1'000'000, .max_partial_bytes = 100'000});
+  connect({.max_buffered_bytes = 110'000, .max_message_bytes = 1'000'000});
   std::vector<std::int32_t> streams;
   for (int i = 0; i < 4; ++i) {
     streams.push_back(client().open("/test.Service/Echo"));
@@ -164,21 +164,21 @@ TEST_F(LimitsTest, LargeRequestsAreAllServed) {
 }
 
 TEST_F(LimitsTest, ExcessWaitingRequestsAreRefused) {
-  connect({.max_served_calls = 1, .max_waiting_bytes = 100'000});
+  connect({.max_served_calls = 1, .max_buffered_bytes = 200'000});
   std::vector<std::int32_t> streams;
   for (int i = 0; i < 4; ++i) {
     streams.push_back(client().unary("/test.Service/Hold", std::string(40'000, 'x')));
     wire->run();
   }
   EXPECT_FALSE(response(streams[2]).is_closed);
-  EXPECT_EQ(response(streams[3]).error, static_cast<std::uint32_t>(NGHTTP2_REFUSED_STREAM));
+  EXPECT_EQ(response(streams[3]).status(), "8");
   handler.held.front()->finish(Code::ok);
   wire->run();
   EXPECT_EQ(handler.messages.size(), 2U);
 }
 
 TEST_F(LimitsTest, RequestsThatWaitForOthers) {
-  connect({.max_partial_bytes = 100'000});
+  connect({.max_buffered_bytes = 100'000});
   std::vector<std::int32_t> locks;
   for (int i = 0; i < 3; ++i) {
     locks.push_back(client().unary("/test.Service/Lock", std::string(40'000, 'l')));
@@ -194,14 +194,14 @@ TEST_F(LimitsTest, RequestsThatWaitForOthers) {
 }
 
 TEST_F(LimitsTest, HeadersOfAllCalls) {
-  connect({.max_kept_header_bytes = 10'000});
+  connect({.max_buffered_bytes = 14'000});
   std::vector<std::int32_t> streams;
   for (int i = 0; i < 4; ++i) {
     streams.push_back(client().unary("/test.Service/Hold", "x", {{"token", std::string(3000, 't')}}));
   }
   wire->run();
   EXPECT_EQ(handler.begun, 3);
-  EXPECT_EQ(response(streams[3]).error, static_cast<std::uint32_t>(NGHTTP2_REFUSED_STREAM));
+  EXPECT_EQ(response(streams[3]).status(), "8");
   client().reset(streams[0]);
   client().unary("/test.Service/Hold", "x", {{"token", std::string(3000, 't')}});
   wire->run();
@@ -214,14 +214,14 @@ TEST_F(LimitsTest, EveryHeaderOfACallCounts) {
     many.emplace_back(std::to_string(i), "");
   }
   for (const testing::Headers& headers : {testing::Headers{{"grpc-encoding", std::string(2900, 'e')}}, many}) {
-    connect({.max_kept_header_bytes = 10'000});
+    connect({.max_buffered_bytes = 14'000});
     std::vector<std::int32_t> streams;
     for (int i = 0; i < 4; ++i) {
       streams.push_back(client().open(headers.size() == 1 ? "/test.Service/Chat" : "/page", headers));
     }
     wire->run();
     EXPECT_FALSE(response(streams[2]).is_closed);
-    EXPECT_EQ(response(streams[3]).error, static_cast<std::uint32_t>(NGHTTP2_REFUSED_STREAM));
+    EXPECT_TRUE(response(streams[3]).status() == "8" || response(streams[3]).header(":status") == "503");
   }
 }
 
@@ -624,7 +624,7 @@ TEST_F(LimitsTest, AClientThatDoesNotRead) {
   wire->feed(client().take_bytes());
   EXPECT_EQ(handler.begun, 2);
   wire->pass(kSecond);
-  wire->pass(5 * kSecond);
+  wire->pass(60 * kSecond);
   EXPECT_TRUE(wire->is_open);
   wire->pass(kSecond);
   EXPECT_FALSE(wire->is_open);

@@ -48,6 +48,7 @@ enum class Code : std::uint8_t {
 };
 
 class Call;
+class ClientMemory;
 
 /// A method that the server offers. Looked up by path once per call.
 struct Method {
@@ -209,13 +210,12 @@ struct ServerLimits {
   std::uint32_t max_concurrent_streams = 65'536;
   /// The maximum number of calls served concurrently per connection. Further calls wait. Long-lived calls do not count.
   std::uint32_t max_served_calls = 256;
-  std::size_t max_waiting_bytes = 256U << 20;  ///< total request bytes of the waiting calls
-  /// Limits the total header size of all open calls of a connection, measured as in RFC 9113.
-  std::size_t max_kept_header_bytes = 64U << 20;
+  /// Limits the memory of a connection's calls and requests, in a program that has no ClientMemory.
+  std::size_t max_buffered_bytes = 128U << 20;
   std::size_t max_message_bytes = 1'572'864 + 524'288;  ///< etcd: max-request-bytes + 512 KiB
   std::size_t max_http_body_bytes = 3U << 20;           ///< enough for a message as JSON with base64-encoded bytes
   std::size_t max_header_bytes = 16U << 10;
-  std::size_t max_unsent_bytes = 64U << 20;  ///< per connection; above it, a client that does not read is disconnected
+  std::size_t max_unsent_bytes = 64U << 20;  ///< per connection; above it, calls and producers wait
   /// Rate limit for HTTP/2 stream resets that a client sends or provokes (frame_rate_limits.h). The burst is at least
   /// max_concurrent_streams, so a client can cancel all its calls at once. The rate allows 256 resets per 100 ms.
   std::uint32_t reset_burst = 65'536;
@@ -231,8 +231,7 @@ struct ServerLimits {
   Duration stall_timeout = std::chrono::seconds(60);
   Duration keepalive_interval = std::chrono::hours(2);  ///< the server sends a PING after this time without data
   Duration keepalive_timeout = std::chrono::seconds(20);
-  std::size_t max_partial_bytes = 32U << 20;  ///< total size of a connection's incomplete messages
-  std::uint32_t stream_window_bytes = 1U << 20;
+  std::uint32_t stream_window_bytes = 1U << 20;  ///< smaller if ClientMemory is small
   std::uint32_t connection_window_bytes = 16U << 20;
 };
 
@@ -261,6 +260,27 @@ class Output {
   virtual void on_stream_reset(std::string_view /*reason*/) {}
   /// Ends the connection gracefully, and in such a way that the client uses its other endpoints.
   virtual void send_client_away() {}
+
+  /// The memory of all clients of the node. Null in a program that is not a node.
+  [[nodiscard]] virtual ClientMemory* memory() const { return nullptr; }
+  /// Asks to read a large request of `bytes`. If it returns true, the connection counts them in MemoryUse::reserved at
+  /// once. Otherwise it stops reading that request, and asks for no other until it gets Connection::on_reserved().
+  [[nodiscard]] virtual bool reserve(std::size_t /*bytes*/) { return true; }
+  /// Charges Connection::memory_use() now, and not only after the next read or flush.
+  virtual void count_memory() {}
+};
+
+/// The memory of a connection in bytes, without what it has passed to its Output. See ClientMemory::Account.
+struct MemoryUse {
+  std::size_t kept = 0;
+  std::size_t reserved = 0;
+  std::size_t responses = 0;
+  /// The part of the responses, or of Output::unsent_bytes(), that ClientMemory::shared() counts.
+  std::size_t shared = 0;
+  /// The part of `kept` and `reserved` that is incomplete requests which wait for the client, and not for us.
+  std::size_t incomplete = 0;
+
+  friend bool operator==(const MemoryUse&, const MemoryUse&) = default;
 };
 
 class Connection {
@@ -283,10 +303,10 @@ class Connection {
   virtual void shut_down() = 0;
   /// True if there is something to flush.
   [[nodiscard]] virtual bool wants_flush() const = 0;
-  /// The memory held by requests, and by responses not yet passed to the Output. Takes constant time.
-  [[nodiscard]] virtual std::size_t held_bytes() const = 0;
-  /// The part of held_bytes() that is responses of HTTP/2.
-  [[nodiscard]] virtual std::size_t queued_bytes() const { return 0; }
+  /// Takes constant time.
+  [[nodiscard]] virtual MemoryUse memory_use() const = 0;
+  /// Grants the request for which Output::reserve() returned false. A flush() follows.
+  virtual void on_reserved() {}
 };
 
 }  // namespace quorate::rpc

@@ -32,6 +32,7 @@ struct GrpcPort {
   rpc::ServerLimits limits;
   rpc::Handler& handler;
   rpc::HttpHandler& http;
+  rpc::ClientMemory* memory = nullptr;
 };
 
 }  // namespace quorate::threads

@@ -47,6 +47,8 @@ void RemoteStream::handle(const event::Report& report) {
   }
 }
 
+void RemoteStream::handle(const event::Reserve& reserve) { session_->handle(reserve); }
+
 void RemoteStream::handle(const event::Aborted& aborted) {
   aborted.is_stream ? client_->on_stream_reset(aborted.reason) : client_->on_connection_ended(aborted.reason);
 }

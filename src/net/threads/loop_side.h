@@ -47,6 +47,7 @@ class RemoteStream final : public env::Stream {
   void handle(const event::Http2Began& began);
   void handle(const event::Checkpoint& checkpoint);
   void handle(const event::Report& report);
+  void handle(const event::Reserve& reserve);
   void handle(const event::Aborted& aborted);
   void handle(const event::Closed& closed);
 

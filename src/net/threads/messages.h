@@ -19,6 +19,7 @@
 #include "base/bytes.h"
 #include "env/transport.h"
 #include "net/rpc/server.h"
+#include "net/rpc/shared_bytes.h"
 #include "net/threads/id_table.h"
 
 namespace quorate::threads {
@@ -50,12 +51,17 @@ struct Report {
   Id connection;
   // Since the last report:
   std::size_t taken_bytes = 0;     ///< the payloads of commands that have arrived
+  std::size_t granted_bytes = 0;   ///< of the command::Grant that have arrived
   std::size_t received_bytes = 0;  ///< HTTP/2 only
   std::size_t sent_bytes = 0;      ///< HTTP/2 only
   // Now:
   std::size_t unsent_bytes = 0;  ///< see env::Stream::unsent_bytes()
-  std::size_t held_bytes = 0;    ///< see rpc::Connection::held_bytes()
-  std::size_t queued_bytes = 0;  ///< see rpc::Connection::queued_bytes()
+  rpc::MemoryUse memory{};
+};
+/// See rpc::Output::reserve(). The loop answers with command::Grant.
+struct Reserve {
+  Id connection;
+  std::size_t bytes = 0;
 };
 /// See rpc::Output::on_connection_ended() and on_stream_reset().
 struct Aborted {
@@ -109,8 +115,8 @@ struct Task {
 
 struct Events {
   using Event = std::variant<event::Accepted, event::Received, event::Http2Began, event::Checkpoint, event::Report,
-                             event::Aborted, event::Closed, event::CallBegan, event::HttpRequested, event::Message,
-                             event::HalfClosed, event::Acknowledged, event::CallGone, event::Task>;
+                             event::Reserve, event::Aborted, event::Closed, event::CallBegan, event::HttpRequested,
+                             event::Message, event::HalfClosed, event::Acknowledged, event::CallGone, event::Task>;
   std::vector<Event> list;
   std::string bytes;
   std::size_t weight = 0;  ///< about the bytes of memory that the events and their requests hold
@@ -134,6 +140,10 @@ struct SetReading {
   bool reads = true;
 };
 struct Confirm {
+  Id connection;
+  std::size_t bytes = 0;
+};
+struct Grant {
   Id connection;
   std::size_t bytes = 0;
 };
@@ -181,12 +191,15 @@ struct Finish {
 }  // namespace command
 
 struct Commands {
-  using Command = std::variant<command::Write, command::SetReading, command::Confirm, command::HoldHandshake,
-                               command::ShutDown, command::Close, command::Send, command::BeginMessage,
-                               command::SetPaused, command::BeginHttpResponse, command::SetLongLived, command::Finish>;
+  using Command =
+      std::variant<command::Write, command::SetReading, command::Confirm, command::Grant, command::HoldHandshake,
+                   command::ShutDown, command::Close, command::Send, command::BeginMessage, command::SetPaused,
+                   command::BeginHttpResponse, command::SetLongLived, command::Finish>;
   std::vector<Command> list;
   std::string bytes;
   std::vector<Buffer> parts;
+  std::vector<rpc::SharedBytes::Reference>
+      shared;  ///< counts the large parts of calls until the thread has queued them
 
   [[nodiscard]] Payload add_payload(std::span<const Buffer> chunks);
   /// The result is valid while this batch and `copy` are.

@@ -1,6 +1,9 @@
 #include "net/threads/remote_session.h"
 
+#include <algorithm>
 #include <memory>
+
+#include "net/rpc/client_memory.h"
 
 namespace quorate::threads {
 namespace {
@@ -20,8 +23,25 @@ RemoteSession::~RemoteSession() {
   }
 }
 
-std::size_t RemoteSession::held_bytes() const {
-  return thread_held_bytes_ + message_bytes_ + await_room_.size() * sizeof(Id);
+rpc::MemoryUse RemoteSession::memory_use() const {
+  rpc::MemoryUse use = thread_memory_;
+  use.kept += message_bytes_ + calls_.size() * sizeof(RemoteCall) + await_room_.size() * sizeof(Id);
+  use.reserved += granted_bytes_;
+  use.shared += shared_bytes_;
+  return use;
+}
+
+void RemoteSession::handle(const event::Reserve& reserve) {
+  wanted_bytes_ = reserve.bytes;
+  if (client().reserve(wanted_bytes_)) {
+    on_reserved();
+    client().count_memory();
+  }
+}
+
+void RemoteSession::on_reserved() {
+  granted_bytes_ += wanted_bytes_;
+  emit(command::Grant{stream_.id(), wanted_bytes_});
 }
 
 // ---- the lifetime of a call
@@ -112,6 +132,14 @@ void RemoteSession::handle(const event::HalfClosed& /*half_closed*/, RemoteCall&
 
 void RemoteSession::send(RemoteCall& call, std::span<const Buffer> parts, bool is_part) {
   const Payload payload = stream_.add_payload(parts);
+  if (grpc_.memory != nullptr && payload.parts > 0) {
+    for (const Buffer& part : parts) {
+      if (rpc::SharedBytes::Reference shared = grpc_.memory->shared().add(part)) {
+        side_.commands_.shared.push_back(std::move(shared));
+        shared_bytes_ += part.size();
+      }
+    }
+  }
   call.state_.unacknowledged_bytes += payload.size;
   emit(command::Send{stream_.id(), call.id_, payload, is_part});
   if (stream_.queued_bytes_ > rpc::kResumeBelowBytes) {
@@ -142,8 +170,9 @@ void RemoteSession::handle(const event::Acknowledged& acknowledged, RemoteCall& 
 }
 
 void RemoteSession::handle(const event::Report& report) {
-  thread_held_bytes_ = report.held_bytes;
-  thread_queued_bytes_ = report.queued_bytes;
+  thread_memory_ = report.memory;
+  granted_bytes_ -= report.granted_bytes;
+  shared_bytes_ = std::min(shared_bytes_, stream_.queued_bytes_);
   if (wants_flush()) {
     request_flush();
   }

@@ -33,8 +33,8 @@ class RemoteSession final : public rpc::Connection {
   void hold_handshake(bool holds) override { emit(command::HoldHandshake{stream_.id(), holds}); }
   void shut_down() override { emit(command::ShutDown{stream_.id()}); }
   [[nodiscard]] bool wants_flush() const override;
-  [[nodiscard]] std::size_t held_bytes() const override;
-  [[nodiscard]] std::size_t queued_bytes() const override { return thread_queued_bytes_; }
+  [[nodiscard]] rpc::MemoryUse memory_use() const override;
+  void on_reserved() override;
 
   // ---- the thread's events
   void begin(RemoteCall& call, const event::CallBegan& began, const Events& batch);
@@ -44,6 +44,7 @@ class RemoteSession final : public rpc::Connection {
   void handle(const event::Acknowledged& acknowledged, RemoteCall& call);
   void handle(const event::CallGone& gone, RemoteCall& call);
   void handle(const event::Report& report);
+  void handle(const event::Reserve& reserve);
 
   // ---- for its calls
   [[nodiscard]] Client& client() const { return *stream_.client_; }
@@ -60,7 +61,7 @@ class RemoteSession final : public rpc::Connection {
 
  private:
   void add(RemoteCall& call, Id id);
-  [[nodiscard]] std::size_t unsent_bytes() const { return stream_.unsent_bytes() + thread_queued_bytes_; }
+  [[nodiscard]] std::size_t unsent_bytes() const { return stream_.unsent_bytes() + thread_memory_.responses; }
   [[nodiscard]] bool has_room() const { return unsent_bytes() <= grpc_.limits.max_unsent_bytes; }
   [[nodiscard]] bool may_deliver(const RemoteCall& call);
   void continue_call(RemoteCall& call);
@@ -71,11 +72,13 @@ class RemoteSession final : public rpc::Connection {
   const GrpcPort& grpc_;
   std::vector<RemoteCall*> calls_;
   std::deque<Id> to_continue_;
-  std::deque<Id> await_room_;            ///< congested calls that wait for has_room(), the oldest first
-  std::size_t message_bytes_ = 0;        ///< the memory of the held messages of all calls
-  std::size_t thread_held_bytes_ = 0;    ///< from the last report
-  std::size_t thread_queued_bytes_ = 0;  ///< from the last report
-  bool is_calling_ = false;              ///< true inside flush() and the destructor
+  std::deque<Id> await_room_;      ///< congested calls that wait for has_room(), the oldest first
+  std::size_t message_bytes_ = 0;  ///< the memory of the held messages of all calls
+  rpc::MemoryUse thread_memory_;   ///< from the last report
+  std::size_t wanted_bytes_ = 0;   ///< the reservation for which the thread waits
+  std::size_t granted_bytes_ = 0;  ///< reservations on their way to the thread
+  std::size_t shared_bytes_ = 0;   ///< shared parts of responses on their way to the thread
+  bool is_calling_ = false;        ///< true inside flush() and the destructor
 };
 
 }  // namespace quorate::threads

@@ -37,11 +37,12 @@ void ThreadConnection::on_bytes(Buffer bytes) {
   } else {
     report_.received_bytes += size;
     is_closing_ = !session_->receive(std::move(bytes), side_.clock_.now());
+    side_.events_.weight += size;  // the loop must soon count incomplete requests, although they cause no events
     request_report();
     request_flush();
   }
   read_ += size;
-  if (is_in_lockstep() || read_ - checkpoint_ >= kReadAheadBytes / 2) {
+  if (is_in_lockstep() || read_ - checkpoint_ >= read_ahead_bytes() / 2) {
     side_.emit(event::Checkpoint{id_, static_cast<std::size_t>(read_ - checkpoint_)});
     checkpoint_ = read_;
   }
@@ -53,9 +54,14 @@ void ThreadConnection::on_bytes(Buffer bytes) {
 /// closes the connection. So the loop must first get the chance to respond, or to pause reading.
 bool ThreadConnection::is_in_lockstep() const { return session_ == nullptr && confirmed_ < kLockstepBytes; }
 
+/// Without HTTP/2's flow control, each connection that waits for memory holds what was read ahead.
+std::size_t ThreadConnection::read_ahead_bytes() const {
+  return session_ != nullptr ? kReadAheadBytes : kReadAheadBytes / 8;
+}
+
 void ThreadConnection::update_reading() {
   if (!closed_) {
-    stream_->set_reading(loop_reads_ && read_ - confirmed_ < (is_in_lockstep() ? 1 : kReadAheadBytes));
+    stream_->set_reading(loop_reads_ && read_ - confirmed_ < (is_in_lockstep() ? 1 : read_ahead_bytes()));
   }
 }
 
@@ -67,6 +73,19 @@ void ThreadConnection::execute(const command::SetReading& set) {
 void ThreadConnection::execute(const command::Confirm& confirm) {
   confirmed_ += confirm.bytes;
   update_reading();
+}
+
+rpc::ClientMemory* ThreadConnection::memory() const { return side_.grpc_->memory; }
+
+bool ThreadConnection::reserve(std::size_t bytes) {
+  side_.emit(event::Reserve{id_, bytes});
+  return false;
+}
+
+void ThreadConnection::execute(const command::Grant& grant) {
+  report_.granted_bytes += grant.bytes;
+  session_->on_reserved();
+  request_flush();
 }
 
 // ---- calls
@@ -154,20 +173,21 @@ void ThreadConnection::report() {
   awaits_report_ = false;
   const event::Report last = report_;
   report_.unsent_bytes = stream_->unsent_bytes();
-  report_.held_bytes = session_ == nullptr ? 0 : session_->held_bytes();
-  report_.queued_bytes = session_ == nullptr ? 0 : session_->queued_bytes();
+  report_.memory = session_ == nullptr ? rpc::MemoryUse() : session_->memory_use();
+  const rpc::MemoryUse& use = report_.memory;
   const auto distance = [](std::size_t a, std::size_t b) { return a < b ? b - a : a - b; };
   const std::size_t change =
       last.taken_bytes + last.received_bytes + last.sent_bytes + distance(last.unsent_bytes, report_.unsent_bytes) +
-      distance(last.held_bytes, report_.held_bytes) + distance(last.queued_bytes, report_.queued_bytes);
+      last.granted_bytes + distance(last.memory.kept, use.kept) + distance(last.memory.reserved, use.reserved) +
+      distance(last.memory.responses, use.responses) + distance(last.memory.incomplete, use.incomplete);
   if (change == 0) {
     return;
   }
   side_.emit_lazily(report_, change);
-  side_.events_.weight += report_.held_bytes - std::min(report_.held_bytes, last.held_bytes);
+  side_.events_.weight += use.kept - std::min(use.kept, last.memory.kept);
   const bool is_http1 = session_ == nullptr && side_.grpc_;
   side_.is_urgent_ |= is_in_lockstep() || is_http1;  // the loop may be waiting to close the connection
-  report_.taken_bytes = report_.received_bytes = report_.sent_bytes = 0;
+  report_.taken_bytes = report_.granted_bytes = report_.received_bytes = report_.sent_bytes = 0;
 }
 
 void ThreadConnection::on_connection_ended(std::string_view reason) {

@@ -37,6 +37,7 @@ class ThreadConnection final : public env::StreamEvents,
 
   void execute(const command::SetReading& set);
   void execute(const command::Confirm& confirm);
+  void execute(const command::Grant& grant);
   void execute(const command::HoldHandshake& hold) { session_->hold_handshake(hold.holds); }
   void execute(const command::ShutDown& shut_down);
   void execute(const command::Close& close);
@@ -58,6 +59,8 @@ class ThreadConnection final : public env::StreamEvents,
   void request_later_flush() override;
   void on_connection_ended(std::string_view reason) override;
   void on_stream_reset(std::string_view reason) override;
+  [[nodiscard]] rpc::ClientMemory* memory() const override;
+  [[nodiscard]] bool reserve(std::size_t bytes) override;
 
   // ---- rpc::Handler and rpc::HttpHandler
   [[nodiscard]] const rpc::Method* find(std::string_view path) const override;
@@ -70,6 +73,7 @@ class ThreadConnection final : public env::StreamEvents,
   void on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResponder> responder) override;
 
   [[nodiscard]] bool is_in_lockstep() const;
+  [[nodiscard]] std::size_t read_ahead_bytes() const;
   void update_reading();
   void request_report();
   void on_next_iteration(std::uint64_t) { request_flush(); }

@@ -8,24 +8,12 @@
 #include "base/text.h"
 #include "node/health/evaluation.h"
 #include "node/health/link_refusals.h"
+#include "node/health/resource_findings.h"
 #include "node/health/service_findings.h"
 #include "node/health/trends.h"
 
 namespace quorate::health {
 namespace {
-
-std::string size_text(std::uint64_t bytes) {
-  return bytes < (256U << 20) ? std::to_string(bytes >> 20) + " MiB"
-                              : decimal_text(static_cast<double>(bytes) / (1ULL << 30)) + " GiB";
-}
-
-std::string time_text(Duration span) {
-  const auto minutes = span / std::chrono::minutes(1);
-  return minutes < 2         ? std::to_string(span / std::chrono::seconds(1)) + " s"
-         : minutes < 120     ? std::to_string(minutes) + " min"
-         : minutes < 48 * 60 ? std::to_string(minutes / 60) + " h"
-                             : std::to_string(minutes / (24 * 60)) + " days";
-}
 
 /// The service that is most affected by the loss of the member. Null if the member is a voter in no service.
 const ServiceSummary* weakest_service(const ClusterSummary& summary, NodeId member) {
@@ -213,14 +201,16 @@ void evaluate_node(const ClusterSummary& summary, const NodeReport& node, std::v
          .advice = "it returns by itself once it has caught up; if that takes long, check its disk and its log",
          .member = node.self});
   }
-  if (node.disk.has_hung_engine) {
+  const ResourceUsage* const inodes = node.find_resource(Resource::inodes);
+  const bool waits_for_inodes = inodes != nullptr && inodes->is_full;
+  if (node.disk.has_hung_engine && !waits_for_inodes) {
     findings.push_back({.kind = "engine_hung",
                         .headline = member + ": the storage engine makes no progress",
                         .impact = "its requests may time out; it stops leading if another member's engine works",
                         .advice = "check the disk of its data directory. If all members report this, reduce the writes",
                         .resolved_message = member + ": the storage engine works again",
                         .member = node.self});
-  } else if (node.disk.is_slow) {
+  } else if (node.disk.is_slow && !waits_for_inodes) {
     findings.push_back({.kind = "disk_slow",
                         .headline = member + ": the disk is slow",
                         .impact = "each write waits for the disks of a majority; a leader with a slow disk is replaced",
@@ -237,45 +227,10 @@ void evaluate_node(const ClusterSummary& summary, const NodeReport& node, std::v
          .advice = "no action is needed if it is at a distant site. Otherwise check its CPU limit and its network",
          .member = node.self});
   }
-  if (node.disk.is_memory_full) {
-    findings.push_back(
-        {.urgency = Urgency::now,
-         .kind = "memory_full",
-         .headline = member + ": keys and znodes fill their share of the memory limit",
-         .impact = "writes that add data are refused, unless a majority has more memory; reads and deletions work",
-         .advice = "delete and compact data, or raise the container's limit or --memory-limit-bytes. Writes resume by "
-                   "themselves",
-         .resolved_message = member + ": keys and znodes fit into the memory limit again",
-         .member = node.self,
-         .is_server_advice = true});
-  }
-  if (node.disk.is_nearly_full) {
-    findings.push_back(full_disk_finding(member, node.disk));
-    findings.back().member = node.self;
-  }
+  evaluate_resources(node, findings);
 }
 
 }  // namespace
-
-Finding full_disk_finding(const std::string& where, const DiskReport& disk) {
-  const std::string space = size_text(disk.free_bytes) + " of " + size_text(disk.total_bytes) + " free";
-  const std::string advice = "delete and compact data, free disk space, or move the data directory to a larger disk";
-  if (disk.is_below_reserve) {
-    return {
-        .urgency = Urgency::now,
-        .kind = "disk_full",
-        .headline = where + ": the disk is full: " + space + ", and the reserve is " + size_text(disk.reserve_bytes),
-        .impact = "writes that add data are refused, unless a majority has more space; reads and deletions work",
-        .advice = advice + ". Writes resume by themselves",
-        .resolved_message = where + ": the disk is above its reserve again"};
-  }
-  return {.kind = "disk_nearly_full",
-          .headline = where + ": the disk is nearly full: " + space +
-                      (disk.time_left ? "; at the present rate it is full in " + time_text(*disk.time_left) : ""),
-          .impact = "when the disks of a majority are full, writes that add data are refused",
-          .advice = advice,
-          .resolved_message = where + ": the disk has enough free space again"};
-}
 
 void evaluate_members(const ClusterSummary& summary, std::vector<Finding>& findings) {
   for (const NodeId member : summary.members()) {

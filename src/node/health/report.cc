@@ -86,6 +86,14 @@ void each_field(ServiceReport& service, const auto& visit) {
   visit(24, service.backup_age);
 }
 
+void each_field(ResourceUsage& usage, const auto& visit) {
+  visit(1, usage.resource);
+  visit(2, usage.used);
+  visit(3, usage.limit);
+  visit(4, usage.is_full);
+  visit(5, usage.is_nearly_full);
+}
+
 void each_field(NodeReport& node, const auto& visit) {
   visit(1, node.self);
   visit(2, node.name);
@@ -105,6 +113,7 @@ void each_field(NodeReport& node, const auto& visit) {
   visit(16, node.history);
   visit(17, node.disk.has_hung_engine);
   visit(18, node.disk.is_memory_full);
+  visit(19, node.resources);
 }
 
 template <class T>
@@ -176,6 +185,22 @@ bool decode_message(ByteView bytes, Message& message) {
 }
 
 }  // namespace
+
+std::string_view resource_name(Resource resource) {
+  switch (resource) {
+    case Resource::memory: return "memory";
+    case Resource::disk: return "disk";
+    case Resource::inodes: return "inodes";
+    case Resource::connections: return "connections";
+    case Resource::client_memory: return "client_memory";
+  }
+  return "unknown";  // of a later version
+}
+
+const ResourceUsage* NodeReport::find_resource(Resource resource) const {
+  const auto found = std::ranges::find(resources, resource, &ResourceUsage::resource);
+  return found == resources.end() ? nullptr : &*found;
+}
 
 const PeerReport* NodeReport::find_peer(NodeId node) const {
   const auto found = std::ranges::find(peers, node, &PeerReport::node);

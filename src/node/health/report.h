@@ -96,12 +96,34 @@ struct DiskReport {
   bool is_slow = false;
   std::uint64_t reserve_bytes = 0;  ///< 0: the node keeps no reserve, or runs an older version
   bool is_below_reserve = false;
-  bool is_memory_full = false;  ///< see group::HostConfig::max_data_memory_bytes
+  bool is_memory_full = false;  ///< repeats NodeReport::resources, which 0.5 does not know
   /// The time until the free space reaches the reserve, if it keeps shrinking as it has recently. Set by Trends.
   std::optional<Duration> time_left{};
   bool has_hung_engine = false;
 
   friend bool operator==(const DiskReport&, const DiskReport&) = default;
+};
+
+/// The numbers are encoded and must not change.
+enum class Resource : std::uint8_t {
+  memory = 0,  ///< for keys and znodes
+  disk = 1,
+  inodes = 2,
+  connections = 3,    ///< as far as file descriptors limit them
+  client_memory = 4,  ///< for connections and watches
+};
+/// The name in metrics and in the kinds of findings.
+[[nodiscard]] std::string_view resource_name(Resource resource);
+
+/// A resource that can run out. Its gauges, findings and alerts all derive from this.
+struct ResourceUsage {
+  Resource resource{};
+  std::uint64_t used = 0;
+  std::uint64_t limit = 0;  ///< refusals begin here
+  bool is_full = false;
+  bool is_nearly_full = false;  ///< also if it is full; set by Trends
+
+  friend bool operator==(const ResourceUsage&, const ResourceUsage&) = default;
 };
 
 struct NodeReport {
@@ -113,8 +135,9 @@ struct NodeReport {
   DiskReport disk{};
   bool responds_slowly = false;  ///< it responds much later than its peers, so it does not lead
   std::vector<PeerReport> peers{};
-  std::vector<ServiceReport> services{};  ///< the first one owns the cluster's membership
-  std::vector<Finding> history{};         ///< rollbacks, forks and quarantines, of this node and of its peers
+  std::vector<ServiceReport> services{};   ///< the first one owns the cluster's membership
+  std::vector<Finding> history{};          ///< rollbacks, forks and quarantines, of this node and of its peers
+  std::vector<ResourceUsage> resources{};  ///< only those that have a limit
 
   // The CLI fills in the next two fields; they are not serialized.
   std::string endpoint{};
@@ -122,6 +145,8 @@ struct NodeReport {
 
   /// Null if the node does not know that member.
   [[nodiscard]] const PeerReport* find_peer(NodeId node) const;
+  /// Null if the resource has no limit, or the node runs an older version.
+  [[nodiscard]] const ResourceUsage* find_resource(Resource resource) const;
   /// The effective election timeout. Each peer link has its own: this is the one for the leader of the first service,
   /// or else the longest.
   /// None if the node has no link, or runs an older version.

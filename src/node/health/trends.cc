@@ -25,6 +25,20 @@ void Trends::complete(Instant now, NodeReport& report) {
   complete_clocks(now, report);
   complete_restarts(now, report);
   complete_disk(now, report.disk);
+  complete_resources(report);
+}
+
+void Trends::complete_resources(NodeReport& report) {
+  for (ResourceUsage& usage : report.resources) {
+    bool& was_nearly_full = was_nearly_full_[usage.resource];
+    // A node needs few inodes, and other programs may use most of them for good.
+    const double warning_share = usage.resource == Resource::inodes ? 0.9 : 0.8;
+    const double share = was_nearly_full ? warning_share - 0.05 : warning_share;
+    const bool is_near = usage.resource == Resource::disk
+                             ? report.disk.is_nearly_full
+                             : static_cast<double>(usage.used) >= share * static_cast<double>(usage.limit);
+    usage.is_nearly_full = was_nearly_full = is_near || usage.is_full;
+  }
 }
 
 void Trends::complete_disk(Instant now, DiskReport& disk) {

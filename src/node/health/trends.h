@@ -46,6 +46,7 @@ class Trends {
 
   void complete_progress(Instant now, NodeReport& report);
   void complete_disk(Instant now, DiskReport& disk);
+  void complete_resources(NodeReport& report);
   void complete_clocks(Instant now, NodeReport& report);
   void complete_restarts(Instant now, NodeReport& report);
 
@@ -57,6 +58,7 @@ class Trends {
   std::map<NodeId, std::map<Incarnation, Instant>> incarnations_;
   std::deque<std::pair<Instant, std::uint64_t>> free_bytes_;  ///< samples of the last minutes, oldest first
   bool is_nearly_full_ = false;
+  std::map<Resource, bool> was_nearly_full_;
 };
 
 }  // namespace quorate::health

@@ -84,7 +84,6 @@ health::ServiceReport RangesService::health() const {
       std::ranges::move(diagnose_transactions(known), std::back_inserter(report.alarms));
     }
   }
-  report.limits = port_->clients().reached_limits();
   return report;
 }
 

@@ -6,11 +6,6 @@
 #include "server/listen/tls_setup.h"
 
 namespace quorate::ranges {
-namespace {
-
-constexpr std::size_t kMaxTikvConnections = 10'000;
-
-}  // namespace
 
 TikvPort::TikvPort(const server::ServiceContext& context, const RangesSettings& settings, KeySpace& key_space,
                    Transactions* transactions)
@@ -27,14 +22,17 @@ TikvPort::TikvPort(const server::ServiceContext& context, const RangesSettings& 
            .self = context.node.identity().self,
            .kind = settings.key_space.kind,
            .scheduler = &context.scheduler,
-           .max_request_bytes = context.node.options().service.max_pending_bytes},
+           .memory = &context.client_memory},
           {.name = context.member.name, .address = settings.key_space.address, .has_tls = settings.listen->is_secure()},
           settings.serves_etcd_api ? context.client_api() : nullptr,
           server::client_limits_of(context.clients).max_message_bytes),
       transport_(loop_, context.clients.threads,
-                 threads::GrpcPort{tikv::port_limits(server::client_limits_of(context.clients)), api_, api_.http()}),
-      clients_(tikv::port_limits(server::client_limits_of(context.clients)), api_, api_.http(), loop_, loop_,
-               kMaxTikvConnections, &context.client_memory) {}
+                 threads::GrpcPort{tikv::port_limits(server::client_limits_of(context.clients)), api_, api_.http(),
+                                   &context.client_memory}),
+      clients_(tikv::port_limits(server::client_limits_of(context.clients)), api_, api_.http(), loop_, loop_, SIZE_MAX,
+               &context.client_memory) {
+  clients_.share_limit(context.connections);
+}
 
 Status TikvPort::listen() {
   const server::Url& url = *settings_.listen;

@@ -24,7 +24,10 @@ constexpr std::size_t kGarbagePageBytes = 256U << 10;
 constexpr std::uint64_t kDistanceOfNodes = (1ULL << 32) + 1;
 constexpr std::size_t kMaxHeldBytes = 128U << 20;
 /// Limits concurrent page reads to bound memory: a page holds at least one pair, which may be megabytes, and its actual
-/// size is accounted only when the page reaches the loop.
+/// size is accounted only when the page reaches the loop. So a burst begins with few, and gets more while they are
+/// small.
+constexpr std::uint32_t kFirstPageWindow = 8;
+constexpr std::size_t kPageWindowBytes = 16U << 20;
 constexpr std::size_t kMaxClientPagesAtOnce = 32;
 constexpr std::size_t kMaxViews = 64;  // of dumps, and as many of sliced reads
 constexpr Duration kViewLifetime = std::chrono::seconds(30);
@@ -155,6 +158,12 @@ std::uint64_t hash_of_time(const env::Clock& clock) {
   return hasher.value();
 }
 
+std::uint32_t next_page_window(std::uint32_t window, std::size_t page_bytes, bool is_idle) {
+  const std::size_t max = is_idle ? kFirstPageWindow : kMaxClientPagesAtOnce;
+  const std::size_t fitting = std::clamp<std::size_t>(kPageWindowBytes / (page_bytes + 1), 1, max);
+  return std::min(window + 1, static_cast<std::uint32_t>(fitting));
+}
+
 Reply too_large_reply() {
   return {.code = ReplyCode::invalid,
           .reason = "the reply has more than " + std::to_string(kMaxUnslicedBytes) +
@@ -174,7 +183,8 @@ RangeReader::RangeReader(env::RecordStore& records, const env::Clock& clock, env
       clock_(clock),
       loop_(loop),
       page_bytes_(page_bytes),
-      last_number_(((hash_of_time(clock) >> 1) + self.value() * kDistanceOfNodes) % (1ULL << 63)) {}
+      last_number_(((hash_of_time(clock) >> 1) + self.value() * kDistanceOfNodes) % (1ULL << 63)),
+      page_window_(kFirstPageWindow) {}
 
 // ---- reads --------------------------------------------------------------------------------------------------
 
@@ -284,7 +294,7 @@ void RangeReader::read_next_page(std::uint64_t number, Read& read) {
 }
 
 void RangeReader::read_queued_pages() {
-  for (; !queued_.empty() && client_pages_ < kMaxClientPagesAtOnce; queued_.pop_front()) {
+  for (; !queued_.empty() && client_pages_ < page_window_; queued_.pop_front()) {
     ++client_pages_;
     records_.read_page_for_client(reads_.at(queued_.front()).cursor, std::min(page_bytes_, kClientPageBytes),
                                   PageCallback::to<&RangeReader::on_page>(this, queued_.front()));
@@ -296,6 +306,7 @@ void RangeReader::on_page(std::uint64_t number, Result<env::RecordPage> page) {
   held_bytes_ -= read.held_bytes;
   if (is_short_read(read.request)) {
     --client_pages_;
+    page_window_ = next_page_window(page_window_, page ? page->bytes.size() : 0, client_pages_ == 0 && queued_.empty());
     read_queued_pages();
   }
   if (!take(read, std::move(page))) {
@@ -344,6 +355,9 @@ bool RangeReader::limit_reply(Read& read, bool is_last_page) {
                                                    : std::holds_alternative<Dump>(read.request.operation);
   if (read.reply_bytes > kMaxUnslicedBytes && !read.request.read.is_sliced) {
     read.reply = too_large_reply();
+  } else if (read.reply_bytes > read.request.read.max_reply_bytes && !read.request.read.is_sliced) {
+    read.reply = {.code = ReplyCode::busy,
+                  .needed_bytes = is_last_page ? static_cast<std::size_t>(read.reply_bytes) : kMaxUnslicedBytes};
   } else if (is_full && !is_last_page) {
     keep_view(read);
   } else {

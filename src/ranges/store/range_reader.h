@@ -103,7 +103,8 @@ class RangeReader {
   std::uint64_t last_number_;
   std::map<std::uint64_t, Read> reads_;  ///< reads waiting for a page
   std::deque<std::uint64_t> queued_;     ///< gets and scans whose next page has not been requested yet
-  std::size_t client_pages_ = 0;         ///< pages of gets and scans that the store is reading
+  std::uint32_t client_pages_ = 0;       ///< pages of gets and scans that the store is reading
+  std::uint32_t page_window_;            ///< the limit of `client_pages_`
   std::map<std::uint64_t, View> views_;
   std::map<std::uint64_t, Measuring> measurings_;
   std::size_t held_bytes_ = 0;    ///< memory used by `reads_`

@@ -171,6 +171,8 @@ struct ReadOptions {
   /// If true, the reply has no data. Instead Reply::view and the following number are two cursors over the same result,
   /// for KeySpace::read_slice(). The keys of a Get are then in ascending order and without duplicates.
   bool is_sliced = false;
+  /// A larger reply is dropped; see Reply::needed_bytes. At most kMaxUnslicedBytes.
+  std::size_t max_reply_bytes = kMaxUnslicedBytes;
 };
 
 struct Request {
@@ -229,7 +231,9 @@ struct Reply {
   Buffer next{};  ///< for an Export: the first key of the next page; empty after the last page
   std::string reason{};
   std::shared_ptr<const mvcc::Reply> txn_reply{};  ///< may be null; read it with transactional()
-  bool needs_slices = false;    ///< with ReplyCode::invalid: the result exceeds kMaxUnslicedBytes. Not encoded
+  bool needs_slices = false;  ///< with ReplyCode::invalid: the result exceeds kMaxUnslicedBytes. Not encoded
+  /// With ReplyCode::busy: the ReadOptions::max_reply_bytes for the next attempt. Not encoded.
+  std::size_t needed_bytes = 0;
   bool exceeds_budget = false;  ///< with ReplyCode::invalid: a larger budget may help. Not encoded
 
   /// The reply to an mvcc::Operation. Empty if the reply consists only of its code.

@@ -85,8 +85,7 @@ bool is_etcd_path(std::string_view path) {
 
 rpc::ServerLimits port_limits(rpc::ServerLimits general) {
   general.max_message_bytes = 4 * kMaxWriteBytes;  // one BatchCommands message carries many commands
-  general.max_partial_bytes = 2 * general.max_message_bytes;
-  general.max_concurrent_streams = 1024;  // as in TiKV
+  general.max_concurrent_streams = 1024;           // as in TiKV
   general.max_http_body_bytes = 4U << 10;
   general.idle_keepalive_min_time = general.keepalive_min_time;  // the Java client always pings, every 10 s
   return general;
@@ -187,13 +186,13 @@ void Api::on_message(rpc::Call& call, Buffer message) {
     return;
   }
   const auto respond_with = [&](std::uint64_t number) {
-    context_.responses.finish(call, codec::FieldWriter().number(1, number).take());
+    finish_call(call, codec::FieldWriter().number(1, number).take());
   };
   constexpr std::uint64_t kServing = 1, kNotServing = 2;
   std::visit(
-      Match{[&](BatchCall) { call.owner->on_message(call, context_.requests.counted(std::move(message))); },
+      Match{[&](BatchCall) { call.owner->on_message(call, std::move(message)); },
             [&](TimestampCall) { call.owner->on_message(call, std::move(message)); },
-            [&](const Command* one) { commands_.start(*one, context_.requests.counted(std::move(message)), call); },
+            [&](const Command* one) { commands_.start(*one, std::move(message), call); },
             [&](PdCall one) {
               one == PdCall::query_regions ? query_regions(call, message.view())
                                            : pd_.serve(one, call, std::move(message));

@@ -5,12 +5,14 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "env/clock.h"
 #include "env/loop.h"
+#include "net/rpc/client_memory.h"
+#include "net/rpc/server.h"
 #include "ranges/service/key_space.h"
-#include "ranges/tikv/memory_accounting.h"
 #include "ranges/transactions/transactions.h"
 #include "service/clients/client_scheduler.h"
 
@@ -54,10 +56,12 @@ struct Context {
   NodeId self;
   KeySpaceKind kind;
   service::ClientScheduler* scheduler = nullptr;  ///< null: no command waits in a fair queue
-  std::size_t max_request_bytes = 256U << 20;     ///< the limit of `requests`
-  ByteCount requests{};                           ///< counts the bytes of the request messages that are still in memory
-  UnreadResponses responses{};
+  rpc::ClientMemory* memory = nullptr;            ///< null: nothing waits for memory
   bool is_stopping = false;
+
+  [[nodiscard]] bool is_short(rpc::ClientMemory::Account account) const {
+    return memory != nullptr && memory->is_short(account);
+  }
 
   /// PD's cluster id, which differs for each founding and after --force-new-cluster. None until this node knows a
   /// range.
@@ -66,6 +70,13 @@ struct Context {
     return table.ranges.empty() ? ClusterId() : ClusterId(cluster.value() ^ table.founding_id);
   }
 };
+
+/// Sends the response of a unary call, and ends the call.
+inline void finish_call(rpc::Call& call, std::string response) {
+  const Buffer message = response.empty() ? Buffer() : Buffer::adopt(std::move(response));
+  call.send({&message, 1});
+  call.finish(rpc::Code::ok);
+}
 
 /// The version of TiKV and PD that this server reports. Clients enable features based on it.
 inline constexpr std::string_view kTikvVersion = "8.5.0";

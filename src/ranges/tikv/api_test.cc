@@ -170,17 +170,52 @@ TEST_F(TikvApiTest, AStreamEndsOnlyAfterItsLastResponse) {
 }
 
 TEST_F(TikvApiTest, AClientThatDoesNotReadGetsNoMoreLargeResponses) {
-  FakeCall& first = store("RawGet", get_request());
-  const FakeCall& second = store("RawGet", get_request());
-  ranges.reply(found(std::string(UnreadResponses::kMaxBytes, 'x')));
-  ranges.reply(found(std::string(UnreadResponses::kLargeBytes, 'x')));
-  loop.pass(std::chrono::milliseconds(100));
-  EXPECT_TRUE(second.messages.empty() && ranges.requested.empty());
-  first.unread.clear();
+  FakeCall& get = store("RawGet", get_request());
+  get.unsent = CommandDispatcher::kMaxUnreadBytes;
+  ranges.reply(found(std::string(10'000, 'x')));
+  loop.pass(std::chrono::seconds(10));
+  EXPECT_TRUE(get.messages.empty() && ranges.requested.empty());
+  get.unsent = 0;
   loop.pass(std::chrono::seconds(1));
   ASSERT_EQ(ranges.requested.size(), 1U);
   ranges.reply(found("v"));
-  EXPECT_EQ(at(second.messages.at(0), {3}), Texts{"v"});
+  EXPECT_EQ(at(get.messages.at(0), {3}), Texts{"v"});
+}
+
+TEST_F(TikvApiTest, ALargeReadWaitsForMemoryAndASmallOnePasses) {
+  const auto allowed_bytes = [&] { return ranges.requested.begin()->second.first.read.max_reply_bytes; };
+  memory.set_limit_bytes(1U << 20);
+  rpc::ClientMemory::Charge others(&memory, rpc::ClientMemory::Account::responses);
+  others.set(1U << 20);
+  const FakeCall& large = store("RawGet", get_request());
+  const FakeCall& small = store("RawGet", get_request());
+  EXPECT_EQ(allowed_bytes(), rpc::kSmallMessageBytes);
+  ranges.reply({.code = ReplyCode::busy, .needed_bytes = 400'001});
+  ranges.reply(found("v"));
+  loop.pass(std::chrono::seconds(10));
+  EXPECT_TRUE(small.code && !large.code && ranges.requested.empty());
+  others.set(0);
+  loop.pass(std::chrono::milliseconds(1));
+  ASSERT_EQ(ranges.requested.size(), 1U);
+  EXPECT_EQ(allowed_bytes(), 400'001U);
+  EXPECT_EQ(memory.bytes(), 400'001U);
+  ranges.reply(found(std::string(400'000, 'x')));
+  EXPECT_EQ(large.code, rpc::Code::ok);
+  EXPECT_EQ(memory.bytes(), 0U);
+}
+
+TEST_F(TikvApiTest, AStreamWithLargeRequestsPausesWhileMemoryIsShort) {
+  memory.set_limit_bytes(1U << 20);
+  const FakeCall& large =
+      store("BatchCommands", in_batch(1, 15, to_range().bytes(2, "k").bytes(3, std::string(500'000, 'v')).take()));
+  const FakeCall& small = store("BatchCommands", in_batch(1, 15, put_request()));
+  loop.end_iteration();
+  EXPECT_TRUE(large.is_paused && !small.is_paused);
+  ranges.reply({});
+  ranges.reply({});
+  loop.end_iteration();
+  EXPECT_FALSE(large.is_paused);
+  EXPECT_EQ(memory.bytes(), 0U);
 }
 
 TEST_F(TikvApiTest, KeysAreLimitedInACommandAndOnTheNode) {

@@ -26,6 +26,26 @@ constexpr std::uint32_t kEmpty = 255;
 /// A response message is sent once it reaches this size.
 constexpr std::size_t kFullResponse = 1U << 20;
 
+/// The memory of a command in progress, besides its message.
+constexpr std::size_t kBytesBesideCommand = 1024;
+/// A stream with no more than this in progress never waits for memory.
+constexpr std::size_t kFewRequestBytes = 256U << 10;
+
+/// Counts a message until its last command ends, because each command keeps the whole message alive.
+class MessageCharge {
+ public:
+  MessageCharge(rpc::ClientMemory::Charge& total, std::size_t bytes) : total_(total), bytes_(bytes) {
+    total_.set(total_.bytes() + bytes_);
+  }
+  ~MessageCharge() { total_.set(total_.bytes() - bytes_); }
+  MessageCharge(const MessageCharge&) = delete;
+  MessageCharge& operator=(const MessageCharge&) = delete;
+
+ private:
+  rpc::ClientMemory::Charge& total_;
+  const std::size_t bytes_;
+};
+
 constexpr std::uint32_t bytes_tag(std::uint32_t field) { return field << 3 | 2U; }
 
 /// Appends the bytes of a BatchCommandsResponse that precede a command's response of `size` bytes.
@@ -79,13 +99,16 @@ class BatchStreams::BatchStream final : public rpc::CallOwner, public CommandDis
                               std::to_string(kMaxCommandsInMessage) + " commands at most");
       return;
     }
+    const std::shared_ptr<const void> charge =
+        std::make_shared<MessageCharge>(requests_, message.size() + streams_.ids_.size() * kBytesBesideCommand);
     auto id = streams_.ids_.begin();
     for (codec::FieldReader field(message.view()); field.next();) {
       if (field.is_bytes(1)) {
-        start(*id++, message, field.bytes());
+        start(*id++, message, field.bytes(), charge);
       }
     }
-    if (pending() >= kMaxPending || (is_sending_slices_ && parts_bytes_ + small_.size() >= kFullResponse)) {
+    if (pending() >= kMaxPending || is_blocked() || lacks_memory()) {
+      request_flush();  // resumes the stream if no command is pending
       is_paused_ = true;
       call_.pause_messages();
     }
@@ -112,6 +135,9 @@ class BatchStreams::BatchStream final : public rpc::CallOwner, public CommandDis
     is_sending_slices_ = false;
     request_flush();
   }
+  [[nodiscard]] bool is_blocked() const override {
+    return is_sending_slices_ && parts_bytes_ + small_.size() >= kFullResponse;
+  }
   void on_broken(rpc::Code code, std::string_view text) override {
     end_after_responses(code, {});
     code_ = code;
@@ -137,13 +163,18 @@ class BatchStreams::BatchStream final : public rpc::CallOwner, public CommandDis
       call_.finish(code_, text_);
       return false;
     }
-    if (!is_ending_ && !is_sending_slices_ && pending() <= kMaxPending / 2 && std::exchange(is_paused_, false)) {
+    const bool has_room = !is_sending_slices_ && pending() <= kMaxPending / 2 && !lacks_memory();
+    if (!is_ending_ && has_room && std::exchange(is_paused_, false)) {
       call_.resume_messages();
     }
     return true;
   }
 
  private:
+  [[nodiscard]] bool lacks_memory() const {
+    return requests_.bytes() > kFewRequestBytes && streams_.context_.is_short(rpc::ClientMemory::Account::reserved);
+  }
+
   /// Reads a batch's request ids. Returns false if the message is malformed, before any of its commands has begun.
   [[nodiscard]] bool read_ids(ByteView message) {
     std::vector<std::uint64_t>& ids = streams_.ids_;
@@ -155,13 +186,13 @@ class BatchStreams::BatchStream final : public rpc::CallOwner, public CommandDis
     return read_numbers(message, 2, kMaxCommandsInMessage, ids) && commands == ids.size();
   }
 
-  void start(std::uint64_t id, const Buffer& message, ByteView request) {
+  void start(std::uint64_t id, const Buffer& message, ByteView request, const std::shared_ptr<const void>& charge) {
     codec::FieldReader one(request);
     if (!one.next() || one.type() != codec::WireType::bytes) {
       add(id, kEmpty, {});
     } else if (const Command* const command = std::ranges::find(kCommands, one.number(), &Command::batch_field);
                command != std::end(kCommands)) {
-      streams_.commands_.start(*command, message.slice_of(one.bytes()), call_, this, id);
+      streams_.commands_.start(*command, message.slice_of(one.bytes()), call_, this, id, charge);
     } else {
       add(id, one.number(), response_to_other(one.number(), one.bytes()));
     }
@@ -171,12 +202,13 @@ class BatchStreams::BatchStream final : public rpc::CallOwner, public CommandDis
     const std::size_t size = response.size();
     codec::append_varint(ids_, id);
     append_head(small_, kind, size);
-    if (size < UnreadResponses::kLargeBytes) {
+    if (size < rpc::kSmallMessageBytes) {
       small_ += response;
     } else {
       parts_bytes_ += small_.size() + size;
       end_small_part();
-      parts_.push_back(streams_.context_.responses.counted(call_, std::move(response)));
+      parts_.push_back(Buffer::adopt(std::move(response)));
+      parts_charge_.set(is_sending_slices_ ? 0 : parts_bytes_);  // the slices must not wait for what waits for them
     }
     if (parts_bytes_ + small_.size() >= kFullResponse) {
       send();
@@ -200,6 +232,7 @@ class BatchStreams::BatchStream final : public rpc::CallOwner, public CommandDis
     call_.send(parts_);
     parts_.clear();
     parts_bytes_ = 0;
+    parts_charge_.set(0);
     ids_.clear();
     if (constexpr std::size_t kKeptBytes = 32U << 10; small_.capacity() > kKeptBytes) {
       small_.shrink_to_fit();
@@ -216,6 +249,8 @@ class BatchStreams::BatchStream final : public rpc::CallOwner, public CommandDis
   BatchStreams& streams_;
   const std::uint64_t number_;
   rpc::Call& call_;
+  rpc::ClientMemory::Charge requests_{streams_.context_.memory, rpc::ClientMemory::Account::reserved};
+  rpc::ClientMemory::Charge parts_charge_{streams_.context_.memory, rpc::ClientMemory::Account::responses};
 
   // The next batch response is the concatenation of `parts_`, `small_` and `ids_`. Small command responses are copied
   // into `small_`; a large one becomes its own element of `parts_`, to avoid the copy.

@@ -6,7 +6,7 @@
 //   2. A command that fails does not end the stream, because the client would then retry all other commands in
 //      progress. The exception is a commit with an unknown outcome.
 //   3. A stream reads no message while it has kMaxPending commands in progress, or many responses wait behind a sliced
-//   one.
+//      one. While the memory for requests is short, it reads only if its own requests are small.
 // Owned by the Api, on the loop.
 
 #include <cstddef>

@@ -62,8 +62,8 @@ std::string encode_reply(const Command& command, const Reply& reply, ResponseOpt
 
 }  // namespace
 
-void CommandDispatcher::start(const Command& command, Buffer message, rpc::Call& call, Stream* stream,
-                              std::uint64_t id) {
+void CommandDispatcher::start(const Command& command, Buffer message, rpc::Call& call, Stream* stream, std::uint64_t id,
+                              std::shared_ptr<const void> charge) {
   ++counts_.commands[index_of(command)];
   if (free_.empty()) {
     free_.emplace_front(*this);
@@ -78,7 +78,10 @@ void CommandDispatcher::start(const Command& command, Buffer message, rpc::Call&
   slot.id = id;
   slot.command = &command;
   slot.message = std::move(message);
+  slot.message_charge = std::move(charge);
+  slot.needed_bytes = 0;
   slot.pauses = 0;
+  slot.next_pause = kFirstPause;
   slot.timed_for = pending_ <= kFewCommands               ? 1
                    : ++since_sample_ == kCommandsOfSample ? std::exchange(since_sample_, 0U)
                                                           : 0;
@@ -114,6 +117,7 @@ void CommandDispatcher::submit(Slot& slot) {
   slot.is_read = decoded->request.is_read();
   slot.response = decoded->response;
   decoded->request.read.is_sliced = slot.is_sliced;
+  decoded->request.read.max_reply_bytes = max_reply_bytes(slot);
   const std::size_t weight = 1 + decoded->keys / kKeysLikeCommand;
   weight_ += weight - std::exchange(slot.weight, weight);
   if (const auto refusal = check_store_cluster(decoded->cluster, context_.pd_cluster())) {
@@ -125,7 +129,7 @@ void CommandDispatcher::submit(Slot& slot) {
   } else if (!admit(slot, *decoded)) {
     return;
   } else if (slot.is_sliced && !admit_sliced(slot)) {
-    pause(slot, not_ready(slot.range, "quorate: too many large responses are being sent"));
+    back_off(slot);
   } else if (!unavailable_.contains(slot.range) || decoded->request.read.from == ReadFrom::applied_state ||
              !refuse_without_majority(slot)) {
     slot.ticket = context_.ranges.submit(std::move(decoded->request), slot.call->deadline(),
@@ -135,8 +139,7 @@ void CommandDispatcher::submit(Slot& slot) {
 
 bool CommandDispatcher::admit(Slot& slot, const DecodedCommand& decoded) {
   const auto refuse_above = [&](std::size_t factor) {
-    const bool is_full =
-        weight_ > factor * kMaxCommands || context_.requests.bytes() > factor * context_.max_request_bytes;
+    const bool is_full = weight_ > factor * kMaxCommands;
     if (is_full) {
       redirect(slot, not_ready(slot.range, "quorate: this node has too many requests in progress"));
     }
@@ -214,11 +217,20 @@ void CommandDispatcher::handle_reply(Slot& slot, const Reply& reply) {
     case ReplyCode::not_leader: redirect(slot, not_leader(slot.range, reply.leader, {})); break;
     case ReplyCode::no_replica: redirect(slot, region_not_found(slot.range)); break;
     case ReplyCode::sealed: pause(slot, merging(slot.range)); break;
-    case ReplyCode::busy: pause(slot, not_ready(slot.range, "quorate: the range is busy")); break;
+    case ReplyCode::busy:
+      if (reply.needed_bytes == 0) {
+        pause(slot, not_ready(slot.range, "quorate: the range is busy"));
+      } else {
+        slot.needed_bytes = std::max(reply.needed_bytes, 2 * slot.needed_bytes);  // the data may keep growing
+        retry_with_memory(slot);
+      }
+      break;
     case ReplyCode::no_space: redirect(slot, disk_full(context_.self, "quorate: " + reply.reason)); break;
     case ReplyCode::invalid:
       if (reply.needs_slices && slot.is_read && !slot.is_sliced) {
         slot.is_sliced = true;
+        slot.needed_bytes = 0;
+        slot.result_charge.set(0);
         submit(slot);
       } else {
         fail(slot, rpc::Code::invalid_argument, "quorate: " + reply.reason);
@@ -233,20 +245,49 @@ void CommandDispatcher::handle_reply(Slot& slot, const Reply& reply) {
   }
 }
 
-/// Sends a command's result. But if the client is not reading its responses, a large result is dropped to save memory,
+/// Sends a command's result. But if memory is short or the client is not reading, a large result is dropped,
 /// and the command is run again later. That is safe for commands without side effects, and for pessimistic locks. A
 /// successful compare-and-swap is exempt: it returns only a value that the client has sent.
 void CommandDispatcher::handle_result(Slot& slot, const Reply& reply) {
   const TxnCommand* const txn = std::get_if<TxnCommand>(&slot.command->kind);
   const bool can_repeat =
       slot.is_read || reply.code == ReplyCode::mismatch || (txn != nullptr && *txn == TxnCommand::lock_keys);
+  const bool lacks_room = slot.result_charge.bytes() == 0 && context_.is_short(rpc::ClientMemory::Account::responses);
   if (slot.is_sliced && reply.view != 0) {
     send_slices(slot, reply.view);
-  } else if (can_repeat && reply.size_bytes() >= UnreadResponses::kLargeBytes &&
-             context_.responses.is_full(*slot.call)) {
-    pause(slot, not_ready(slot.range, kNotRead));
+  } else if (can_repeat && reply.size_bytes() > rpc::kSmallMessageBytes && (lacks_room || is_unread(slot))) {
+    slot.needed_bytes = std::max(slot.needed_bytes, reply.size_bytes());
+    retry_with_memory(slot);
   } else {
     respond(slot, encode_reply(*slot.command, reply, slot.response));
+  }
+}
+
+/// The n-th pending command gets 1/(8n) of the share. So even thousands of them together hardly exceed it.
+std::size_t CommandDispatcher::max_reply_bytes(const Slot& slot) const {
+  using enum rpc::ClientMemory::Account;
+  if (context_.memory == nullptr) {
+    return kMaxUnslicedBytes;
+  }
+  const std::size_t part = context_.is_short(responses) ? 0 : context_.memory->share_bytes(responses) / (8 * pending_);
+  return std::clamp(std::max(part, slot.needed_bytes), rpc::kSmallMessageBytes, kMaxUnslicedBytes);
+}
+
+bool CommandDispatcher::is_unread(const Slot& slot) {
+  return slot.call->unsent_bytes() >= kMaxUnreadBytes || (slot.stream != nullptr && slot.stream->is_blocked());
+}
+
+void CommandDispatcher::retry_with_memory(Slot& slot) {
+  slot.permit = {};
+  slot.result_charge.set(0);
+  if (is_unread(slot)) {
+    back_off(slot);
+  } else if (slot.room.has_room()) {
+    if (context_.memory != nullptr) {  // an estimate above the limit would look like a flood
+      slot.result_charge.set(
+          std::min(slot.needed_bytes, context_.memory->share_bytes(rpc::ClientMemory::Account::responses)));
+    }
+    submit(slot);
   }
 }
 
@@ -302,18 +343,24 @@ void CommandDispatcher::handle_unknown(Slot& slot) {
 }
 
 void CommandDispatcher::pause(Slot& slot, const RegionError& otherwise) {
-  if (slot.pauses == kMaxPauses || context_.is_stopping) {
+  if (slot.pauses >= kMaxPauses || context_.is_stopping) {
     redirect(slot, otherwise);
     return;
   }
-  const Duration time = std::min<Duration>(kFirstPause * (1 << slot.pauses++), kLongestPause);
+  ++slot.pauses;
+  back_off(slot);
+}
+
+void CommandDispatcher::back_off(Slot& slot) {
+  const Duration time = std::exchange(slot.next_pause, std::min(2 * slot.next_pause, kLongestPause));
+  slot.result_charge.set(0);
   slot.permit = {};
   slot.timer.arm(context_.clock.now() + time);
 }
 
 void CommandDispatcher::resume(Slot& slot) {
-  if (context_.responses.is_full(*slot.call)) {
-    pause(slot, not_ready(slot.range, kNotRead));
+  if (slot.needed_bytes != 0) {
+    retry_with_memory(slot);
   } else {
     submit(slot);
   }
@@ -362,7 +409,7 @@ void CommandDispatcher::respond(Slot& slot, std::string response) {
   const Command& command = *slot.command;
   release(slot);
   if (stream == nullptr) {
-    context_.responses.finish(call, std::move(response));
+    finish_call(call, std::move(response));
   } else {
     stream->on_response(id, command, std::move(response));
   }
@@ -427,6 +474,9 @@ void CommandDispatcher::release(Slot& slot) {
   slot.message = {};
   slot.permit = {};
   slot.waiter.cancel();
+  slot.room.cancel();
+  slot.result_charge.set(0);
+  slot.message_charge.reset();
   if (std::exchange(slot.is_sliced, false)) {
     slot.sliced.reset();
     sliced_.erase(&slot);

@@ -7,7 +7,9 @@
 //      client-go would retry the write. If the outcome of a commit is unknown, it gets a gRPC error instead: see
 //      handle_unknown().
 //   2. A command that hits a merge or a full queue is retried here, for about two seconds.
-//   3. The memory of requests is bounded per node, and the memory of unread responses per connection.
+//   3. The size of a result is unknown in advance, so a read first gets a part of the memory for responses. If the
+//   result
+//      is larger, it is dropped, and the command runs again once it has been charged for that size.
 //   4. Waiting allocates nothing, because the slots are reused.
 // Owned by the Api, on the loop.
 
@@ -47,6 +49,8 @@ class CommandDispatcher {
   /// with many keys counts once more for every kKeysLikeCommand keys.
   static constexpr std::size_t kMaxCommands = 65'536;
   static constexpr std::size_t kKeysLikeCommand = 32;
+  /// A call with this many unread bytes gets no further large result.
+  static constexpr std::size_t kMaxUnreadBytes = 32U << 20;
   /// The limits on sliced responses in progress. Further ones wait.
   static constexpr std::size_t kMaxSliced = 32;
   static constexpr int kMaxSlicedOfConnection = 4;
@@ -61,6 +65,8 @@ class CommandDispatcher {
     /// Other responses wait until end_sliced(). Returns false if another such message has not ended.
     [[nodiscard]] virtual bool begin_sliced(std::uint64_t id, const Command& command, std::size_t size) = 0;
     virtual void end_sliced() = 0;
+    /// True if many responses wait for end_sliced().
+    [[nodiscard]] virtual bool is_blocked() const = 0;
     /// Called when a command's failure can only be reported as a gRPC error. The stream must end with this error in
     /// this loop iteration.
     virtual void on_broken(rpc::Code code, std::string_view text) = 0;
@@ -77,7 +83,9 @@ class CommandDispatcher {
   CommandDispatcher& operator=(const CommandDispatcher&) = delete;
 
   /// Starts executing a command. `stream` is null for a unary call; the command's response then ends the call.
-  void start(const Command& command, Buffer message, rpc::Call& call, Stream* stream = nullptr, std::uint64_t id = 0);
+  /// `charge` is held until the command ends.
+  void start(const Command& command, Buffer message, rpc::Call& call, Stream* stream = nullptr, std::uint64_t id = 0,
+             std::shared_ptr<const void> charge = {});
   /// Abandons all commands of the stream, which gets no more responses.
   void abandon(Stream& stream) { abandon(stream.slots_); }
 
@@ -90,6 +98,7 @@ class CommandDispatcher {
         : commands(&all), timer(all.context_.loop, Callback<>::to<&Slot::on_pause_over>(this)) {}
     void on_reply(std::uint64_t, const Reply& reply) { commands->handle_reply(*this, reply); }
     void on_pause_over(std::uint64_t) { commands->resume(*this); }
+    void on_room(std::uint64_t) { commands->retry_with_memory(*this); }
     void on_admitted(std::uint64_t, service::FairQueue::Permit granted) {
       permit = std::move(granted);
       commands->submit(*this);
@@ -110,12 +119,18 @@ class CommandDispatcher {
     ResponseOptions response;
     std::size_t weight = 0;
     int pauses = 0;
+    Duration next_pause{};
     std::uint32_t timed_for = 0;  ///< how many commands this latency sample stands for; 0: not timed
     Instant began;
-    Ticket ticket = 0;  ///< the pending request to the key space; 0 while `timer` or `waiter` waits
+    Ticket ticket = 0;  ///< the pending request to the key space; 0 while the command waits
     env::Timer timer;
     service::FairQueue::Permit permit;
     service::FairQueue::Waiter waiter;
+    std::shared_ptr<const void> message_charge;
+    std::size_t needed_bytes = 0;  ///< not 0 after a result was dropped
+    rpc::ClientMemory::Charge result_charge{commands->context_.memory, rpc::ClientMemory::Account::responses};
+    rpc::ClientMemory::Waiter room{commands->context_.memory, rpc::ClientMemory::Account::responses,
+                                   Callback<>::to<&Slot::on_room>(this)};
   };
 
   [[nodiscard]] Result<DecodedCommand> decode(const Slot& slot) const;
@@ -127,11 +142,17 @@ class CommandDispatcher {
   [[nodiscard]] bool admit_sliced(Slot& slot);
   void handle_reply(Slot& slot, const Reply& reply);
   void handle_result(Slot& slot, const Reply& reply);
+  [[nodiscard]] std::size_t max_reply_bytes(const Slot& slot) const;
+  [[nodiscard]] static bool is_unread(const Slot& slot);
+  /// Runs the command again, once its client reads and there is room for `needed_bytes`.
+  void retry_with_memory(Slot& slot);
   void send_slices(Slot& slot, std::uint64_t view);
   void on_slices_ended(Slot& slot, SlicedResponse::End how, std::string_view reason);
   void handle_unknown(Slot& slot);
   /// Retries the command after a back-off. If no retries are left, the client gets the error `otherwise`.
   void pause(Slot& slot, const RegionError& otherwise);
+  /// Like pause(), without a limit on retries.
+  void back_off(Slot& slot);
   void resume(Slot& slot);
   /// Fails the command if this node cannot reach a majority of its range.
   [[nodiscard]] bool refuse_without_majority(Slot& slot);

@@ -46,7 +46,7 @@ void DestroyRangeHandler::serve(rpc::Call& call, ByteView message) {
     error = "quorate: a node accepts " + std::to_string(kMaxCalls) + " calls of UnsafeDestroyRange at a time";
   }
   if (!error.empty() || (!to.empty() && from >= to)) {
-    context_.responses.finish(call, destroy_response(error));
+    finish_call(call, destroy_response(error));
     return;
   }
   Walk& walk = walks_.emplace_back(*this);
@@ -103,7 +103,7 @@ void DestroyRangeHandler::Walk::try_again() {
 void DestroyRangeHandler::Walk::on_call_gone(rpc::Call& /*call*/) { forget(); }
 
 void DestroyRangeHandler::Walk::finish(std::string_view error) {
-  handler->context_.responses.finish(*call, destroy_response(error));
+  finish_call(*call, destroy_response(error));
   forget();
 }
 

@@ -128,7 +128,6 @@ struct FakeCall final : rpc::Call {
   Instant deadline() const override { return Instant::max(); }
   void send(std::span<const Buffer> parts) override {
     QUORATE_ASSERT(!code && missing_bytes == 0, "a finished call sends nothing, and messages do not mix");
-    unread.insert(unread.end(), parts.begin(), parts.end());
     std::string& message = messages.emplace_back();
     for (const Buffer& part : parts) {
       message += part.view();
@@ -155,7 +154,6 @@ struct FakeCall final : rpc::Call {
 
   const rpc::Method& own_method;
   std::vector<std::string> messages;
-  std::vector<Buffer> unread;     ///< responses that the client has not read yet
   std::size_t missing_bytes = 0;  ///< of the last message
   std::size_t unsent = 0;
   bool is_paused = false;
@@ -168,9 +166,15 @@ struct FakeNode {
 
   fakes::TestLoop loop;
   FakeRanges ranges;
-  Api api{
-      {.ranges = ranges, .loop = loop, .clock = loop, .cluster = ClusterId(77), .self = NodeId(1), .kind = ranges.kind},
-      {.name = "n1", .address = "n1:20160"}};
+  rpc::ClientMemory memory{1U << 30, loop, loop, {}};
+  Api api{{.ranges = ranges,
+           .loop = loop,
+           .clock = loop,
+           .cluster = ClusterId(77),
+           .self = NodeId(1),
+           .kind = ranges.kind,
+           .memory = &memory},
+          {.name = "n1", .address = "n1:20160"}};
 };
 
 }  // namespace quorate::ranges::tikv::testing

@@ -64,10 +64,6 @@ std::optional<Refusal> Pd::check(PdCall kind, ByteView message) const {
 }
 
 bool Pd::try_respond(PdCall kind, rpc::Call& call, ByteView message, bool is_last) {
-  if ((kind == PdCall::scan_regions || kind == PdCall::batch_scan_regions) && context_.responses.is_full(call)) {
-    call.finish(rpc::Code::resource_exhausted, kNotRead);
-    return true;
-  }
   if (kind == PdCall::members && context_.pd_cluster().is_none()) {  // a client keeps the id in this response
     if (is_last) {
       call.finish(rpc::Code::unavailable, kNoClusterId);
@@ -75,8 +71,15 @@ bool Pd::try_respond(PdCall kind, rpc::Call& call, ByteView message, bool is_las
     return is_last;
   }
   std::optional<std::string> response = responses_.respond(kind, message, is_last);
+  constexpr std::size_t kLongListBytes = 64U << 10;
+  if (response && response->size() > kLongListBytes && context_.is_short(rpc::ClientMemory::Account::responses)) {
+    if (is_last) {
+      call.finish(rpc::Code::resource_exhausted, "quorate: unread responses fill --max-client-memory-bytes; try again");
+    }
+    return is_last;
+  }
   if (response) {
-    context_.responses.finish(call, std::move(*response));
+    finish_call(call, std::move(*response));
   }
   return response.has_value();
 }

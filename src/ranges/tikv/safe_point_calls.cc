@@ -84,10 +84,10 @@ void SafePointCalls::serve(SafePointCall kind, rpc::Call& call, ByteView message
     call.finish(refusal->code, refusal->text);
   } else if (!error.empty()) {
     is_etcd ? call.finish(rpc::Code::invalid_argument, error)
-            : context_.responses.finish(call, pd_error(context_.pd_cluster(), error));
+            : finish_call(call, pd_error(context_.pd_cluster(), error));
   } else if (const std::optional<std::string> response = read(kind, message)) {
     // PD's response header starts with the same field as etcd's.
-    context_.responses.finish(call, pd_header(context_.pd_cluster()) + *response);
+    finish_call(call, pd_header(context_.pd_cluster()) + *response);
   } else if (waiting_.size() >= kMaxWaiting) {
     call.finish(rpc::Code::resource_exhausted,
                 "quorate: " + std::to_string(kMaxWaiting) + " changes of safe points may wait on a node");
@@ -238,7 +238,7 @@ std::string SafePointCalls::respond(const Waiting& waiting, mvcc::Timestamp resu
 
 void SafePointCalls::Waiting::on_updated(std::uint64_t, const Result<mvcc::Timestamp>& result) {
   ticket = 0;
-  result ? calls->context_.responses.finish(*call, calls->respond(*this, *result)) : finish_with(*call, result.error());
+  result ? finish_call(*call, calls->respond(*this, *result)) : finish_with(*call, result.error());
   end();
 }
 

@@ -1,5 +1,6 @@
 #include "ranges/tikv/sliced_response.h"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -30,17 +31,23 @@ void SlicedResponse::proceed(std::uint64_t) {
     timer_.arm(context_.clock.now() + kPauseForClient);
     return;
   }
+  if (!room_.has_room()) {
+    return;
+  }
+  slice_charge_.set(slice_bytes_);
   ticket_ = context_.ranges.read_slice(is_measured ? sent_view_ : measured_view_, call_.deadline(),
                                        ReplyCallback::to<&SlicedResponse::on_slice>(this));
 }
 
 void SlicedResponse::on_slice(std::uint64_t, const Reply& reply) {
   ticket_ = 0;
+  slice_charge_.set(0);
   if (reply.code != ReplyCode::done) {
     end(has_begun_ ? End::cut_off : End::failed, reply.reason);
     return;
   }
   std::string slice = steps_.encode(reply);
+  slice_bytes_ = std::max(slice_bytes_, slice.size());
   (has_begun_ ? sent_view_ : measured_view_) = reply.view;
   if (!has_begun_) {
     bytes_left_ += slice.size();

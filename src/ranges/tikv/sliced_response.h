@@ -5,6 +5,7 @@
 // message first. So the result is read twice from one point-in-time view: once to measure it, and once to send it.
 //
 // Invariant: it holds one slice, and reads the next only while the client has less than kMaxUnsentBytes to read.
+// Each slice waits for room among the responses of all clients.
 // Owned by the command, on the loop.
 
 #include <cstddef>
@@ -58,6 +59,10 @@ class SlicedResponse {
   std::size_t bytes_left_ = 0;  ///< measured, but not sent
   bool has_begun_ = false;
   Ticket ticket_ = 0;
+  rpc::ClientMemory::Charge slice_charge_{context_.memory, rpc::ClientMemory::Account::responses};
+  rpc::ClientMemory::Waiter room_{context_.memory, rpc::ClientMemory::Account::responses,
+                                  Callback<>::to<&SlicedResponse::proceed>(this)};
+  std::size_t slice_bytes_ = 1U << 20;  ///< the largest so far
   env::Timer timer_{context_.loop, Callback<>::to<&SlicedResponse::proceed>(this)};
 };
 

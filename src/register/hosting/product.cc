@@ -39,7 +39,6 @@ class HostedRegister final : public server::HostedService {
   [[nodiscard]] health::ServiceReport health() const override {
     return {.needs_leader = false,
             .quorum_sizes = node_.identity().quorum_sizes,
-            .limits = port_->clients().reached_limits(),
             .recovery_advice = "its members cannot be replaced, so create a new cluster (docs/library/register.md)"};
   }
   [[nodiscard]] bool has_pending_requests() const override { return service_.pending() > 0; }

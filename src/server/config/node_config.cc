@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "group/retention/log_retention.h"
+#include "node/memory_plan.h"
 
 namespace quorate::server {
 namespace {
@@ -83,18 +83,18 @@ node::NodeOptions node_options_of(const ServerOptions& server) {
   host.log_tail_entries = options.snapshot_catchup_entries;
   host.log_catch_up_bytes = options.log_catch_up_bytes;
   host.log_retention = options.log_retention;
-  host.log_catch_up_entries =
-      server.memory_share(host.log_catch_up_entries * group::kMemoryPerEntryBytes, 16) / group::kMemoryPerEntryBytes;
   host.scrub_interval = options.scrub_interval;
   host.snapshot_bytes_per_second = options.snapshot_bytes_per_second;
   node.comparison.interval = options.compare_interval;
 
-  node.cache_bytes = server.memory_share(node.cache_bytes, 16);
-  host.log.cache_bytes = server.memory_share(host.log.cache_bytes, 32);
-  service.max_pending_bytes = server.memory_share(service.max_pending_bytes, 8);
-  // The budgets above and the storage engine take at most 5/8 of the limit, and at most 2 GiB.
-  const std::uint64_t memory = server.memory_limit_bytes;
-  host.max_data_memory_bytes = memory - std::min(memory / 8 * 5, memory / 4 + (std::uint64_t{2} << 30));
+  const node::MemoryPlan plan = node::plan_memory(server.memory_limit_bytes);
+  node.cache_bytes = plan.record_cache_bytes;
+  host.log.cache_bytes = plan.log_cache_bytes;
+  host.log_catch_up_entries = plan.log_entries;
+  host.max_uncommitted_bytes = host.max_unsynced_bytes = plan.in_flight_bytes;
+  host.mesh.max_queue_bytes = plan.peer_queue_bytes;
+  host.max_data_memory_bytes = plan.max_data_bytes;
+  service.max_pending_bytes = plan.request_bytes;
   return node;
 }
 

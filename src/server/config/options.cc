@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "consensus/protocols/protocols.h"
 #include "env/posix/process_limits.h"
+#include "node/memory_plan.h"
 #include "server/config/flag_values.h"
 #include "server/config/members_file.h"
 #include "server/config/url_comparison.h"
@@ -138,17 +139,13 @@ Status complete_options(MemberOptions& member) {
   return member.has_restored_data || is_bootstrapped(member.data_dir) ? Status() : check_cluster(member);
 }
 
-std::uint64_t ServerOptions::memory_share(std::uint64_t usual_bytes, std::uint64_t divisor) const {
-  constexpr std::uint64_t kMinLimit = 256U << 20;  // the largest request must fit into the shares
-  return memory_limit_bytes == 0 ? usual_bytes
-                                 : std::min(usual_bytes, std::max(memory_limit_bytes, kMinLimit) / divisor);
-}
-
 Status complete_options(ServerOptions& options) {
   const auto set_default = [](std::uint64_t& option, std::uint64_t value) { option = option == 0 ? value : option; };
   set_default(options.memory_limit_bytes, posix::cgroup_memory_bytes().value_or(0));
-  set_default(options.clients.max_memory_bytes, options.memory_share(1U << 30, 8));
-  set_default(options.clients.command_budget.bytes, options.memory_share(kDefaultCommandBudget.bytes, 8));
+  const node::MemoryPlan plan = node::plan_memory(options.memory_limit_bytes);
+  options.clients.uses_free_memory |= options.clients.max_memory_bytes == 0;
+  set_default(options.clients.max_memory_bytes, plan.min_client_bytes);
+  set_default(options.clients.command_budget.bytes, plan.request_bytes);
   PeerOptions& peers = options.peers;
   if (peers.listen_urls.empty()) {
     peers.listen_urls = local_urls(2380);

@@ -94,8 +94,10 @@ struct ClientOptions {
   TlsOptions tls;
   std::optional<std::uint32_t> threads;  ///< the client threads of each API; none: by the number of usable cores
   std::uint32_t max_request_bytes = 1'572'864;
-  std::uint64_t max_memory_bytes = 0;  ///< complete_options() replaces 0 with a share of the memory limit
-  Cost command_budget{.work = kDefaultCommandBudget.work};  ///< likewise for its bytes
+  /// complete_options() replaces 0 with the memory that clients always have, and sets `uses_free_memory`.
+  std::uint64_t max_memory_bytes = 0;
+  bool uses_free_memory = false;
+  Cost command_budget{.work = kDefaultCommandBudget.work};  ///< complete_options() sets its bytes, if they are 0
   std::uint32_t max_concurrent_streams = 65'536;
   std::chrono::nanoseconds keepalive_min_time = std::chrono::seconds(5);
   std::chrono::nanoseconds keepalive_interval = std::chrono::hours(2);  ///< 0: never
@@ -147,9 +149,6 @@ struct ServerOptions {
   ReplicationOptions replication;
   LogOptions log;
   std::uint64_t memory_limit_bytes = 0;  ///< complete_options() replaces 0 with the cgroup's limit, if there is one
-
-  /// The size of a cache or budget: `usual_bytes`, or the memory limit divided by `divisor` if that is less.
-  [[nodiscard]] std::uint64_t memory_share(std::uint64_t usual_bytes, std::uint64_t divisor) const;
 };
 
 /// These functions fill in values that depend on other flags, and check that the flags are consistent. An error names

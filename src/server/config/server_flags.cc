@@ -81,7 +81,7 @@ Flags port_flags(ClientOptions& clients, PeerOptions& peers) {
        set_thread_count(clients.threads)},
       flag("max-request-bytes", "1572864", "maximum size of a write request, in bytes", clients.max_request_bytes)
           .at_least_one(),
-      flag("max-client-memory-bytes", "an eighth of the memory limit, at most 1 GiB",
+      flag("max-client-memory-bytes", "the free part of the memory limit",
            "maximum total memory for client requests and unread responses on this node", clients.max_memory_bytes)
           .at_least_one(),
       flag("max-command-work", "33554432",

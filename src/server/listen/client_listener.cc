@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "net/rpc/connection/sniffing_connection.h"
+#include "net/rpc/progress_meter.h"
 
 namespace quorate::server {
 namespace {
@@ -13,6 +14,9 @@ constexpr Duration kTimeoutCheckInterval = std::chrono::seconds(1);
 /// A reconnection that must fail gets no HTTP/2 handshake, and is closed after this time. A probe from the same host
 /// may be mistaken for it, but has its response by then.
 constexpr Duration kFailReconnectionAfter = std::chrono::milliseconds(250);
+/// The memory of an idle connection, including the kernel's objects for its socket.
+constexpr std::size_t kPlaintextConnectionBytes = 24U << 10;
+constexpr std::size_t kTlsConnectionBytes = 64U << 10;
 
 }  // namespace
 
@@ -20,20 +24,18 @@ constexpr Duration kFailReconnectionAfter = std::chrono::milliseconds(250);
 class ClientConnection : public threads::Client, private rpc::ClientMemory::Holder {
  public:
   ClientConnection(ClientListener& listener, std::unique_ptr<env::Stream> stream, std::string_view remote)
-      : listener_(listener), remote_(remote), stream_(std::move(stream)) {
+      : Holder(listener.memory_), listener_(listener), remote_(remote), stream_(std::move(stream)) {
     if (stream_ != nullptr) {
       if (listener.reconnections_.must_fail(remote_, listener.clock_.now())) {
         reconnection_timer_.arm(listener.clock_.now() + kFailReconnectionAfter);
       }
+      idle_.set(stream_->is_encrypted() ? kTlsConnectionBytes : kPlaintextConnectionBytes);
       session_ = listener.make_(*this);
       update_handshake();
     }
   }
 
-  ~ClientConnection() override {
-    gone_ = true;
-    count_memory();
-  }
+  ~ClientConnection() override { gone_ = true; }
   ClientConnection(const ClientConnection&) = delete;
   ClientConnection& operator=(const ClientConnection&) = delete;
 
@@ -44,16 +46,19 @@ class ClientConnection : public threads::Client, private rpc::ClientMemory::Hold
       return;
     }
     listener_.received_bytes_ += bytes.size();
+    transferred_bytes_ += bytes.size();
     if (!session_->receive(std::move(bytes), listener_.clock_.now())) {
       closing_ = true;
     }
-    count_memory();
+    update_memory();
     listener_.needs_flush(*this);
   }
 
   void on_drained() override {
     if (session_ == nullptr || closing_ || session_->on_drained()) {
       listener_.needs_flush(*this);
+    } else {
+      count_memory();
     }
   }
 
@@ -68,8 +73,9 @@ class ClientConnection : public threads::Client, private rpc::ClientMemory::Hold
     if (stream_ != nullptr && !gone_) {
       for (const Buffer& chunk : chunks) {
         listener_.sent_bytes_ += chunk.size();
+        transferred_bytes_ += chunk.size();
       }
-      note_sent();
+      reconnection_timer_.cancel();
       stream_->send(chunks);
     }
   }
@@ -83,7 +89,10 @@ class ClientConnection : public threads::Client, private rpc::ClientMemory::Hold
     return stream_ == nullptr ? std::string_view() : stream_->peer_common_name();
   }
   [[nodiscard]] bool is_encrypted() const override { return stream_ != nullptr && stream_->is_encrypted(); }
-  void request_flush() override { listener_.needs_flush(*this); }
+  void request_flush() override {
+    count_memory();
+    listener_.needs_flush(*this);
+  }
   void request_later_flush() override {
     if (!next_iteration_.is_armed()) {
       next_iteration_.arm(listener_.clock_.now());
@@ -102,6 +111,17 @@ class ClientConnection : public threads::Client, private rpc::ClientMemory::Hold
       shut_down();
     }
   }
+  [[nodiscard]] rpc::ClientMemory* memory() const override { return listener_.memory_; }
+  [[nodiscard]] bool reserve(std::size_t /*bytes*/) override {
+    count_memory();
+    return reservation_.has_room();
+  }
+  void count_memory() override {
+    const rpc::MemoryUse use = memory_use();
+    kept_.set(use.kept);
+    reserved_.set(use.reserved);
+    responses_.set(use.responses - std::min(use.responses, use.shared));
+  }
 
   void replace_session(std::unique_ptr<rpc::Connection> session) override {
     session_ = std::move(session);
@@ -110,10 +130,11 @@ class ClientConnection : public threads::Client, private rpc::ClientMemory::Hold
   void count_traffic(std::size_t received_bytes, std::size_t sent_bytes) override {
     listener_.received_bytes_ += received_bytes;
     listener_.sent_bytes_ += sent_bytes;
+    transferred_bytes_ += received_bytes + sent_bytes;
     if (sent_bytes > 0) {
-      note_sent();
+      reconnection_timer_.cancel();
     }
-    count_memory();
+    update_memory();
   }
 
   /// Writes the output of the loop iteration. False if this connection has ended.
@@ -122,15 +143,18 @@ class ClientConnection : public threads::Client, private rpc::ClientMemory::Hold
       return false;
     }
     const bool healthy = session_->flush();
-    count_memory();
+    update_memory();
     return healthy && (!closing_ || stream_->unsent_bytes() > 0);
   }
 
   bool check_timeouts(Instant now) {
-    const bool has_output = session_ != nullptr && session_->queued_bytes() + unsent_bytes() > 0;
-    is_stalled_ = !std::exchange(has_sent_, false) && has_output;
+    const bool is_healthy = session_ != nullptr && session_->check_timeouts(now);
     count_memory();
-    return session_ != nullptr && session_->check_timeouts(now);
+    const rpc::MemoryUse use = memory_use();
+    progress_.add(
+        {.backlog_bytes = use.responses + use.incomplete,
+         .transferred_bytes = transferred_bytes_ - std::min<std::uint64_t>(transferred_bytes_, unsent_bytes())});
+    return is_healthy;
   }
   void update_handshake() {
     if (session_ != nullptr) {
@@ -145,30 +169,54 @@ class ClientConnection : public threads::Client, private rpc::ClientMemory::Hold
   }
 
   bool queued = false;  ///< true if it is in the listener's flush list
+  ConnectionLimit::Slot slot{Callback<>::to<&ClientConnection::on_displaced>(this)};
 
  private:
-  void count_memory() {
+  using Account = rpc::ClientMemory::Account;
+
+  /// The session's memory, and the output that waits for the socket.
+  [[nodiscard]] rpc::MemoryUse memory_use() const {
+    if (gone_ || session_ == nullptr) {
+      return {};
+    }
+    rpc::MemoryUse use = session_->memory_use();
+    use.responses += unsent_bytes();
+    return use;
+  }
+  void update_memory() {
     if (listener_.memory_ != nullptr) {
-      listener_.memory_->count(*this);
+      count_memory();
+      listener_.memory_->update();
     }
   }
-  [[nodiscard]] std::size_t held_bytes() const override {
-    return gone_ || session_ == nullptr ? 0 : session_->held_bytes() + unsent_bytes();
-  }
-  [[nodiscard]] bool is_stalled() const override { return is_stalled_; }
-  void cut_off() override {
-    on_connection_ended("client_memory_limit");
-    gone_ = true;
-    listener_.needs_flush(*this);
+  void on_reserved(std::uint64_t) {
+    if (!gone_) {
+      session_->on_reserved();
+      request_flush();
+    }
   }
 
-  void note_sent() {
-    has_sent_ = true;
-    reconnection_timer_.cancel();
+  // ---- rpc::ClientMemory::Holder
+  [[nodiscard]] std::size_t kept_bytes() const override { return memory_use().kept; }
+  [[nodiscard]] std::size_t response_bytes() const override { return memory_use().responses; }
+  [[nodiscard]] std::size_t stalled_bytes() const override {
+    const rpc::MemoryUse use = memory_use();
+    return std::min(progress_.stalled_bytes(), use.responses + use.incomplete);
   }
+  void give_way() override { reservation_.give_way(); }
+  void cut_off() override {
+    on_connection_ended("client_memory_limit");
+    on_closed(env::CloseReason::local, "cut off");
+  }
+
   void fail_reconnection(std::uint64_t) {
     on_connection_ended("sent_away");
     on_closed(env::CloseReason::local, "sent away");
+  }
+
+  void on_displaced(std::uint64_t) {
+    on_connection_ended("too_many_connections");
+    on_closed(env::CloseReason::local, "displaced");
   }
 
   void on_next_iteration(std::uint64_t) { listener_.needs_flush(*this); }
@@ -178,13 +226,19 @@ class ClientConnection : public threads::Client, private rpc::ClientMemory::Hold
   /// Armed while a flush is wanted in the next loop iteration. Declared before session_, which uses it.
   env::Timer next_iteration_{listener_.loop_, Callback<>::to<&ClientConnection::on_next_iteration>(this)};
   env::Timer reconnection_timer_{listener_.loop_, Callback<>::to<&ClientConnection::fail_reconnection>(this)};
+  rpc::ClientMemory::Charge idle_{listener_.memory_, Account::kept};
+  rpc::ClientMemory::Charge kept_{listener_.memory_, Account::kept};
+  rpc::ClientMemory::Charge reserved_{listener_.memory_, Account::reserved};
+  rpc::ClientMemory::Charge responses_{listener_.memory_, Account::responses};
+  rpc::ClientMemory::Waiter reservation_{listener_.memory_, Account::reserved,
+                                         Callback<>::to<&ClientConnection::on_reserved>(this)};
   std::unique_ptr<env::Stream> stream_;
   std::unique_ptr<rpc::Connection> session_;
   bool closing_ = false;  ///< the session has ended, but the rest of its output must still be sent
   bool gone_ = false;     ///< the stream is closed
   bool is_end_counted_ = false;
-  bool has_sent_ = false;  ///< since the last check_timeouts()
-  bool is_stalled_ = false;
+  std::uint64_t transferred_bytes_ = 0;  ///< received, or passed to the stream
+  rpc::ProgressMeter progress_;
 };
 
 ClientListener::ClientListener(const rpc::ServerLimits& limits, rpc::Handler& handler, rpc::HttpHandler& http,
@@ -206,7 +260,10 @@ ClientListener::~ClientListener() {
 }
 
 threads::Client& ClientListener::on_accepted(std::unique_ptr<env::Stream> stream, std::string_view remote) {
-  if (connections_.size() >= max_connections_) {
+  const ConnectionLimit::Source source{.port = this, .host = std::string(remote.substr(0, remote.rfind(':')))};
+  const bool is_admitted = connections_.size() < max_connections_ &&
+                           (shared_limit_ == nullptr || shared_limit_->make_room(source, clock_.now()));
+  if (!is_admitted) {
     ++ended_connections_["too_many_connections"];
     stream.reset();  // closes it; the connection object is destroyed at the end of the loop iteration
   }
@@ -215,6 +272,9 @@ threads::Client& ClientListener::on_accepted(std::unique_ptr<env::Stream> stream
       std::string(remote) + (remote.starts_with("unix") ? ":" + std::to_string(++unix_clients_) : "");
   connections_.push_back(std::make_unique<ClientConnection>(*this, std::move(stream), name));
   ClientConnection& connection = *connections_.back();
+  if (is_admitted && shared_limit_ != nullptr) {
+    shared_limit_->admit(connection.slot);
+  }
   needs_flush(connection);
   return connection;
 }

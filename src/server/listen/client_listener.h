@@ -3,8 +3,8 @@
 //
 // Invariants:
 //   1. All of a connection's output in one loop iteration is written with one Stream::send.
-//   2. At most `max_connections` are open. Further ones are closed immediately, so that file descriptors remain for
-//      peers and files.
+//   2. At most `max_connections` are open, and only those that the node's ConnectionLimit admits. Further ones are
+//      closed immediately.
 //   3. A connection is destroyed only at the end of a loop iteration, never inside its own calls.
 //   4. A connection's memory is accounted after each read, after each flush, and once per second.
 // Owned by the node; runs on the loop.
@@ -20,10 +20,11 @@
 #include "env/loop.h"
 #include "env/timer.h"
 #include "env/transport.h"
-#include "net/rpc/client_memory_limit.h"
+#include "net/rpc/client_memory.h"
 #include "net/rpc/server.h"
 #include "net/threads/listener.h"
 #include "node/health/report.h"
+#include "server/listen/connection_limit.h"
 #include "server/listen/reconnect_gate.h"
 
 namespace quorate::server {
@@ -45,6 +46,9 @@ class ClientListener : public threads::Listener {
   ClientListener(const ClientListener&) = delete;
   ClientListener& operator=(const ClientListener&) = delete;
 
+  /// Counts the connections against `limit`, which must outlive this object. Call it before the first connection.
+  void share_limit(ConnectionLimit& limit) { shared_limit_ = &limit; }
+
   threads::Client& on_accepted(std::unique_ptr<env::Stream> stream, std::string_view remote) override;
 
   /// Applies rpc::Connection::hold_handshake() to the current connections, and to later ones.
@@ -60,8 +64,8 @@ class ClientListener : public threads::Listener {
   void count_rejected_handshake() { ++ended_connections_["tls_handshake"]; }
 
   [[nodiscard]] std::size_t connection_count() const { return connections_.size(); }
-  /// Reports the connection limit if it has been reached. `setting` names the setting that raises it.
-  [[nodiscard]] std::vector<health::ReachedLimit> reached_limits(const std::string& setting = "") const;
+  /// Reports `max_connections` if it has been reached. `setting` names the setting that raises it.
+  [[nodiscard]] std::vector<health::ReachedLimit> reached_limits(const std::string& setting) const;
   [[nodiscard]] std::uint64_t received_bytes() const { return received_bytes_; }
   [[nodiscard]] std::uint64_t sent_bytes() const { return sent_bytes_; }
   /// Counts of connections closed and streams reset by the server, by reason. Clients reconnect silently, so they do
@@ -80,6 +84,7 @@ class ClientListener : public threads::Listener {
   env::Loop& loop_;
   const env::Clock& clock_;
   std::size_t max_connections_;
+  ConnectionLimit* shared_limit_ = nullptr;
   rpc::ClientMemory* const memory_;
   std::vector<std::unique_ptr<ClientConnection>> connections_;
   std::vector<ClientConnection*> flush_;  ///< connections that have output in this loop iteration

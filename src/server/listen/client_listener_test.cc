@@ -51,7 +51,7 @@ class StepConnection final : public rpc::Connection {
   bool check_timeouts(Instant) override { return true; }
   void shut_down() override {}
   bool wants_flush() const override { return false; }
-  std::size_t held_bytes() const override { return 0; }
+  rpc::MemoryUse memory_use() const override { return {}; }
 
  private:
   rpc::Output& output_;

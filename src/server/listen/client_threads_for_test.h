@@ -68,7 +68,7 @@ class TwoSides {
   static constexpr std::size_t kMemoryBytes = 8U << 20;
 
   TwoSides() {
-    loop_side_.emplace(listener_, threads::GrpcPort{limits_, handler_, http_},
+    loop_side_.emplace(listener_, threads::GrpcPort{limits_, handler_, http_, &memory_},
                        Callback<>::to<&TwoSides::on_commands>(this));
   }
 
@@ -136,11 +136,11 @@ class TwoSides {
   rpc::testing::TestHandler handler_;
   rpc::testing::TestHttp http_;
   const rpc::ServerLimits limits_{.max_unsent_bytes = 2U << 20};
-  rpc::ClientMemory memory_{kMemoryBytes, [](std::string_view, std::size_t) {}};
+  rpc::ClientMemory memory_{kMemoryBytes, loop_, loop_, [](std::string_view, std::size_t) {}};
   std::deque<threads::Events> events_;
   std::deque<threads::Commands> commands_;
   bool has_commands_ = false;
-  threads::ThreadSide thread_side_{threads::GrpcPort{limits_, handler_, http_}, thread_, thread_,
+  threads::ThreadSide thread_side_{threads::GrpcPort{limits_, handler_, http_, &memory_}, thread_, thread_,
                                    Callback<>::to<&TwoSides::post_events>(this)};
   std::optional<threads::LoopSide> loop_side_;  ///< outlives the listener's connections
   ClientListener listener_{limits_, handler_, http_, loop_, loop_, kMaxConnections, &memory_};

@@ -6,6 +6,7 @@
 
 #include "env/posix/process_limits.h"
 #include "env/posix/tcp_stream.h"
+#include "server/listen/connection_limit.h"
 
 namespace quorate::server {
 namespace {
@@ -43,7 +44,7 @@ ClientTransport::ClientTransport(posix::EventLoop& loop, std::optional<std::uint
       thread_count_(thread_count.value_or(default_thread_count())),
       grpc_(grpc),
       sockets_(std::make_unique<posix::TcpTransport>(loop)) {
-  sockets_->accept_below(posix::descriptor_limit() / 4 * 3);  // the rest is for peers and storage
+  sockets_->accept_below(descriptor_ceilings(posix::descriptor_limit()).clients);
 }
 
 ClientTransport::~ClientTransport() = default;

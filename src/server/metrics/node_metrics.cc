@@ -90,13 +90,30 @@ void add_node_metrics(Metrics& metrics, const NodeMetricSources& sources) {
 
 void add_client_memory_metrics(Metrics& metrics, const rpc::ClientMemory& memory) {
   metrics.gauge("quorate_client_memory_bytes",
-                "Memory used by requests and unread responses across all client connections.",
+                "Memory used by the connections, watches, requests and unread responses of all clients.",
                 static_cast<double>(memory.bytes()));
   metrics.gauge("quorate_client_memory_limit_bytes", "Upper limit on quorate_client_memory_bytes.",
                 static_cast<double>(memory.limit_bytes()));
+  metrics.gauge("quorate_client_memory_waiters", "Connections and responses that wait for client memory.",
+                static_cast<double>(memory.waiter_count()));
   metrics.counter("quorate_client_memory_cut_offs_total",
-                  "Client connections and large responses dropped to stay within --max-client-memory-bytes.",
+                  "Client connections closed because they held memory without progress, or flooded the node.",
                   static_cast<double>(memory.cut_off_count()));
+}
+
+void add_resource_metrics(Metrics& metrics, const std::vector<health::ResourceUsage>& resources) {
+  for (const health::ResourceUsage& usage : resources) {
+    const Metrics::Labels labels = {{"resource", std::string(health::resource_name(usage.resource))}};
+    metrics.gauge(
+        "quorate_resource_used",
+        "Use of a limited resource: bytes of memory, client_memory or disk, or the number of inodes or connections.",
+        static_cast<double>(usage.used), labels);
+    metrics.gauge("quorate_resource_limit", "The value of quorate_resource_used at which refusals begin.",
+                  static_cast<double>(usage.limit), labels);
+    metrics.gauge("quorate_resource_nearly_full", "1 if the resource is nearly full or full, 0 otherwise.",
+                  usage.is_nearly_full ? 1 : 0, labels);
+    metrics.gauge("quorate_resource_full", "1 if the resource is full, 0 otherwise.", usage.is_full ? 1 : 0, labels);
+  }
 }
 
 void add_client_metrics(Metrics& metrics, const ClientListener& clients) {

@@ -39,6 +39,7 @@ struct NodeMetricSources {
 void add_node_metrics(Metrics& metrics, const NodeMetricSources& sources);
 /// Adds the connection metrics of the frontend that serves the client URLs.
 void add_client_metrics(Metrics& metrics, const ClientListener& clients);
+void add_resource_metrics(Metrics& metrics, const std::vector<health::ResourceUsage>& resources);
 void add_client_memory_metrics(Metrics& metrics, const rpc::ClientMemory& memory);
 
 }  // namespace quorate::server

@@ -1,6 +1,7 @@
 #include "zookeeper/api/connection.h"
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <optional>
 #include <utility>
@@ -10,6 +11,7 @@
 #include "zookeeper/api/four_letter_words.h"
 #include "zookeeper/tree/clickhouse_keeper.h"
 #include "zookeeper/tree/frozen_nodes.h"
+#include "zookeeper/tree/long_response.h"
 #include "zookeeper/tree/write_request.h"
 
 namespace quorate::zookeeper {
@@ -26,6 +28,10 @@ constexpr std::size_t kShortTextBytes = 64U << 10;
 // Above either of these two limits, the server stops reading from the client's socket.
 constexpr std::size_t kMaxInFlightBytes = 16U << 20;
 constexpr std::size_t kMaxUnsentBytesToRead = 4U << 20;
+// Small messages are collected in blocks of this size. While memory is short, it also replaces the limit above.
+constexpr std::size_t kOutputBlockBytes = 32U << 10;
+constexpr std::size_t kCopiesOfRequest = 2;       // the frame, and the command
+constexpr std::size_t kBytesBesideRequest = 256;  // its entries in the queues of the connection and the service
 // Time for the client of a closing connection to read the remaining output.
 constexpr Duration kTimeToRead = std::chrono::seconds(10);
 constexpr Duration kLinger = std::chrono::seconds(2);
@@ -52,6 +58,9 @@ bool may_be_refused(std::int32_t operation) {
   return !is_about_session(operation) && operation != std::to_underlying(tree::Operation::set_watches) &&
          operation != std::to_underlying(tree::Operation::set_watches2);
 }
+
+/// The bytes of a request that need a reservation: all or none.
+std::size_t large_part_of(std::size_t bytes) { return bytes > rpc::kSmallMessageBytes ? bytes : 0; }
 
 /// Empty if the request does not begin with a path.
 ByteView first_path_of(std::int32_t operation, ByteView body) {
@@ -140,7 +149,7 @@ std::size_t Connection::max_frame_bytes() const {
 
 void Connection::read_frames() {
   submit_throttled();
-  while (may_read()) {
+  while (may_read() && reserve_next_frame()) {
     const std::optional<Buffer> frame = input_.next(max_frame_bytes());
     if (!frame) {
       if (const std::optional<std::int32_t> length = input_.refused_length()) {
@@ -148,6 +157,7 @@ void Connection::read_frames() {
       }
       break;
     }
+    reserved_frame_bytes_ = 0;
     if (state_ == State::fresh) {
       connect(*frame);
     } else {
@@ -171,7 +181,7 @@ std::size_t Connection::outstanding_requests() const {
 }
 
 bool Connection::may_read() const {
-  if (is_draining_ || kerberos_xid_ || waiter_.is_waiting() || throttled_ ||
+  if (is_draining_ || kerberos_xid_ || waiter_.is_waiting() || throttled_ || awaits_reservation_ ||
       (state_ != State::fresh && state_ != State::open)) {
     return false;
   }
@@ -181,10 +191,20 @@ bool Connection::may_read() const {
 
 bool Connection::must_wait_for_responses() const {
   const std::size_t limit = front_end_.config_.max_outstanding_requests;
-  return limit != 0 && !in_flight_.empty() && outstanding_requests() > limit;
+  if (in_flight_.empty()) {
+    return false;
+  }
+  const bool lacks_memory = memory_ != nullptr && !memory_->may_keep(in_flight_bytes_ - large_in_flight_bytes_);
+  return lacks_memory || (limit != 0 && outstanding_requests() > limit);
 }
 
-bool Connection::accepts_responses() const { return long_responses_.empty() && unsent_bytes() < kMaxUnsentBytesToRead; }
+bool Connection::accepts_responses() const {
+  if (!long_responses_.empty() || response_waiter_.is_waiting()) {
+    return false;
+  }
+  const std::size_t unsent = unsent_bytes();
+  return unsent < kOutputBlockBytes || (unsent < kMaxUnsentBytesToRead && !is_short_of_memory());
+}
 
 void Connection::update_reading() {
   // Stop reading while a four-letter word's long response is pending. A client such as `nc` half-closes the socket
@@ -416,12 +436,96 @@ void Connection::submit(Request&& request) {
                         .body = request.body,
                         .permit = std::move(request.permit)});
   in_flight_bytes_ += bytes;
+  large_in_flight_bytes_ += large_part_of(bytes);
   if (has_waited_too_long(request)) {
     ++front_end_.traffic_.throttled_requests;
     service_->refuse(request.xid, tree::ErrorCode::throttled);
   } else {
     service_->submit(request.xid, request.operation, std::move(request.body));
   }
+}
+
+// ---- memory
+
+rpc::MemoryUse Connection::memory_use() const {
+  const std::size_t waiting = queued_.body.size() + (throttled_ != nullptr ? throttled_->body.size() : 0);
+  const std::size_t large = large_in_flight_bytes_ + large_part_of(waiting);
+  const std::size_t small = in_flight_bytes_ + waiting - large;
+  const std::size_t input = input_.held_bytes() - std::min(input_.held_bytes(), reserved_frame_bytes_);
+  rpc::MemoryUse use{.kept = input + kCopiesOfRequest * small + in_flight_.size() * kBytesBesideRequest +
+                             (service_ != nullptr ? service_->held_bytes() : 0),
+                     .reserved = kCopiesOfRequest * (reserved_frame_bytes_ + large),
+                     .incomplete = is_reading_ ? kCopiesOfRequest * reserved_frame_bytes_ : 0};
+  if (long_responses_.empty()) {
+    use.responses = unwritten_bytes_;
+  } else {  // this output drains only after further slices, which need room among the responses
+    use.kept += unwritten_bytes_ + long_responses_.waiting_bytes() + long_responses_.view_bytes();
+  }
+  if (const std::size_t unsent = output_.unsent_bytes(); unsent > 0 && unsent < largest_chunk_bytes_) {
+    use.responses += largest_chunk_bytes_ - unsent;  // a chunk is freed only with its last byte
+  }
+  return use;
+}
+
+bool Connection::reserve_next_frame() {
+  const std::size_t length = large_part_of(input_.next_length());
+  if (length == 0 || length > max_frame_bytes() || reserved_frame_bytes_ != 0) {
+    return true;
+  }
+  awaits_reservation_ = !output_.reserve(kCopiesOfRequest * length);
+  reserved_frame_bytes_ = awaits_reservation_ ? 0 : length;
+  return !awaits_reservation_;
+}
+
+void Connection::on_reserved() {
+  awaits_reservation_ = false;
+  reserved_frame_bytes_ = input_.next_length();
+}
+
+bool Connection::is_short_of_memory() const {
+  return memory_ != nullptr && memory_->is_short(rpc::ClientMemory::Account::responses);
+}
+
+bool Connection::admit_response(std::size_t bytes) {
+  return bytes <= rpc::kSmallMessageBytes || response_waiter_.has_room();
+}
+
+void Connection::on_room_for_response(std::uint64_t) {
+  if (state_ == State::open && accepts_responses()) {
+    service_->resume();
+  }
+  output_.request_flush();
+}
+
+bool Connection::admit_watches(bool are_restored) {
+  if (memory_ == nullptr) {
+    return true;
+  }
+  const std::size_t own_bytes = service_->held_bytes();
+  const bool has_room = are_restored ? memory_->may_buffer(own_bytes) : memory_->may_keep(own_bytes);
+  if (!has_room && front_end_.config_.on_refused_watch) {
+    front_end_.config_.on_refused_watch(output_.remote());
+  }
+  return has_room;
+}
+
+/// The client's pings are unread, or queued behind the request that waits. It gives up after 2/3 of the session timeout
+/// without a message, so it gets the response to a ping in advance.
+void Connection::keep_client_waiting(Instant now) {
+  constexpr Duration kCheckInterval = std::chrono::seconds(1);
+  last_heard_ = now;
+  service_->touch();
+  const bool is_due = now + kCheckInterval - last_.at >= std::chrono::milliseconds(timeout_ms_) / 3;
+  if (is_due && service_->is_confirmed() && !long_responses_.is_inside_frame()) {
+    tree::JuteWriter ping;  // without a zxid, because it may overtake events
+    ping.integers(static_cast<std::int32_t>(kReplyHeaderBytes), kPingXid, std::int64_t{-1}, std::int32_t{0});
+    output_.write(std::array{Buffer::adopt(ping.take())});
+  }
+}
+
+/// The limit for the point-in-time views of all long responses.
+std::size_t Connection::max_view_bytes() const {
+  return memory_ != nullptr ? memory_->limit_bytes() / 4 : tree::FrozenReaders::kMaxBytes;
 }
 
 // ---- callbacks from the service
@@ -442,6 +546,7 @@ void Connection::on_response(const ZnodeResponse& response) {
   InFlight request = std::move(in_flight_.front());
   in_flight_.pop_front();
   in_flight_bytes_ -= request.bytes;
+  large_in_flight_bytes_ -= large_part_of(request.bytes);
   if (request.permit) {
     const Duration surplus = service::cost_of({.read_bytes = response.body.size(), .work = response.work});
     request.permit.settle(surplus);
@@ -561,16 +666,14 @@ void Connection::append(const Buffer& bytes) {
   unwritten_bytes_ += bytes.size();
   if (bytes.size() < kCopyBelow) {
     small_.encoded(bytes.view());
+    if (small_.size() >= kOutputBlockBytes) {
+      chunks_.push_back(Buffer::copy_of(small_.take()));  // without its spare capacity
+    }
   } else {
-    chunks_.push_back(Buffer::adopt(small_.take()));
+    chunks_.push_back(Buffer::copy_of(small_.take()));
     chunks_.push_back(bytes);
-  }
-  // The new bytes do not count against the limit, because the client has had no chance to read them.
-  if (unsent_bytes() - bytes.size() > front_end_.config_.max_unsent_bytes && state_ != State::closing) {
-    report_broken("the client is not reading its responses", static_cast<std::int64_t>(unsent_bytes()),
-                  front_end_.config_.max_unsent_bytes);
-    close_after_output("client_does_not_read", false);
-    drops_output_ = true;
+    largest_chunk_bytes_ = std::max(largest_chunk_bytes_, bytes.size());
+    output_.count_memory();
   }
   if (!is_calling_) {
     output_.request_flush();
@@ -578,6 +681,7 @@ void Connection::append(const Buffer& bytes) {
 }
 
 void Connection::begin_long_response(const ZnodeResponse& response) {
+  response.long_body->view().set_shared_limit(max_view_bytes());
   if (unwritten_bytes_ > 0) {
     chunks_.push_back(Buffer::adopt(small_.take()));
   }
@@ -592,14 +696,17 @@ void Connection::continue_long_response() {
   if (long_responses_.is_lost()) {
     if (state_ != State::closing) {
       report_broken("the znodes in a large response changed too much before the client read it",
-                    static_cast<std::int64_t>(unsent_bytes()), tree::FrozenReaders::kMaxBytes);
+                    static_cast<std::int64_t>(unsent_bytes()), max_view_bytes());
       close_after_output("long_answer_lost", false);
     }
     drops_output_ = true;
   } else if (long_responses_.may_make_slice()) {
     // Reset the timeouts: the client is reading the response, or is waiting for this server.
     last_heard_ = state_since_ = front_end_.clock_.now();
-    if (const std::optional<std::size_t> bytes = long_responses_.make_slice()) {
+    largest_chunk_bytes_ = std::max(largest_chunk_bytes_, tree::LongResponse::kSliceBytes);
+    if (is_short_of_memory() && !response_waiter_.has_room()) {
+      long_responses_.give_way();
+    } else if (const std::optional<std::size_t> bytes = long_responses_.make_slice()) {
       count_sent(*bytes);
       if (service::ClientScheduler* const scheduler = front_end_.config_.scheduler; scheduler != nullptr) {
         scheduler->usage.count(0, service::cost_of({.written_bytes = *bytes}), *bytes,
@@ -619,6 +726,9 @@ void Connection::write_output() {
 }
 
 bool Connection::flush() {
+  if (unsent_bytes() == 0) {
+    largest_chunk_bytes_ = 0;
+  }
   if (!long_responses_.empty() && !drops_output_) {
     continue_long_response();
   }
@@ -644,7 +754,9 @@ bool Connection::flush() {
     output_.request_flush();  // the service may have held back responses while the output was full
   }
   if (!long_responses_.empty()) {
-    long_responses_.request_slice();
+    if (!response_waiter_.is_waiting()) {
+      long_responses_.request_slice();
+    }
     return true;
   }
   return state_ != State::closing || lets_client_read_ || output_.unsent_bytes() > 0;
@@ -671,7 +783,8 @@ void Connection::close_after_output(std::string_view reason, bool lets_client_re
   waiter_.cancel();
   drop_throttled();
   in_flight_ = {};
-  in_flight_bytes_ = 0;
+  in_flight_bytes_ = large_in_flight_bytes_ = reserved_frame_bytes_ = 0;
+  queued_ = {};
   count_held_requests();
   output_.on_connection_ended(reason);
   if (!is_calling_) {
@@ -701,6 +814,10 @@ bool Connection::check_timeouts(Instant now) {
     case State::listing: return true;     // no timeout: the server is still building a four-letter word's output
     case State::connecting: return true;  // the service enforces its own connect timeout
     case State::open:
+      if (const bool waits_for_server = waits_for_memory() || !long_responses_.empty();
+          waits_for_server && output_.unsent_bytes() == 0) {
+        keep_client_waiting(now);
+      }
       if (!is_reading_ && now - last_heard_ < std::chrono::milliseconds(timeout_ms_) + kMaxPause) {
         service_->touch();  // keep the session alive: reading is paused, so the client's pings are unread
       }

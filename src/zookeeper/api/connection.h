@@ -13,6 +13,8 @@
 //   4. A client gets the last response before the connection closes. Bytes that it sends meanwhile are read and
 //      dropped: if they stayed unread, the kernel would reset the connection, and the response would be lost.
 //   5. While a request waits in the fair queue or the request throttle, this client's later requests wait behind it.
+//   6. A large request is read only after all its memory is reserved, and a large response is built only if there is
+//      room for it. While the connection waits for either, it keeps the session and the client's read timeout alive.
 // Owned by its listener, on the loop. connection_authentication.cc implements authentication.
 
 #include <cstddef>
@@ -24,6 +26,7 @@
 #include <vector>
 
 #include "base/fifo.h"
+#include "net/rpc/client_memory.h"
 #include "zookeeper/api/auth/digest_md5.h"
 #include "zookeeper/api/auth/kerberos.h"
 #include "zookeeper/api/frame_reader.h"
@@ -49,11 +52,8 @@ class Connection final : public rpc::Connection, private ZnodeClient {
   /// Closes the connection once its submitted requests have completed. ZooKeeper has no message to announce this.
   void shut_down() override;
   [[nodiscard]] bool wants_flush() const override { return unwritten_bytes_ > 0; }
-  [[nodiscard]] std::size_t held_bytes() const override {
-    return input_.held_bytes() + in_flight_bytes_ + (throttled_ != nullptr ? throttled_->body.size() : 0) +
-           queued_.body.size() + unwritten_bytes_ + long_responses_.waiting_bytes() +
-           (service_ != nullptr ? service_->held_bytes() : 0);
-  }
+  [[nodiscard]] rpc::MemoryUse memory_use() const override;
+  void on_reserved() override;
   /// Closes the connection gracefully, like shut_down(), while the server keeps running. Used to shed connections.
   void leave();
 
@@ -89,10 +89,19 @@ class Connection final : public rpc::Connection, private ZnodeClient {
   void on_connected(const ZnodeSession& session) override;
   void on_response(const ZnodeResponse& response) override;
   [[nodiscard]] bool accepts_responses() const override;
+  [[nodiscard]] bool is_short_of_memory() const override;
+  [[nodiscard]] bool admit_response(std::size_t bytes) override;
+  [[nodiscard]] bool admit_watches(bool are_restored) override;
   void on_event(const ZnodeEvent& event) override;
   void on_closed(DisconnectReason reason) override;
 
   void read_frames();
+  /// False if the next frame must wait for memory.
+  [[nodiscard]] bool reserve_next_frame();
+  void on_room_for_response(std::uint64_t);
+  [[nodiscard]] bool waits_for_memory() const { return awaits_reservation_ || response_waiter_.is_waiting(); }
+  void keep_client_waiting(Instant now);
+  [[nodiscard]] std::size_t max_view_bytes() const;
   /// Updates the frontend's total with the number of requests that this connection holds.
   void count_held_requests();
   /// The number of outstanding requests on all connections, with this connection's count up to date.
@@ -155,6 +164,7 @@ class Connection final : public rpc::Connection, private ZnodeClient {
 
   FrontEnd& front_end_;
   rpc::Output& output_;
+  rpc::ClientMemory* const memory_ = output_.memory();  ///< may be null
   const std::uint64_t number_;
   State state_ = State::fresh;
   bool is_reading_ = true;
@@ -166,11 +176,15 @@ class Connection final : public rpc::Connection, private ZnodeClient {
   /// If true, a closing connection stays open so that the client can read the last responses: until the client closes
   /// it, or kLinger has passed.
   bool lets_client_read_ = false;
-  /// If true, closing discards the queued output, because there is too much of it or a long response was invalidated.
+  /// If true, closing discards the queued output, because a long response was invalidated.
   bool drops_output_ = false;
   bool has_timed_out_ = false;  ///< the server is closing the connection because the client is silent
 
   FrameReader input_;
+  std::size_t reserved_frame_bytes_ = 0;  ///< the length of the next frame, if it is large and has its reservation
+  bool awaits_reservation_ = false;
+  rpc::ClientMemory::Waiter response_waiter_{memory_, rpc::ClientMemory::Account::responses,
+                                             Callback<>::to<&Connection::on_room_for_response>(this)};
   std::shared_ptr<service::FairQueue::Flow> flow_;  ///< looked up again after each new identity
   Request queued_;                                  ///< the request for which `waiter_` waits
   service::FairQueue::Waiter waiter_;
@@ -181,6 +195,7 @@ class Connection final : public rpc::Connection, private ZnodeClient {
   tree::JuteWriter small_;            ///< collects small pieces of output, which are sent after `chunks_`
   std::vector<Buffer> chunks_;
   std::size_t unwritten_bytes_ = 0;
+  std::size_t largest_chunk_bytes_ = 0;                        ///< since all output was last sent
   LongResponses long_responses_{output_, front_end_.slices_};  ///< written before the output in `chunks_`
   std::unique_ptr<ListedWord> listed_;                         ///< the command being served in State::listing
   std::size_t long_text_bytes_ = 0;  ///< this connection's share of FrontEnd::long_text_bytes_
@@ -192,6 +207,7 @@ class Connection final : public rpc::Connection, private ZnodeClient {
   std::optional<std::int32_t> kerberos_xid_;  ///< xid of the SASL request whose Kerberos step is in progress
   Fifo<InFlight> in_flight_;                  ///< the unanswered requests, in response order
   std::size_t in_flight_bytes_ = 0;
+  std::size_t large_in_flight_bytes_ = 0;  ///< the part of in_flight_bytes_ that was reserved
   Instant last_heard_;
   Instant state_since_;  ///< when state_ became `fresh` or `closing`; reset by each slice of a long response
 

@@ -40,6 +40,7 @@ struct FakeSession final : ZnodeConnection {
     }
   }
   void touch() override { ++touches; }
+  [[nodiscard]] bool is_confirmed() const override { return has_confirmation; }
   void resume() override { ++resumptions; }
   [[nodiscard]] bool is_full() const override { return requests.size() >= max_pending; }
   [[nodiscard]] std::size_t pending() const override { return requests.size(); }
@@ -61,6 +62,7 @@ struct FakeSession final : ZnodeConnection {
   std::int64_t zxid = 0;
   int touches = 0;
   int resumptions = 0;
+  bool has_confirmation = true;
   bool responds_at_once = false;
 };
 
@@ -147,6 +149,7 @@ class FakeClient final : public rpc::Output {
   }
   [[nodiscard]] std::size_t unsent_bytes() const override { return unread.size(); }
   void set_reading(bool server_reads) override { is_read = server_reads; }
+  bool reserve(std::size_t /*bytes*/) override { return grants_reservations; }
   void request_flush() override { ++flushes; }
   void on_connection_ended(std::string_view reason) override { ended = reason; }
 
@@ -194,6 +197,7 @@ class FakeClient final : public rpc::Output {
   std::string received;
   std::string unread;  ///< output that is stuck in the server because the client does not read
   std::string_view ended;
+  bool grants_reservations = true;
   bool reads = true;
   bool is_read = true;
   bool is_open = true;

@@ -48,10 +48,24 @@ std::optional<Buffer> FrameReader::next(std::size_t max_bytes) {
       break;
     }
     const std::size_t size = std::min(wanted - partial_.size(), front().size());
+    if (const std::size_t arrived = partial_.size() + size; arrived > partial_.capacity()) {
+      std::string larger;  // reserve() on `partial_` would at least double it
+      larger.reserve(std::min(wanted, 2 * arrived));
+      partial_.swap(larger.append(partial_));
+    }
     partial_.append(front().substr(0, size));
     drop(size);
   }
   return std::nullopt;
+}
+
+std::size_t FrameReader::next_length() const {
+  if (held_bytes_ < kLengthBytes) {
+    return 0;
+  }
+  const auto length_in = [](ByteView bytes) { return static_cast<std::uint32_t>(tree::JuteReader(bytes).int32()); };
+  const ByteView begin = partial_.empty() ? front() : ByteView(partial_);
+  return begin.size() >= kLengthBytes ? length_in(begin) : length_in(peek(kLengthBytes));
 }
 
 std::optional<std::int32_t> FrameReader::incomplete_length() const {

@@ -2,7 +2,7 @@
 // Splits a client's byte stream into frames. A frame is a signed 32-bit big-endian length followed by that many bytes.
 //
 // Invariants:
-//   1. It holds only bytes that have arrived. It never allocates for a length that a client only announced.
+//   1. It allocates at most twice the bytes that have arrived, and never more than their frame needs.
 //   2. A returned frame of less than 4 KiB is a copy, so that a small request does not keep a large block of received
 //      bytes alive.
 // Owned by a Connection.
@@ -24,6 +24,8 @@ class FrameReader {
   /// in [0, max_bytes].
   [[nodiscard]] std::optional<Buffer> next(std::size_t max_bytes);
 
+  /// The announced length of the next frame; 0 if it has not arrived.
+  [[nodiscard]] std::size_t next_length() const;
   /// The length that next() refused. The stream cannot be read any further.
   [[nodiscard]] std::optional<std::int32_t> refused_length() const { return refused_length_; }
   /// The announced length of the partially received frame. Returns nullopt if its length field has not arrived yet.

@@ -33,7 +33,7 @@
 
 namespace quorate::zookeeper {
 
-/// A connection that ended because its client sent invalid or excessive data, or did not read its responses.
+/// A connection that ended because its client sent invalid or excessive data.
 struct BrokenConnection {
   std::string_view client;  ///< the client's address and port
   std::string_view reason;  ///< a string constant, for operators
@@ -46,9 +46,8 @@ struct FrontEndConfig {
   std::vector<std::string> allowed_words = default_allowed_words();  ///< four-letter words; "*": all
   std::size_t max_frame_bytes = 0xfffff;                             ///< ZooKeeper's jute.maxbuffer
   service::ClientScheduler* scheduler = nullptr;                     ///< null: no request waits in a fair queue
-  /// A client is disconnected if its unsent output exceeds this many bytes. This also limits the total size of long
-  /// responses to four-letter words.
-  std::size_t max_unsent_bytes = 64U << 20;
+  /// Limits the total size of long responses to four-letter words.
+  std::size_t max_long_text_bytes = 64U << 20;
   std::size_t max_connections_per_address = 60;         ///< 0: no limit
   Duration time_to_connect = std::chrono::seconds(10);  ///< a new connection must send its ConnectRequest in this time
   ConnectionThrottleConfig connection_throttle;
@@ -71,6 +70,7 @@ struct FrontEndConfig {
   /// Called when a connection is closed for misbehavior. Malicious clients can trigger this often.
   std::function<void(const BrokenConnection&)> on_broken_connection;
   std::function<void(std::string_view client, std::string_view reason)> on_failed_login;
+  std::function<void(std::string_view client)> on_refused_watch;
   /// Called when a client is refused because it has seen a later zxid than the cluster has.
   std::function<void(std::string_view client)> on_client_ahead;
   /// Called for each change when a client's write completes. Null if the audit log is disabled.

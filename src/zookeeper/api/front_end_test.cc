@@ -173,7 +173,7 @@ class LongListTest : public FrontEndTest {
       tree->create(tree::kRoot, "/" + std::to_string(i) + std::string(100'000, 'n'), "",
                    tree->acls().use(tree::test::kOpen), 0, {});
     }
-    begin({.max_unsent_bytes = 2U << 20, .on_broken_connection = reporter()});
+    begin({.on_broken_connection = reporter()});
     connect();
   }
   [[nodiscard]] std::shared_ptr<tree::LongResponse> list() const {
@@ -256,7 +256,7 @@ TEST_F(LongListTest, IfItsRestIsLostTheConnectionEndsWithThatReason) {
 }
 
 TEST_F(FrontEndTest, ALongTextLeavesWholeAndOthersWaitUntilItIsRead) {
-  begin({.allowed_words = {"*"}, .max_unsent_bytes = 1U << 20, .on_broken_connection = reporter()});
+  begin({.allowed_words = {"*"}, .max_long_text_bytes = 1U << 20, .on_broken_connection = reporter()});
   service.watches = {{1, std::string(2U << 20, 'p')}};
   const auto send_word = [this](std::string_view word) {
     FakeClient asking(*front_end, clock);
@@ -316,8 +316,7 @@ TEST_F(FrontEndTest, AFullServiceStopsReadingFromTheClient) {
   EXPECT_TRUE(client->is_read);
 }
 
-TEST_F(FrontEndTest, AClientThatDoesNotReadIsFirstNotReadAndThenDisconnected) {
-  begin({.max_unsent_bytes = 20U << 20, .on_broken_connection = reporter()});
+TEST_F(FrontEndTest, AClientThatDoesNotReadIsNotRead) {
   connect();
   client->reads = false;
   client->send_frame(FakeClient::request(1, kGetData));
@@ -329,15 +328,38 @@ TEST_F(FrontEndTest, AClientThatDoesNotReadIsFirstNotReadAndThenDisconnected) {
   EXPECT_TRUE(client->is_open);
   EXPECT_TRUE(client->connection->check_timeouts(clock.time));
   EXPECT_EQ(session().touches, 1) << "its pings wait in the socket, so the session must not end";
-  const std::string path(1U << 20, 'p');
-  for (int i = 0; i < 20 && session().client != nullptr; ++i) {
-    session().client->on_event({.zxid = 1, .type = tree::EventType::created, .path = path});
-  }
+}
+
+TEST_F(FrontEndTest, ALargeRequestWaitsForItsReservationAndKeepsItsSession) {
+  connect();
+  client->grants_reservations = false;
+  const std::string large = FakeClient::framed(FakeClient::request(2, kCreate, std::string(100'000, 'x')));
+  client->send(FakeClient::framed(FakeClient::request(1, kGetData)) + large.substr(0, 2));
+  client->send(large.substr(2, 98));
+  EXPECT_EQ(session().requests.size(), 1U);
+  EXPECT_FALSE(client->is_read);
+  EXPECT_EQ(client->connection->memory_use().incomplete, 0U) << "the client is not to blame";
+
+  clock.time += std::chrono::minutes(5);
+  EXPECT_TRUE(client->connection->check_timeouts(clock.time));
+  EXPECT_GT(session().touches, 0);
+  EXPECT_EQ(client->next_frame(), header(-2, -1));
+  session().has_confirmation = false;
+  EXPECT_TRUE(client->connection->check_timeouts(clock.time));
+  EXPECT_EQ(client->received, "") << "the session may have expired";
+
+  client->connection->on_reserved();
   client->flush();
-  EXPECT_FALSE(client->is_open);
-  EXPECT_EQ(client->ended, "client_does_not_read");
-  ASSERT_EQ(broken.size(), 1U);
-  EXPECT_TRUE(broken.front().contains("the client is not reading its responses: 2")) << broken.front();
+  EXPECT_TRUE(client->is_read);
+  const std::size_t reserved = client->connection->memory_use().reserved;
+  EXPECT_GT(reserved, large.size());
+  client->send(large.substr(100));
+  ASSERT_EQ(session().requests.size(), 2U);
+  EXPECT_EQ(client->connection->memory_use().reserved, reserved);
+  session().respond("");
+  session().respond("");
+  client->flush();
+  EXPECT_TRUE(client->connection->memory_use() == rpc::MemoryUse());
 }
 
 TEST_F(FrontEndTest, AfterItsOutputHasLeftOnlyAClientThatWaitsNeedsAFlush) {

@@ -11,6 +11,18 @@ namespace quorate::zookeeper {
 
 bool LongResponses::is_lost() const { return !responses_.empty() && responses_.front().response.long_body->is_lost(); }
 
+std::size_t LongResponses::view_bytes() const {
+  std::size_t bytes = 0;
+  for (const Response& each : responses_) {
+    bytes += each.response.long_body->view().bytes();
+  }
+  return bytes;
+}
+
+bool LongResponses::is_inside_frame() const {
+  return !responses_.empty() && responses_.front().response.long_body->is_measured();
+}
+
 void LongResponses::add(std::vector<Buffer> before, const ZnodeResponse& response) {
   for (const Buffer& bytes : before) {
     waiting_bytes_ += bytes.size();

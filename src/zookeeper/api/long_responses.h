@@ -30,6 +30,10 @@ class LongResponses {
   [[nodiscard]] bool empty() const { return responses_.empty(); }
   /// The total size of the ordinary output that is queued between the long responses.
   [[nodiscard]] std::size_t waiting_bytes() const { return waiting_bytes_; }
+  /// The memory of the responses' point-in-time views.
+  [[nodiscard]] std::size_t view_bytes() const;
+  /// True if a part of a frame has been written.
+  [[nodiscard]] bool is_inside_frame() const;
   /// True if the first queued response was invalidated and can never be completed.
   [[nodiscard]] bool is_lost() const;
 
@@ -41,6 +45,8 @@ class LongResponses {
   /// response. Call it at the end of each flush.
   void request_slice();
   [[nodiscard]] bool may_make_slice() const { return slot_.is_first(); }
+  /// Lets other connections go first, until the next request_slice().
+  void give_way() { slot_.end(); }
 
  private:
   struct Response {

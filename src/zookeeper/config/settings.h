@@ -34,7 +34,7 @@ struct ZookeeperSettings {
   std::chrono::milliseconds min_session_timeout = kMinSessionTimeoutTicks * tick_time;
   std::chrono::milliseconds max_session_timeout = kMaxSessionTimeoutTicks * tick_time;
   std::chrono::milliseconds time_to_connect = std::chrono::seconds(10);  ///< `nio.sessionlessCnxnTimeout`
-  std::uint32_t max_connections = 20'000;                                ///< `maxCnxns`, across all clients
+  std::uint32_t max_connections = UINT32_MAX;                            ///< `maxCnxns`, across all clients
   std::uint32_t max_request_bytes = 0xfffff;                             ///< `jute.maxbuffer`
   /// This server's share of `globalOutstandingLimit`; 0: no limit. The total size of requests is limited separately.
   std::size_t max_outstanding_requests = 0;

@@ -126,7 +126,9 @@ struct ZookeeperService::FrontEnd {
         protocol(tree, info, loop, std::move(config)),
         transport(loop, context.clients.threads, std::nullopt),
         clients([this](rpc::Output& output) { return protocol.accept(output); }, loop, loop, settings.max_connections,
-                &context.client_memory) {}
+                &context.client_memory) {
+    clients.share_limit(context.connections);
+  }
 
   const ZookeeperServerInfo info;
   posix::EventLoop& loop;
@@ -231,6 +233,14 @@ Status ZookeeperService::listen() {
                       {{"address", std::string(address)},
                        {"limit", std::to_string(limit)},
                        {"next", "--zookeeper-max-client-cnxns, or maxClientCnxns in zoo.cfg"}});
+  };
+  config.on_refused_watch = [this, lines = server::LogRateLimiter(1)](std::string_view client) mutable {
+    if (const std::optional<std::uint64_t> suppressed = lines.admit(context_.resources.loop->now())) {
+      context_.log.warn("no memory for further ZooKeeper watches",
+                        {{"client", std::string(client)},
+                         {"next", "raise --max-client-memory-bytes, or the memory limit"},
+                         {"left-out", std::to_string(*suppressed)}});
+    }
   };
   config.on_broken_connection = [this, lines = server::LogRateLimiter(1)](const BrokenConnection& broken) mutable {
     BrokenConnections& counted = broken_[broken.reason];

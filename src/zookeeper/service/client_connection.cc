@@ -20,6 +20,9 @@ namespace {
 
 /// A write is held back if more than this many reads are queued before it; see ClientConnection::must_wait().
 constexpr std::size_t kManyReads = 32;
+/// The same for the expected bytes of their large responses, which could not wait for memory once the write is sent.
+constexpr std::size_t kManyResponseBytes = 128U << 10;
+constexpr std::size_t kLargeResponseBytes = 4U << 10;
 // If the responses and events that are held back exceed this size, reads pause until the leader has confirmed the
 // session.
 constexpr std::size_t kManyHeldBytes = 4U << 20;
@@ -142,7 +145,9 @@ void ClientConnection::submit(std::int32_t xid, std::int32_t operation, Buffer b
     request.sequence = ++last_sequence_;
     request.identities = identities_;
     ++unsent_;
-    if (unsent_ == 1 && syncs_ == 0 && !is_waiting_ && operations_.size() - in_log_ - unsent_ <= kManyReads) {
+    const bool follows_few_reads =
+        operations_.size() - in_log_ - unsent_ <= kManyReads && large_response_bytes_ <= kManyResponseBytes;
+    if (unsent_ == 1 && syncs_ == 0 && !is_waiting_ && follows_few_reads) {
       send(request);
     }
   } else if (request.kind == Kind::sync) {
@@ -154,6 +159,10 @@ void ClientConnection::submit(std::int32_t xid, std::int32_t operation, Buffer b
   } else if (request.kind == Kind::reconfiguration) {
     node_.reconfiguration.submit(number_, *identities_, request.body);
     ++syncs_;
+  }
+  if (const std::size_t bytes = operations_.size() > 1 ? expected_bytes(request) : 0; bytes > kLargeResponseBytes) {
+    request.large_response_bytes = bytes;
+    large_response_bytes_ += bytes;
   }
   run();
 }
@@ -203,9 +212,11 @@ void ClientConnection::send_collected() {
 
 void ClientConnection::send_waiting() {
   std::size_t reads = 0;
+  std::size_t bytes = 0;
   for (auto request = operations_.begin(); unsent_ > 0 && request != operations_.end(); ++request) {
     reads += request->kind == Kind::write ? 0 : 1;
-    if (request->holds_back() || is_waiting_ || reads > kManyReads) {
+    bytes += request->large_response_bytes;
+    if (request->holds_back() || is_waiting_ || reads > kManyReads || bytes > kManyResponseBytes) {
       return;
     }
     if (request->kind == Kind::write && request->ticket == 0) {
@@ -216,9 +227,19 @@ void ClientConnection::send_waiting() {
 
 /// True if the next read should wait, for backpressure or fairness. Never true while this client has a write in flight:
 /// a delayed read could then observe a write that the client sent after it.
-bool ClientConnection::must_wait() {
-  return in_log_ == 0 &&
-         (held_bytes_ > kManyHeldBytes || !client_->accepts_responses() || !node_.reads.has_time(number_));
+bool ClientConnection::must_wait(const ClientRequest& next) {
+  if (in_log_ > 0) {
+    return false;
+  }
+  if (held_bytes_ > kManyHeldBytes || !client_->accepts_responses() || !node_.reads.has_time(number_)) {
+    return true;
+  }
+  return client_->is_short_of_memory() && !client_->admit_response(expected_bytes(next));
+}
+
+std::size_t ClientConnection::expected_bytes(const ClientRequest& request) const {
+  return expected_response_bytes(node_.tree.store().tree(), static_cast<Operation>(request.operation),
+                                 request.body.view());
 }
 
 void ClientConnection::run() {
@@ -230,12 +251,13 @@ void ClientConnection::run() {
     if (first.kind == Kind::write || first.holds_back() || !node_.reads.may_read(number_)) {
       break;
     }
-    is_waiting_ = must_wait();
+    is_waiting_ = must_wait(first);
     if (is_waiting_) {
       break;
     }
     const ClientRequest request = std::move(operations_.front());
     operations_.pop_front();
+    large_response_bytes_ -= request.large_response_bytes;
     execute(request);
   }
   is_running_ = false;

@@ -8,7 +8,7 @@
 //   get a | set a=1 | get a | set a=2       The second get runs while "a=1" is being applied.
 //
 // A write is not proposed while an earlier sync is pending; otherwise, in "sync, get, set", the get could see the set.
-// Writes also wait behind a long run of reads, and behind a read that is blocked by a slow client. A write that reaches
+// Writes also wait behind many or large reads, and behind a read that is blocked by a slow client. A write that reaches
 // the leader out of order has no effect. It is resent, with all later writes, when the earlier requests are done. Only
 // pings may overtake a `reconfig`, because it may take longer than the client's timeout.
 //
@@ -52,6 +52,7 @@ struct ClientRequest {
   Buffer body;
   tree::ErrorCode error = tree::ErrorCode::ok;    ///< set for a refused request, or a completed reconfiguration
   std::shared_ptr<const std::string> identities;  ///< the client's identities when this write was checked
+  std::size_t large_response_bytes = 0;           ///< for a read that could not run at once; an estimate
 
   [[nodiscard]] bool changes_members() const { return kind == Kind::reconfiguration && !is_done; }
   /// True if later requests must wait until this one has completed.
@@ -68,6 +69,7 @@ class ClientConnection final : public ZnodeConnection {
   void submit(std::int32_t xid, std::int32_t operation, Buffer body) override;
   void refuse(std::int32_t xid, tree::ErrorCode error) override;
   void touch() override;
+  [[nodiscard]] bool is_confirmed() const override;
   void resume() override { run(); }
   [[nodiscard]] bool is_full() const override;
   [[nodiscard]] std::size_t pending() const override { return operations_.size(); }
@@ -124,7 +126,8 @@ class ClientConnection final : public ZnodeConnection {
   /// Sends the queued writes, up to the first sync.
   void send_waiting();
   /// True if the next read must wait for the client to consume its responses, or must yield to other clients.
-  [[nodiscard]] bool must_wait();
+  [[nodiscard]] bool must_wait(const ClientRequest& next);
+  [[nodiscard]] std::size_t expected_bytes(const ClientRequest& request) const;
   /// Executes the requests that need not wait for an earlier one.
   void run();
   void execute(const ClientRequest& request);
@@ -137,9 +140,9 @@ class ClientConnection final : public ZnodeConnection {
   void check_or_remove_watches(const ClientRequest& request);
   void set_watches(const ClientRequest& request);
 
+  [[nodiscard]] bool may_watch(ByteView path);
   void watch(ByteView path, WatchKind kind);
 
-  [[nodiscard]] bool is_confirmed() const;
   void renew();
   void on_renewed(const service::Response& response);
   void hold(Held held);
@@ -162,10 +165,11 @@ class ClientConnection final : public ZnodeConnection {
   std::deque<ClientRequest> operations_;
   std::vector<ClientRequest*> collected_;  ///< writes in operations_ that wait for send_collected()
   std::uint64_t last_sequence_ = 0;
-  std::size_t syncs_ = 0;    ///< number of pending syncs and reconfigs; later requests wait for them
-  std::size_t unsent_ = 0;   ///< number of writes that are not sent yet
-  std::size_t in_log_ = 0;   ///< number of writes in flight, including those in collected_
-  bool is_waiting_ = false;  ///< the first pending request is a read, delayed by must_wait()
+  std::size_t syncs_ = 0;                 ///< number of pending syncs and reconfigs; later requests wait for them
+  std::size_t unsent_ = 0;                ///< number of writes that are not sent yet
+  std::size_t in_log_ = 0;                ///< number of writes in flight, including those in collected_
+  std::size_t large_response_bytes_ = 0;  ///< the sum over operations_
+  bool is_waiting_ = false;               ///< the first pending request is a read, delayed by must_wait()
   bool is_running_ = false;
 
   Instant heard_;      ///< when the client's last message arrived

@@ -59,11 +59,19 @@ void ClientConnection::read(const ClientRequest& request) {
   node_.reads.count(result.visited / kNodesAUnit + result.body.size() / kBytesAUnit);
   const bool waits_for_node = operation == Operation::exists && result.error == ErrorCode::no_node;
   if (result.wants_watch && (result.error == ErrorCode::ok || waits_for_node)) {
+    if (!may_watch(result.path)) {
+      respond(request.xid, node_.tree.store().zxid(), ErrorCode::quota_exceeded);
+      return;
+    }
     const bool is_of_data = operation == Operation::exists || operation == Operation::get_data;
     watch(result.path, is_of_data ? WatchKind::data : WatchKind::children);
   }
   respond(request.xid, node_.tree.store().zxid(), result.error, Buffer::adopt(std::move(result.body)),
           std::move(result.long_body), result.visited);
+}
+
+bool ClientConnection::may_watch(ByteView path) {
+  return client_->admit_watches(/*are_restored=*/false) || node_.watches.find(number_, path) != 0;
 }
 
 void ClientConnection::watch(ByteView path, WatchKind kind) {
@@ -85,6 +93,10 @@ void ClientConnection::add_watch(const ClientRequest& request) {
   const std::int32_t mode = in.int32();
   if (!in.ok() || mode < 0 || mode > 1) {
     respond(request.xid, node_.tree.store().zxid(), in.ok() ? ErrorCode::bad_arguments : ErrorCode::marshalling_error);
+    return;
+  }
+  if (!may_watch(path)) {
+    respond(request.xid, node_.tree.store().zxid(), ErrorCode::quota_exceeded);
     return;
   }
   watch(path, mode == 0 ? WatchKind::persistent : WatchKind::recursive);
@@ -118,6 +130,10 @@ void ClientConnection::check_or_remove_watches(const ClientRequest& request) {
 }
 
 void ClientConnection::set_watches(const ClientRequest& request) {
+  if (!client_->admit_watches(/*are_restored=*/true)) {
+    end(DisconnectReason::unavailable);  // clients ignore an error here, and would miss their events
+    return;
+  }
   const bool is_well_formed = restore_watches(
       node_.tree.store().tree(), request.body.view(), request.operation == std::to_underlying(Operation::set_watches2),
       [this](EventType event, ByteView path) { report(event, -1, path); },

@@ -89,6 +89,12 @@ class ZnodeClient {
   /// False if the client reads so slowly that its read requests should wait. Call ZnodeConnection::resume() when it is
   /// true again. Events and the responses to writes are reported anyway.
   [[nodiscard]] virtual bool accepts_responses() const = 0;
+  /// True while the responses of all clients have used up their memory.
+  [[nodiscard]] virtual bool is_short_of_memory() const { return false; }
+  /// False if a response of about this size must wait for memory. ZnodeConnection::resume() follows.
+  [[nodiscard]] virtual bool admit_response(std::size_t /*bytes*/) { return true; }
+  /// False if there is no memory for further watches. Watches that a reconnected client restores may take more.
+  [[nodiscard]] virtual bool admit_watches(bool /*are_restored*/) { return true; }
   virtual void on_event(const ZnodeEvent& event) = 0;
   /// The final callback. The service has released the ZnodeConnection: do not use it again, not even for close().
   virtual void on_closed(DisconnectReason reason) = 0;
@@ -111,6 +117,8 @@ class ZnodeConnection {
 
   /// Reports that the client is alive. Needed only for messages that do not go through submit(), such as auth packets.
   virtual void touch() = 0;
+  /// True if the leader has confirmed the session recently. Only then may the client get any message.
+  [[nodiscard]] virtual bool is_confirmed() const { return true; }
 
   /// Resumes serving reads. Call it when ZnodeClient::accepts_responses() becomes true again.
   virtual void resume() = 0;

@@ -275,5 +275,16 @@ TEST(ZnodeCost, TheEndOfALargeSessionCopiesNoPaths) {
   EXPECT_LT(fakes::heap_peak_of([&] { one.world.end(one.owner); }), 500'000U);
 }
 
+TEST(ZnodeCost, ALongListHoldsLittleUntilItIsRead) {
+  Tree tree;
+  for (int i = 0; i < 20; ++i) {
+    tree.create(kRoot, "/" + std::to_string(i) + std::string(100'000, 'n'), "", tree.acls().use(kOpen), 0, {});
+  }
+  const std::int64_t before = fakes::heap_in_use_bytes();
+  const ReadResult list = execute_read(tree, Operation::get_children, read_body("/"), Caller({}), 0);
+  EXPECT_NE(list.long_body, nullptr);
+  EXPECT_LT(fakes::heap_in_use_bytes() - before, 10'000);
+}
+
 }  // namespace
 }  // namespace quorate::zookeeper::tree::test

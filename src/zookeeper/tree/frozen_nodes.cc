@@ -24,11 +24,18 @@ void FrozenNodes::freeze(Part part, std::int64_t id) {
   }
 }
 
+void FrozenNodes::set_shared_limit(std::size_t bytes) {
+  if (const std::shared_ptr<FrozenReaders> readers = readers_.lock()) {
+    readers->limit_bytes_ = bytes;
+  }
+}
+
 void FrozenNodes::charge(std::size_t bytes) {
   FrozenReaders& readers = *tree_.frozen_readers();
   bytes_ += bytes;
   readers.bytes_ += bytes;
-  if (readers.bytes_ > (bytes_ > FrozenReaders::kFewBytes ? FrozenReaders::kMaxBytes : FrozenReaders::kMaxBytesOfAll)) {
+  const std::size_t margin = bytes_ > FrozenReaders::kFewBytes ? 0 : readers.limit_bytes_ / 4;
+  if (readers.bytes_ > readers.limit_bytes_ + margin) {
     is_lost_ = true;
     links_ = decltype(links_)();
     contents_ = decltype(contents_)();

@@ -53,6 +53,9 @@ class FrozenNodes {
   void freeze(Part part, std::int64_t id);
   /// Charges `bytes` to the memory limit that all views share. For memory used by the LongResponse that owns this view.
   void charge(std::size_t bytes);
+  [[nodiscard]] std::size_t bytes() const { return bytes_; }
+  /// Sets the memory limit that all views share.
+  void set_shared_limit(std::size_t bytes);
   /// True if the view was invalidated, because its saved values exceeded the memory limit or a snapshot replaced the
   /// tree. The view must not be read after that.
   [[nodiscard]] bool is_lost() const { return is_lost_ || (!keys_.empty() && readers_.expired()); }
@@ -96,11 +99,10 @@ class FrozenNodes {
 /// All point-in-time views (FrozenNodes) of one tree, indexed by the parts of the tree they cover. Owned by the tree.
 class FrozenReaders {
  public:
-  static constexpr std::size_t kMaxBytes = 256U << 20;
-  /// A reader that needs more memory is invalidated if all readers together exceed kMaxBytes. For a small reader (at
-  /// most kFewBytes), the higher limit kMaxBytesOfAll applies instead.
+  static constexpr std::size_t kMaxBytes = 256U << 20;  ///< the default limit
+  /// A reader that needs more memory is invalidated if all readers together exceed the limit. For a small reader (at
+  /// most kFewBytes), the limit is a quarter higher.
   static constexpr std::size_t kFewBytes = 1U << 20;
-  static constexpr std::size_t kMaxBytesOfAll = kMaxBytes + kMaxBytes / 4;
 
   [[nodiscard]] bool empty() const { return by_part_.empty(); }
   /// Lets the views save the node's old state. Call it just before the node's stat, data or ACL changes.
@@ -113,6 +115,7 @@ class FrozenReaders {
 
   std::map<FrozenNodes::Key, FrozenNodes*> by_part_;
   std::uint64_t last_number_ = 0;
+  std::size_t limit_bytes_ = kMaxBytes;
   std::size_t bytes_ = 0;
 };
 

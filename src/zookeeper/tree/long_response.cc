@@ -58,7 +58,7 @@ std::string LongResponse::read() {
   read_bytes_ += out.size();
   QUORATE_ASSERT(is_at_end ? read_bytes_ == size_bytes_ : read_bytes_ <= size_bytes_, "both walks see the same nodes",
                  read_bytes_, size_bytes_);
-  return out.take();
+  return std::string(out.view());  // without spare capacity, because a client is charged for the size
 }
 
 std::string LongResponse::read_all() {

@@ -29,6 +29,7 @@ class LongResponse {
   /// in `bytes`. Call freeze() before the tree changes.
   LongResponse(const Tree& tree, const Caller& caller, std::string bytes, std::vector<Gap> gaps);
   void freeze();
+  [[nodiscard]] FrozenNodes& view() { return nodes_; }
 
   /// True if the response's view of the tree was invalidated (FrozenNodes::is_lost()). Call no other method then.
   [[nodiscard]] bool is_lost() const { return nodes_.is_lost(); }

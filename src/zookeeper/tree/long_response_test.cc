@@ -154,7 +154,7 @@ TEST_F(LongResponseTest, ManyModestReadersHaveALimitToo) {
   const NodeIndex large = create("/large", std::string(kBytes, 'x'));
   const test::MultiOperation get{Operation::get_data, test::read_body("/large")};
   std::vector<std::shared_ptr<LongResponse>> responses;
-  while (responses.size() < FrozenReaders::kMaxBytesOfAll / kBytes + 10) {
+  while (responses.size() < FrozenReaders::kMaxBytes / 4 * 5 / kBytes + 10) {
     responses.push_back(read(Operation::multi_read, test::multi_body({get, get})).long_body);
   }
   tree->set_data(large, "/large", "", {++zxid, 0});

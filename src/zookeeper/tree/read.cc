@@ -40,9 +40,11 @@ void write_children(const Tree& tree, NodeIndex node, Budget& budget, JuteWriter
 }
 
 void write_data(const Tree& tree, NodeIndex node, Budget& budget, JuteWriter& out, std::vector<Gap>& gaps) {
+  constexpr std::size_t kFieldsBytes = 72;
   const std::optional<ByteView> data = tree.nodes().data(node);
   if (const std::size_t bytes = data.value_or(ByteView()).size(); bytes <= budget.bytes || bytes <= Gap::kBytes) {
     budget.bytes -= std::min(bytes, budget.bytes);
+    out.reserve(bytes + kFieldsBytes);  // otherwise the Stat would double the block
     out.buffer(data);
   } else {
     gaps.push_back({.kind = Gap::Kind::data, .id = node, .first = node});
@@ -265,6 +267,34 @@ bool is_read(std::int32_t operation) {
   }
 }
 
+std::size_t expected_response_bytes(const Tree& tree, Operation operation, ByteView body) {
+  constexpr std::size_t kUnknownBytes = 64U << 10;
+  const NodeTable& nodes = tree.nodes();
+  const auto of_node = [&](const auto& size) -> std::size_t {
+    const NodeIndex node = nodes.find(JuteReader(body).string());
+    return node == kNoNode ? 0 : size(node);
+  };
+  switch (operation) {
+    case Operation::get_data:
+      return of_node([&](NodeIndex node) { return nodes.data(node).value_or(ByteView()).size(); });
+    case Operation::get_acl: return of_node([&](NodeIndex node) { return tree.acls().bytes(nodes.at(node).acl); });
+    case Operation::get_children:
+    case Operation::get_children2:
+    case Operation::list_filtered:
+      return of_node([&](NodeIndex node) {
+        const NodeExtra extra = nodes.extra(node);
+        return extra.child_count == 0
+                   ? 0
+                   : extra.child_count * (sizeof(std::int32_t) + nodes.name(extra.first_child).size());
+      });
+    case Operation::get_ephemerals:
+    case Operation::multi_read:
+    case Operation::list_with_data:
+    case Operation::list_recursive: return kUnknownBytes;
+    default: return 0;
+  }
+}
+
 ReadResult execute_read(const Tree& tree, Operation operation, ByteView body, const Caller& caller,
                         std::int64_t session, ReadErrors errors) {
   if (operation == Operation::who_am_i) {
@@ -273,6 +303,10 @@ ReadResult execute_read(const Tree& tree, Operation operation, ByteView body, co
   Budget budget;
   ReadResult result = operation == Operation::multi_read ? read_multi(tree, body, caller, session, errors, budget)
                                                          : read_one(tree, operation, body, caller, session, budget);
+  // A client is charged for the size. The block may be far larger, for example after a list has turned out too long.
+  if (constexpr std::size_t kMaxSpareBytes = 16U << 10; result.body.capacity() > result.body.size() + kMaxSpareBytes) {
+    std::string(result.body).swap(result.body);  // shrink_to_fit() does nothing without exceptions
+  }
   if (!result.gaps.empty()) {
     fill_gaps(tree, caller, result);
   }

@@ -66,6 +66,9 @@ enum class ReadErrors : std::uint8_t { as_zookeeper, as_keeper };
 /// True for the operations that execute_read() supports.
 [[nodiscard]] bool is_read(std::int32_t operation);
 
+/// A cheap estimate of the size of a read's response. 0 for other operations.
+[[nodiscard]] std::size_t expected_response_bytes(const Tree& tree, Operation operation, ByteView body);
+
 /// Executes a read request, given its wire `body`. Must not be called while a transaction is partly applied.
 [[nodiscard]] ReadResult execute_read(const Tree& tree, Operation operation, ByteView body, const Caller& caller,
                                       std::int64_t session, ReadErrors errors = ReadErrors::as_zookeeper);

@@ -129,7 +129,9 @@ void Contender::on_response(ByteView message) {
     }
     case Stage::waiting: {
       const auto seen = read<pb::WatchResponse>(message);
-      if (seen.canceled()) {
+      if (seen.canceled() && !seen.cancel_reason().empty()) {
+        leave(rpc::Code::unknown, seen.cancel_reason());
+      } else if (seen.canceled()) {
         leave(rpc::Code::unknown, status_of(store::Failure::compacted).text);
       } else if (!seen.events().empty()) {
         find_predecessor();

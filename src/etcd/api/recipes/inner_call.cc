@@ -57,11 +57,15 @@ void InnerCall::send(std::span<const Buffer> parts) {
   notify_later();
 }
 
-void InnerCall::finish(rpc::Code code, std::string_view text) {
-  if (!long_message_.empty()) {
-    waiting_bytes_ += long_message_.size();
-    messages_.push_back({Buffer::adopt(std::exchange(long_message_, {}))});
+void InnerCall::add_part(Buffer bytes) {
+  missing_bytes_ -= bytes.size();
+  long_message_.push_back(std::move(bytes));
+  if (missing_bytes_ == 0) {
+    send(std::exchange(long_message_, {}));
   }
+}
+
+void InnerCall::finish(rpc::Code code, std::string_view text) {
   is_finished_ = true;
   code_ = code;
   text_ = text;

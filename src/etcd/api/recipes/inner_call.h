@@ -57,8 +57,8 @@ class InnerCall final : public rpc::Call {
   [[nodiscard]] Instant deadline() const override { return deadline_; }
   [[nodiscard]] std::string_view peer_common_name() const override { return caller_.common_name; }
   void send(std::span<const Buffer> parts) override;
-  void begin_message(std::size_t /*size*/) override { long_message_.clear(); }
-  void add_part(Buffer bytes) override { long_message_.append(bytes.view()); }
+  void begin_message(std::size_t size) override { missing_bytes_ = size; }
+  void add_part(Buffer bytes) override;
   [[nodiscard]] std::size_t unsent_bytes() const override { return waiting_bytes_; }
   void pause_messages() override {}
   void resume_messages() override {}
@@ -77,7 +77,8 @@ class InnerCall final : public rpc::Call {
   /// watch event.
   std::deque<std::vector<Buffer>> messages_;
   std::size_t waiting_bytes_ = 0;
-  std::string long_message_;
+  std::vector<Buffer> long_message_;
+  std::size_t missing_bytes_ = 0;  ///< of long_message_
   bool is_finished_ = false;
   rpc::Code code_ = rpc::Code::ok;
   std::string text_;

@@ -44,12 +44,16 @@ Api::Api(ApiConfig config, KvService& service, const env::Clock& clock, env::Loo
       context_{config_, clock, loop, methods_, responder_, requests_},
       services_(std::make_unique<Services>(context_, *this)) {
   context_.services = services_.get();
+  if (config_.client_memory != nullptr) {
+    service.set_memory_gates({.reads = &read_gate_, .scans = &scan_gate_, .watchers = &watch_gate_});
+  }
   service.set_serving_listener(Callback<>::to<&Api::on_serving_tick>(this));
 }
 
 // The services are destroyed first, because pending Lock and Election calls (recipes/) use this object to cancel the
 // requests that they have made.
 Api::~Api() {
+  group_.service->set_memory_gates({});
   group_.service->set_serving_listener({});
   services_.reset();
 }

@@ -12,6 +12,7 @@
 #include <span>
 #include <string_view>
 
+#include "etcd/api/account_gate.h"
 #include "etcd/api/pending_requests.h"
 
 namespace quorate::etcd {
@@ -64,6 +65,9 @@ class Api : public rpc::Handler {
 
   const ApiConfig config_;
   Group group_;
+  AccountGate read_gate_{config_.client_memory, AccountGate::Account::responses};
+  AccountGate scan_gate_{config_.client_memory, AccountGate::Account::reserved};
+  AccountGate watch_gate_{config_.client_memory, AccountGate::Account::responses};
   Methods methods_;
   ClientVersions client_versions_;
   Responder responder_;

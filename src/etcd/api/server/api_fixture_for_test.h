@@ -9,7 +9,7 @@
 #include "etcd/api/server/api.h"
 #include "etcd/rpc.pb.h"
 #include "etcd/service/fake_service_for_test.h"
-#include "net/rpc/client_memory_limit.h"
+#include "net/rpc/client_memory.h"
 #include "net/rpc/h2_client_for_test.h"
 #include "net/rpc/service_for_test.h"
 
@@ -60,7 +60,7 @@ class ApiTest : public ::testing::Test {
 
   testing::FakeTime time;
   testing::FakeService service;
-  rpc::ClientMemory memory{1U << 30, [](std::string_view, std::size_t) {}};
+  rpc::ClientMemory memory{1U << 30, time, time, [](std::string_view, std::size_t) {}};
   Api api;
   rpc::testing::TestHttp http;
   std::unique_ptr<rpc::testing::Wire> wire;

@@ -1,5 +1,6 @@
 #include "etcd/api/services/large_responses.h"
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <utility>
@@ -12,6 +13,7 @@
 namespace quorate::etcd {
 namespace {
 
+constexpr std::uint64_t kUsualChunkBytes = 1U << 20;
 constexpr std::uint8_t kRangeResponseTag = 0x0A;  // RangeStreamResponse.range_response
 
 constexpr RpcStatus kResponseTooLarge = {
@@ -41,12 +43,6 @@ RpcStatus check_range_stream(ByteView request) {
   return store::has_filters(range)
              ? RpcStatus{rpc::Code::unimplemented, "RangeStream does not support revision filters"}
              : RpcStatus{};
-}
-
-LargeResponses::~LargeResponses() {
-  while (!responses_.empty()) {
-    erase(responses_.back());
-  }
 }
 
 void LargeResponses::reply(Request& request, const service::Response& response) {
@@ -81,24 +77,11 @@ void LargeResponses::reply(Request& request, const service::Response& response) 
   if (api_.config.scheduler != nullptr) {
     added.chunk_flow = api_.config.scheduler->chunks.flow_of(user_name_of(request.client, call), call.remote());
   }
-  count(added);
+  added.held.set(added.reply->held_bytes());
   resume(added);
 }
 
-void LargeResponses::count(Response& response) {
-  if (api_.config.client_memory != nullptr) {
-    api_.config.client_memory->count(response);
-  }
-}
-
-/// Evicts the client by freeing its response. The timer ends the call later, because the connection may be in the
-/// middle of a read now.
-void LargeResponses::Response::cut_off() {
-  reply.reset();
-  stall_timer.arm(owner.api_.clock.now());
-}
-
-void LargeResponses::on_call_gone(rpc::Call& call) { erase(*responses_.find(&Response::call, &call)); }
+void LargeResponses::on_call_gone(rpc::Call& call) { responses_.remove(*responses_.find(&Response::call, &call)); }
 
 void LargeResponses::shut_down() {
   while (!responses_.empty()) {
@@ -107,22 +90,14 @@ void LargeResponses::shut_down() {
 }
 
 void LargeResponses::resume(Response& response) {
-  if (response.reply == nullptr) {
-    response.stall_timer.arm(api_.clock.now());
-    return;
-  }
   const std::uint64_t number = response.number;
   while (response.made_bytes < response.reply->size_bytes()) {
-    if (response.call->unsent_bytes() > kMaxUnsentBytes) {
-      response.chunk_permit = {};
-      if (!response.stall_timer.is_armed()) {
-        response.stall_timer.arm(api_.clock.now() + kStallTimeout);
-      }
+    if (!reserve_chunk(response) || !admit_chunk(response)) {
       return;
     }
     Buffer chunk;
-    if (!admit_chunk(response) || response.reply->read(chunk, Callback<>::to<&LargeResponses::on_read>(this, number)) ==
-                                      group::WorkStatus::pending) {
+    if (response.reply->read(chunk, Callback<>::to<&LargeResponses::on_read>(this, number)) ==
+        group::WorkStatus::pending) {
       return;
     }
     if (response.reply->is_lost()) {
@@ -131,13 +106,36 @@ void LargeResponses::resume(Response& response) {
     }
     response.chunk_permit = {};
     send(response, std::move(chunk));
+    response.next_chunk.set(0);
+    response.held.set(response.reply->held_bytes());
   }
   finish(response, {});
 }
 
+bool LargeResponses::reserve_chunk(Response& response) {
+  if (response.next_chunk.bytes() > 0) {
+    return true;
+  }
+  if (const std::size_t unsent_bytes = response.call->unsent_bytes(); unsent_bytes > kMaxUnsentBytes) {
+    if (!response.stall_timer.is_armed()) {
+      response.stalled_since = api_.clock.now();
+      response.unsent_bytes = unsent_bytes;
+      response.stall_timer.arm(response.stalled_since + kStallCheck);
+    }
+    return false;
+  }
+  response.stall_timer.cancel();
+  const std::uint64_t bytes = std::min(response.reply->size_bytes() - response.made_bytes, kUsualChunkBytes);
+  if (bytes > rpc::kSmallMessageBytes && !response.room.has_room()) {
+    return false;
+  }
+  response.next_chunk.set(bytes);
+  return true;
+}
+
 bool LargeResponses::admit_chunk(Response& response) {
   if (response.chunk_flow != nullptr && !response.chunk_permit && !response.waiter.is_waiting()) {
-    constexpr Duration kCostOfChunk = service::cost_of({.read_bytes = 1U << 20});
+    constexpr Duration kCostOfChunk = service::cost_of({.read_bytes = kUsualChunkBytes});
     service::FairQueue& queue = api_.config.scheduler->chunks;
     response.chunk_permit = queue.try_admit(*response.chunk_flow, kCostOfChunk);
     if (!response.chunk_permit) {
@@ -184,19 +182,25 @@ void LargeResponses::on_writable(rpc::Call& call) {
 }
 
 void LargeResponses::Response::on_stalled(std::uint64_t) {
-  owner.finish(*this, reply == nullptr ? kTooMuchHeld : kResponseStalled);
+  const rpc::ClientMemory* memory = owner.api_.config.client_memory;
+  const bool blocks_others = memory != nullptr && held.bytes() > kMaxUnsentBytes &&
+                             memory->is_short(Account::reserved) && memory->waiter_count() > 0;
+  const bool has_read = call->unsent_bytes() < unsent_bytes;
+  const Instant now = owner.api_.clock.now();
+  if (now - stalled_since >= kStallTimeout) {
+    owner.finish(*this, kResponseStalled);
+  } else if (blocks_others && !has_read) {
+    owner.finish(*this, kTooMuchHeld);
+  } else {
+    unsent_bytes = call->unsent_bytes();
+    stall_timer.arm(now + kStallCheck);
+  }
 }
 
 void LargeResponses::finish(Response& response, RpcStatus status) {
   rpc::Call& call = *response.call;
-  erase(response);
-  api_.responder.finish(call, status, api_.responder.age_of(call));
-}
-
-void LargeResponses::erase(Response& response) {
-  response.reply.reset();
-  count(response);
   responses_.remove(response);
+  api_.responder.finish(call, status, api_.responder.age_of(call));
 }
 
 }  // namespace quorate::etcd

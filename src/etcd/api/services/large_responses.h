@@ -4,11 +4,11 @@
 // the Range response.
 //
 // Invariants:
-//   1. Only two chunks of a scan are in memory, plus the bytes held back by flow control. Responses that are entirely
-//      in memory, such as those of writes, count against the node's rpc::ClientMemory.
+//   1. A chunk is built only when the client has read most of the last one, and client memory has room. The keys of a
+//      scan, and a response that is entirely in memory, count as reserved client memory.
 //   2. Each chunk passes a fair queue, so other work runs between chunks.
 //   3. If a client reads nothing for kStallTimeout, its call fails. Otherwise the revision that it reads would keep
-//      compaction from removing records indefinitely.
+//      compaction from removing records indefinitely. It fails after kStallCheck if others wait for its memory.
 // Owned by the Api, on the loop.
 
 #include <cstdint>
@@ -18,7 +18,7 @@
 #include "etcd/api/call_list.h"
 #include "etcd/api/pending_requests.h"
 #include "group/state_machine/streamed_reply.h"
-#include "net/rpc/client_memory_limit.h"
+#include "net/rpc/client_memory.h"
 
 namespace quorate::etcd {
 
@@ -30,9 +30,9 @@ class LargeResponses final : public rpc::CallOwner {
  public:
   static constexpr std::size_t kMaxUnsentBytes = 256U << 10;
   static constexpr Duration kStallTimeout = std::chrono::minutes(1);
+  static constexpr Duration kStallCheck = std::chrono::seconds(3);
 
   explicit LargeResponses(ApiContext& api) : api_(api) {}
-  ~LargeResponses() override;
   LargeResponses(const LargeResponses&) = delete;
   LargeResponses& operator=(const LargeResponses&) = delete;
 
@@ -43,23 +43,28 @@ class LargeResponses final : public rpc::CallOwner {
   void shut_down();
 
  private:
-  struct Response final : rpc::ClientMemory::Holder {
+  using Account = rpc::ClientMemory::Account;
+
+  struct Response {
     explicit Response(LargeResponses& the_owner)
         : owner(the_owner), stall_timer(the_owner.api_.loop, Callback<>::to<&Response::on_stalled>(this)) {}
-    [[nodiscard]] std::string_view remote() const override { return call->remote(); }
-    [[nodiscard]] std::size_t held_bytes() const override { return reply == nullptr ? 0 : reply->held_bytes(); }
-    void cut_off() override;
+    void on_room(std::uint64_t) { owner.resume(*this); }
     void on_admitted(std::uint64_t, service::FairQueue::Permit permit);
     void on_stalled(std::uint64_t);
 
     LargeResponses& owner;
     std::uint64_t number = 0;
     rpc::Call* call = nullptr;
-    /// Null once the client is evicted for holding too much memory. `stall_timer` then ends the call.
     std::shared_ptr<group::StreamedReply> reply;
     Buffer header;  ///< the response header; set only for RangeStream
     std::uint64_t made_bytes = 0;
     env::Timer stall_timer;  ///< armed while the client is not reading
+    Instant stalled_since;
+    std::size_t unsent_bytes = 0;  ///< when stall_timer was armed
+    rpc::ClientMemory::Charge held{owner.api_.config.client_memory, Account::reserved};
+    rpc::ClientMemory::Charge next_chunk{owner.api_.config.client_memory, Account::responses};
+    rpc::ClientMemory::Waiter room{owner.api_.config.client_memory, Account::responses,
+                                   Callback<>::to<&Response::on_room>(this)};
     service::FairQueue::Permit request_permit;
     std::shared_ptr<service::FairQueue::Flow> chunk_flow;  ///< null without a scheduler
     service::FairQueue::Permit chunk_permit;
@@ -67,16 +72,16 @@ class LargeResponses final : public rpc::CallOwner {
     std::size_t list_index = 0;
   };
 
-  void count(Response& response);
   /// Sends a RangeStreamResponse. `header` is empty in all messages but the last.
   void send_part(rpc::Call& call, const Buffer& header, const Buffer& fields);
   void on_read(std::uint64_t number);
   void resume(Response& response);
+  /// Returns false if the next chunk waits for the client or for memory.
+  [[nodiscard]] bool reserve_chunk(Response& response);
   /// Returns false if the next chunk waits in the fair queue.
   [[nodiscard]] bool admit_chunk(Response& response);
   void send(Response& response, Buffer chunk);
   void finish(Response& response, RpcStatus status);
-  void erase(Response& response);
 
   ApiContext& api_;
   CallList<Response> responses_;

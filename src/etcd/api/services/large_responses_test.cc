@@ -110,24 +110,37 @@ TEST_F(LargeResponsesTest, a_client_that_reads_nothing_is_waited_for_and_then_gi
   EXPECT_EQ(scan.use_count(), 1);
 }
 
-TEST_F(LargeResponsesTest, responses_in_memory_count_against_the_limit_of_the_node_and_the_largest_fails) {
+TEST_F(LargeResponsesTest, an_unread_response_in_memory_fails_only_when_others_wait) {
+  constexpr auto kAccount = rpc::ClientMemory::Account::reserved;
   wire->client.reads_data = false;
-  std::vector<std::shared_ptr<FakeScan>> replies;
-  std::vector<std::int32_t> streams;
-  for (const std::size_t tenths : {3U, 5U, 4U}) {
-    streams.push_back(send_request());
-    replies.push_back(std::make_shared<FakeScan>(expected.SerializeAsString()));
-    replies.back()->held = memory.limit_bytes() / 10 * tenths;
-    respond(replies.size() - 1, {.revision = 9, .term = Term(3), .body = {}, .streamed_reply = replies.back()});
-  }
-  EXPECT_EQ(replies[1].use_count(), 1);
-  EXPECT_EQ(memory.bytes(), replies[0]->held + replies[2]->held);
-  time.pass(std::chrono::milliseconds(1));
+  send_request();
+  scan->held = memory.share_bytes(kAccount);
+  respond_with_walk();
+  EXPECT_EQ(memory.bytes(kAccount), scan->held);
+  time.pass(LargeResponses::kStallCheck);
+  time.pass(LargeResponses::kStallCheck);
+  EXPECT_GT(scan.use_count(), 1);
+  struct Other {
+    void on_room(std::uint64_t) {}
+  } other;
+  rpc::ClientMemory::Waiter waiter(&memory, kAccount, Callback<>::to<&Other::on_room>(&other));
+  ASSERT_FALSE(waiter.has_room());
+  time.pass(LargeResponses::kStallCheck);
+  EXPECT_EQ(scan.use_count(), 1);
+  EXPECT_EQ(memory.bytes(kAccount), 0U);
+}
+
+TEST_F(LargeResponsesTest, no_chunk_is_built_while_memory_is_short) {
+  rpc::ClientMemory::Charge others(&memory, rpc::ClientMemory::Account::responses);
+  const std::int32_t stream = send_request();
+  others.set(memory.limit_bytes());
+  respond_with_walk();
+  time.pass(2 * LargeResponses::kStallTimeout);
+  EXPECT_EQ(scan->given, 0U);
+  others.set(0);
+  time.pass(std::chrono::seconds(1));
   run();
-  EXPECT_TRUE(response(streams[1]).is_closed);
-  EXPECT_FALSE(response(streams[0]).is_closed);
-  time.pass(LargeResponses::kStallTimeout);
-  EXPECT_EQ(memory.bytes(), 0U);
+  EXPECT_EQ(response(stream).status(), "0");
 }
 
 TEST_F(LargeResponsesTest, a_client_that_disconnects_ends_the_walk) {

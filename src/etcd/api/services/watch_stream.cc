@@ -1,9 +1,11 @@
 #include "etcd/api/services/watch_stream.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "codec/proto_fields.h"
 #include "codec/varint.h"
+#include "etcd/api/services/large_responses.h"
 
 namespace quorate::etcd {
 namespace {
@@ -16,9 +18,14 @@ constexpr std::size_t kMessageOverhead = 512U << 10;
 constexpr std::string_view kEmptyRange = "mvcc: watcher range is empty";
 constexpr std::string_view kDuplicateId = "mvcc: duplicate watch ID provided on the WatchStream";
 constexpr std::string_view kCompacted = "mvcc: required revision has been compacted";
-constexpr RpcStatus kTooManyWatchers = {rpc::Code::unavailable,
-                                        "quorate: the watchers on this node exceed --max-client-memory-bytes"};
-constexpr std::size_t kBytesOfWatcher = 512;  // without its keys
+constexpr std::string_view kRevisionTooLarge =
+    "quorate: the events of one revision are larger than 2147483647 bytes; watch with `fragment`, or without `prev_kv`";
+constexpr RpcStatus kTransferBroken = {rpc::Code::unavailable,
+                                       "quorate: the rest of a large revision is no longer available"};
+constexpr std::string_view kTooManyWatchers = "quorate: the watchers on this node exceed --max-client-memory-bytes";
+// Here and in the hub, without keys. A test compares them with the allocator's figures.
+constexpr std::size_t kBytesOfStream = 768;
+constexpr std::size_t kBytesOfWatcher = 640;
 
 // WatchResponse: the protobuf tags of its fields.
 constexpr char kWatchIdTag = 0x10;
@@ -46,9 +53,7 @@ std::string reason_of(const RpcStatus& status) {
   return "rpc error: code = " + std::string(name_of(status.code)) + " desc = " + std::string(status.text);
 }
 
-std::size_t event_size(const WatchEvent& event) {
-  return 1 + codec::varint_size(event.encoded.size()) + event.encoded.size();
-}
+std::size_t event_size(const WatchEvent& event) { return field_size_of(event.encoded.size()); }
 
 /// Applies one value of WatchCreateRequest.filters to `spec`: 0 is NOPUT, and 1 is NODELETE.
 void add_filter(WatchSpec& spec, std::uint64_t value) {
@@ -67,20 +72,10 @@ void WatchStream::open(BidiStreams& streams, Request& request) {
 }
 
 WatchStream::~WatchStream() {
-  set_held_bytes(0);
   for (const WatcherId id : hub_ids_) {
     group_.service->watches().cancel(id);
   }
 }
-
-void WatchStream::set_held_bytes(std::size_t bytes) {
-  held_bytes_ = bytes;
-  if (api_.config.client_memory != nullptr) {
-    api_.config.client_memory->count(*this);
-  }
-}
-
-void WatchStream::on_evicted(std::uint64_t) { finish(kTooManyWatchers); }
 
 void WatchStream::add_watches(service::UsageTables& watches, std::size_t samples) const {
   const std::size_t stride = 1 + hub_ids_.size() / samples;
@@ -93,7 +88,7 @@ void WatchStream::add_watches(service::UsageTables& watches, std::size_t samples
 // ---- requests
 
 void WatchStream::on_message(rpc::Call&, Buffer message) {
-  if (!eviction_.is_armed() && !serve(message.view())) {
+  if (!serve(message.view())) {
     finish(kMalformed);
   }
 }
@@ -192,6 +187,8 @@ void WatchStream::create(CreateRequest& request) {
     refusal = kCompacted;
   } else if (request.watch_id != 0 && by_id_.contains(request.watch_id)) {
     refusal = kDuplicateId;
+  } else if (api_.config.client_memory != nullptr && !api_.config.client_memory->may_keep(charge_.bytes())) {
+    refusal = kTooManyWatchers;
   }
   if (!refusal.empty()) {
     send_control(
@@ -216,10 +213,10 @@ void WatchStream::create(CreateRequest& request) {
   hub_ids_.push_back(watcher.hub_id);
   by_hub_id_.emplace(watcher.hub_id, watcher);
   user_ = user_name_of(request.spec.client, call_);
-  set_held_bytes(held_bytes_ + watcher.held_bytes);
+  charge_.set(std::max(charge_.bytes(), kBytesOfStream) + watcher.held_bytes);
 }
 
-void WatchStream::cancel(std::int64_t id) {
+void WatchStream::cancel(std::int64_t id, std::string_view reason) {
   const auto found = by_id_.find(id);
   if (found == by_id_.end()) {
     return;
@@ -227,11 +224,15 @@ void WatchStream::cancel(std::int64_t id) {
   const WatcherId hub_id = found->second;
   group_.service->watches().cancel(hub_id);
   remove(by_hub_id_.at(hub_id));
-  send_control({.header_revision = revision(), .watch_id = id, .canceled = true});
+  send_control({.header_revision = revision(), .watch_id = id, .canceled = true, .reason = reason});
 }
 
 void WatchStream::remove(const Watcher& watcher) {
-  set_held_bytes(held_bytes_ - watcher.held_bytes);
+  if (transfer_ != nullptr && transfer_->watcher == watcher.hub_id) {
+    transfer_->watcher = 0;
+    transfer_->timer.arm(api_.clock.now());
+  }
+  charge_.set(charge_.bytes() - watcher.held_bytes);
   const std::size_t index = watcher.index;
   hub_ids_[index] = hub_ids_.back();
   by_hub_id_.at(hub_ids_[index]).index = index;
@@ -254,7 +255,10 @@ void WatchStream::request_progress() {
 
 // ---- WatchHub events
 
-bool WatchStream::can_take() const { return call_.unsent_bytes() <= kMaxUnsentBytes; }
+bool WatchStream::can_take() const {
+  const bool is_broken = transfer_ != nullptr && transfer_->watcher == 0;
+  return !is_broken && call_.unsent_bytes() <= kMaxUnsentBytes;
+}
 
 void WatchStream::on_writable(rpc::Call&) { group_.service->watches().on_sink_ready(*this); }
 
@@ -263,19 +267,23 @@ void WatchStream::on_events(WatcherId watcher, std::int64_t header_revision, std
   if (found == by_hub_id_.end() || events.empty()) {
     return;
   }
+  count_usage(found->second, events);
+  if (found->second.fragments && events.size() > 1) {
+    send_fragments(found->second, header_revision, events, false);
+  } else {
+    send_events(found->second, header_revision, events, false);
+  }
+}
+
+void WatchStream::count_usage(const Watcher& watcher, std::span<const WatchEvent> events) {
   if (api_.config.scheduler != nullptr) {
     std::size_t bytes = 0;
     for (const WatchEvent& event : events) {
       bytes += event.encoded.size();
     }
     api_.config.scheduler->usage.count(0, service::kCostOfEvent + service::cost_of({.read_bytes = bytes}), bytes, [&] {
-      return service::UsageSource{kUsageName, user_, call_.remote(), found->second.key.view()};
+      return service::UsageSource{kUsageName, user_, call_.remote(), watcher.key.view()};
     });
-  }
-  if (found->second.fragments && events.size() > 1) {
-    send_fragments(found->second, header_revision, events);
-  } else {
-    send_events(found->second, header_revision, events, false);
   }
 }
 
@@ -299,6 +307,69 @@ void WatchStream::on_refused(WatcherId watcher, auth::AuthError refusal) {
 void WatchStream::on_progress(WatcherId watcher, std::int64_t revision) {
   if (const auto found = by_hub_id_.find(watcher); found != by_hub_id_.end()) {
     send_control({.header_revision = revision, .watch_id = found->second.id});
+  }
+}
+
+// ---- large revisions
+
+void WatchStream::on_part(WatcherId id, std::int64_t header_revision, const RevisionPart& part) {
+  const Watcher& watcher = by_hub_id_.at(id);
+  if (part.is_first && !begin_transfer(watcher, header_revision, part)) {
+    return;
+  }
+  count_usage(watcher, part.events);
+  if (transfer_->is_fragmented) {
+    send_fragments(watcher, transfer_->header_revision, part.events, !part.is_last);
+  } else {
+    encode({}, 0, false, part.events);
+    for (Buffer& bytes : std::exchange(parts_, {})) {
+      call_.add_part(std::move(bytes));
+    }
+  }
+  if (part.is_last) {
+    end_transfer();
+  } else {
+    transfer_->timer.arm(api_.clock.now() + LargeResponses::kStallTimeout);
+  }
+}
+
+bool WatchStream::begin_transfer(const Watcher& watcher, std::int64_t header_revision, const RevisionPart& part) {
+  encode(events_header(header_revision), watcher.id, false, {});
+  const Buffer head = std::exchange(parts_, {}).front();
+  const std::uint64_t size = head.size() + part.revision_bytes;
+  if (!watcher.fragments && size > group::StreamedReply::kMaxBytes) {
+    cancel(watcher.id, kRevisionTooLarge);
+    return false;
+  }
+  transfer_ = std::make_unique<Transfer>(*this);
+  transfer_->watcher = watcher.hub_id;
+  transfer_->revision = part.events.front().event->mod_revision;
+  transfer_->header_revision = header_revision;
+  transfer_->is_fragmented = watcher.fragments && size >= api_.config.max_request_bytes + kMessageOverhead;
+  call_.pause_messages();
+  if (!transfer_->is_fragmented) {
+    api_.responder.begin_message(call_, size);
+    call_.add_part(head);
+  }
+  return true;
+}
+
+void WatchStream::end_transfer() {
+  for (const Buffer& message : transfer_->controls) {
+    api_.responder.send(call_, message);
+  }
+  transfer_.reset();
+  call_.resume_messages();
+}
+
+/// A client that does not read must not delay a compaction forever. When it resumes its watch, it learns of the
+/// compaction.
+void WatchStream::check_transfer(std::uint64_t) {
+  const bool delays_compaction = group_.service->store().compact_revision() >= transfer_->revision;
+  if (transfer_->watcher == 0 || (delays_compaction && call_.unsent_bytes() > 0)) {
+    finish(kTransferBroken);
+  } else {
+    transfer_->timer.arm(api_.clock.now() + LargeResponses::kStallTimeout);
   }
 }
 
@@ -327,48 +398,59 @@ void WatchStream::send_control(const Control& control) {
     to = put_bytes(to, control.reason);
   }
   const Buffer message = arena.commit(to);
-  api_.responder.send(call_, message);
+  if (transfer_ != nullptr) {
+    transfer_->controls.push_back(message);
+  } else {
+    api_.responder.send(call_, message);
+  }
 }
 
 void WatchStream::send_events(const Watcher& watcher, std::int64_t header_revision, std::span<const WatchEvent> events,
                               bool is_fragment) {
+  encode(events_header(header_revision), watcher.id, is_fragment, events);
+  api_.responder.send(call_, parts_);
+  parts_.clear();
+  if (constexpr std::size_t kKeptParts = 8; parts_.capacity() > kKeptParts) {
+    parts_.shrink_to_fit();
+  }
+}
+
+void WatchStream::encode(const Buffer& header, std::int64_t watch_id, bool is_fragment,
+                         std::span<const WatchEvent> events) {
   // Events below this size are copied into the header's buffer instead of being sent as separate parts.
   constexpr std::size_t kJoinBelow = 256;
-  const Buffer header = events_header(header_revision);
+  const auto copied_bytes_of = [](const WatchEvent& event) {
+    return kFieldBytes + (event.encoded.size() < kJoinBelow ? event.encoded.size() : 0);
+  };
   BufferArena& arena = group_.headers.arena();
-  std::size_t copied = header.size() + 3 * kFieldBytes;
+  std::size_t left = 0;
   for (const WatchEvent& event : events) {
-    copied += kFieldBytes + (event.encoded.size() < kJoinBelow ? event.encoded.size() : 0);
+    left += copied_bytes_of(event);
   }
-  std::vector<Buffer>& parts = parts_;
-  parts.clear();
-  char* to = arena.reserve(copied);
+  char* to = arena.reserve(header.size() + 2 * kFieldBytes + left);
   to = put_bytes(to, header.view());
-  to = put_field(to, kWatchIdTag, watcher.id);
+  to = put_field(to, kWatchIdTag, watch_id);
   to = put_field(to, kFragmentTag, is_fragment ? 1 : 0);
   for (const WatchEvent& event : events) {
+    left -= copied_bytes_of(event);
     *to++ = kEventTag;
     to = codec::store_varint(to, event.encoded.size());
     if (event.encoded.size() < kJoinBelow) {
       to = put_bytes(to, event.encoded.view());
       continue;
     }
-    parts.push_back(arena.commit(to));
-    parts.push_back(event.encoded);
-    to = arena.reserve(copied);
+    parts_.push_back(arena.commit(to));
+    parts_.push_back(event.encoded);
+    if (left == 0) {
+      return;
+    }
+    to = arena.reserve(left);
   }
-  if (parts.empty()) {
-    const Buffer message = arena.commit(to);
-    api_.responder.send(call_, message);
-    return;
-  }
-  parts.push_back(arena.commit(to));
-  api_.responder.send(call_, parts);
-  parts.clear();
+  parts_.push_back(arena.commit(to));
 }
 
 void WatchStream::send_fragments(const Watcher& watcher, std::int64_t header_revision,
-                                 std::span<const WatchEvent> events) {
+                                 std::span<const WatchEvent> events, bool has_more) {
   const std::size_t limit = api_.config.max_request_bytes + kMessageOverhead;
   const std::size_t overhead = events_header(header_revision).size() + 2 * kFieldBytes;
   while (!events.empty()) {
@@ -378,7 +460,7 @@ void WatchStream::send_fragments(const Watcher& watcher, std::int64_t header_rev
       size += event_size(events[count]);
       ++count;
     }
-    send_events(watcher, header_revision, events.first(count), count < events.size());
+    send_events(watcher, header_revision, events.first(count), has_more || count < events.size());
     events = events.subspan(count);
   }
 }

@@ -7,21 +7,25 @@
 //      the whole stream when they receive it.
 //   3. The bytes of an event are shared by all watchers.
 //   4. Above kMaxUnsentBytes the stream reports that it is full. Its watchers then read from the history later.
-//   5. The watchers count as client memory.
+//   5. The watchers count as client memory. If it is full, further ones are refused.
+//   6. Nothing is sent between the parts of a large revision. If its rest cannot be sent, the stream ends, so the
+//   client
+//      discards the parts.
 // Owned by the Api, on the loop.
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <unordered_map>
 #include <vector>
 
 #include "etcd/api/bidi_stream.h"
 #include "etcd/service/watch_interface.h"
-#include "net/rpc/client_memory_limit.h"
+#include "net/rpc/client_memory.h"
 
 namespace quorate::etcd {
 
-class WatchStream final : public BidiStream, public WatchSink, private rpc::ClientMemory::Holder {
+class WatchStream final : public BidiStream, public WatchSink {
  public:
   using BidiStream::BidiStream;
   ~WatchStream() override;
@@ -34,7 +38,9 @@ class WatchStream final : public BidiStream, public WatchSink, private rpc::Clie
 
   // WatchSink
   [[nodiscard]] bool can_take() const override;
+  [[nodiscard]] bool is_drained() const override { return call_.unsent_bytes() <= rpc::kSmallMessageBytes; }
   void on_events(WatcherId watcher, std::int64_t header_revision, std::span<const WatchEvent> events) override;
+  void on_part(WatcherId watcher, std::int64_t header_revision, const RevisionPart& part) override;
   void on_compacted(WatcherId watcher, std::int64_t compact_revision) override;
   void on_refused(WatcherId watcher, auth::AuthError refusal) override;
   void on_progress(WatcherId watcher, std::int64_t revision) override;
@@ -64,36 +70,51 @@ class WatchStream final : public BidiStream, public WatchSink, private rpc::Clie
     std::string_view reason = {};
   };
 
-  // rpc::ClientMemory::Holder
-  [[nodiscard]] std::string_view remote() const override { return call_.remote(); }
-  [[nodiscard]] std::size_t held_bytes() const override { return eviction_.is_armed() ? 0 : held_bytes_; }
-  void cut_off() override { eviction_.arm(api_.clock.now()); }
-  void on_evicted(std::uint64_t);
-  void set_held_bytes(std::size_t bytes);
+  /// A large revision, from its first part to its last.
+  struct Transfer {
+    explicit Transfer(WatchStream& stream)
+        : timer(stream.api_.loop, Callback<>::to<&WatchStream::check_transfer>(&stream)) {}
+
+    WatcherId watcher = 0;  ///< 0 if it was removed; the timer then ends the stream
+    std::int64_t revision = 0;
+    std::int64_t header_revision = 0;
+    bool is_fragmented = false;    ///< otherwise the parts form one message
+    std::vector<Buffer> controls;  ///< responses that wait for the last part
+    env::Timer timer;
+  };
 
   /// Handles one message from the client. Returns false if it is not a WatchRequest.
   [[nodiscard]] bool serve(ByteView message);
   [[nodiscard]] static bool parse_create(ByteView message, CreateRequest& out);
   void create(CreateRequest& request);
-  void cancel(std::int64_t id);
+  void cancel(std::int64_t id, std::string_view reason = {});
   void request_progress();
   void remove(const Watcher& watcher);
   void send_control(const Control& control);
   void send_events(const Watcher& watcher, std::int64_t header_revision, std::span<const WatchEvent> events,
                    bool is_fragment);
-  void send_fragments(const Watcher& watcher, std::int64_t header_revision, std::span<const WatchEvent> events);
+  /// `has_more`: further events of the response follow.
+  void send_fragments(const Watcher& watcher, std::int64_t header_revision, std::span<const WatchEvent> events,
+                      bool has_more);
+  /// Fills parts_ with the fields of a response. Empty and zero fields are omitted.
+  void encode(const Buffer& header, std::int64_t watch_id, bool is_fragment, std::span<const WatchEvent> events);
+  void count_usage(const Watcher& watcher, std::span<const WatchEvent> events);
+  /// Returns false, and cancels the watcher, if no message can hold the revision.
+  [[nodiscard]] bool begin_transfer(const Watcher& watcher, std::int64_t header_revision, const RevisionPart& part);
+  void end_transfer();
+  void check_transfer(std::uint64_t);
   /// Returns the header for event responses at `revision`. It is cached, so the term is looked up only once per
   /// revision.
   [[nodiscard]] const Buffer& events_header(std::int64_t revision);
   [[nodiscard]] std::int64_t revision() const { return group_.service->store().revision(); }
 
   std::string user_;  ///< see user_name_of()
-  std::size_t held_bytes_ = 0;
-  env::Timer eviction_{api_.loop, Callback<>::to<&WatchStream::on_evicted>(this)};
+  rpc::ClientMemory::Charge charge_{api_.config.client_memory, rpc::ClientMemory::Account::kept};
   std::int64_t next_id_ = 0;
   std::map<std::int64_t, WatcherId> by_id_;
   std::unordered_map<WatcherId, Watcher> by_hub_id_;
   std::vector<WatcherId> hub_ids_;
+  std::unique_ptr<Transfer> transfer_;
   std::vector<Buffer> parts_;  ///< parts of the message being sent; kept here to avoid reallocating
 };
 

@@ -50,6 +50,17 @@ class WatchTest : public ApiTest {
     run();
   }
 
+  /// Delivers one of three parts of a revision to the first watcher.
+  void deliver_part(int number) {
+    const store::Event change{.mod_revision = 8};
+    const WatchEvent one{&change, event(8, 900'000).encoded};
+    const auto& target = service.hub.watchers.at(0);
+    target.sink->on_part(target.id, 8,
+                         {{&one, 1}, extra_bytes + 3 * field_size_of(one.encoded.size()), number == 1, number == 3});
+    run();
+  }
+
+  std::uint64_t extra_bytes = 0;
   std::int32_t stream = 0;
 };
 
@@ -287,6 +298,82 @@ TEST_F(WatchTest, ManyHalfClosedStreamsDoNotBlockOtherCalls) {
   wire.reset();
   EXPECT_EQ(api.watch_stream_count(), 0U);
   EXPECT_TRUE(service.hub.watchers.empty());
+}
+
+TEST_F(WatchTest, PartsFormOneMessageAndOtherResponsesFollowIt) {
+  open();
+  send(create_of("k"));
+  send(create_of("other"));
+  deliver_part(1);
+  service.hub.watchers[1].sink->on_progress(service.hub.watchers[1].id, 8);
+  cancel(0);
+  deliver_part(2);
+  EXPECT_EQ(count(), 2U);
+  deliver_part(3);
+  ASSERT_EQ(count(), 5U);
+  EXPECT_EQ(message<pb::WatchResponse>(stream, 2).events_size(), 3);
+  EXPECT_EQ(message<pb::WatchResponse>(stream, 3).watch_id(), 1);
+  EXPECT_TRUE(last().canceled());
+}
+
+TEST_F(WatchTest, PartsAreFragmentsIfTheClientAcceptsThem) {
+  open();
+  pb::WatchRequest request = create_of("k");
+  request.mutable_create_request()->set_fragment(true);
+  send(request);
+  extra_bytes = 3U << 30;
+  for (const int number : {1, 2, 3}) {
+    deliver_part(number);
+    EXPECT_EQ(last().events_size(), 1);
+    EXPECT_EQ(last().fragment(), number < 3);
+  }
+}
+
+TEST_F(WatchTest, ARevisionThatNoMessageCanHoldCancelsTheWatcher) {
+  open();
+  send(create_of("k"));
+  extra_bytes = 3U << 30;
+  deliver_part(1);
+  EXPECT_TRUE(last().canceled());
+  EXPECT_TRUE(last().cancel_reason().contains("fragment"));
+  EXPECT_TRUE(service.hub.watchers.empty());
+  EXPECT_FALSE(response(stream).is_closed);
+}
+
+TEST_F(WatchTest, AnIncompleteRevisionEndsTheStream) {
+  open();
+  send(create_of("k"));
+  deliver_part(1);
+  service.hub.watchers[0].sink->on_compacted(service.hub.watchers[0].id, 9);
+  EXPECT_FALSE(service.hub.watchers[0].sink->can_take());
+  time.pass(std::chrono::milliseconds(1));
+  run();
+  EXPECT_TRUE(response(stream).is_closed);
+  EXPECT_EQ(count(), 1U);
+}
+
+TEST_F(WatchTest, AnUnreadRevisionEndsTheStreamOnlyIfItDelaysACompaction) {
+  open();
+  send(create_of("k"));
+  wire->client.reads_data = false;
+  deliver_part(1);
+  time.pass(std::chrono::minutes(2));
+  EXPECT_EQ(api.watch_stream_count(), 1U);
+  service.fake_store.compact_now = 8;
+  time.pass(std::chrono::minutes(2));
+  EXPECT_EQ(api.watch_stream_count(), 0U);
+}
+
+TEST_F(WatchTest, FullMemoryRefusesOnlyNewWatchers) {
+  open();
+  send(create_of("k"));
+  rpc::ClientMemory::Charge others(&memory, rpc::ClientMemory::Account::kept);
+  others.set(memory.share_bytes(rpc::ClientMemory::Account::kept));
+  send(create_of("k"));
+  EXPECT_TRUE(last().created() && last().canceled());
+  EXPECT_TRUE(last().cancel_reason().contains("--max-client-memory-bytes"));
+  deliver(0, 8, {event(8)});
+  EXPECT_EQ(last().events_size(), 1);
 }
 
 TEST_F(WatchTest, IsFullWhileTheClientDoesNotRead) {

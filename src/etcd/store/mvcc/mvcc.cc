@@ -43,13 +43,12 @@ std::vector<Buffer> Mvcc::lease_keys(std::int64_t id) const {
   return result;
 }
 
-bool Mvcc::is_kept(ByteView key, Revision at) const {
-  if (at.main == compact_revision_ && unindexed_.contains(at)) {
+bool Mvcc::is_kept(ByteView key, Revision at, std::int64_t compacted) const {
+  if (at.main > compacted || (at.main == compacted && unindexed_.contains(at))) {
     return true;
   }
   const KeyEntry* entry = index_.find(key);
-  return entry != nullptr &&
-         entry->is_kept({.main = at.main, .sub = static_cast<std::uint32_t>(at.sub)}, compact_revision_);
+  return entry != nullptr && entry->is_kept({.main = at.main, .sub = static_cast<std::uint32_t>(at.sub)}, compacted);
 }
 
 void Mvcc::hash_into(Hasher& hasher) const {
@@ -117,6 +116,7 @@ void Mvcc::put(ByteView key, ByteView value, std::int64_t lease) {
   if (entry.is_live()) {
     event.previous_revision = entry.latest().main;
     event.previous_sub = entry.latest().sub;
+    event.previous_bytes = entry.latest().size_bytes;
   }
   const Version version = make_version(record, false);
   note_lease(entry);
@@ -134,7 +134,8 @@ void Mvcc::erase(KeyEntry& entry) {
               .mod_revision = main,
               .sub_revision = changes_,
               .previous_revision = entry.latest().main,
-              .previous_sub = entry.latest().sub};
+              .previous_sub = entry.latest().sub,
+              .previous_bytes = entry.latest().size_bytes};
   const Version version = make_version(record, true);
   note_lease(entry);
   leases_.attach(entry, 0);

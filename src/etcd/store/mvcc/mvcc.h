@@ -47,8 +47,8 @@ class Mvcc {
   /// Tombstones that have a record, but no version in the index. A compaction must keep the tombstones of its own
   /// revision for watchers. If they are many, they leave the index all the same, so that their keys' memory is freed.
   [[nodiscard]] const VersionRuns& unindexed() const { return unindexed_; }
-  /// True if the record of `key` at `at` is not compacted.
-  [[nodiscard]] bool is_kept(ByteView key, Revision at) const;
+  /// True if a compaction at `compacted` keeps the record of `key` at `at`.
+  [[nodiscard]] bool is_kept(ByteView key, Revision at, std::int64_t compacted) const;
 
   [[nodiscard]] std::int64_t revision() const { return revision_; }
   [[nodiscard]] bool has_changes() const { return changes_ > 0; }

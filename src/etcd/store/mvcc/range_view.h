@@ -51,7 +51,7 @@ struct Selection {
 
 class View {
  public:
-  static constexpr std::size_t kFetchBytes = 8U << 20;  ///< approximate limit on prefetched bytes
+  static constexpr std::size_t kFetchBytes = 2U << 20;  ///< approximate limit on prefetched bytes
 
   enum class Visibility : std::uint8_t { committed, changes_in_progress };
   View(const Mvcc& mvcc, RecordReader reader, Visibility visibility)

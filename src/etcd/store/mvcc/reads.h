@@ -33,9 +33,10 @@ class Reads {
   [[nodiscard]] group::WorkStatus read_txn(ByteView request, Reply& reply, Callback<> ready);
   [[nodiscard]] std::shared_ptr<IncrementalScan> scan_txn(Buffer request);
   [[nodiscard]] std::shared_ptr<IncrementalScan> scan_lease(std::int64_t id, Buffer head, Callback<> ready);
-  [[nodiscard]] HistoryPage history(Revision from, ByteView key, ByteView end, std::size_t max_events,
-                                    Callback<> ready);
-  [[nodiscard]] env::Lookup record_at(std::int64_t main, std::int64_t sub, Event& out, Callback<> ready);
+  [[nodiscard]] HistoryPage history(const HistoryQuery& query, Callback<> ready);
+  [[nodiscard]] env::Lookup record_at(Revision at, std::int64_t compacted, Callback<> ready);
+  /// The result is a dummy scan, so invalidate_scans() affects it too.
+  [[nodiscard]] std::shared_ptr<IncrementalScan> pin(std::int64_t revision);
 
   [[nodiscard]] RecordReader& reader() { return view_.reader(); }
   /// Removes and returns the callbacks of the reads that wait until the current command is fully applied.
@@ -45,12 +46,7 @@ class Reads {
   void invalidate_scans();
 
  private:
-  /// Returns a guard that keeps compaction from removing `revision` and all later ones. The guard is a dummy scan, so
-  /// invalidate_scans() affects it too.
-  [[nodiscard]] std::shared_ptr<IncrementalScan> pin(std::int64_t revision);
   void track(const std::shared_ptr<RangeScan>& scan);
-  void fetch_history(std::int64_t main, std::int64_t sub, std::int64_t last);
-  [[nodiscard]] Event make_event(const RecordView& view, Revision at, const Buffer& value) const;
 
   Mvcc& mvcc_;
   View view_;

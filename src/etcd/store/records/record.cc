@@ -78,6 +78,11 @@ RevisionKey RecordKeys::revision(Revision at) const {
   return key;
 }
 
+Revision RecordKeys::revision_in(ByteView key) {
+  return {static_cast<std::int64_t>(codec::load<std::uint64_t, std::endian::big>(key.data() + kSpaceBytes + 1)),
+          codec::load<std::uint32_t, std::endian::big>(key.data() + kSpaceBytes + 9)};
+}
+
 RecordView view_of(const Buffer& record) {
   const Result<RecordView> view = read_record(record.view());
   QUORATE_ASSERT(view.has_value(), "a record of the engine is readable", record.size());

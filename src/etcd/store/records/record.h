@@ -49,6 +49,11 @@ using RevisionKey = std::array<char, kRevisionKeyBytes>;
 inline constexpr unsigned char kTombstoneFlag = 1;
 inline constexpr unsigned char kLastFlag = 2;  ///< marks the last change of a main revision
 
+/// The size of the encoded KeyValue in a revision record: all but the record's key and its byte of flags.
+[[nodiscard]] constexpr std::size_t pair_size_of(std::size_t record_bytes) {
+  return record_bytes - kRevisionKeyBytes - 1;
+}
+
 /// The content of the meta record. All other records are complete up to the command at `applied`.
 struct Meta {
   LogIndex applied;
@@ -72,6 +77,8 @@ class RecordKeys {
   /// The key of an auth record. `name` is the name of the user or role, and empty for the status record.
   [[nodiscard]] Buffer auth(auth::ChangedRecord::Kind kind, ByteView name) const;
   [[nodiscard]] RevisionKey revision(Revision at) const;
+  /// The inverse of revision().
+  [[nodiscard]] static Revision revision_in(ByteView key);
   /// The prefix of all revisions.
   [[nodiscard]] Buffer revisions() const { return make(RecordKind::revision, {}); }
 

@@ -61,6 +61,11 @@ group::WorkStatus RecordReader::finish(Callback<> ready) {
     rounds_[round_].ready = ready;
     return group::WorkStatus::pending;
   }
+  release_used();
+  return group::WorkStatus::done;
+}
+
+void RecordReader::release_used() {
   for (const Revision at : used_) {
     if (const auto held = held_.find(at); held != held_.end()) {
       held_bytes_ -= held->second.value.size();
@@ -69,7 +74,26 @@ group::WorkStatus RecordReader::finish(Callback<> ready) {
     }
   }
   used_.clear();
-  return group::WorkStatus::done;
+}
+
+void RecordReader::read_ahead(Revision from, Revision to, std::size_t max_bytes) {
+  const RevisionKey first = keys_.revision(from);
+  const RevisionKey end = keys_.revision(to);
+  ++rounds_.at(round_).outstanding;
+  records_.read_page_for_client(records_.scan({first.data(), first.size()}, {end.data(), end.size()}), max_bytes,
+                                Callback<Result<env::RecordPage>>::to<&RecordReader::on_read_ahead>(this, round_));
+}
+
+/// An error is ignored here. The engine reports it when the record itself is read.
+void RecordReader::on_read_ahead(std::uint64_t round, Result<env::RecordPage> page) {
+  if (page) {
+    ByteView rest = page->bytes;
+    for (const auto [key, value] : page->sizes) {
+      cache_.insert(RecordKeys::revision_in(rest), Buffer::copy_of(rest.substr(key, value)));
+      rest.remove_prefix(key + value);
+    }
+  }
+  on_arrived(round);
 }
 
 void RecordReader::on_arrived(std::uint64_t number) {

@@ -28,7 +28,7 @@ namespace quorate::etcd::store {
 class RecordReader {
  public:
   static constexpr std::size_t kMaxFetches = 4096;
-  static constexpr std::size_t kHeldBytes = 32U << 20;
+  static constexpr std::size_t kHeldBytes = 8U << 20;
 
   RecordReader(const RecordKeys& keys, env::RecordStore& records, const RecentRecords& recent, ValueCache& cache)
       : keys_(keys), records_(records), recent_(recent), cache_(cache) {}
@@ -39,6 +39,10 @@ class RecordReader {
   /// Reads the value of the record at revision `at`. Returns `pending` if the record must first be fetched from the
   /// engine. The caller may then read other records before it calls finish().
   env::Lookup::State read(Revision at, Buffer& value);
+  /// Makes an incomplete attempt also load about `max_bytes` of the records in [from, to) into the cache.
+  void read_ahead(Revision from, Revision to, std::size_t max_bytes);
+  /// Declares that the next attempt will not need the records that this one has read so far.
+  void release_used();
   /// True if no read() since begin() has returned `pending`.
   [[nodiscard]] bool complete() const { return missed_ == 0; }
   /// Ends the attempt. Returns `done` if it was complete. Otherwise `ready` will be called once.
@@ -56,6 +60,7 @@ class RecordReader {
   };
 
   void on_arrived(std::uint64_t round);
+  void on_read_ahead(std::uint64_t round, Result<env::RecordPage> page);
   void on_late(std::uint64_t) {}
   void hold(Revision at, Held held);
   void drop_old(std::uint64_t newest_round);

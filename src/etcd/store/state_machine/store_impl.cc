@@ -74,12 +74,11 @@ class StoreImpl final : public Store {
   group::WorkStatus hash_kv(std::int64_t revision, Reply& reply, Callback<> ready) override {
     return hash_job_.hash(revision, reply, ready);
   }
-  HistoryPage history(Revision from, ByteView key, ByteView end, std::size_t max_events, Callback<> ready) override {
-    return reads_.history(from, key, end, max_events, ready);
+  HistoryPage history(const HistoryQuery& query, Callback<> ready) override { return reads_.history(query, ready); }
+  env::Lookup record_at(Revision at, std::int64_t compacted, Callback<> ready) override {
+    return reads_.record_at(at, compacted, ready);
   }
-  env::Lookup record_at(std::int64_t main, std::int64_t sub, Event& out, Callback<> ready) override {
-    return reads_.record_at(main, sub, out, ready);
-  }
+  std::shared_ptr<IncrementalScan> pin(std::int64_t revision) override { return reads_.pin(revision); }
   std::int64_t revision() const override { return mvcc_.revision(); }
   std::int64_t compact_revision() const override { return mvcc_.compact_revision(); }
   std::vector<LeaseInfo> leases() const override { return mvcc_.leases().all(); }
@@ -211,8 +210,8 @@ group::WorkStatus StoreImpl::apply(const EntryId& id, const Buffer& command, gro
       applied_ = id.index;
       return group::WorkStatus::done;
     }
-    task_.emplace(
-        ApplyTask{.id = id, .bytes = command, .command = *decoded, .reply_meter = CostMeter(limits_.reply_budget)});
+    const Cost budget{limits_.reply_budget.work, std::min(limits_.reply_budget.bytes, observer_.max_reply_bytes())};
+    task_.emplace(ApplyTask{.id = id, .bytes = command, .command = *decoded, .reply_meter = CostMeter(budget)});
     task_->wants_reply = observer_.wants_reply(decoded->header.request);
     const Failure refusal = standby_.admit(*task_);
     task_->reply.failure = refusal != Failure::none ? refusal : auth_store_.check(*task_);

@@ -82,11 +82,20 @@ class SniffingConnection final : public Connection {
     return (http2_ != nullptr && http2_->wants_flush()) || (http1_ != nullptr && http1_->wants_flush());
   }
 
-  std::size_t held_bytes() const override {
-    return (http2_ != nullptr ? http2_->held_bytes() : 0) + (http1_ != nullptr ? http1_->held_bytes() : 0);
+  MemoryUse memory_use() const override {
+    if (http2_ != nullptr) {
+      return http2_->memory_use();
+    }
+    return http1_ != nullptr ? http1_->memory_use() : MemoryUse();
   }
 
-  std::size_t queued_bytes() const override { return http2_ != nullptr ? http2_->queued_bytes() : 0; }
+  void on_reserved() override {
+    if (http2_ != nullptr) {
+      http2_->on_reserved();
+    } else {
+      http1_->on_reserved();
+    }
+  }
 
  private:
   /// Reports why the connection is ending, for metrics. Always returns false, for check_timeouts() to return.

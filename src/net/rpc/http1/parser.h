@@ -43,6 +43,10 @@ class Http1Parser {
   /// True if no part of a request has arrived.
   [[nodiscard]] bool is_idle() const { return head_.empty() && !has_head_; }
   [[nodiscard]] std::size_t held_bytes() const { return head_.size() + request_.body.size(); }
+  /// The largest size that the body of an incomplete request can reach.
+  [[nodiscard]] std::size_t announced_bytes() const {
+    return chunks_.has_value() ? max_body_bytes_ : request_.body.size() + body_left_;
+  }
   void reset();
 
  private:

@@ -1,8 +1,10 @@
 #include "net/rpc/http1/session.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/text.h"
+#include "net/rpc/client_memory.h"
 
 namespace quorate::rpc {
 namespace {
@@ -45,6 +47,11 @@ class Http1Session::Responder : public Upgradable {
     if (Http1Session* session = std::exchange(session_, nullptr); session != nullptr) {
       session->is_closing_ = true;
       session->end_response();
+    }
+  }
+  void set_long_lived() override {
+    if (session_ != nullptr) {
+      session_->reserved_bytes_ = 0;
     }
   }
   [[nodiscard]] std::size_t unsent_bytes() const override { return session_ == nullptr ? 0 : session_->unsent_bytes(); }
@@ -112,17 +119,14 @@ void Http1Session::read_requests(std::string_view input) {
   while (!input.empty() && responder_ == nullptr && !is_closing_) {
     const Http1Parser::State state = parser_.feed(input);
     if (state == Http1Parser::State::refused) {
-      keeps_alive_ = false;
-      is_head_request_ = false;
-      output_.on_connection_ended(http_reason(parser_.status()));
-      write_response({.status = parser_.status(), .body = std::string(http_reason(parser_.status())) + "\n"});
-      is_closing_ = true;
+      refuse(parser_.status(), http_reason(parser_.status()));
       return;
     }
     if (parser_.take_expects_continue()) {
       out_ += "HTTP/1.1 100 Continue\r\n\r\n";
     }
     if (state == Http1Parser::State::needs_more) {
+      reserve_request();
       return;
     }
     HttpRequest request = parser_.take_request();
@@ -132,6 +136,7 @@ void Http1Session::read_requests(std::string_view input) {
     has_chunks_ = !parser_.is_http_1_0();
     is_head_request_ = request.method == "HEAD";
     passed_bytes_ = request.body.size();
+    reserved_bytes_ = std::min(reserved_bytes_, passed_bytes_);
     parser_.reset();
     responder_ = std::make_shared<Responder>(*this);
     const std::shared_ptr<Responder> responder = responder_;
@@ -140,6 +145,36 @@ void Http1Session::read_requests(std::string_view input) {
   if (responder_ != nullptr) {
     keep_for_later(input);
   }
+}
+
+void Http1Session::refuse(int status, std::string_view text) {
+  keeps_alive_ = false;
+  is_head_request_ = false;
+  output_.on_connection_ended(http_reason(status));
+  write_response({.status = status, .body = std::string(text) + "\n"});
+  is_closing_ = true;
+}
+
+void Http1Session::reserve_request() {
+  const ClientMemory* const memory = output_.memory();
+  if (memory == nullptr || reserved_bytes_ > 0 || parser_.held_bytes() <= kGuaranteedBytes) {
+    return;
+  }
+  if (!awaits_reservation_ && output_.reserve(parser_.announced_bytes())) {
+    reserved_bytes_ = parser_.announced_bytes();
+    return;
+  }
+  awaits_reservation_ = true;
+  output_.set_reading(false);
+  if (!memory->may_buffer(parser_.held_bytes())) {
+    refuse(503, kNoMemoryForRequest);
+  }
+}
+
+void Http1Session::on_reserved() {
+  awaits_reservation_ = false;
+  reserved_bytes_ = parser_.announced_bytes();
+  output_.set_reading(true);
 }
 
 /// Keeps bytes that arrive while the handler has a request: WebSocket frames, or further requests.
@@ -174,6 +209,7 @@ void Http1Session::request_flush() {
 }
 
 void Http1Session::upgrade(const HttpResponse& head, std::shared_ptr<WebSocket> socket) {
+  reserved_bytes_ = 0;
   keeps_alive_ = has_chunks_ = false;
   out_.append("HTTP/1.1 101 ").append(http_reason(head.status)).append("\r\n");
   write_fields(head);
@@ -190,6 +226,7 @@ void Http1Session::write_fields(const HttpResponse& response) {
 }
 
 void Http1Session::write_head(const HttpResponse& response, std::string_view length) {
+  reserved_bytes_ = 0;  // a response in chunks may last indefinitely
   if (length.empty() && !has_chunks_) {
     keeps_alive_ = false;
   }
@@ -228,9 +265,14 @@ std::size_t Http1Session::unsent_bytes() {
   return unsent;
 }
 
-std::size_t Http1Session::held_bytes() const {
-  return parser_.held_bytes() + passed_bytes_ + waiting_.size() + out_.size() +
-         (socket_ != nullptr ? socket_->held_bytes() : 0);
+MemoryUse Http1Session::memory_use() const {
+  const std::size_t request_bytes = std::max(parser_.held_bytes() + passed_bytes_, reserved_bytes_);
+  const std::size_t socket_bytes = socket_ != nullptr ? socket_->held_bytes() : 0;
+  const bool waits_for_client = responder_ == nullptr && !awaits_reservation_;
+  return {.kept = request_bytes - reserved_bytes_ + waiting_.size() + socket_bytes,
+          .reserved = reserved_bytes_,
+          .responses = out_.size(),
+          .incomplete = waits_for_client ? request_bytes : socket_bytes};
 }
 
 void Http1Session::resume_producer() {
@@ -263,7 +305,7 @@ bool Http1Session::check_timeouts(Instant now) {
     unsent_ = unsent;
     return now - waits_since_ <= limits_.stall_timeout;
   }
-  if (unsent_ > 0 || responder_ != nullptr) {
+  if (unsent_ > 0 || responder_ != nullptr || awaits_reservation_) {
     unsent_ = 0;
     waits_since_ = now;
     return true;

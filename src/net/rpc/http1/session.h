@@ -33,12 +33,16 @@ class Http1Session {
   [[nodiscard]] bool check_timeouts(Instant now);
   void shut_down();
   [[nodiscard]] bool wants_flush() const { return !out_.empty(); }
-  [[nodiscard]] std::size_t held_bytes() const;
+  [[nodiscard]] MemoryUse memory_use() const;
+  void on_reserved();
 
  private:
   class Responder;
 
   void read_requests(std::string_view input);
+  void refuse(int status, std::string_view text);
+  /// Reserves the memory of a large request that is incomplete. Reading pauses until that is granted.
+  void reserve_request();
   void keep_for_later(std::string_view bytes);
   void upgrade(const HttpResponse& head, std::shared_ptr<WebSocket> socket);
   void write_fields(const HttpResponse& response);
@@ -59,6 +63,8 @@ class Http1Session {
   std::size_t passed_bytes_ = 0;          ///< the body size of the request that is being handled
   std::string waiting_;                   ///< bytes that arrived after that request, parsed once it is complete
   std::shared_ptr<WebSocket> socket_;     ///< set after an upgrade
+  std::size_t reserved_bytes_ = 0;        ///< for the current request, until its response begins
+  bool awaits_reservation_ = false;
   std::string out_;
   bool is_head_request_ = false;
   bool keeps_alive_ = true;

@@ -10,7 +10,6 @@ namespace {
 
 // Extra time after a call's deadline, so that the handler can respond before the session ends the call.
 constexpr Duration kDeadlineGrace = std::chrono::seconds(1);
-constexpr Duration kOverfullTimeout = std::chrono::seconds(5);
 constexpr Duration kCheckInterval = std::chrono::seconds(1);  // the interval of check_timeouts()
 // If a check is overdue by more than this, the loop is assumed to have been suspended.
 constexpr Duration kCheckLateness = std::chrono::milliseconds(100);
@@ -66,8 +65,16 @@ bool Http2Session::check_timeouts(Instant now) {
     output_.on_connection_ended(reason);
     return false;
   }
+  incomplete_bytes_ = 0;
   for (std::size_t i = 0; i < calls_.size(); ++i) {
-    check_call(*calls_[i], now);
+    ServerCall& call = *calls_[i];
+    check_call(call, now);
+    if (waits_for_client(call)) {
+      incomplete_bytes_ += std::max(call.partial_bytes(), call.reserved_bytes_);
+    }
+  }
+  if (can_continue() || can_resume_producers()) {
+    request_flush();  // other connections have freed memory
   }
   acknowledge_due_probe();
   check_drain(now);
@@ -82,18 +89,17 @@ void Http2Session::check_call(ServerCall& call, Instant now) {
     }
     return;
   }
-  if (call.http_ != nullptr && !call.is_half_closed_ && now - call.waits_since_ > limits_.message_timeout) {
+  const bool is_late = waits_for_client(call) && now - call.waits_since_ > limits_.message_timeout;
+  if (call.http_ != nullptr && is_late) {
     call.http_->respond({.status = 408, .body = "Request Timeout\n"});
     return;
   }
   if (!call.is_dispatched_) {
     return;
   }
-  const bool waits =
-      (!call.reader_.at_boundary() && !call.holds_messages()) || (!call.has_message_ && !call.method_->client_streams);
   if (call.deadline_ != Instant::max() && now - call.deadline_ >= kDeadlineGrace) {
     refuse(call, Code::deadline_exceeded, "context deadline exceeded");
-  } else if (waits && now - call.waits_since_ > limits_.message_timeout) {
+  } else if (is_late) {
     refuse(call, Code::deadline_exceeded, "quorate: the request's message did not arrive in time");
   }
 }
@@ -106,11 +112,7 @@ bool Http2Session::check_stall(Instant now) {
     taken_at_ = now;
     return true;
   }
-  const Duration stalled = now - taken_at_;
-  if (queued_total_ + unsent > limits_.max_unsent_bytes && stalled > kOverfullTimeout) {
-    return false;
-  }
-  return unsent == 0 || stalled <= limits_.stall_timeout;
+  return unsent == 0 || now - taken_at_ <= limits_.stall_timeout;
 }
 
 bool Http2Session::check_keepalive(Instant now) {

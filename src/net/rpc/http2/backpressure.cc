@@ -16,12 +16,20 @@ constexpr std::size_t kResumedAtATime = 256;  // maximum number of producers res
 // Compressed stream messages larger than this are charged to the call's memory usage, because the handler may keep them
 // indefinitely, for example as the key of a watch.
 constexpr std::size_t kSmallStreamMessage = 4U << 10;
+constexpr std::size_t kMaxDecompressedBytes = 16U << 20;  // of the unary calls that a connection serves at a time
 
 }  // namespace
 
 // ---- producers
 
-bool Http2Session::has_room() const { return queued_total_ + output_.unsent_bytes() <= limits_.max_unsent_bytes; }
+bool Http2Session::is_memory_short() const {
+  return memory_ != nullptr && memory_->is_short(ClientMemory::Account::responses);
+}
+
+bool Http2Session::has_room() const {
+  const std::size_t unsent = queued_total_ + output_.unsent_bytes();
+  return unsent <= limits_.max_unsent_bytes && (unsent <= kResumeBelowBytes || !is_memory_short());
+}
 
 // Many small queues can add up to a lot of memory, so max_unsent_bytes applies to the whole connection. But a call with
 // an empty queue may send above the limit, because the client may be waiting for that response before it reads the
@@ -105,8 +113,11 @@ bool Http2Session::hold_back_unread(ServerCall& call) {
 void Http2Session::consume(ServerCall& call, std::size_t size) {
   const std::size_t lent = std::min(size, call.lent_bytes_);
   call.lent_bytes_ -= lent;
-  lent_bytes_ -= lent;
-  nghttp2_session_consume_stream(session_, call.stream_, size);
+  if (call.wanted_bytes_ > 0) {
+    call.withheld_bytes_ += size;
+  } else {
+    nghttp2_session_consume_stream(session_, call.stream_, size);
+  }
   nghttp2_session_consume_connection(session_, size - lent);
 }
 
@@ -115,14 +126,7 @@ void Http2Session::consume(ServerCall& call, std::size_t size) {
 void Http2Session::lend_window(ServerCall& call) {
   const std::size_t more = call.held_.size() - call.lent_bytes_;
   call.lent_bytes_ += more;
-  lent_bytes_ += more;
   nghttp2_session_consume_connection(session_, more);
-  if (lent_bytes_ > limits_.max_waiting_bytes) {
-    waiting_.erase(call.stream_);
-    call.waits_for_slot_ = false;
-    call.is_finished_ = true;
-    nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, call.stream_, NGHTTP2_REFUSED_STREAM);
-  }
 }
 
 void Http2Session::deliver_later(ServerCall& call) {
@@ -141,7 +145,6 @@ void Http2Session::deliver_held() {
       continue;  // the call was paused again
     }
     call.waits_since_ = now_;
-    request_bytes_ -= call.held_.size();
     handle_data(call, std::exchange(call.held_, {}));
     if (call.is_half_closed_ && !call.holds_messages()) {
       request_ended(call);
@@ -152,7 +155,11 @@ void Http2Session::deliver_held() {
 // ---- compressed messages
 // Decompression can expand the input a thousandfold, so both its memory and its work per loop iteration are limited.
 
-bool Http2Session::has_room_to_decompress() const { return decompressed_bytes_ < limits_.max_partial_bytes / 2; }
+bool Http2Session::has_room_to_decompress() const {
+  const std::size_t allowed =
+      memory_ != nullptr ? memory_->share_bytes(ClientMemory::Account::reserved) : limits_.max_buffered_bytes / 2;
+  return decompressed_bytes_ < std::min(kMaxDecompressedBytes, allowed);
+}
 
 bool Http2Session::may_decompress() const { return decompression_budget_ > 0 && has_room_to_decompress(); }
 
@@ -171,7 +178,6 @@ void Http2Session::count_decompressed(ServerCall& call, std::size_t size) {
     decompressed_bytes_ += size;
   } else if (call.method_->client_streams && size > kSmallStreamMessage) {
     call.kept_bytes_ += size;
-    held_bytes_ += size;
   }
 }
 
@@ -189,7 +195,11 @@ void Http2Session::continue_decompressing() {
 // ---- calls
 
 bool Http2Session::may_begin(const ServerCall& call) const {
-  return has_room() && (!call.is_short_lived() || served_calls_ < limits_.max_served_calls);
+  if (!call.is_short_lived()) {
+    // A stream of lease renewals must not wait because of other clients.
+    return queued_total_ + output_.unsent_bytes() <= limits_.max_unsent_bytes;
+  }
+  return has_room() && served_calls_ < limits_.max_served_calls;
 }
 
 void Http2Session::begin_or_wait(ServerCall& call) {
@@ -216,6 +226,7 @@ void Http2Session::begin_call(ServerCall& call) {
 }
 
 void Http2Session::release_slot(ServerCall& call) {
+  end_reservation(call);
   served_calls_ -= std::exchange(call.is_counted_, false) ? 1 : 0;
   decompressed_bytes_ -= std::exchange(call.decompressed_bytes_, 0);
 }

@@ -41,6 +41,7 @@ void Http2Session::begin_exchange(ServerCall& call) {
   call.method_ = &kNoMethod;
   call.http_ = std::make_shared<Http2Exchange>(*this, call);
   call.http_->request = std::move(request);
+  refuse_if_full(call);
 }
 
 void Http2Session::handle_body(ServerCall& call, ByteView bytes) {
@@ -48,14 +49,15 @@ void Http2Session::handle_body(ServerCall& call, ByteView bytes) {
   if (call.is_finished_) {
     return;  // the request was refused
   }
-  if (body.size() + bytes.size() > limits_.max_http_body_bytes ||
-      held_bytes_ + bytes.size() > limits_.max_partial_bytes) {
-    held_bytes_ -= std::exchange(body, {}).size();
+  if (body.size() + bytes.size() > limits_.max_http_body_bytes) {
+    std::string().swap(body);
+    recount(call);
     call.http_->respond({.status = 413, .body = "Content Too Large\n"});
     return;
   }
   body.append(bytes);
-  held_bytes_ += bytes.size();
+  reserve_if_large(call);
+  refuse_large_if_full(call);
 }
 
 void Http2Session::exchange_ended(ServerCall& call) {
@@ -71,9 +73,7 @@ void Http2Session::exchange_ended(ServerCall& call) {
 
 void Http2Session::pass_request(ServerCall& call) {
   const std::shared_ptr<Http2Exchange> exchange = call.http_;
-  held_bytes_ -= exchange->request.body.size();
   call.passed_bytes_ = exchange->request.body.size();
-  request_bytes_ += call.passed_bytes_;
   http_.on_request(std::exchange(exchange->request, {}), exchange);
 }
 
@@ -98,9 +98,7 @@ void Http2Session::add_to_http_response(ServerCall& call, std::string chunk) {
   if (chunk.empty() || call.http_method_ == "HEAD") {
     return;
   }
-  call.queued_bytes_ += chunk.size();
-  queued_total_ += chunk.size();
-  call.queue_.push_back({.bytes = Buffer::adopt(std::move(chunk))});
+  call.enqueue({.bytes = Buffer::adopt(std::move(chunk))});
   part_queued(call);
 }
 

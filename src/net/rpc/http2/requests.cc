@@ -48,8 +48,8 @@ int Http2Session::handle_header(const nghttp2_frame& frame, std::string_view nam
   }
   const std::size_t size = name.size() + value.size() + kHeaderFieldOverhead;
   call->header_bytes_ += size;
-  header_bytes_ += size;
   if (call->header_bytes_ > limits_.max_header_bytes) {
+    recount(*call);
     return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;  // nghttp2 resets the stream
   }
   call->fields_.add(name, value);
@@ -66,7 +66,7 @@ void Http2Session::reset_malformed(const ServerCall& call) {
 
 void Http2Session::headers_complete(ServerCall& call) {
   call.fields_.end_block();
-  if ((last_stream_ && call.stream_ > *last_stream_) || header_bytes_ > limits_.max_kept_header_bytes) {
+  if (last_stream_ && call.stream_ > *last_stream_) {
     nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, call.stream_, NGHTTP2_REFUSED_STREAM);
     return;
   }
@@ -90,22 +90,27 @@ void Http2Session::headers_complete(ServerCall& call) {
     refuse_unknown(call);
     return;
   }
-  begin_or_wait(call);
+  if (!refuse_if_full(call, /*lasts=*/!call.is_short_lived())) {
+    begin_or_wait(call);
+  }
 }
 
 void Http2Session::handle_data(ServerCall& call, ByteView bytes) {
   const std::size_t size = bytes.size();
   if (call.http_ != nullptr) {
     handle_body(call, bytes);
-    nghttp2_session_consume(session_, call.stream_, size);
+    consume(call, size);
     return;
   }
   const ByteView left = deliver_messages(call, bytes);
   call.held_.append(left);
-  request_bytes_ += left.size();
   consume(call, size - left.size());
   if (call.waits_for_slot_) {
     lend_window(call);
+  }
+  recount(call);
+  if (!left.empty()) {
+    refuse_large_if_full(call);
   }
 }
 
@@ -121,26 +126,31 @@ ByteView Http2Session::deliver_messages(ServerCall& call, ByteView bytes) {
     const std::size_t kept_before = call.kept_bytes_;
     Buffer message;
     const MessageReader::Event event = read_message(call, bytes, message);
-    const bool is_complete = event == MessageReader::Event::message;
-    if (is_complete && call.method_->is_long_lived) {
-      call.kept_bytes_ += message.size();
-      held_bytes_ += message.size();
-    } else if (is_complete && !call.method_->client_streams) {
-      call.passed_bytes_ = message.size();
-      request_bytes_ += message.size();
+    if (event == MessageReader::Event::needs_more) {
+      if (was_at_boundary) {
+        call.waits_since_ = now_;
+      }
+      reserve_if_large(call);
+      refuse_large_if_full(call);
+      continue;
     }
-    if (!is_complete && event != MessageReader::Event::needs_more) {
+    if (event != MessageReader::Event::message) {
       refuse_message(call, event);
-    } else if (held_bytes_ > limits_.max_partial_bytes && (!is_complete || call.kept_bytes_ > kept_before)) {
-      refuse(call, Code::resource_exhausted,
-             "quorate: incomplete and waiting requests on this connection hold more than " +
-                 std::to_string(limits_.max_partial_bytes) + " bytes");
-    } else if (is_complete) {
-      call.has_message_ = true;
-      handler_.on_message(call, std::move(message));
-    } else if (was_at_boundary) {
-      call.waits_since_ = now_;
+      break;
     }
+    if (call.method_->is_long_lived) {
+      call.kept_bytes_ += message.size();
+    }
+    if (call.is_short_lived()) {
+      call.passed_bytes_ = message.size();
+    } else {
+      end_reservation(call);  // others must not wait for a call that may last indefinitely
+    }
+    if (call.kept_bytes_ > kept_before && refuse_large_if_full(call)) {
+      break;
+    }
+    call.has_message_ = true;
+    handler_.on_message(call, std::move(message));
   }
   return call.holds_messages() && !call.is_finished_ ? bytes : ByteView();
 }
@@ -148,11 +158,9 @@ ByteView Http2Session::deliver_messages(ServerCall& call, ByteView bytes) {
 MessageReader::Event Http2Session::read_message(ServerCall& call, ByteView& bytes, Buffer& message) {
   using Event = MessageReader::Event;
   MessageReader& reader = call.reader_;
-  const std::size_t held_before = reader.held_bytes();
   const bool decompresses = reader.is_in_compressed();
   const Event event = decompresses ? reader.decompress(bytes, limits_.max_message_bytes, decompression_budget_, message)
                                    : reader.next(bytes, limits_.max_message_bytes, message);
-  held_bytes_ += reader.held_bytes() - held_before;
   if (decompresses && event == Event::message) {
     count_decompressed(call, message.size());
   }
@@ -182,8 +190,11 @@ void Http2Session::refuse(ServerCall& call, Code code, std::string_view text) {
     call.is_dispatched_ = false;
     handler_.on_call_gone(call);
   }
-  held_bytes_ -= call.reader_.held_bytes();
+  if (std::exchange(call.waits_for_slot_, false)) {
+    waiting_.erase(call.stream_);
+  }
   call.reader_.reset();  // free the buffer now: the call exists until its client reads the refusal
+  recount(call);
   call.finish(code, text);
 }
 
@@ -237,6 +248,9 @@ void Http2Session::frame_received(const nghttp2_frame& frame) {
         }
       } else {
         is_in_headers_ = false;
+        if (call != nullptr) {
+          recount(*call);
+        }
         const bool is_trailers = frame.headers.cat != NGHTTP2_HCAT_REQUEST;
         if (call != nullptr && (!call->fields_.is_valid_call() || (is_trailers && !ends_stream))) {
           reset_malformed(*call);

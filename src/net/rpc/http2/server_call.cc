@@ -64,10 +64,11 @@ void ServerCall::clear() {
   reader_.reset();
   is_post_ = is_grpc_ = has_bad_timeout_ = has_message_ = is_dispatched_ = is_half_closed_ = false;
   is_paused_ = must_read_first_ = waits_for_slot_ = waits_to_decompress_ = is_resumed_ = is_counted_ = false;
-  held_ = {};
+  std::string().swap(held_);  // frees the memory, which an assignment would keep
+  wanted_bytes_ = withheld_bytes_ = reserved_bytes_ = buffered_bytes_ = 0;
   lent_bytes_ = kept_bytes_ = passed_bytes_ = decompressed_bytes_ = 0;
   queue_.clear();
-  queue_head_ = head_offset_ = queued_bytes_ = missing_bytes_ = 0;
+  queue_head_ = head_offset_ = queued_bytes_ = shared_bytes_ = missing_bytes_ = 0;
   has_priority_ = goes_first_ = false;
   is_submitted_ = is_deferred_ = is_finished_ = is_refused_ = false;
   congestion_ = 0;
@@ -155,14 +156,30 @@ void ServerCall::add_metadata(std::string_view name, std::string_view value) {
   metadata_.append(name).append(value);
 }
 
+std::size_t ServerCall::partial_bytes() const {
+  return http_ != nullptr ? http_->request.body.size() : reader_.held_bytes();
+}
+
+std::size_t ServerCall::request_bytes() const {
+  return (held_.empty() ? 0 : held_.capacity()) + partial_bytes() + kept_bytes_ + passed_bytes_;
+}
+
+void ServerCall::enqueue(Piece piece) {
+  if (session_->memory_ != nullptr) {
+    piece.shared = session_->memory_->shared().add(piece.bytes);
+  }
+  if (piece.shared != nullptr) {
+    shared_bytes_ += piece.bytes.size();
+    session_->shared_total_ += piece.bytes.size();
+  }
+  queued_bytes_ += piece.prefix_size + piece.bytes.size();
+  session_->queued_total_ += piece.prefix_size + piece.bytes.size();
+  queue_.push_back(std::move(piece));
+}
+
 void ServerCall::begin_message(std::size_t size) {
   QUORATE_ASSERT(!is_finished_ && missing_bytes_ == 0, "one message after the other", stream_, missing_bytes_);
-  Piece head;
-  head.prefix = message_prefix(size);
-  head.prefix_size = kMessagePrefixBytes;
-  queue_.push_back(std::move(head));
-  queued_bytes_ += kMessagePrefixBytes;
-  session_->queued_total_ += kMessagePrefixBytes;
+  enqueue({.prefix_size = kMessagePrefixBytes, .prefix = message_prefix(size)});
   missing_bytes_ = size;
   session_->part_queued(*this);
 }
@@ -174,9 +191,7 @@ void ServerCall::add_part(Buffer bytes) {
     return;
   }
   missing_bytes_ -= bytes.size();
-  queued_bytes_ += bytes.size();
-  session_->queued_total_ += bytes.size();
-  queue_.push_back({.bytes = std::move(bytes)});
+  enqueue({.bytes = std::move(bytes)});
   session_->part_queued(*this);
 }
 
@@ -193,14 +208,12 @@ void ServerCall::send(std::span<const Buffer> parts) {
     first.bytes = parts.front();
     parts = parts.subspan(1);
   }
-  queue_.push_back(std::move(first));
+  enqueue(std::move(first));
   for (const Buffer& part : parts) {
     if (!part.empty()) {
-      queue_.push_back({.bytes = part});
+      enqueue({.bytes = part});
     }
   }
-  queued_bytes_ += kMessagePrefixBytes + size;
-  session_->queued_total_ += kMessagePrefixBytes + size;
   session_->message_queued(*this);
 }
 
@@ -219,10 +232,15 @@ void ServerCall::write_queued(std::size_t size, OutputBlocks& output) {
       const std::size_t begin = head_offset_ - piece.prefix_size;
       const std::size_t part = std::min(size, piece.bytes.size() - begin);
       output.append(piece.bytes, begin, part);
+      if (piece.shared != nullptr) {
+        shared_bytes_ -= part;
+        session_->shared_total_ -= part;
+      }
       head_offset_ += part;
       size -= part;
     }
     if (head_offset_ == piece.prefix_size + piece.bytes.size()) {
+      piece.shared = nullptr;
       piece.bytes = {};
       ++queue_head_;
       head_offset_ = 0;

@@ -21,6 +21,7 @@
 #include "net/rpc/http2/header_field_check.h"
 #include "net/rpc/http2/output_blocks.h"
 #include "net/rpc/server.h"
+#include "net/rpc/shared_bytes.h"
 
 namespace quorate::rpc {
 
@@ -59,6 +60,7 @@ class ServerCall final : public Call {
   /// One queued part of the response: gRPC's message prefix (only if a message begins here), followed by payload bytes.
   struct Piece {
     Buffer bytes;
+    SharedBytes::Reference shared{};  ///< null if the connection counts the bytes as its own
     std::uint8_t prefix_size = 0;
     std::array<char, kMessagePrefixBytes> prefix{};
   };
@@ -72,6 +74,11 @@ class ServerCall final : public Call {
   }
   void handle_header(std::string_view name, std::string_view value, const Handler& handler, Instant now);
   void add_metadata(std::string_view name, std::string_view value);
+  /// The memory of the request's bytes, wherever they are.
+  [[nodiscard]] std::size_t request_bytes() const;
+  /// The size of the incomplete message, or HTTP body, that has arrived so far.
+  [[nodiscard]] std::size_t partial_bytes() const;
+  void enqueue(Piece piece);
   /// Moves `size` of the queued bytes to `output`.
   void write_queued(std::size_t size, OutputBlocks& output);
   void clear();
@@ -120,12 +127,17 @@ class ServerCall final : public Call {
   /// The size of a unary request after it was passed to the handler; 0 if it is counted in kept_bytes_ instead.
   std::size_t passed_bytes_ = 0;
   std::size_t decompressed_bytes_ = 0;  ///< the request's size after decompression; set only if is_short_lived()
+  std::size_t wanted_bytes_ = 0;        ///< the reservation for which the call waits
+  std::size_t withheld_bytes_ = 0;      ///< received while it waits, and not yet returned to the stream's window
+  std::size_t reserved_bytes_ = 0;      ///< the reservation that it has
+  std::size_t buffered_bytes_ = 0;      ///< its part of Http2Session::buffered_bytes_
 
   // ---- response
   std::vector<Piece> queue_;
   std::size_t queue_head_ = 0;
   std::size_t head_offset_ = 0;  ///< bytes of the first queued Piece, including its prefix, already written
   std::size_t queued_bytes_ = 0;
+  std::size_t shared_bytes_ = 0;   ///< the part of queued_bytes_ that is in shared pieces
   std::size_t missing_bytes_ = 0;  ///< bytes still to be added to the message from begin_message()
   bool has_priority_ = false;      ///< the stream's priority has been set
   bool goes_first_ = false;

@@ -12,6 +12,11 @@ namespace {
 
 // The maximum number of bytes pulled from nghttp2 ahead of the socket.
 constexpr std::size_t kFlushBytes = 256U << 10;
+// The same while memory is short. TLS copies these bytes for each connection, even if the responses are shared.
+constexpr std::size_t kShortFlushBytes = 16U << 10;
+// A client can fill the window of each stream without asking. It is sized so that this many streams fit into memory,
+// but is not smaller than HTTP/2's initial window, which a client may use anyway.
+constexpr std::size_t kWindowsInMemory = 4096;
 // The timeout for each step of a graceful shutdown: waiting for the PING acknowledgement, and then for the client to
 // close the connection.
 constexpr Duration kDrainTimeout = std::chrono::seconds(1);
@@ -23,12 +28,18 @@ Http2Session::Http2Session(const ServerLimits& limits, Handler& handler, HttpHan
       handler_(handler),
       http_(http),
       output_(output),
+      memory_(output.memory()),
       guard_(limits),
       now_(now),
       checked_(now),
       created_at_(now),
       heard_(now),
       taken_at_(now) {
+  if (memory_ != nullptr) {
+    const auto fitting = std::max<std::size_t>(memory_->limit_bytes() / kWindowsInMemory, NGHTTP2_INITIAL_WINDOW_SIZE);
+    limits_.stream_window_bytes =
+        static_cast<std::uint32_t>(std::min<std::size_t>(fitting, limits.stream_window_bytes));
+  }
   session_ = make_server_session(*this);
   const std::array<nghttp2_settings_entry, 4> settings = {{
       {NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, limits_.max_concurrent_streams},
@@ -101,8 +112,9 @@ bool Http2Session::flush() {
   begin_waiting_calls();
   deliver_held();
   acknowledge_due_probe();
+  flush_bytes_ = is_memory_short() ? kShortFlushBytes : kFlushBytes;
   do {
-    is_flush_full_ = output_.unsent_bytes() >= kFlushBytes;
+    is_flush_full_ = output_.unsent_bytes() >= flush_bytes_;
     if (!is_flush_full_) {
       pull_frames(output);
     }
@@ -135,14 +147,14 @@ void Http2Session::pull_frames(OutputBlocks& output) {
       return;
     }
     output.append(ByteView(reinterpret_cast<const char*>(bytes), static_cast<std::size_t>(size)));
-    is_flush_full_ = output.pending_bytes() >= kFlushBytes;
+    is_flush_full_ = output.pending_bytes() >= flush_bytes_;
   }
 }
 
 int Http2Session::send_data(ServerCall& call, const std::uint8_t* frame_head, std::size_t size) {
   constexpr std::size_t kFrameHeadBytes = 9;
   OutputBlocks& output = OutputBlocks::of_this_thread();
-  if (output.pending_bytes() >= kFlushBytes) {
+  if (output.pending_bytes() >= flush_bytes_) {
     is_flush_full_ = true;
     return NGHTTP2_ERR_WOULDBLOCK;
   }
@@ -161,11 +173,6 @@ int Http2Session::send_data(ServerCall& call, const std::uint8_t* frame_head, st
 
 bool Http2Session::wants_flush() const {
   return !is_broken_ && !is_handshake_held() && (nghttp2_session_want_write(session_) != 0 || can_continue());
-}
-
-std::size_t Http2Session::held_bytes() const {
-  constexpr std::size_t kCallBytes = 1024;  // approximate memory of a ServerCall and its nghttp2 stream
-  return queued_total_ + held_bytes_ + request_bytes_ + header_bytes_ + calls_.size() * kCallBytes;
 }
 
 void Http2Session::request_flush() {
@@ -255,18 +262,15 @@ void Http2Session::remove_call(ServerCall& call) {
     handler_.on_call_gone(call);
   }
   if (const std::shared_ptr<Http2Exchange> exchange = std::move(call.http_); exchange != nullptr) {
-    held_bytes_ -= exchange->request.body.size();
     exchange->forget();
   }
   if (!call.held_.empty() && !is_broken_) {
     nghttp2_session_consume_connection(session_, call.held_.size() - call.lent_bytes_);
   }
-  lent_bytes_ -= call.lent_bytes_;
-  request_bytes_ -= call.held_.size() + call.passed_bytes_;
   queued_total_ -= call.queued_bytes_;
-  held_bytes_ -= call.reader_.held_bytes() + call.kept_bytes_;
-  header_bytes_ -= call.header_bytes_;
+  shared_total_ -= call.shared_bytes_;
   release_slot(call);
+  buffered_bytes_ -= call.buffered_bytes_;
   forget_congestion(call);
   if (call.is_resumed_) {
     resumed_.erase(call.stream_);

@@ -8,6 +8,8 @@
 //   3. flush() stops pulling frames from nghttp2 while the socket is slow. The rest stays queued in the calls, where it
 //      counts toward their unsent_bytes().
 //   4. In the steady state, a unary call allocates only its message and its response on the heap.
+//   5. A message that is larger than the stream window is read only after its memory is reserved. The socket is never
+//      paused, so pings and small messages pass meanwhile.
 // Owned by its Connection, on the loop. Sources: RFC 9113 (HTTP/2); the public description of gRPC over HTTP/2.
 
 #include <cstdint>
@@ -24,6 +26,7 @@
 
 #include "base/bytes.h"
 #include "base/time.h"
+#include "net/rpc/client_memory.h"
 #include "net/rpc/http2/bandwidth_probes.h"
 #include "net/rpc/http2/exchange.h"
 #include "net/rpc/http2/frame_rate_limits.h"
@@ -47,8 +50,8 @@ class Http2Session {
   void hold_handshake(bool holds);
   void shut_down();
   [[nodiscard]] bool wants_flush() const;
-  [[nodiscard]] std::size_t held_bytes() const;
-  [[nodiscard]] std::size_t queued_bytes() const { return queued_total_; }
+  [[nodiscard]] MemoryUse memory_use() const;
+  void on_reserved();
   [[nodiscard]] std::string_view peer_common_name() const { return output_.peer_common_name(); }
 
  private:
@@ -102,8 +105,10 @@ class Http2Session {
   void refuse_unknown(ServerCall& call);
 
   // ---- backpressure
-  // False if the connection has more than max_unsent_bytes of unread responses.
+  // False if the connection has more than max_unsent_bytes of unread responses, or more than a few while the node is
+  // short of memory for responses.
   [[nodiscard]] bool has_room() const;
+  [[nodiscard]] bool is_memory_short() const;
   [[nodiscard]] bool has_room_for(const ServerCall& call) const;
   [[nodiscard]] std::size_t unsent_bytes_of(const ServerCall& call) const;
   /// Marks the call as congested. It gets on_writable() once the client has read most of its responses.
@@ -118,8 +123,7 @@ class Http2Session {
   [[nodiscard]] bool hold_back_unread(ServerCall& call);
   /// Reopens the flow-control windows for `size` bytes that were consumed.
   void consume(ServerCall& call, std::size_t size);
-  /// Reopens the connection's flow-control window for the bytes that a waiting call has buffered. Refuses the call if
-  /// the total for all waiting calls exceeds max_waiting_bytes.
+  /// Reopens the connection's flow-control window for the bytes that a waiting call has buffered.
   void lend_window(ServerCall& call);
   /// Schedules the delivery of the call's buffered messages for the next flush.
   void deliver_later(ServerCall& call);
@@ -139,6 +143,22 @@ class Http2Session {
   void begin_waiting_calls();
   /// True if a waiting or paused call can make progress in the next flush.
   [[nodiscard]] bool can_continue() const;
+
+  // ---- the memory of requests
+  // Updates buffered_bytes_ after the call's headers, request or reservation have changed.
+  void recount(ServerCall& call);
+  /// The error text if the connection must not buffer more; otherwise empty. `lasts`: for a new long-lived call.
+  [[nodiscard]] std::string memory_refusal(bool lasts) const;
+  /// Refuses the call, and returns true, if the connection must not buffer more.
+  bool refuse_if_full(ServerCall& call, bool lasts = false);
+  /// The same, but only if the call buffers more than a small message.
+  bool refuse_large_if_full(ServerCall& call);
+  /// Reserves the memory of the call's incomplete message if that needs more than the stream window, or waits for it.
+  void reserve_if_large(ServerCall& call);
+  void request_reservations();
+  void grant_first_reservation();
+  void end_reservation(ServerCall& call);
+  [[nodiscard]] static bool waits_for_client(const ServerCall& call);
 
   // ---- pings
   void on_ping(std::span<const std::uint8_t, 8> payload);
@@ -169,25 +189,27 @@ class Http2Session {
   Handler& handler_;
   HttpHandler& http_;
   Output& output_;
+  ClientMemory* const memory_;  ///< may be null
   nghttp2_session* session_ = nullptr;
   FrameRateLimits guard_;
   BandwidthProbes probes_;
   Instant now_;
   std::vector<std::unique_ptr<ServerCall>> calls_;
-  std::size_t queued_total_ = 0;  ///< response bytes queued in the calls
-  /// Total bytes of incomplete messages and ServerCall::kept_bytes_, over all calls.
-  std::size_t held_bytes_ = 0;
-  std::size_t lent_bytes_ = 0;          ///< sum of ServerCall::lent_bytes_ over all calls
-  std::size_t request_bytes_ = 0;       ///< sum of ServerCall::held_.size() and passed_bytes_ over all calls
-  std::size_t header_bytes_ = 0;        ///< sum of ServerCall::header_bytes_ over all calls
+  std::size_t queued_total_ = 0;        ///< response bytes queued in the calls
+  std::size_t shared_total_ = 0;        ///< the part of them that is in shared pieces
+  std::size_t buffered_bytes_ = 0;      ///< the memory of the calls, their headers, and requests without a reservation
+  std::size_t reserved_bytes_ = 0;      ///< sum of ServerCall::reserved_bytes_ over all calls
+  std::size_t incomplete_bytes_ = 0;    ///< MemoryUse::incomplete, at the last check_timeouts()
   std::size_t served_calls_ = 0;        ///< running calls, without the long-lived ones
   std::size_t decompressed_bytes_ = 0;  ///< sum of ServerCall::decompressed_bytes_ over all calls
   /// The work that MessageReader::decompress() may still do; each flush renews it.
   std::ptrdiff_t decompression_budget_ = 0;
-  // The next three sets hold stream ids, which sort in order of arrival.
+  // The next four sets hold stream ids, which sort in order of arrival.
   std::set<std::int32_t> compressed_;  ///< streams that wait for decompression
   std::set<std::int32_t> resumed_;     ///< streams whose buffered messages the next flush delivers
   std::set<std::int32_t> waiting_;     ///< streams whose calls are waiting to begin
+  std::set<std::int32_t> unreserved_;  ///< streams that wait for a reservation
+  bool awaits_reservation_ = false;    ///< Output::reserve() has returned false, and on_reserved() is due
   // These two maps hold the streams whose producer has paused because of unsent output, keyed by
   // ServerCall::congestion_. A stream is added only once send_data() has drained enough of that stream's queue, so
   // finding the calls that can resume needs no search. Streams in await_output_ wait for the socket to drain.
@@ -210,7 +232,8 @@ class Http2Session {
   Instant heard_;            ///< when the client last sent something
   bool has_pinged_ = false;  ///< a keepalive PING was sent since heard_
   Instant pinged_;
-  bool is_flush_full_ = false;  ///< the current flush has reached its byte limit
+  std::size_t flush_bytes_ = 0;  ///< the byte limit of the current flush
+  bool is_flush_full_ = false;   ///< the current flush has reached its byte limit
   std::uint64_t written_bytes_ = 0;
   std::uint64_t taken_bytes_ = 0;  ///< the part of written_bytes_ that the socket had accepted at the last check
   Instant taken_at_;               ///< the last check at which taken_bytes_ had grown or no output was pending

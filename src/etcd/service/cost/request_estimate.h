@@ -13,12 +13,18 @@ struct RequestEstimate {
   bool is_scan = false;    ///< it writes nothing, and its response may be large
   ByteView key{};          ///< the first key in the request
   std::uint64_t work = 0;  ///< of a transaction, as Cost::work
+  /// Of a write. Its response is built when it is applied, which cannot wait for memory.
+  std::uint64_t response_bytes = 0;
 };
 
 [[nodiscard]] RequestEstimate estimate_range(ByteView request, const store::Store& store);
-/// For Put and DeleteRange, and for small requests without a key.
+[[nodiscard]] RequestEstimate estimate_put(ByteView request, const store::Store& store);
+[[nodiscard]] RequestEstimate estimate_delete_range(ByteView request, const store::Store& store);
+/// For writes with a small response.
 [[nodiscard]] RequestEstimate estimate_write(ByteView request, const store::Store& store);
 [[nodiscard]] RequestEstimate estimate_txn(ByteView request, const store::Store& store);
+/// RequestEstimate::work of estimate_txn().
+[[nodiscard]] std::uint64_t estimate_txn_work(ByteView request, const store::Store& store);
 /// For requests that list leases or their keys.
 [[nodiscard]] RequestEstimate estimate_list(ByteView request, const store::Store& store);
 

@@ -1,8 +1,9 @@
-#include "etcd/service/request_estimate.h"
+#include "etcd/service/cost/request_estimate.h"
 
 #include <algorithm>
 
 #include "codec/proto_fields.h"
+#include "etcd/service/cost/memory_estimate.h"
 #include "etcd/wire/request.h"
 
 namespace quorate::etcd {
@@ -13,6 +14,7 @@ constexpr Duration kCostOfSortByValue = service::ClientScheduler::kMaxScanCharge
 
 struct TxnSurvey {
   const store::Store& store;
+  MemoryEstimate* memory = nullptr;  ///< optional
   ByteView key{};
   std::uint64_t work = 0;
   std::uint64_t read_intervals = 0;
@@ -35,6 +37,9 @@ struct TxnSurvey {
   }
   void add(const wire::RequestOp& op) {
     using Kind = wire::RequestOp::Kind;
+    if (memory != nullptr && op.kind != Kind::txn) {
+      memory->add(op);
+    }
     if (op.kind == Kind::txn) {
       add(op.txn);
     } else if (op.kind == Kind::range) {
@@ -63,6 +68,15 @@ struct TxnSurvey {
   void note_key(ByteView next) { key = key.empty() ? next : key; }
 };
 
+template <class Message>
+RequestEstimate estimate_with_previous(ByteView request, const store::Store& store) {
+  MemoryEstimate memory(store);
+  memory.add_encoded<Message>(request);
+  RequestEstimate estimate = estimate_write(request, store);
+  estimate.response_bytes = memory.record_bytes();
+  return estimate;
+}
+
 }  // namespace
 
 RequestEstimate estimate_range(ByteView request, const store::Store& /*store*/) {
@@ -82,9 +96,18 @@ RequestEstimate estimate_write(ByteView request, const store::Store& /*store*/) 
           .key = field.next() && field.is_bytes(1) ? field.bytes() : ByteView()};
 }
 
+RequestEstimate estimate_put(ByteView request, const store::Store& store) {
+  return estimate_with_previous<wire::PutRequest>(request, store);
+}
+
+RequestEstimate estimate_delete_range(ByteView request, const store::Store& store) {
+  return estimate_with_previous<wire::DeleteRangeRequest>(request, store);
+}
+
 /// Assumes that all comparisons and both branches run, because all later writes wait for a transaction.
 RequestEstimate estimate_txn(ByteView request, const store::Store& store) {
-  TxnSurvey survey{store};
+  MemoryEstimate memory(store);
+  TxnSurvey survey{store, &memory};
   if (wire::TxnRequest txn; wire::read_request(request, txn)) {
     survey.add(txn);
   }
@@ -93,7 +116,16 @@ RequestEstimate estimate_txn(ByteView request, const store::Store& store) {
   return {.cost = base + service::cost_of({.written_bytes = request.size(), .work = work}),
           .is_scan = !survey.writes,
           .key = survey.key,
-          .work = work};
+          .work = work,
+          .response_bytes = survey.writes ? memory.record_bytes() : 0};
+}
+
+std::uint64_t estimate_txn_work(ByteView request, const store::Store& store) {
+  TxnSurvey survey{store};
+  if (wire::TxnRequest txn; wire::read_request(request, txn)) {
+    survey.add(txn);
+  }
+  return std::min(survey.work, kDefaultCommandBudget.work);
 }
 
 RequestEstimate estimate_list(ByteView /*request*/, const store::Store& /*store*/) {

@@ -1,0 +1,238 @@
+#include "net/rpc/client_memory.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "env/address.h"
+
+namespace quorate::rpc {
+namespace {
+
+constexpr Duration kStallCheckInterval = std::chrono::seconds(1);
+/// Resumed waiters per account and loop iteration.
+constexpr std::size_t kWaitersAtATime = 256;
+/// Responses may exceed their share by one item. So a flood begins only this far above the limit.
+constexpr std::size_t kFloodMarginBytes = 16U << 20;
+
+std::size_t excess_of(std::size_t bytes, std::size_t limit) { return bytes - std::min(bytes, limit); }
+
+/// A client may hold a multiple of what is still free, so greedy clients always leave room for others (Choudhury and
+/// Hahne, "Dynamic Queue Length Thresholds for Shared-Memory Packet Switches", section II).
+bool is_below_threshold(std::size_t own_bytes, std::size_t free_bytes) { return own_bytes / 8 < free_bytes; }
+
+}  // namespace
+
+ClientMemory::ClientMemory(std::size_t limit_bytes, env::Loop& loop, const env::Clock& clock, Report report)
+    : limit_bytes_(limit_bytes),
+      clock_(clock),
+      report_(std::move(report)),
+      resume_timer_(loop, Callback<>::to<&ClientMemory::resume_waiters>(this)),
+      stall_timer_(loop, Callback<>::to<&ClientMemory::close_stalled>(this)) {}
+
+// ---- accounts
+
+void ClientMemory::set_limit_bytes(std::size_t limit_bytes) {
+  limit_bytes_.store(limit_bytes, std::memory_order_relaxed);
+  update();
+}
+
+void ClientMemory::change(Account account, std::size_t old_bytes, std::size_t new_bytes) {
+  std::atomic<std::size_t>& total = balance(account).bytes;
+  total.store(total.load(std::memory_order_relaxed) - old_bytes + new_bytes, std::memory_order_relaxed);
+  if (new_bytes < old_bytes) {
+    schedule_waiters();
+  }
+}
+
+std::size_t ClientMemory::bytes(Account account) const {
+  const std::size_t charged = balances_[static_cast<std::size_t>(account)].bytes.load(std::memory_order_relaxed);
+  return account == Account::responses ? charged + shared_.bytes() : charged;
+}
+
+std::size_t ClientMemory::bytes() const {
+  return bytes(Account::kept) + bytes(Account::reserved) + bytes(Account::responses);
+}
+
+std::size_t ClientMemory::share_bytes(Account account) const {
+  const std::size_t limit = limit_bytes();
+  if (account == Account::kept) {
+    return limit / 4 * 3;
+  }
+  // Requests get less than responses, because a write is copied on its way to the log.
+  const std::size_t free_bytes = excess_of(limit, bytes(Account::kept));
+  return std::max(limit / 16 + 1, account == Account::reserved ? free_bytes / 4 : free_bytes / 2);
+}
+
+// ---- waiting
+
+bool ClientMemory::Waiter::has_room() {
+  if (memory_ == nullptr) {
+    return true;
+  }
+  if (is_waiting_) {
+    return false;
+  }
+  Balance& balance = memory_->balance(account_);
+  const bool is_next = balance.waiters.empty() || balance.is_resuming;
+  if (is_next && !memory_->is_short(account_)) {
+    return true;
+  }
+  is_waiting_ = true;
+  place_ = balance.waiters.insert(balance.waiters.end(), this);
+  memory_->schedule_waiters();
+  memory_->schedule_stall_check();
+  return false;
+}
+
+void ClientMemory::Waiter::cancel() {
+  if (std::exchange(is_waiting_, false)) {
+    memory_->balance(account_).waiters.erase(place_);
+  }
+}
+
+void ClientMemory::Waiter::give_way() {
+  if (is_waiting_) {
+    std::list<Waiter*>& waiters = memory_->balance(account_).waiters;
+    waiters.splice(waiters.end(), waiters, place_);
+  }
+}
+
+std::size_t ClientMemory::waiter_count() const {
+  std::size_t count = 0;
+  for (const Balance& each : balances_) {
+    count += each.waiters.size();
+  }
+  return count;
+}
+
+bool ClientMemory::can_resume(Account account) { return !balance(account).waiters.empty() && !is_short(account); }
+
+void ClientMemory::schedule_waiters() {
+  if (!resume_timer_.is_armed() && (can_resume(Account::responses) || can_resume(Account::reserved))) {
+    resume_timer_.arm(clock_.now());
+  }
+}
+
+void ClientMemory::resume_waiters(std::uint64_t) {
+  for (const Account account : {Account::responses, Account::reserved}) {
+    Balance& resumed = balance(account);
+    resumed.is_resuming = true;
+    for (std::size_t left = kWaitersAtATime; left > 0 && can_resume(account); --left) {
+      Waiter& first = *resumed.waiters.front();
+      first.cancel();
+      first.on_room_();
+    }
+    resumed.is_resuming = false;
+  }
+  schedule_waiters();
+}
+
+// ---- refusing
+
+bool ClientMemory::may_keep(std::size_t own_bytes) const {
+  return is_below_threshold(own_bytes, excess_of(share_bytes(Account::kept), bytes(Account::kept)));
+}
+
+bool ClientMemory::may_buffer(std::size_t own_bytes) const {
+  return is_below_threshold(own_bytes, excess_of(limit_bytes() / 8 * 7, bytes(Account::kept)));
+}
+
+// ---- closing
+
+ClientMemory::Holder::Holder(ClientMemory* memory) : memory_(memory) {
+  if (memory_ != nullptr) {
+    place_ = memory_->holders_.insert(memory_->holders_.end(), this);
+  }
+}
+
+ClientMemory::Holder::~Holder() {
+  if (memory_ != nullptr) {
+    memory_->holders_.erase(place_);
+  }
+}
+
+void ClientMemory::update() {
+  schedule_waiters();
+  if (is_short(Account::kept)) {
+    schedule_stall_check();
+  }
+  stop_flood();
+}
+
+void ClientMemory::schedule_stall_check() {
+  if (!stall_timer_.is_armed()) {
+    stall_timer_.arm(clock_.now() + kStallCheckInterval);
+  }
+}
+
+void ClientMemory::close_stalled(std::uint64_t) {
+  const bool is_contended = waiter_count() > 0 || is_short(Account::kept);
+  if (!is_contended) {
+    return;
+  }
+  std::size_t stalled = 0;
+  for (const Holder* each : holders_) {
+    stalled += each->stalled_bytes();
+  }
+  // Half of the smallest share blocks nobody.
+  close_largest(&Holder::stalled_bytes, excess_of(stalled, share_bytes(Account::reserved) / 2), 0);
+  schedule_waiters();
+  schedule_stall_check();
+}
+
+void ClientMemory::stop_flood() {
+  if (bytes() <= limit_bytes() || admitting_limit_bytes_ < limit_bytes()) {
+    admitting_limit_bytes_ = limit_bytes();
+  }
+  const std::size_t limit = admitting_limit_bytes_;
+  const std::size_t kept_excess = excess_of(bytes(Account::kept), limit);
+  const std::size_t allowed_responses =
+      std::max(limit / 2, excess_of(limit, bytes(Account::kept))) + std::min(limit / 2, kFloodMarginBytes);
+  const std::size_t response_excess = excess_of(bytes(Account::responses), allowed_responses);
+  if (kept_excess == 0 && response_excess == 0) {
+    next_flood_bytes_ = 0;
+    return;
+  }
+  if (bytes() < next_flood_bytes_) {
+    return;
+  }
+  if (kept_excess > 0) {
+    close_largest(&Holder::kept_bytes, kept_excess + limit / 8, kGuaranteedBytes);
+  }
+  if (response_excess > 0) {
+    close_largest(&Holder::response_bytes, response_excess + limit / 8, kGuaranteedBytes);
+  }
+  next_flood_bytes_ = bytes() + limit / 16;
+}
+
+void ClientMemory::close_largest(std::size_t (Holder::*size)() const, std::size_t wanted_bytes,
+                                 std::size_t exempt_bytes) {
+  std::vector<std::pair<std::size_t, Holder*>> candidates;
+  for (Holder* each : holders_) {
+    if (const std::size_t held = (each->*size)(); held > exempt_bytes) {
+      candidates.emplace_back(held, each);
+    }
+  }
+  std::ranges::stable_sort(candidates, std::greater<>(), [](const auto& candidate) { return candidate.first; });
+  std::set<std::string_view> hosts;
+  for (const auto& [held, holder] : candidates) {
+    if (wanted_bytes == 0) {
+      break;
+    }
+    wanted_bytes = excess_of(wanted_bytes, held);
+    ++cut_off_count_;
+    report_(holder->remote(), held);
+    hosts.insert(env::host_of(holder->remote()));
+    holder->cut_off();
+  }
+  // Otherwise one host could delay all others, with many connections that each waste their turn.
+  for (Holder* each : holders_) {
+    if (hosts.contains(env::host_of(each->remote()))) {
+      each->give_way();
+    }
+  }
+}
+
+}  // namespace quorate::rpc

@@ -1,0 +1,131 @@
+#include "net/rpc/client_memory.h"
+
+#include <deque>
+#include <string>
+
+#include <gtest/gtest.h>
+
+#include "net/rpc/progress_meter.h"
+#include "testing/fakes/loop.h"
+
+namespace quorate::rpc {
+namespace {
+
+using Account = ClientMemory::Account;
+
+class ClientMemoryTest : public ::testing::Test {
+ protected:
+  static constexpr std::size_t kLimitBytes = 1'600'000;
+
+  /// Takes a whole share when it is resumed.
+  struct Producer {
+    Producer(ClientMemory& memory, Account account)
+        : charge(&memory, account), waiter(&memory, account, Callback<>::to<&Producer::produce>(this)) {}
+    void produce(std::uint64_t = 0) {
+      if (waiter.has_room()) {
+        charge.set(kLimitBytes / 2);
+      }
+    }
+    ClientMemory::Charge charge;
+    ClientMemory::Waiter waiter;
+  };
+
+  struct Client final : ClientMemory::Holder {
+    Client(ClientMemory& memory, Account account, std::size_t bytes, bool stalls)
+        : Holder(&memory), charge(&memory, account), is_stalled(stalls) {
+      charge.set(bytes);
+    }
+    std::string_view remote() const override { return {}; }
+    std::size_t held_bytes() const { return charge.bytes(); }
+    std::size_t kept_bytes() const override { return held_bytes(); }
+    std::size_t response_bytes() const override { return held_bytes(); }
+    std::size_t stalled_bytes() const override { return is_stalled ? held_bytes() : 0; }
+    void cut_off() override { charge.set(0); }
+    ClientMemory::Charge charge;
+    bool is_stalled;
+  };
+
+  fakes::TestLoop loop_;
+  ClientMemory memory_{kLimitBytes, loop_, loop_, [](std::string_view, std::size_t) {}};
+};
+
+TEST_F(ClientMemoryTest, WaitersAreResumedInOrderAndNotOvertaken) {
+  Producer first(memory_, Account::responses), second(memory_, Account::responses), late(memory_, Account::responses);
+  first.produce();
+  second.produce();
+  first.charge.set(0);
+  late.produce();
+  EXPECT_EQ(memory_.bytes(), 0U);
+  loop_.pass({});
+  EXPECT_GT(second.charge.bytes(), 0U);
+  EXPECT_TRUE(late.waiter.is_waiting());
+}
+
+TEST_F(ClientMemoryTest, NoAccountBlocksAnother) {
+  const Client kept(memory_, Account::kept, kLimitBytes, false);
+  Producer request(memory_, Account::reserved), response(memory_, Account::responses);
+  request.produce();
+  response.produce();
+  EXPECT_EQ(memory_.waiter_count(), 0U);
+}
+
+TEST_F(ClientMemoryTest, AGreedyClientIsRefusedBeforeOthersAndStillSendsRequests) {
+  ClientMemory::Charge greedy(&memory_, Account::kept);
+  while (memory_.may_keep(greedy.bytes())) {
+    greedy.set(greedy.bytes() + 1000);
+  }
+  EXPECT_GT(greedy.bytes(), kLimitBytes / 2);
+  EXPECT_TRUE(memory_.may_keep(kLimitBytes / 10));
+  EXPECT_TRUE(memory_.may_buffer(greedy.bytes()));
+}
+
+TEST_F(ClientMemoryTest, AStalledClientIsClosedOnlyIfItBlocksOthers) {
+  const Client reading(memory_, Account::responses, 500'000, false);
+  const Client stalled(memory_, Account::responses, 400'000, true);
+  const Client harmless(memory_, Account::responses, 100'000, true);
+  memory_.update();
+  loop_.pass(std::chrono::minutes(1));
+  EXPECT_EQ(memory_.cut_off_count(), 0U);
+  Producer producer(memory_, Account::responses);
+  producer.produce();
+  loop_.pass(std::chrono::seconds(1));
+  EXPECT_EQ(stalled.held_bytes(), 0U);
+  EXPECT_EQ(memory_.cut_off_count(), 1U);
+  EXPECT_GT(producer.charge.bytes(), 0U);
+}
+
+TEST_F(ClientMemoryTest, AFloodClosesTheLargestAndNeverASmallClient) {
+  const Client small(memory_, Account::kept, kGuaranteedBytes, false);
+  const Client large(memory_, Account::kept, kLimitBytes / 2, false);
+  ClientMemory::Charge watchers(&memory_, Account::kept);
+  watchers.set(kLimitBytes);
+  memory_.update();
+  EXPECT_EQ(large.held_bytes(), 0U);
+  EXPECT_EQ(memory_.cut_off_count(), 1U);
+}
+
+TEST_F(ClientMemoryTest, SharedBytesCountOnceUntilTheLastReferenceEnds) {
+  const Buffer event = Buffer::adopt(std::string(500'000, 'e'));
+  std::deque<SharedBytes::Reference> references;
+  for (int i = 0; i < 200; ++i) {
+    references.push_back(memory_.shared().add(event));
+  }
+  for (; !references.empty(); references.pop_front()) {
+    EXPECT_EQ(memory_.bytes(), event.size());
+  }
+  EXPECT_EQ(memory_.bytes(), 0U);
+}
+
+TEST(ProgressMeter, AClientMustTransferATenthOfItsBacklogInThreeSeconds) {
+  for (const std::uint64_t rate : {33U, 34U}) {
+    ProgressMeter meter;
+    for (std::uint64_t second = 0; second < 4; ++second) {
+      EXPECT_EQ(meter.stalled_bytes(), 0U);
+      meter.add({.backlog_bytes = 1000, .transferred_bytes = rate * second});
+    }
+    EXPECT_EQ(meter.stalled_bytes(), rate == 33 ? 1000U : 0U);
+  }
+}
+
+}  // namespace
+}  // namespace quorate::rpc

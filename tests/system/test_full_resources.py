@@ -1,0 +1,111 @@
+"""Memory, inodes and connections are announced before they run out, and the node recovers afterwards."""
+
+import contextlib
+import itertools
+import os
+import shutil
+
+import grpc
+
+from etcd_client import Client
+from floods import grpc_call, sent
+from processes import Cluster, wait_for
+from small_disks import small_disks
+from test_costly_requests import NodeWithFewDescriptors
+from test_fair_shares import run
+from test_lasting_faults import needs_root
+
+FOR_EVERY_PROTOCOL = False
+
+
+def gauge(node, name, resource):
+    return int(node.metric(f'quorate_resource_{name}{{resource="{resource}"}}'))
+
+
+def wait_for_finding(node, text):
+    for command in ("doctor", "status"):
+        wait_for(lambda: text in run(node, command).stdout, 60, f"`{command}` says: {text}")
+
+
+def is_refused(client, key):
+    try:
+        client.put(key, b"")
+    except grpc.RpcError as error:
+        assert error.details() == "etcdserver: mvcc: database space exceeded"
+        return True
+    return False
+
+
+def test_memory(tmp_path):
+    with Cluster(tmp_path / "cluster", 1, [f"--memory-limit-bytes={32 << 20}"]) as cluster:
+        node = cluster.start().nodes[0]
+        client = Client(node.endpoint)
+        keys = (b"%d" % i + bytes(250_000) for i in range(100))
+        assert gauge(node, "limit", "memory") == 13 << 20
+        assert 0 < gauge(node, "used", "disk") < gauge(node, "limit", "disk")
+        while not gauge(node, "nearly_full", "memory"):
+            assert not is_refused(client, next(keys))
+        wait_for_finding(node, "keys and znodes nearly fill their share of the memory limit")
+        assert any(is_refused(client, key) for key in keys)
+        assert gauge(node, "full", "memory")
+        assert "MiB of 13.0 MiB" in run(node, "status").stdout
+
+
+@needs_root
+def test_inodes(tmp_path):
+    with small_disks(tmp_path, [100], inodes=1000) as disks, Cluster(tmp_path / "cluster", 1, data_dirs=disks) as cluster:
+        node = cluster.start().nodes[0]
+        client = Client(node.endpoint)
+        other = disks[0].parent / "other"
+        other.mkdir()
+        names = itertools.count()
+
+        def leave(free):
+            with contextlib.suppress(OSError):
+                while os.statvfs(other).f_favail > free:
+                    (other / str(next(names))).touch()
+
+        leave(300)
+        wait_for_finding(node, "files nearly fill the inodes")
+        client.put(b"kept", b"")
+        client.put(b"deleted", b"")
+        leave(0)
+        wait_for(lambda: is_refused(client, b"new"), 60, "a refusal")
+        wait_for_finding(node, "files fill the inodes")
+        assert client.delete(b"deleted").deleted == 1
+
+        def fills_the_log():
+            leave(0)
+            try:
+                client.delete(bytes(100_000), timeout=6)  # longer than the interval of flushes
+            except grpc.RpcError:
+                return True
+            return False
+
+        assert any(fills_the_log() for _ in range(1000))
+        assert node.alive and client.range(b"kept", serializable=True).count == 1
+        shutil.rmtree(other)
+        wait_for(lambda: not is_refused(client, b"new"), 60, "a write")
+        node.kill()
+        node.start()
+        cluster.wait_healthy()
+        assert [pair.key for pair in Client(node.endpoint).range(b"a", range_end=b"z").kvs] == [b"kept", b"new"]
+
+
+def test_connections(tmp_path):
+    with Cluster(tmp_path / "cluster", 1, node_type=NodeWithFewDescriptors) as cluster, contextlib.ExitStack() as links:
+        node = cluster.start().nodes[0]
+
+        def connect(count):
+            for _ in range(count):
+                links.enter_context(sent(node.client_port, grpc_call("", b"", True, count=0)))
+
+        connect(gauge(node, "limit", "connections") * 85 // 100)
+        wait_for_finding(node, "client connections nearly fill")
+        connect(200)
+        wait_for_finding(node, "client connections fill")
+        wait_for(node.ready, 60, "a probe")
+        assert gauge(node, "full", "connections")
+        Client(node.endpoint).put(b"operator", b"")
+        links.close()
+        wait_for(lambda: not gauge(node, "nearly_full", "connections"), 60, "the end of the finding")
