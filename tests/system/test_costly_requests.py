@@ -110,12 +110,11 @@ def test_costly_transactions(filled, shape):
     assert_within_memory(node)
 
 
-def test_a_deletion_is_complete_although_its_response_is_dropped(filled):
+def test_a_deletion_returns_more_than_fits_into_memory(filled):
     node, client = filled
     for i in range(70):
         client.put(b"d%02d" % i, bytes(1_000_000))
-    with pytest.raises(grpc.RpcError, match=DROPPED):
-        client.delete(b"d", range_end=b"e", prev_kv=True, timeout=60)
+    assert len(client.delete(b"d", range_end=b"e", prev_kv=True, timeout=60).prev_kvs) == 70
     assert client.range(b"d", range_end=b"e", count_only=True).count == 0
     assert_within_memory(node)
 

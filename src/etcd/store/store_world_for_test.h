@@ -170,17 +170,6 @@ inline SeenEvent seen(const Event& event) {
           event.previous_sub};
 }
 
-/// Joins a chunked response into the reply's body.
-inline void join_chunks(Reply& reply) {
-  if (const std::shared_ptr<group::StreamedReply> chunks = std::move(reply.streamed_reply)) {
-    std::string body;
-    for (Buffer chunk; body.size() < chunks->size_bytes(); body += chunk.view()) {
-      EXPECT_EQ(chunks->read(chunk, {}), group::WorkStatus::done);
-    }
-    reply.body = Buffer::adopt(std::move(body));
-  }
-}
-
 class Observer final : public StoreObserver {
  public:
   bool wants = true;
@@ -200,7 +189,6 @@ class Observer final : public StoreObserver {
   void on_reply(const RequestOrigin& request, Reply response) override {
     EXPECT_EQ(request.number, 17U);
     streamed_replies += response.streamed_reply != nullptr ? 1 : 0;
-    join_chunks(response);
     reply = std::move(response);
   }
   void on_events(std::int64_t revision, std::span<const Event> list) override {
@@ -303,6 +291,16 @@ class World {
         {.kind = std::to_underlying(kind), .request = {NodeId(5), Incarnation(2), 17}, .time = {}, .decided = decided},
         request);
   }
+  /// Joins a chunked response into the reply's body.
+  void join_chunks(Reply& reply) {
+    if (const std::shared_ptr<group::StreamedReply> chunks = std::move(reply.streamed_reply)) {
+      std::string body;
+      for (Buffer chunk; body.size() < chunks->size_bytes(); body += chunk.view()) {
+        until_done([&](Callback<> ready) { return chunks->read(chunk, ready) == group::WorkStatus::done; });
+      }
+      reply.body = Buffer::adopt(std::move(body));
+    }
+  }
   void apply_at(const EntryId& id, const Buffer& bytes) {
     observer.reply.reset();
     for (int i = 0; i < 100'000; ++i) {
@@ -310,6 +308,9 @@ class World {
       group::Work allowed{work};
       const group::WorkStatus progress = store->apply(id, bytes, allowed, Callback<>::to<&World::on_ready>(this));
       if (progress == group::WorkStatus::done) {
+        if (observer.reply) {
+          join_chunks(*observer.reply);
+        }
         return;
       }
       if (between) {

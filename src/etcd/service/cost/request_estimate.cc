@@ -4,6 +4,7 @@
 
 #include "codec/proto_fields.h"
 #include "etcd/service/cost/memory_estimate.h"
+#include "etcd/wire/reply.h"
 #include "etcd/wire/request.h"
 
 namespace quorate::etcd {
@@ -73,7 +74,8 @@ RequestEstimate estimate_with_previous(ByteView request, const store::Store& sto
   MemoryEstimate memory(store);
   memory.add_encoded<Message>(request);
   RequestEstimate estimate = estimate_write(request, store);
-  estimate.response_bytes = memory.record_bytes();
+  estimate.response_bytes =
+      std::min<std::uint64_t>(memory.record_bytes(), wire::kReplyChunkBytes);  // then it is streamed
   return estimate;
 }
 

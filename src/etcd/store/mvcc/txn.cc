@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "codec/varint.h"
 #include "etcd/store/chunked_reply.h"
 
 namespace quorate::etcd::store {
@@ -33,7 +34,7 @@ group::WorkStatus Deletion::run(Mvcc& mvcc, View& view, const wire::DeleteRangeR
   KeyIndex::Cursor at = mvcc.index().lower_bound(next_key_.empty() ? range.from : ByteView(next_key_));
   for (mvcc.index().skip_dead(at); at.valid() && range.contains(at.entry().key()); mvcc.index().skip_dead(at)) {
     KeyEntry& entry = at.entry();
-    if (Buffer previous; request.prev_kv && task.builds_reply()) {
+    if (Buffer previous; request.prev_kv && task.builds_reply() && !omits_pairs()) {
       if (!view.read_value(entry.latest(), previous)) {
         next_key_.assign(entry.key());
         view.fetch_records(at, range, mvcc.newest_revision());
@@ -47,6 +48,8 @@ group::WorkStatus Deletion::run(Mvcc& mvcc, View& view, const wire::DeleteRangeR
         encode_chunk();
       }
     }
+    const std::size_t pair_size = pair_size_of(entry.latest().size_bytes);
+    pair_bytes_ += 1 + codec::varint_size(pair_size) + pair_size;
     mvcc.erase(entry);
     ++deleted_;
     work.spend(1 + entry.key().size() / kCopiedBytesPerUnit);

@@ -30,6 +30,10 @@ inline constexpr std::size_t kCopiedBytesPerUnit = 256;
 /// Deletes the live keys of a range.
 class Deletion {
  public:
+  Deletion() = default;
+  /// Beyond this size, the previous pairs are only measured, for a DeletionReply.
+  explicit Deletion(std::uint64_t max_pair_bytes) : max_pair_bytes_(max_pair_bytes) {}
+
   [[nodiscard]] group::WorkStatus run(Mvcc& mvcc, View& view, const wire::DeleteRangeRequest& request, ApplyTask& task,
                                       group::Work& work);
   /// True if the reply needs several chunks. After run() is done, get the reply exactly once: with reply_chunks() if
@@ -37,12 +41,17 @@ class Deletion {
   [[nodiscard]] bool is_large() const { return !chunks_.empty(); }
   [[nodiscard]] wire::DeleteRangeFields reply_fields();
   [[nodiscard]] std::vector<Buffer> reply_chunks();
+  [[nodiscard]] bool omits_pairs() const { return pair_bytes_ > max_pair_bytes_; }
+  [[nodiscard]] std::uint64_t pair_bytes() const { return pair_bytes_; }
+  [[nodiscard]] std::int64_t deleted() const { return deleted_; }
 
  private:
   void encode_chunk();
 
   std::string next_key_;  ///< the key at which run() resumes
   std::int64_t deleted_ = 0;
+  std::uint64_t max_pair_bytes_ = UINT64_MAX;
+  std::uint64_t pair_bytes_ = 0;  ///< of the deleted pairs, encoded as prev_kvs
   std::vector<Buffer> previous_;  ///< deleted records for the reply's prev_kvs that are not yet encoded into chunks_
   std::size_t previous_bytes_ = 0;
   std::vector<ByteView> pairs_;

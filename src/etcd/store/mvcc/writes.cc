@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "etcd/store/chunked_reply.h"
+#include "etcd/store/mvcc/deletion_reply.h"
 
 namespace quorate::etcd::store {
 
@@ -34,7 +34,7 @@ group::WorkStatus Writes::put(ApplyTask& task, group::Work& work) {
   return group::WorkStatus::done;
 }
 
-group::WorkStatus Writes::delete_range(ApplyTask& task, group::Work& work) {
+group::WorkStatus Writes::delete_range(ApplyTask& task, Reads& reads, group::Work& work) {
   wire::DeleteRangeRequest request;
   if (!wire::read_request(task.command.request, request)) {
     return task.fail(Failure::malformed);
@@ -43,13 +43,18 @@ group::WorkStatus Writes::delete_range(ApplyTask& task, group::Work& work) {
     return task.fail(Failure::empty_key);
   }
   if (!deletion_) {
-    deletion_ = Deletion();
+    deletion_ = Deletion(std::min(read_limit_.bytes, wire::kReplyChunkBytes));
   }
   const group::WorkStatus progress = deletion_->run(mvcc_, view_, request, task, work);
   stats_.deletes += progress == group::WorkStatus::done ? 1 : 0;
-  if (progress == group::WorkStatus::done && deletion_->is_large()) {
-    task.reply.streamed_reply = std::make_shared<ChunkedReply>(deletion_->reply_chunks());
-  } else if (progress == group::WorkStatus::done && task.builds_reply()) {
+  if (progress != group::WorkStatus::done || !task.builds_reply()) {
+    return progress;
+  }
+  if (request.prev_kv && deletion_->omits_pairs()) {
+    task.reply.streamed_reply =
+        std::make_shared<DeletionReply>(mvcc_.index(), reads.reader(), reads.pin(mvcc_.revision()), request.key,
+                                        deletion_->deleted(), deletion_->pair_bytes());
+  } else {
     task.reply.body = wire::encode_reply(deletion_->reply_fields());
   }
   return progress;

@@ -7,6 +7,7 @@
 #include <optional>
 #include <utility>
 
+#include "etcd/store/mvcc/reads.h"
 #include "etcd/store/mvcc/txn.h"
 
 namespace quorate::etcd::store {
@@ -27,7 +28,7 @@ class Writes {
   /// it.
   [[nodiscard]] RecordReader& reader() { return view_.reader(); }
   [[nodiscard]] group::WorkStatus put(ApplyTask& task, group::Work& work);
-  [[nodiscard]] group::WorkStatus delete_range(ApplyTask& task, group::Work& work);
+  [[nodiscard]] group::WorkStatus delete_range(ApplyTask& task, Reads& reads, group::Work& work);
   [[nodiscard]] group::WorkStatus txn(ApplyTask& task, group::Work& work);
   /// Applies a LeaseGrant. `min_ttl` is the minimum TTL for old log entries; see StoreOptions::min_lease_ttl.
   [[nodiscard]] group::WorkStatus grant_lease(ApplyTask& task, std::int64_t min_ttl);

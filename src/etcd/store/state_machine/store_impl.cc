@@ -255,7 +255,7 @@ group::WorkStatus StoreImpl::apply(const EntryId& id, const Buffer& command, gro
 group::WorkStatus StoreImpl::run(ApplyTask& task, group::Work& work) {
   switch (task.kind()) {
     case CommandKind::put: return writes_.put(task, work);
-    case CommandKind::delete_range: return writes_.delete_range(task, work);
+    case CommandKind::delete_range: return writes_.delete_range(task, reads_, work);
     case CommandKind::txn: return writes_.txn(task, work);
     case CommandKind::compact: return compactor_.compact(task);
     case CommandKind::lease_grant: return writes_.grant_lease(task, limits_.min_lease_ttl);
