@@ -1,4 +1,6 @@
 #include <algorithm>
+#include <optional>
+#include <utility>
 
 #include "base/assert.h"
 #include "etcd/store/mvcc/reads.h"
@@ -10,6 +12,30 @@ constexpr std::int64_t kRecordsAPage = 4096;  ///< maximum records that one call
 /// If a read of a revision must wait after this many records, it returns them instead of reading them again.
 constexpr std::int64_t kRecordsOfPart = 256;
 constexpr std::size_t kReadAheadBytes = 256U << 10;
+
+struct SubRevisions {
+  std::int64_t first = 0;
+  std::int64_t last = INT64_MAX;
+};
+
+/// The part of a revision that may have changed `range`. Without it, each of many narrow watchers would read all
+/// records of a large deletion.
+SubRevisions changes_of(const KeyIndex& index, const KeyRange& range, std::int64_t main) {
+  SubRevisions changes{.first = INT64_MAX, .last = -1};
+  std::int64_t visits = 0;
+  for (KeyIndex::Cursor at = index.lower_bound(range.from); at.valid() && range.contains(at.entry().key()); at.next()) {
+    if (++visits > kRecordsAPage) {
+      return {};
+    }
+    const KeyEntry& entry = at.entry();
+    std::optional<Version> version = entry.latest().main <= main ? entry.latest() : entry.before({main + 1, 0});
+    for (; version && version->main == main; version = entry.before(version->revision())) {
+      changes.first = std::min<std::int64_t>(changes.first, version->sub);
+      changes.last = std::max<std::int64_t>(changes.last, version->sub);
+    }
+  }
+  return changes;
+}
 
 /// Collects the events of one page.
 struct HistoryWalk {
@@ -26,7 +52,12 @@ struct HistoryWalk {
 
   /// Reads on from `at`, and advances its sub-revision. Returns true at the end of the revision.
   bool read_revision(Revision& at) {
-    for (; !is_full(); ++at.sub) {
+    // The index may lack the tombstones of the compacted revision.
+    bool may_skip = query.from.main == query.last && at.main > compacted;
+    for (SubRevisions wanted; at.sub <= wanted.last; at.sub = std::max(at.sub + 1, wanted.first)) {
+      if (is_full()) {
+        return false;
+      }
       Buffer record;
       const env::Lookup::State state = reader.read(at, record);
       if (state == env::Lookup::State::pending) {
@@ -44,12 +75,14 @@ struct HistoryWalk {
       const RecordView view = view_of(record);
       if (range.contains(view.kv.key) && mvcc.is_kept(view.kv.key, at, compacted)) {
         add_event(view, at, record);
+      } else if (std::exchange(may_skip, false)) {
+        wanted = changes_of(mvcc.index(), range, at.main);
       }
       if (view.last) {
         return true;
       }
     }
-    return false;
+    return true;
   }
 
   /// The event shares the bytes of `record`.

@@ -77,6 +77,9 @@ void RecordReader::release_used() {
 }
 
 void RecordReader::read_ahead(Revision from, Revision to, std::size_t max_bytes) {
+  if (Buffer next; cache_.find(from, next) || (from.sub == 1 && cache_.find({from.main + 1, 0}, next))) {
+    return;  // the cache has lost only one record of the last read-ahead
+  }
   const RevisionKey first = keys_.revision(from);
   const RevisionKey end = keys_.revision(to);
   ++rounds_.at(round_).outstanding;
