@@ -8,6 +8,7 @@
 #include "base/utc_text.h"
 #include "group/conditions/condition_monitor.h"
 #include "group/range_groups.h"
+#include "group/replica/log_reader.h"
 #include "node/consistency/consistency_check.h"
 #include "node/history_report.h"
 #include "node/node.h"
@@ -211,6 +212,9 @@ health::ServiceReport HealthMonitor::describe(const Service& service, const std:
   report.leader = status.leader;
   report.term = status.term;
   report.commit = status.commit;
+  if (report.needs_leader && report.leader.is_none() && groups.size() == 1) {
+    report.last_entry = group::LogReader::of(node_.host().replica(shown)).last_entry();
+  }
   report.membership = std::move(status.membership);
   if (report.needs_leader) {
     for (const consensus::MemberProgress& member : node_.host().replica(shown).progress()) {

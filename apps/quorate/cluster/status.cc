@@ -50,6 +50,18 @@ std::string describe_services(const health::ClusterSummary& summary) {
   return table_of(std::move(rows));
 }
 
+std::string describe_lost_quorums(const health::ClusterSummary& summary) {
+  std::string text;
+  for (const health::ServiceSummary& service : summary.services()) {
+    const std::vector<const health::NodeReport*> survivors = summary.survivors_of(service);
+    if (!service.has_quorum && !service.is_available() && !survivors.empty()) {
+      text += service.report->name + " has lost its quorum; of the members that responded, " + survivors.front()->name +
+              " has the newest data\n";
+    }
+  }
+  return text;
+}
+
 std::string log_of(const MembershipView& view, const MemberStatus& status) {
   const v1::MemberDescription& member = *status.member;
   return member.unreachable() || member.name().empty() ? "-" : state_of(view, member);
@@ -143,6 +155,7 @@ std::string describe_status(const ClusterStatus& status) {
   std::string text = table_of(std::move(rows)) + "\n" + describe_services(*status.summary) + "\ncluster version " +
                      std::to_string(status.view->node.cluster_version()) + "\n";
   text += describe_memory(*status.summary);
+  text += describe_lost_quorums(*status.summary);
   text += describe_backups(*status.summary);
   text += status.standby.empty() ? "" : status.standby + "\n";
   text += status.problems.empty() ? "cluster is healthy: " + status.summary->scope() + "\n" : "cluster is unhealthy:\n";

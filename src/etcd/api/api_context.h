@@ -14,6 +14,7 @@
 #include "env/loop.h"
 #include "env/record_store.h"
 #include "etcd/api/call_latencies.h"
+#include "etcd/api/local_tokens.h"
 #include "etcd/api/response_header.h"
 #include "etcd/service/authorizer.h"
 #include "etcd/store/standby.h"
@@ -84,6 +85,7 @@ struct Group {
   Headers headers;
   std::int64_t events_revision = -1;  ///< the revision of events_header
   Buffer events_header;               ///< the header for watch responses
+  LocalTokens local_tokens{};
 
   /// Headers::header(), with the term that clients see.
   [[nodiscard]] const Buffer& header(std::int64_t revision, Term term) {

@@ -76,7 +76,11 @@ Authentication identify(const ApiContext& api, const rpc::Call& call, Group& gro
     return out;
   }
   const auth::AuthState& state = group.service->store().auth();
-  if (!token.empty()) {
+  if (api.methods.of(call).traits.takes_local_token && token.starts_with(LocalTokens::kPrefix)) {
+    if (std::optional<Buffer> user = group.local_tokens.user_of(token, state.revision(), api.clock.now())) {
+      out.client = {call.deadline(), std::move(*user), state.revision()};
+    }
+  } else if (!token.empty()) {
     out.client = client_of_token(token, *group.service, api.config.token_signer, api.clock.now(), call.deadline());
     const bool is_known = out.client.kind != auth::Caller::Kind::anonymous;
     const bool is_ahead = index_of_token(token).value_or(0) > group.service->store().applied().value();

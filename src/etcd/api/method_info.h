@@ -64,6 +64,7 @@ struct MethodTraits {
   /// Null for operators' commands.
   RequestEstimate (*estimate)(ByteView request, const store::Store& store) = nullptr;
   WhileBehind while_behind = WhileBehind::refused;
+  bool takes_local_token = false;  ///< see LocalTokens; only for methods that change no replicated state
 };
 
 struct Method {

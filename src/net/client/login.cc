@@ -14,7 +14,7 @@ std::string Login::request() const {
   return std::string(out.view());
 }
 
-void Login::handle_response(std::string_view response) {
+std::string Login::token_in(std::string_view response) {
   codec::FieldReader fields(response);
   std::string token;
   while (fields.next()) {
@@ -22,8 +22,12 @@ void Login::handle_response(std::string_view response) {
       token = fields.bytes();
     }
   }
+  return token;
+}
+
+void Login::handle_response(std::string_view response) {
   const std::scoped_lock lock(mutex_);
-  token_ = std::move(token);
+  token_ = token_in(response);
 }
 
 }  // namespace quorate::client

@@ -38,6 +38,7 @@ class Login {
   }
   /// Stores the auth token from `response`, an encoded etcdserverpb.AuthenticateResponse.
   void handle_response(std::string_view response);
+  [[nodiscard]] static std::string token_in(std::string_view response);
 
  private:
   const std::string user_;

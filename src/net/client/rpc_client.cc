@@ -14,6 +14,7 @@ constexpr std::int32_t kConnectionWindowBytes = 4 << 20;
 
 constexpr std::string_view kStatusOk = "0";
 constexpr std::string_view kStatusPermissionDenied = "7";
+constexpr std::string_view kStatusUnimplemented = "12";
 constexpr std::string_view kStatusUnauthenticated = "16";
 
 /// etcd and gRPC use one status for many errors, so their texts are part of their interface.
@@ -29,6 +30,12 @@ constexpr std::pair<std::string_view, ErrorCode> kEtcdRefusals[] = {
     {"role name already exists", ErrorCode::name_taken},
     {"too many learner", ErrorCode::too_many_learners},
 };
+
+/// True for the methods that a member serves from its own state, even without a quorum.
+bool takes_local_token(std::string_view path) {
+  return path == "/quorate.v1.Membership/Describe" || path == "/quorate.v1.Operator/Inspect" ||
+         path == "/etcdserverpb.Maintenance/Snapshot";
+}
 
 /// Returns the message preceded by gRPC's five-byte prefix.
 std::string framed(std::string_view message) {
@@ -89,25 +96,64 @@ Status RpcClient::call(std::string_view path, std::string_view message, const On
   if (login_->is_forwarded()) {
     return call_with(login_->token(), path, message, on_message);
   }
-  const std::string known = login_->token();
+  const std::string known = token_for(path);
   if (known.empty()) {
-    QUORATE_TRY(log_in());
+    QUORATE_TRY(log_in_for(path));
   }
-  Status done = call_with(login_->token(), path, message, on_message);
+  Status done = call_with(token_for(path), path, message, on_message);
   // A token becomes invalid when it was not used for some minutes, or when users have changed.
   if (!done && !known.empty() && done.error().code == ErrorCode::login_expired) {
-    QUORATE_TRY(log_in());
-    done = call_with(login_->token(), path, message, on_message);
+    QUORATE_TRY(log_in_for(path));
+    done = call_with(token_for(path), path, message, on_message);
   }
   return done;
 }
 
-Status RpcClient::log_in() {
-  const Status done =
-      call_with({}, "/etcdserverpb.Auth/Authenticate", login_->request(), [this](std::string_view response) {
-        login_->handle_response(response);
-        return Status();
-      });
+std::string RpcClient::token_for(std::string_view path) const {
+  return takes_local_token(path) && !local_token_.empty() ? local_token_ : login_->token();
+}
+
+Status RpcClient::log_in_for(std::string_view path) {
+  local_token_.clear();
+  if (!takes_local_token(path)) {
+    return log_in_to_cluster(QuorumWait::usual);
+  }
+  if (Status done = log_in_to_cluster(QuorumWait::brief); done || done.error().code != ErrorCode::refused) {
+    return done;
+  }
+  if (Status done = log_in_to_member(); done || status_ != kStatusUnimplemented) {
+    return done;
+  }
+  // The server is etcd, or an older version.
+  Status done = log_in_to_cluster(QuorumWait::usual);
+  if (!done && !done.error().lacks_rights()) {
+    return fail(ErrorCode::refused, authority_ + " is running, but cannot log anyone in without a quorum",
+                "see docs/operating/disaster-recovery.md#quorum-loss");
+  }
+  return done;
+}
+
+Status RpcClient::log_in_to_member() {
+  const Status done = call_with({}, "/quorate.v1.Operator/Login", login_->request(), [this](std::string_view response) {
+    local_token_ = Login::token_in(response);
+    return Status();
+  });
+  if (done || done.error().code == ErrorCode::auth_disabled) {
+    return {};
+  }
+  if (done.error().code == ErrorCode::wrong_password) {
+    return std::unexpected(
+        done.error().with_advice("the member checked this without a quorum, and may not know a new password"));
+  }
+  return done;
+}
+
+Status RpcClient::log_in_to_cluster(QuorumWait wait) {
+  const auto keep_token = [this](std::string_view response) {
+    login_->handle_response(response);
+    return Status();
+  };
+  const Status done = call_with({}, "/etcdserverpb.Auth/Authenticate", login_->request(), keep_token, wait);
   if (done || done.error().code != ErrorCode::auth_disabled) {
     return done;
   }
@@ -116,7 +162,7 @@ Status RpcClient::log_in() {
 }
 
 Status RpcClient::call_with(std::string_view token, std::string_view path, std::string_view message,
-                            const OnMessage& on_message) {
+                            const OnMessage& on_message, QuorumWait wait) {
   body_ = framed(message);
   sent_ = 0;
   on_message_ = &on_message;
@@ -133,6 +179,10 @@ Status RpcClient::call_with(std::string_view token, std::string_view path, std::
                                      field("te", "trailers")};
   if (!token.empty()) {
     headers.push_back(field("token", token));
+  }
+  if (wait == QuorumWait::brief) {
+    headers.push_back(field("hasleader", "true"));
+    headers.push_back(field("grpc-timeout", "2S"));
   }
   if (login_ != nullptr && login_->is_forwarded()) {
     // Mark the request as etcd's gateway does, so that the node does not use our client certificate as the user's

@@ -36,9 +36,15 @@ class RpcClient {
   void set_timeout(int timeout_ms) const { socket_.set_timeout(timeout_ms); }
 
  private:
-  [[nodiscard]] Status log_in();
+  /// How long the server may wait for a quorum.
+  enum class QuorumWait : std::uint8_t { usual, brief };
+
+  [[nodiscard]] std::string token_for(std::string_view path) const;
+  [[nodiscard]] Status log_in_for(std::string_view path);
+  [[nodiscard]] Status log_in_to_cluster(QuorumWait wait);
+  [[nodiscard]] Status log_in_to_member();
   [[nodiscard]] Status call_with(std::string_view token, std::string_view path, std::string_view message,
-                                 const OnMessage& on_message);
+                                 const OnMessage& on_message, QuorumWait wait = QuorumWait::usual);
   [[nodiscard]] std::string advice_for(ErrorCode code, std::string_view path) const;
   [[nodiscard]] bool send_pending();
   [[nodiscard]] bool receive_some();
@@ -55,6 +61,7 @@ class RpcClient {
   std::string authority_;
   std::string_view scheme_;
   std::shared_ptr<Login> login_;
+  std::string local_token_;  ///< from a login without a quorum; valid only on this member
   nghttp2_session* session_ = nullptr;
   std::string body_;                       ///< the framed request
   std::size_t sent_ = 0;                   ///< the bytes of body_ that were sent

@@ -1,6 +1,7 @@
 #include "node/health/cluster_summary.h"
 
 #include <algorithm>
+#include <functional>
 #include <tuple>
 #include <utility>
 
@@ -196,6 +197,26 @@ std::string ClusterSummary::names_of(const std::vector<NodeId>& members) const {
     names.push_back(name_of(member));
   }
   return list_of_members(std::move(names));
+}
+
+/// Compares logs as an election does, because a member may have acknowledged writes that it has not applied.
+std::vector<const NodeReport*> ClusterSummary::survivors_of(const ServiceSummary& service) const {
+  std::vector<const NodeReport*> survivors;
+  bool knows_all_logs = true;  // older versions report only a revision
+  for (const NodeReport& node : reports_) {
+    const ServiceReport* its = node.find_service(*service.report);
+    const bool has_data = its != nullptr && (its->revision > 0 || !its->last_entry.index.is_none());
+    if (has_data && !node.endpoint.empty() && is_up(node.self)) {
+      survivors.push_back(&node);
+      knows_all_logs = knows_all_logs && !its->last_entry.index.is_none();
+    }
+  }
+  std::ranges::stable_sort(survivors, std::greater<>(), [&](const NodeReport* node) {
+    const ServiceReport& its = *node->find_service(*service.report);
+    const EntryId last = knows_all_logs ? its.last_entry : EntryId();
+    return std::tuple(last.term, last.index, its.revision);
+  });
+  return survivors;
 }
 
 std::optional<Duration> ClusterSummary::backup_age(const ServiceSummary& service) const {

@@ -59,6 +59,9 @@ class ClusterSummary {
   /// Lists the members' names, such as "n1 and n2".
   [[nodiscard]] std::string names_of(const std::vector<NodeId>& members) const;
 
+  /// The queried members that have data of a service without a leader. The one with the newest data comes first.
+  [[nodiscard]] std::vector<const NodeReport*> survivors_of(const ServiceSummary& service) const;
+
   /// The age of the service's last restorable point; none if no member knows one.
   [[nodiscard]] std::optional<Duration> backup_age(const ServiceSummary& service) const;
 

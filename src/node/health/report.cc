@@ -84,6 +84,8 @@ void each_field(ServiceReport& service, const auto& visit) {
   visit(22, service.policy);
   visit(23, service.not_ready);
   visit(24, service.backup_age);
+  visit(30, service.last_entry.index);
+  visit(31, service.last_entry.term);
 }
 
 void each_field(ResourceUsage& usage, const auto& visit) {

@@ -82,6 +82,7 @@ struct ServiceReport {
   NodeId leader{};
   Term term{};
   LogIndex commit{};
+  EntryId last_entry{};  ///< committed or not. Only set while a service with one log has no leader
   consensus::Membership membership{};
   std::vector<Progress> progress{};
   std::optional<Duration> backup_age{};  ///< of the last restorable point that this process was told of

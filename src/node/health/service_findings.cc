@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include "base/name_list.h"
 #include "base/text.h"
 
 namespace quorate::health {
@@ -12,27 +13,24 @@ namespace {
 /// Returns a text and an endpoint. The text says which members still have the data, and what is lost if the others
 /// never return. The endpoint is that of the member with the newest data.
 std::pair<std::string, std::string> describe_survivors(const ClusterSummary& summary, const ServiceSummary& service) {
-  std::vector<NodeId> survivors;
-  const NodeReport* newest = nullptr;
-  std::uint64_t revision = 0;
-  for (const NodeReport& node : summary.reports()) {
-    const ServiceReport* its = node.find_service(*service.report);
-    if (its != nullptr && its->revision > 0 && !node.endpoint.empty() && summary.is_up(node.self)) {
-      survivors.push_back(node.self);
-      newest = its->revision > revision ? &node : newest;
-      revision = std::max(revision, its->revision);
-    }
-  }
-  if (newest == nullptr) {
+  const std::vector<const NodeReport*> survivors = summary.survivors_of(service);
+  if (survivors.empty()) {
     return {};
   }
-  const std::string names = summary.names_of(survivors);
-  return {
-      ". " +
-          (survivors.size() == 1 ? "Only " + names + " is reachable; it" : names + " are reachable; " + newest->name) +
-          " has the data up to revision " + std::to_string(revision) +
-          ". If the other members are permanently lost, later writes are lost with them",
-      newest->endpoint};
+  const NodeReport& newest = *survivors.front();
+  const ServiceReport& its = *newest.find_service(*service.report);
+  std::vector<std::string> names;
+  for (const NodeReport* node : survivors) {
+    names.push_back(summary.name_of(node->self));
+  }
+  std::ranges::sort(names);
+  const std::string who = survivors.size() == 1 ? "Only " + names.front() + " is reachable; it"
+                                                : list_of_names(names) + " are reachable; " + newest.name;
+  const std::string end = its.revision > 0 ? "revision " + std::to_string(its.revision)
+                                           : "log index " + std::to_string(its.last_entry.index.value());
+  return {". " + who + " has the data up to " + end +
+              ". If the other members are permanently lost, later writes are lost with them",
+          newest.endpoint};
 }
 
 Finding explain_lost_majority(const ClusterSummary& summary, const ServiceSummary& service) {

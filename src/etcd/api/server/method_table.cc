@@ -36,6 +36,23 @@ void auth_call(Request& request) {
   request.api.services->auth.serve(Which, request);
 }
 
+/// A member with a leader first tries a ReadIndex, so that a password that has just been changed is refused.
+void local_login(Request& request) {
+  constexpr Duration kMaxWait = std::chrono::seconds(1);
+  const Continuation log_in = [](Request& pending, const service::Response& /*round*/) {
+    pending.api.services->auth.serve(Operation::authenticate, pending, AuthService::TokenScope::member);
+  };
+  if (request.group.service->status().leader.is_none()) {
+    log_in(request, {});
+    return;
+  }
+  Requests& requests = request.api.requests;
+  requests.wait(std::move(request), Requests::Purpose::authentication, log_in,
+                [kMaxWait](Request& pending, service::ResponseCallback callback) {
+                  return pending.group.service->barrier_read(pending.api.clock.now() + kMaxWait, callback);
+                });
+}
+
 void reply_large(Request& request, const service::Response& response) {
   request.api.services->large_responses.reply(request, response);
 }
@@ -89,13 +106,13 @@ constexpr Method kMethods[] = {
     {"/etcdserverpb.Cluster/MemberUpdate", AuthPolicy::linearizable, handle::member_update},
     {"/etcdserverpb.Cluster/MemberPromote", AuthPolicy::linearizable, handle::member_promote},
     {"/quorate.v1.Membership/Describe", AuthPolicy::diagnosis, handle::describe,
-     {.on_learner = served, .while_behind = WhileBehind::served}},
+     {.on_learner = served, .while_behind = WhileBehind::served, .takes_local_token = true}},
     {"/quorate.v1.Membership/AddLearner", AuthPolicy::linearizable, handle::add_learner,
      {.on_learner = served, .while_behind = WhileBehind::explained}},
     {"/quorate.v1.Membership/Set", AuthPolicy::linearizable, handle::set_voters,
      {.on_learner = served, .while_behind = WhileBehind::explained}},
     {service::kInspectMethod, AuthPolicy::members, handle::inspect,
-     {.on_learner = served, .while_behind = WhileBehind::served}},
+     {.on_learner = served, .while_behind = WhileBehind::served, .takes_local_token = true}},
     {service::kCommandMethod, AuthPolicy::linearizable, handle::command,
      {.on_learner = served, .while_behind = WhileBehind::served}},
     {"/etcdserverpb.Maintenance/Alarm", AuthPolicy::linearizable, forward<&KvService::alarm>,
@@ -109,7 +126,8 @@ constexpr Method kMethods[] = {
     {"/etcdserverpb.Maintenance/HashKV", AuthPolicy::service, forward<&KvService::hash_kv>,
      {.timing = Timing::hash_kv, .while_behind = WhileBehind::served}},
     {"/etcdserverpb.Maintenance/Snapshot", AuthPolicy::service, to<&Services::snapshots, &SnapshotService::begin>,
-     {.kind = server_stream, .on_learner = served, .timing = Timing::backup, .while_behind = WhileBehind::served}},
+     {.kind = server_stream, .on_learner = served, .timing = Timing::backup, .while_behind = WhileBehind::served,
+      .takes_local_token = true}},
     {"/etcdserverpb.Maintenance/MoveLeader", AuthPolicy::linearizable, handle::move_leader},
     {"/etcdserverpb.Maintenance/Downgrade", AuthPolicy::maintenance, handle::downgrade},
     {"/grpc.health.v1.Health/Check", AuthPolicy::diagnosis, to<&Services::health, &HealthService::check>,
@@ -144,6 +162,8 @@ constexpr Method kMethods[] = {
     {"/v3electionpb.Election/Observe", AuthPolicy::service, recipe<&RecipeService::observe>,
      {.kind = server_stream, .is_long_lived = true, .while_behind = WhileBehind::explained}},
     {"/v3electionpb.Election/Resign", AuthPolicy::service, recipe<&RecipeService::resign>},
+    {"/quorate.v1.Operator/Login", AuthPolicy::diagnosis, local_login,
+     {.on_learner = served, .while_behind = WhileBehind::served}},
 };
 // clang-format on
 

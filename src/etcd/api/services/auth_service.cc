@@ -126,7 +126,7 @@ std::optional<AuthRequest> read_auth_request(Operation operation, ByteView messa
 
 }  // namespace
 
-void AuthService::serve(Operation operation, Request& request) {
+void AuthService::serve(Operation operation, Request& request, TokenScope scope) {
   std::optional<AuthRequest> decoded = read_auth_request(operation, request.message.view());
   if (operation != Operation::authenticate && operation != Operation::user_add &&
       operation != Operation::user_change_password) {
@@ -142,7 +142,8 @@ void AuthService::serve(Operation operation, Request& request) {
                                                                        .call = &request.call,
                                                                        .group = &request.group,
                                                                        .client = request.client,
-                                                                       .request = std::move(*decoded)})));
+                                                                       .request = std::move(*decoded),
+                                                                       .scope = scope})));
   }
 }
 
@@ -208,6 +209,12 @@ void AuthService::on_checked(std::uint64_t number, bool fits) {
 
 void AuthService::assign_token(Waiting& waiting) {
   const KvService& service = *waiting.group->service;
+  if (waiting.scope == TokenScope::member) {
+    const std::string token = waiting.group->local_tokens.issue(
+        new_token(*api_.config.entropy), waiting.request.fields.name, waiting.checked_revision, api_.clock.now());
+    respond(waiting, service.store().revision(), service.status().term, auth::token_reply(token));
+    return;
+  }
   if (TokenSigner* tokens = api_.config.token_signer; tokens != nullptr) {
     const Result<std::string> token = tokens->sign(waiting.request.fields.name, waiting.checked_revision);
     if (!token) {

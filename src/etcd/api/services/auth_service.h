@@ -29,12 +29,17 @@ struct AuthRequest {
 
 class AuthService final : public rpc::CallOwner {
  public:
+  enum class TokenScope : std::uint8_t {
+    cluster,
+    member,  ///< see LocalTokens
+  };
+
   explicit AuthService(ApiContext& api) : api_(api) {}
   AuthService(const AuthService&) = delete;
   AuthService& operator=(const AuthService&) = delete;
 
-  /// Serves one call of the Auth API. For Operation::authenticate, the caller must first complete a ReadIndex.
-  void serve(auth::Operation operation, Request& request);
+  /// Serves one call of the Auth API. Before a login to the cluster, the caller must first complete a ReadIndex.
+  void serve(auth::Operation operation, Request& request, TokenScope scope = TokenScope::cluster);
   void on_call_gone(rpc::Call& call) override;
   void shut_down();
   [[nodiscard]] std::size_t count() const { return waiting_.size(); }
@@ -46,6 +51,7 @@ class AuthService final : public rpc::CallOwner {
     Group* group = nullptr;
     Client client;
     AuthRequest request;
+    TokenScope scope = TokenScope::cluster;
     std::uint64_t checked_revision = 0;  ///< the auth revision at which the password was checked
     Ticket ticket = 0;
     std::size_t list_index = 0;

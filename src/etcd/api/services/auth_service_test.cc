@@ -146,6 +146,56 @@ constexpr std::string_view kStatus = "/etcdserverpb.Maintenance/Status";
 constexpr std::string_view kDefragment = "/etcdserverpb.Maintenance/Defragment";
 constexpr std::string_view kLogin = "/etcdserverpb.Auth/Authenticate";
 
+class LocalLoginTest : public AuthApiTest {
+ protected:
+  std::int32_t log_in(const std::string& user, const std::string& password) {
+    pb::AuthenticateRequest request;
+    request.set_name(user);
+    request.set_password(password);
+    const std::int32_t stream = unary("/quorate.v1.Operator/Login", request);
+    passwords.respond();
+    return stream;
+  }
+  /// FakeEntropy always yields this token.
+  std::string call(std::string_view path = service::kInspectMethod) {
+    return outcome(unary(path, pb::StatusRequest(), {{"token", "local-aaaaaaaaaaaaaaaa"}}));
+  }
+  static constexpr const char* kInvalid = "etcdserver: invalid auth token";
+};
+
+TEST_F(LocalLoginTest, NeedsThePasswordButNoQuorumAndOnlyReads) {
+  service.core.leader = {};
+  EXPECT_TRUE(outcome(log_in("root", "wrong")).contains("authentication failed"));
+  EXPECT_NE(outcome(log_in("certificate", "")), "OK");
+  EXPECT_EQ(call(), kInvalid);
+  EXPECT_EQ(outcome(log_in("root", "secret")), "OK");
+  EXPECT_EQ(call(), "OK");
+  for (const char* path : {"/etcdserverpb.KV/Put", "/etcdserverpb.Cluster/MemberAdd", "/quorate.v1.Operator/Command"}) {
+    EXPECT_EQ(call(path), kInvalid) << path;
+  }
+  EXPECT_TRUE(service.submitted.empty());
+}
+
+TEST_F(LocalLoginTest, EndsWithTimeAndWithANewPassword) {
+  service.core.leader = {};
+  log_in("u", "pw");
+  time.instant += LocalTokens::kLifetime;
+  EXPECT_EQ(call(), kInvalid);
+  log_in("u", "pw");
+  EXPECT_EQ(call(), "OK");
+  change(Operation::user_change_password, {.name = "u", .password = "hash of new"});
+  EXPECT_EQ(call(), kInvalid);
+}
+
+TEST_F(LocalLoginTest, AMemberWithALeaderCatchesUpFirst) {
+  const std::int32_t stream = log_in("u", "pw");
+  EXPECT_EQ(outcome(stream), "waits");
+  change(Operation::user_change_password, {.name = "u", .password = "hash of new"});
+  respond_to_last({});
+  passwords.respond();
+  EXPECT_TRUE(outcome(stream).contains("authentication failed"));
+}
+
 TEST_F(AuthApiTest, a_token_says_who_a_client_is) {
   EXPECT_EQ(outcome(unary(kStatus, pb::StatusRequest())), "etcdserver: user name is empty");
   const std::int32_t allowed = unary(kStatus, pb::StatusRequest(), {{"token", "u.1"}});
