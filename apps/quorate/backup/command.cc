@@ -17,6 +17,7 @@
 #include "server/command_line/output.h"
 #include "server/config/flag_values.h"
 #include "zookeeper/tree/path.h"
+#include "backup/stopped_state.h"
 
 namespace quorate::backup_cli {
 namespace {
@@ -107,6 +108,8 @@ void add_writers(CLI::App& app, Options& options) {
   }
   create.add_flag("--without-quorum", options.lacks_quorum,
                   "save etcd's keys and the tree from the best survivor; recent writes may be missing");
+  create.add_option("--data-dir", options.data_dir, "save etcd's keys and the tree from this stopped member instead; needs no quorum and no login")
+      ->type_name("DIR")->excludes("--keep")->excludes("--keep-for");
   add_duration(run, "--interval", options.interval, "time between uploads of the log (default: 1s)");
   add_duration(run, "--snapshot-interval", options.snapshot_interval, "time between new backups (default: 1h)");
 }
@@ -204,7 +207,8 @@ int backup_main(std::span<const std::string> arguments) {
   if (command.get_name() == "run" && options.max_age.count() == 0) {
     options.max_age = std::max<std::chrono::milliseconds>(kMaxAgeOfArchive, 2 * options.interval);
   }
-  return run_on_repository(app.get_name(), commands.at(command.get_name()), options);
+  const Run run = options.data_dir.empty() ? commands.at(command.get_name()) : back_up_stopped_member;
+  return run_on_repository(app.get_name(), run, options);
 }
 
 int restore_main(std::span<const std::string> arguments) {

@@ -48,7 +48,7 @@ Result<MemberClient> MemberClient::discover(const Options& options) {
   }
   if (cluster.services.empty() && options.lacks_quorum) {  // a restarted survivor describes nothing
     cluster.services.insert(options.services.begin(), options.services.end());
-    reasons += ". If the survivors have restarted, name their services with --services";
+    reasons += ". If the survivors have restarted, stop the newest one and use --data-dir";
   }
   if (cluster.services.empty()) {
     return fail(ErrorCode::busy, "no member is available" + reasons);

@@ -45,6 +45,7 @@ struct Options {
   std::chrono::milliseconds snapshot_interval = std::chrono::hours(1);
   bool is_full = false;
   bool lacks_quorum = false;
+  std::string data_dir;  ///< of a stopped member
   bool is_dry_run = false;
 
   // diff and undo

@@ -56,7 +56,10 @@ class FileWriter {
     if (!response.ParseFromArray(message.data(), static_cast<int>(message.size()))) {
       return fail(ErrorCode::invalid, "the node sent a malformed response");
     }
-    for (std::string_view blob = response.blob(); !blob.empty();) {
+    return append(response.blob());
+  }
+  Status append(std::string_view blob) {
+    while (!blob.empty()) {
       const ssize_t written = ::write(file_.get(), blob.data(), blob.size());
       if (written < 0) {
         return refused("write '" + path_ + "'");
@@ -131,12 +134,23 @@ Status take_name(const std::string& part, const std::string& path) {
   return directory.is_open() && ::fsync(directory.get()) == 0 ? Status() : refused("sync '" + parent + "'");
 }
 
-}  // namespace
+Status write_chunks(const std::string& part, env::RecordCursor& chunks, bool (*is_interrupted)()) {
+  FileWriter writer(part);
+  if (!writer.is_open()) {
+    return refused("create '" + part + "'");
+  }
+  for (; chunks.valid(); chunks.next()) {
+    QUORATE_TRY(writer.append(chunks.value()));
+    if (is_interrupted()) {
+      return fail(ErrorCode::io, "interrupted");
+    }
+  }
+  QUORATE_TRY(chunks.status());
+  return writer.sync();
+}
 
-Result<etcd::SnapshotStatus> save_snapshot(const std::string& path, const std::vector<client::Endpoint>& endpoints) {
-  const std::string part = path + ".part";
-  remove_when_interrupted(part);
-  Status done = fetch(part, endpoints);
+/// `done`: the result of writing `part`.
+Result<etcd::SnapshotStatus> verify_and_rename(const std::string& part, const std::string& path, Status done) {
   Result<etcd::SnapshotStatus> status = done ? etcd::read_snapshot_status(part, true) : std::unexpected(done.error());
   if (status) {
     done = take_name(part, path);
@@ -146,6 +160,20 @@ Result<etcd::SnapshotStatus> save_snapshot(const std::string& path, const std::v
     return std::unexpected(status ? done.error() : status.error());
   }
   return status;
+}
+
+}  // namespace
+
+Result<etcd::SnapshotStatus> save_snapshot(const std::string& path, const std::vector<client::Endpoint>& endpoints) {
+  const std::string part = path + ".part";
+  remove_when_interrupted(part);
+  return verify_and_rename(part, path, fetch(part, endpoints));
+}
+
+Result<etcd::SnapshotStatus> save_snapshot(const std::string& path, env::RecordCursor& chunks,
+                                           bool (*is_interrupted)()) {
+  const std::string part = path + ".part";
+  return verify_and_rename(part, path, write_chunks(part, chunks, is_interrupted));
 }
 
 }  // namespace quorate

@@ -631,13 +631,30 @@ Result<std::unique_ptr<RecordStore>> open_rocksdb_store(const std::string& direc
   return store;
 }
 
-Status check_rocksdb_files(const std::string& directory) {
-  NoDeletions env;
+/// `env` must outlive the result.
+static Result<std::unique_ptr<rocksdb::DB>> open_unchanged(const std::string& directory, NoDeletions& env) {
   rocksdb::Options settings = make_rocksdb_options({});
   settings.env = &env;
   settings.create_if_missing = false;
   settings.info_log = std::make_shared<NoLog>();
-  const Result<std::unique_ptr<rocksdb::DB>> opened = open_database(settings, directory, DatabaseAccess::read_only);
+  return open_database(settings, directory, DatabaseAccess::read_only);
+}
+
+Status scan_rocksdb_files(const std::string& directory, ByteView from, ByteView to,
+                          const std::function<Status(ByteView key, ByteView value)>& visit) {
+  NoDeletions env;
+  const Result<std::unique_ptr<rocksdb::DB>> opened = open_unchanged(directory, env);
+  QUORATE_TRY(opened);
+  const std::unique_ptr<RecordCursor> cursor = open_scan(**opened, from, to);
+  for (; cursor->valid(); cursor->next()) {
+    QUORATE_TRY(visit(cursor->key(), cursor->value()));
+  }
+  return cursor->status();
+}
+
+Status check_rocksdb_files(const std::string& directory) {
+  NoDeletions env;
+  const Result<std::unique_ptr<rocksdb::DB>> opened = open_unchanged(directory, env);
   QUORATE_TRY(opened);
   for (const std::string& name : live_file_names(**opened)) {
     if (const rocksdb::Status status = verify_file(**opened, name); !status.ok()) {

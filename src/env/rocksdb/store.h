@@ -51,4 +51,8 @@ struct EngineHooks {
 /// names the first damaged file.
 [[nodiscard]] Status check_rocksdb_files(const std::string& directory);
 
+/// Visits the records in [from, to) of an engine that is not open. Read-only and blocking.
+[[nodiscard]] Status scan_rocksdb_files(const std::string& directory, ByteView from, ByteView to,
+                                        const std::function<Status(ByteView key, ByteView value)>& visit);
+
 }  // namespace quorate::env

@@ -13,7 +13,42 @@ namespace {
 constexpr std::size_t kLoadedBytesAtOnce = 1U << 20;
 constexpr std::uint64_t kEntriesAtOnce = 1024;
 
+/// An offline record store never makes a command wait.
+struct NoWaiter {
+  void on_ready(std::uint64_t) {}
+};
+
 }  // namespace
+
+Status apply_entry(group::OfflineState& state, EntryId id, consensus::EntryKind kind, const Buffer& payload) {
+  if (kind != consensus::EntryKind::command) {
+    const auto change =
+        kind == consensus::EntryKind::configuration ? consensus::decode_configuration(payload.view()) : std::nullopt;
+    change ? group::apply_configuration(*change, id.index, state.machine()) : state.machine().skip(id.index);
+    return {};
+  }
+  NoWaiter waiter;
+  for (auto status = group::WorkStatus::paused; status != group::WorkStatus::done;) {
+    group::Work work;
+    status = state.machine().apply(id, payload, work, Callback<>::to<&NoWaiter::on_ready>(&waiter));
+    if (status == group::WorkStatus::pending) {
+      return fail(ErrorCode::io, "a restored record cannot be read back", "check the local disk");
+    }
+  }
+  return id.index.value() % kEntriesAtOnce == 0 ? write_records(state) : Status();
+}
+
+Status write_records(group::OfflineState& state) {
+  state.compact();
+  const LogIndex applied = state.machine().applied();
+  for (LogIndex written; written < applied;) {
+    env::RecordBatch batch;
+    written = state.machine().collect(applied, batch);
+    QUORATE_TRY(state.records.write(std::move(batch)));
+    state.machine().on_saved(written);
+  }
+  return {};
+}
 
 Status Replay::load(const Part& part) {
   group::StateMachine& machine = state_.machine();
@@ -72,7 +107,7 @@ Status Replay::run(const Window& window, LogIndex last, std::optional<std::int64
         return fail(ErrorCode::foreign, segment.name(window.part) + " belongs to another history");
       }
     }
-    QUORATE_TRY(write_records());
+    QUORATE_TRY(write_records(state_));
   }
   return {};
 }
@@ -81,11 +116,7 @@ Status Replay::apply(const Entry& entry, const Buffer& segment, std::optional<st
   const EntryId id{entry.position.index, entry.position.term};
   position_ = entry.position;
   if (entry.kind != consensus::EntryKind::command) {
-    const auto change = entry.kind == consensus::EntryKind::configuration
-                            ? consensus::decode_configuration(entry.payload)
-                            : std::nullopt;
-    change ? group::apply_configuration(*change, id.index, state_.machine()) : state_.machine().skip(id.index);
-    return {};
+    return apply_entry(state_, id, entry.kind, Buffer::copy_of(entry.payload));
   }
   Result<std::string> author = state_.author_of(entry.payload);
   QUORATE_TRY(author);
@@ -93,25 +124,7 @@ Status Replay::apply(const Entry& entry, const Buffer& segment, std::optional<st
   time_ms_ = time_of(entry);
   const Buffer whole = segment.slice_of(entry.payload);
   const Buffer command = version ? state_.cut(id, whole, *version) : whole;
-  for (auto status = group::WorkStatus::paused; status != group::WorkStatus::done;) {
-    group::Work work;
-    status = state_.machine().apply(id, command, work, Callback<>::to<&Replay::on_ready>(this));
-    if (status == group::WorkStatus::pending) {
-      return fail(ErrorCode::io, "a restored record cannot be read back", "check the local disk");
-    }
-  }
-  return id.index.value() % kEntriesAtOnce == 0 ? write_records() : Status();
-}
-
-Status Replay::write_records() {
-  state_.compact();
-  for (LogIndex written; written < position_.index;) {
-    env::RecordBatch batch;
-    written = state_.machine().collect(position_.index, batch);
-    QUORATE_TRY(state_.records.write(std::move(batch)));
-    state_.machine().on_saved(written);
-  }
-  return {};
+  return apply_entry(state_, id, entry.kind, command);
 }
 
 std::uint64_t Replay::state_hash() const {

@@ -11,6 +11,11 @@
 
 namespace quorate::archive {
 
+/// Applies the next entry as a replica would. The record store is sure to have the result only after write_records().
+[[nodiscard]] Status apply_entry(group::OfflineState& state, EntryId id, consensus::EntryKind kind,
+                                 const Buffer& payload);
+[[nodiscard]] Status write_records(group::OfflineState& state);
+
 class Replay {
  public:
   Replay(ObjectStore& store, group::OfflineState& state) : store_(store), state_(state) {}
@@ -29,8 +34,6 @@ class Replay {
 
  private:
   [[nodiscard]] Status apply(const Entry& entry, const Buffer& segment, std::optional<std::int64_t> version);
-  [[nodiscard]] Status write_records();
-  void on_ready(std::uint64_t) {}
 
   ObjectStore& store_;
   group::OfflineState& state_;

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/text.h"
+#include "node/archive/log_point.h"
 
 namespace quorate::archive {
 namespace {
@@ -15,20 +15,9 @@ constexpr std::size_t kMaxBackups = 8;
 constexpr Duration kIdleTimeout = std::chrono::minutes(5);
 constexpr int kBarrierElectionTimeouts = 3;
 
-/// The term is none if the lineage does not reach `index`.
-LogPoint position_in(const group::Lineage& lineage, LogIndex index) {
-  if (!lineage.covers(index)) {
-    return {index};
-  }
-  const auto run = std::ranges::lower_bound(lineage.runs, index, {}, &group::Lineage::Run::last);
-  return {index, run->term, run->checksum.value_or(0)};
-}
-
-/// Members of a cluster that began under 0.4 do not know its founding, and would each name another entry.
 std::string cluster_timeline_of(const node::Node& node) {
   const group::Lineage lineage = group::LogReader::of(node.host().replica(node::kFirstGroup)).applied_lineage();
-  return hex(node.identity().cluster.value()) + "-" +
-         hex(lineage.covers(LogIndex(1)) ? lineage.timeline().checksum : 0);
+  return timeline_name(node.identity().cluster, lineage);
 }
 
 /// Killed commands leave their entries behind, so a full table drops the least recently used one.

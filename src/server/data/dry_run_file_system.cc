@@ -12,7 +12,11 @@ class DryRunFile final : public env::File {
   explicit DryRunFile(std::unique_ptr<env::File> file) : file_(std::move(file)) {}
 
   void write_durably(std::uint64_t, std::span<const ByteView>, Callback<Status>) override {}
-  void read_async(std::uint64_t, std::size_t, Callback<Result<Buffer>>) override {}
+  void read_async(std::uint64_t offset, std::size_t size, Callback<Result<Buffer>> done) override {
+    if (file_ != nullptr) {
+      file_->read_async(offset, size, done);
+    }
+  }
   [[nodiscard]] Result<std::string> read(std::uint64_t offset, std::size_t size) override {
     return file_ == nullptr ? Result<std::string>("") : file_->read(offset, size);
   }

@@ -2,7 +2,7 @@
 // A file system that lets the recovery code read a stopped node's files without changing anything on disk.
 //
 // Recovery repairs as it reads: it writes headers, and creates and deletes files. Here these operations succeed but are
-// discarded. Reads return the contents on disk. Used by stopped_directory.cc; blocking and single-threaded.
+// discarded. Reads return the contents on disk. Used on one thread.
 
 #include <memory>
 #include <string>
@@ -26,7 +26,7 @@ class DryRunFileSystem final : public env::FileSystem {
   [[nodiscard]] Status rename(std::string_view, std::string_view) override { return {}; }
   [[nodiscard]] Status remove(std::string_view) override { return {}; }
   [[nodiscard]] Status sync_directory(std::string_view) override { return {}; }
-  void prepare_async(std::string, std::uint64_t, Callback<Status>) override {}  // never completes: no loop is running
+  void prepare_async(std::string, std::uint64_t, Callback<Status>) override {}  // never completes
 
  private:
   env::FileSystem& files_;

@@ -12,14 +12,11 @@
 #include <unistd.h>
 
 #include "consensus/contract/entry.h"
-#include "env/posix/data_directory.h"
-#include "env/posix/entropy.h"
 #include "env/posix/files.h"
 #include "env/posix/loop.h"
 #include "env/posix/system_error.h"
 #include "env/rocksdb/store.h"
-#include "server/data/dry_run_file_system.h"
-#include "server/data/wal_directory.h"
+#include "server/data/stopped_member.h"
 #include "wal/log.h"
 #include "zookeeper/config/consensus_protocol.h"
 #include "zookeeper/files/format/server_state.h"
@@ -43,56 +40,21 @@ class NoClients final : public tree::StoreObserver {
 };
 
 struct TreeLog {
-  std::string path;  ///< the data directory
-  ClusterId cluster;
-  wal::RecoveredGroup group;
-  [[nodiscard]] EntryId last() const { return group.entries.empty() ? group.discarded : group.entries.back().id; }
+  std::unique_ptr<server::StoppedMember> member;
+  const wal::RecoveredGroup& group;
+  [[nodiscard]] EntryId last() const { return member->lineage_of(group).last(); }
+  [[nodiscard]] ClusterId cluster() const { return member->identity().effective_cluster(); }
 };
 
-/// Checks that `path` is the data directory of a stopped member, and returns its cluster id.
-Result<ClusterId> check_directory(const std::string& path) {
-  const Result<std::optional<posix::StoredIdentity>> identity = posix::DataDirectory::look(path);
-  QUORATE_TRY(identity);
-  if (!*identity) {
-    return fail(ErrorCode::invalid, "'" + path + "' is not a member's data directory");
+Result<TreeLog> read_tree_log(const std::string& path) {
+  auto member = std::make_unique<server::StoppedMember>();
+  QUORATE_TRY(member->open(path));
+  const auto tree = std::ranges::find_if(member->groups(), is_zookeeper_group, &wal::RecoveredGroup::group);
+  if (tree == member->groups().end()) {
+    return fail(ErrorCode::not_found, "'" + member->path() + "' has no ZooKeeper tree");
   }
-  const Result<std::string> user = posix::DataDirectory::process_using(path);
-  QUORATE_TRY(user);
-  if (!user->empty()) {
-    return fail(ErrorCode::busy, "'" + path + "' is in use by process " + *user + ": stop all members first");
-  }
-  if (!server::has_own_wal(path, (*identity)->data_dir_id)) {
-    return fail(ErrorCode::invalid, "'" + path +
-                                        "/log' is a link that does not lead to this member's log. Copy the directory "
-                                        "with the files behind its links, as `cp -aL` and `rsync -aL` do");
-  }
-  return (*identity)->who.effective_cluster();
-}
-
-/// Reads the znode group's log from a member's WAL. `named` is a data directory, or the dataDir of a zoo.cfg.
-Result<TreeLog> read_tree_log(const std::string& named) {
-  std::error_code error;
-  const std::string path = fs::is_directory(named + "/quorate", error) ? named + "/quorate" : named;
-  const Result<ClusterId> cluster = check_directory(path);
-  QUORATE_TRY(cluster);
-  Result<std::unique_ptr<posix::EventLoop>> loop = posix::EventLoop::make();
-  QUORATE_TRY(loop);
-  const Result<std::unique_ptr<posix::PosixFiles>> files = posix::PosixFiles::open(path, **loop);
-  QUORATE_TRY(files);
-  server::DryRunFileSystem unchanged(**files);
-  posix::SystemEntropy entropy;
-  wal::Recovery recovery;
-  const Result<std::unique_ptr<wal::Log>> log = wal::Log::open(unchanged, **loop, **loop, entropy, "log", {}, recovery);
-  QUORATE_TRY(log);
-  const auto tree = std::ranges::find_if(recovery.groups, is_zookeeper_group, &wal::RecoveredGroup::group);
-  if (tree == recovery.groups.end()) {
-    return fail(ErrorCode::not_found, "'" + path + "' has no ZooKeeper tree");
-  }
-  if (tree->log_lost || !tree->unreadable.empty()) {
-    return fail(ErrorCode::corrupt,
-                "the log of '" + path + "' is damaged: specify the data directory of another member");
-  }
-  return TreeLog{path, *cluster, std::move(*tree)};
+  QUORATE_TRY(member->check_log(*tree));
+  return TreeLog{std::move(member), *tree};
 }
 
 /// A stopped member's tree with its whole log applied. Keeps the storage engine open.
@@ -110,28 +72,21 @@ class StoppedTree {
     };
     hooks.failed = [](const Error&) {};  // no write can fail, because the export writes nothing
     Result<std::unique_ptr<env::RecordStore>> records =
-        env::open_rocksdb_store(log_.path + "/engine", {}, std::move(hooks));
+        env::open_rocksdb_store(log_.member->path() + "/engine", {}, std::move(hooks));
     QUORATE_TRY(records);
     records_ = std::move(*records);
     store_ = std::make_unique<tree::Store>(log_.group.group, *records_, clients_);
     QUORATE_TRY(store_->recover(log_.group.generation.is_none() ? group::kFirstGeneration : log_.group.generation));
-    if (store_->applied() < log_.group.discarded.index) {
-      return fail(ErrorCode::corrupt,
-                  "the records in '" + log_.path + "/engine' are older than the beginning of its log");
-    }
-    for (const wal::LogEntry& entry : log_.group.entries) {
-      if (entry.id.index <= store_->applied()) {
-        continue;
-      }
+    return log_.member->read_log(log_.group, store_->applied(), [this](const wal::LogEntry& entry) {
       if (entry.kind != std::to_underlying(consensus::EntryKind::command)) {
         store_->skip(entry.id.index);
-        continue;
+        return Status();
       }
       group::Work work;
       while (store_->apply(entry.id, entry.payload, work, {}) != group::WorkStatus::done) {
       }
-    }
-    return {};
+      return Status();
+    });
   }
 
   [[nodiscard]] const tree::Store& store() const { return *store_; }
@@ -180,15 +135,15 @@ Result<ExportedTree> export_zookeeper(std::span<const std::string> directories, 
   for (const std::string& path : directories) {
     Result<TreeLog> log = read_tree_log(path);
     QUORATE_TRY(log);
-    if (!logs.empty() && log->cluster != logs.front().cluster) {
-      return fail(ErrorCode::invalid,
-                  "'" + logs.front().path + "' and '" + log->path + "' belong to different clusters");
+    if (!logs.empty() && log->cluster() != logs.front().cluster()) {
+      return fail(ErrorCode::invalid, "'" + logs.front().member->path() + "' and '" + log->member->path() +
+                                          "' belong to different clusters");
     }
     logs.push_back(std::move(*log));
   }
   TreeLog& newest_log = *std::ranges::max_element(
       logs, {}, [](const TreeLog& log) { return std::pair(log.last().term, log.last().index); });
-  ExportedTree result{.source = newest_log.path};
+  ExportedTree result{.source = newest_log.member->path()};
   StoppedTree stopped(std::move(newest_log));
   QUORATE_TRY(stopped.open());
   const tree::Store& store = stopped.store();

@@ -1,4 +1,4 @@
-#include "data/snapshot_command.h"
+#include "backup/snapshot_command.h"
 
 #include <cstdio>
 #include <filesystem>
@@ -7,13 +7,16 @@
 
 #include <CLI/CLI.hpp>
 
+#include "backup/stopped_state.h"
 #include "base/text.h"
 #include "cluster/http_client.h"
 #include "cluster/metrics_text.h"
 #include "cluster/snapshot_save.h"
 #include "data/member_flags.h"
+#include "etcd/files/backup/file_cursor.h"
 #include "etcd/files/restore.h"
 #include "etcd/files/snapshot_file.h"
+#include "range/client.h"
 #include "server/command_line/command_line.h"
 #include "server/command_line/output.h"
 #include "server/members/identity.h"
@@ -23,6 +26,7 @@ namespace {
 
 struct SnapshotOptions {
   std::string file;
+  std::string data_dir;
   std::vector<std::string> endpoints = {default_endpoint()};
   client::Security security;
   std::string format = "simple";
@@ -79,9 +83,30 @@ void warn_of_tree(const std::string& file, const std::vector<client::Endpoint>& 
   }
 }
 
+Status save_from_directory(const SnapshotOptions& options) {
+  range_cli::catch_interruptions();  // the scratch directory must be deleted
+  const backup_cli::Service store = *backup_cli::find_service(backup_cli::kEtcd);
+  backup_cli::StoppedState state;
+  QUORATE_TRY(state.open(options.data_dir));
+  QUORATE_TRY(state.rebuild(store));
+  etcd::backup::FileCursor chunks(state.scan(store), state.scan(store));
+  const Result<etcd::SnapshotStatus> status = save_snapshot(options.file, chunks, range_cli::is_interrupted);
+  QUORATE_TRY(status);
+  print_text(options.file, *status);
+  if (state.has(*backup_cli::find_service(backup_cli::kTree))) {
+    print_error("quorate snapshot",
+                "warning: the file lacks the ZooKeeper tree. `quorate backup create --data-dir` saves both");
+  }
+  return {};
+}
+
 int save(const SnapshotOptions& options) {
   if (std::error_code error; std::filesystem::is_directory(options.file, error)) {
     return failed({ErrorCode::invalid, "'" + options.file + "' is a directory; specify the file to write"}, 2);
+  }
+  if (!options.data_dir.empty()) {
+    const Status saved = save_from_directory(options);
+    return saved ? 0 : failed(saved.error(), 1);
   }
   std::vector<client::Endpoint> endpoints;
   for (const std::string& text : options.endpoints) {
@@ -141,7 +166,8 @@ int snapshot_command(std::span<const std::string> args) {
   SnapshotOptions options;
   CLI::App app("save, verify and restore backups in etcd's snapshot format", "quorate snapshot");
   app.require_subcommand(1);
-  CLI::App& save_app = *app.add_subcommand("save", "save a backup from a running node to FILE and verify it");
+  CLI::App& save_app =
+      *app.add_subcommand("save", "save a backup from a running or stopped node to FILE and verify it");
   CLI::App& status_app = *app.add_subcommand("status", "verify FILE and print a summary of its contents");
   CLI::App& restore_app =
       *app.add_subcommand("restore", "restore FILE into the data directory of one member of a new cluster");
@@ -153,6 +179,8 @@ int snapshot_command(std::span<const std::string> args) {
       ->delimiter(',')
       ->envname("ETCDCTL_ENDPOINTS")
       ->capture_default_str();
+  save_app.add_option("--data-dir", options.data_dir, "read this stopped member instead; needs no quorum and no login")
+      ->type_name("DIR");
   add_security_flags(save_app, options.security);
   add_format_flag(status_app, options.format);
   for (CLI::App* command : {&status_app, &restore_app}) {
