@@ -8,6 +8,7 @@
 
 #include "backup/repository.h"
 #include "backup/services.h"
+#include "backup/stopped_state.h"
 #include "backup/subcommands.h"
 #include "cluster/zookeeper_login.h"
 #include "data/member_flags.h"
@@ -17,7 +18,6 @@
 #include "server/command_line/output.h"
 #include "server/config/flag_values.h"
 #include "zookeeper/tree/path.h"
-#include "backup/stopped_state.h"
 
 namespace quorate::backup_cli {
 namespace {
@@ -108,8 +108,12 @@ void add_writers(CLI::App& app, Options& options) {
   }
   create.add_flag("--without-quorum", options.lacks_quorum,
                   "save etcd's keys and the tree from the best survivor; recent writes may be missing");
-  create.add_option("--data-dir", options.data_dir, "save etcd's keys and the tree from this stopped member instead; needs no quorum and no login")
-      ->type_name("DIR")->excludes("--keep")->excludes("--keep-for");
+  create
+      .add_option("--data-dir", options.data_dir,
+                  "save etcd's keys and the tree from this stopped member instead; needs no quorum and no login")
+      ->type_name("DIR")
+      ->excludes("--keep")
+      ->excludes("--keep-for");
   add_duration(run, "--interval", options.interval, "time between uploads of the log (default: 1s)");
   add_duration(run, "--snapshot-interval", options.snapshot_interval, "time between new backups (default: 1h)");
 }
@@ -143,10 +147,13 @@ void add_readers(CLI::App& app, Options& options) {
   add_format_flag(diff, options.format);
   add_point(undo, "--since", options.target, "the state to bring back (default: the latest)");
   add_point(undo, "--until", options.until, "undo all changes up to this point, not only deletions")->needs("--since");
-  undo.add_flag("--apply", options.applies, "write; without this flag, only show what would be written");
-  undo.add_flag("--overwrite", options.overwrites, "also overwrite later changes");
-  undo.add_flag("--ephemeral", options.includes_ephemeral,
+  undo.add_flag("--apply", options.undo.applies, "write; without this flag, only show what would be written");
+  undo.add_flag("--overwrite", options.undo.overwrites, "also overwrite later changes");
+  undo.add_flag("--ephemeral", options.undo.includes_ephemeral,
                 "also write keys with leases, and ephemeral znodes, which become persistent");
+  undo.add_option("--max-counter-steps", options.undo.max_counter_steps,
+                  "advance a znode's sequence counter by at most this much; each step creates and deletes a child")
+      ->capture_default_str();
   undo.add_option("--zookeeper", options.zookeeper_servers, "with --path: the cluster's ZooKeeper addresses")
       ->type_name("HOST:PORT,...")
       ->delimiter(',')

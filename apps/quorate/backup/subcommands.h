@@ -8,6 +8,7 @@
 
 #include "net/client/security.h"
 #include "node/archive/retention.h"
+#include "node/archive/undo.h"
 #include "server/config/options.h"
 #include "zookeeper/config/settings.h"
 
@@ -53,9 +54,7 @@ struct Options {
   std::string prefix;  ///< also `restore --range-prefix`
   std::string path;
   std::vector<std::string> zookeeper_servers;
-  bool applies = false;
-  bool overwrites = false;
-  bool includes_ephemeral = false;
+  archive::UndoRules undo;
 
   // restore
   server::ServerOptions server;

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <map>
-#include <ranges>
 
 #include "backup/live_keys.h"
 #include "backup/past_state.h"
@@ -21,22 +20,9 @@ struct LastWrite {
   std::string author;
 };
 
-struct Change {
-  std::string key;
-  MaybeItem before;
-  MaybeItem after;
+struct Change : archive::Change {
   LastWrite write;
 };
-
-bool have_same_content(const MaybeItem& one, const MaybeItem& other) {
-  return one && other ? one->value == other->value && one->acl == other->acl && one->is_ephemeral == other->is_ephemeral
-                      : one.has_value() == other.has_value();
-}
-
-bool is_sequential(std::string_view path) {
-  constexpr std::size_t kDigits = 10;
-  return path.size() > kDigits && parse_number(path.substr(path.size() - kDigits));
-}
 
 Service service_of(const Options& options) { return *find_service(options.path.empty() ? kEtcd : kTree); }
 
@@ -64,17 +50,15 @@ class Comparison {
     return until ? load_writes(*catalog, *first, *last) : Status();
   }
 
-  /// Visits old keys in ascending order, and then new ones in descending order, as an undo of a tree needs them.
   Status for_each(const std::function<Status(const Change&)>& visit) {
-    std::vector<std::string> keys = before_.keys;
-    std::ranges::copy_if(std::views::reverse(after_.keys), std::back_inserter(keys),
-                         [this](const std::string& key) { return !before_.has(key); });
-    for (const std::string& key : keys) {
+    for (const std::string& key : archive::undo_order(before_.keys, after_.keys)) {
       const Result<MaybeItem> before = before_.read(key);
       QUORATE_TRY(before);
       const Result<MaybeItem> after = after_.read(key);
       QUORATE_TRY(after);
-      QUORATE_TRY(have_same_content(*before, *after) ? Status() : visit({key, *before, *after, writes_[key]}));
+      if (!archive::have_same_content(*before, *after)) {
+        QUORATE_TRY(visit({{key, *before, *after}, writes_[key]}));
+      }
     }
     return {};
   }
@@ -141,24 +125,54 @@ class Comparison {
   std::map<std::string, LastWrite> writes_;
 };
 
-/// Returns what was done, or would be; empty if the key needs nothing. ErrorCode::busy says why a key is kept.
-Result<std::string> undo_change(LiveKeys& live, const Change& change, const Options& options) {
-  const Result<MaybeItem> read = live.read(change.key);
-  QUORATE_TRY(read);
-  const MaybeItem& current = *read;
-  if (have_same_content(current, change.before)) {
-    return "";
+std::string kind_of(const Change& change) {
+  if (!change.before) {
+    return "created";
   }
-  if (!options.includes_ephemeral &&
-      ((change.before && change.before->is_ephemeral) || (current && current->is_ephemeral))) {
-    return fail(ErrorCode::busy, "it belongs to a lease or session (--ephemeral)");
+  return change.after ? "changed" : "deleted";
+}
+
+/// Prints and counts the results.
+struct UndoReport {
+  std::size_t undone = 0;
+  std::size_t kept = 0;
+  std::size_t failed = 0;
+
+  void add(const std::string& key, const Result<archive::UndoAction>& action) {
+    using enum archive::UndoAction;
+    const auto count = [](std::size_t& counter, const std::string& line) {
+      ++counter;
+      print_line(line);
+    };
+    if (!action) {
+      count(failed, "FAILED " + key + ": " + action.error().text);
+      return;
+    }
+    switch (*action) {
+      case none: break;
+      case create: count(undone, "create " + key); break;
+      case revert: count(undone, "revert " + key); break;
+      case erase: count(undone, "delete " + key); break;
+      case keep_ephemeral: count(kept, "skip   " + key + ": it belongs to a lease or session (--ephemeral)"); break;
+      case keep_changed: count(kept, "skip   " + key + ": it was changed later (--overwrite)"); break;
+      case keep_parent: count(kept, "skip   " + key + ": it has children that are kept"); break;
+    }
   }
-  if (!options.overwrites &&
-      (!have_same_content(current, change.after) || (current && current->version != change.after->version))) {
-    return fail(ErrorCode::busy, "it was changed later (--overwrite)");
+};
+
+/// A member tells its timeline to anyone who may back up one of its services. Sets `member` to the one that did.
+Result<std::string> ask_timeline(MemberClient& members, archive::ObjectStore& store, const std::string& service,
+                                 std::size_t& member) {
+  archive::Archiver cluster(members, store, {.service = service});
+  const Result<archive::Response> head = cluster.head();
+  if (!head && head.error().lacks_rights() && service != kEtcd) {
+    return ask_timeline(members, store, kEtcd, member);
   }
-  QUORATE_TRY(options.applies ? live.replace(change.key, current, change.before) : Status());
-  return !change.before ? "delete" : current ? "revert" : "create";
+  if (!head) {
+    return std::unexpected(head.error().with_context("without --timeline, the cluster must name its own"));
+  }
+  member = cluster.member();
+  return head->timeline;
 }
 
 }  // namespace
@@ -167,7 +181,7 @@ Status show_changes(archive::ObjectStore& store, const Options& options) {
   Comparison comparison(store, options);
   QUORATE_TRY(comparison.load(options.timeline, options.until.value_or(Target())));
   return comparison.for_each([&](const Change& change) {
-    const std::string kind = !change.before ? "created" : change.after ? "changed" : "deleted";
+    const std::string kind = kind_of(change);
     const std::string key = ranges::key_text(change.key);
     const std::string time = change.write.time_ms == 0 ? "" : precise_utc_text(change.write.time_ms);
     const std::string user = ranges::key_text(change.write.author);
@@ -181,42 +195,37 @@ Status show_changes(archive::ObjectStore& store, const Options& options) {
 Status undo_changes(archive::ObjectStore& store, const Options& options) {
   Result<MemberClient> members = MemberClient::discover(options);
   QUORATE_TRY(members);
-  archive::Archiver cluster(*members, store, {.service = std::string(service_of(options).name)});
-  const Result<archive::Response> head =
-      options.timeline.empty() ? cluster.head() : archive::Response{options.timeline};
-  QUORATE_TRY(head);
+  std::size_t member = 0;
+  const Result<std::string> timeline =
+      options.timeline.empty() ? ask_timeline(*members, store, std::string(service_of(options).name), member)
+                               : options.timeline;
+  QUORATE_TRY(timeline);
   Comparison comparison(store, options);
-  QUORATE_TRY(comparison.load(head->timeline, options.until));
+  QUORATE_TRY(comparison.load(*timeline, options.until));
 
   MemberClient writer = *members;  // the first connections may have been idle for long
-  const std::unique_ptr<LiveKeys> live =
-      options.path.empty() ? live_etcd_keys(writer, cluster.member()) : live_znodes(options);
-  std::size_t undone = 0;
-  std::size_t kept = 0;
-  std::size_t failed = 0;
+  const std::unique_ptr<LiveKeys> live = options.path.empty() ? live_etcd_keys(writer, member) : live_znodes(options);
+  archive::Undo undo(*live, options.undo);
+  UndoReport report;
   QUORATE_TRY(comparison.for_each([&](const Change& change) -> Status {
-    const Result<std::string> action =
-        range_cli::is_interrupted() ? fail(ErrorCode::io, "interrupted") : undo_change(*live, change, options);
+    const Result<archive::UndoAction> action =
+        range_cli::is_interrupted() ? fail(ErrorCode::io, "interrupted") : undo.undo(change);
     const std::string key = ranges::key_text(change.key);
-    // A znode's ACL says nothing about the other znodes, so a denial does not end the command.
-    if (!action && action.error().is_io() && action.error().code != ErrorCode::permission_denied) {
+    if (!action && action.error().code == ErrorCode::io) {
       return fail(ErrorCode::io, key + ": " + action.error().text + ". It is safe to repeat the command");
     }
-    if (!action) {
-      const bool is_kept = action.error().code == ErrorCode::busy;
-      ++(is_kept ? kept : failed);
-      print_line((is_kept ? "skip   " : "FAILED ") + key + ": " + action.error().text);
-    } else if (!action->empty()) {
-      ++undone;
-      print_line(*action + " " + key +
-                 (!options.path.empty() && change.before && !change.after && is_sequential(key)
-                      ? " (if its parent was deleted too, new sequential names may collide with it, or sort before it)"
-                      : ""));
-    }
+    report.add(key, action);
     return {};
   }));
-  print_line(std::to_string(undone) + (options.applies ? " undone, " : " to undo, ") + std::to_string(kept) +
-             " skipped" + (options.applies ? "" : ". This was a dry run; add --apply to write"));
+  for (const Error& error : undo.finish()) {
+    if (error.code == ErrorCode::io) {
+      return fail(ErrorCode::io, error.text + ". It is safe to repeat the command");
+    }
+    print_line("warning: " + error.text);
+  }
+  const auto [undone, kept, failed] = report;
+  print_line(std::to_string(undone) + (options.undo.applies ? " undone, " : " to undo, ") + std::to_string(kept) +
+             " skipped" + (options.undo.applies ? "" : ". This was a dry run; add --apply to write"));
   if (undone == 0 && !options.target.time_ms && options.target.backup.empty()) {
     print_line("The latest restorable point may already have the damage. Add --since with an earlier time.");
   }

@@ -13,6 +13,12 @@
 
 namespace quorate::group {
 
+/// The counter with which a znode numbers its sequential children.
+struct NameCounter {
+  std::string key{};
+  std::uint32_t value = 0;
+};
+
 /// A key or znode, as clients see it.
 struct Item {
   std::optional<std::string> value{};  ///< a znode's data may be null
@@ -21,6 +27,8 @@ struct Item {
   std::int64_t owner = 0;    ///< its lease, or its ephemeralOwner
   std::int64_t lease_ttl_s = 0;
   bool is_ephemeral = false;
+  std::uint32_t counter = 0;                 ///< the value of its own NameCounter
+  std::optional<NameCounter> numbered_by{};  ///< its parent's counter, if its name may have come from that
 };
 
 class OfflineState {

@@ -80,7 +80,9 @@ class OfflineTree final : public group::OfflineState, private tree::StoreObserve
                        .acl = tree::encode_acl(store_.tree().acl_of(node)),
                        .version = image.mzxid,
                        .owner = image.owner,
-                       .is_ephemeral = tree::Tree::is_session(image.owner)};
+                       .is_ephemeral = tree::Tree::is_session(image.owner),
+                       .counter = store_.tree().children(node).created,
+                       .numbered_by = counter_behind(path)};
   }
 
   /// Sessions get new passwords, so that no client resumes one with its cache and its locks from a later time.
@@ -105,6 +107,20 @@ class OfflineTree final : public group::OfflineState, private tree::StoreObserve
   }
 
  private:
+  /// The tree does not record which names are sequential. A number that the counter has not reached, such as a
+  /// timestamp, cannot have come from it.
+  std::optional<group::NameCounter> counter_behind(std::string_view path) const {
+    constexpr std::size_t kDigits = 10;
+    const auto number =
+        path.size() > kDigits ? parse_number<std::uint32_t>(path.substr(path.size() - kDigits)) : std::nullopt;
+    if (!number) {
+      return std::nullopt;
+    }
+    const std::string parent(path.substr(0, std::max<std::size_t>(path.rfind('/'), 1)));
+    const std::uint32_t counter = store_.tree().children(store_.tree().nodes().find(parent)).created;
+    return *number < counter ? std::optional(group::NameCounter{parent, counter}) : std::nullopt;
+  }
+
   void on_changes(std::int64_t, std::span<const tree::Change> changes) override {
     for (const tree::Change& change : changes) {
       on_change(change.path);
