@@ -5,6 +5,7 @@ It follows Helm's order of hooks, and the StatefulSet controller's rules for par
 The client Service resolves to one ready pod. Scheduling, liveness probes and CronJob schedules are not imitated. Needs root.
 """
 
+import base64
 import functools
 import json
 import os
@@ -229,6 +230,8 @@ class Release(Containers):
         def create(resource):
             if resource["kind"] == "ConfigMap":
                 self.write(resource["metadata"]["name"], resource["data"])
+            elif resource["kind"] == "Secret":
+                self.write(resource["metadata"]["name"], {key: base64.b64decode(text).decode() for key, text in resource["data"].items()})
             elif resource["kind"] == "Job":
                 (self.run_job if resource in early else self._start_job)(resource["metadata"]["name"], resource["spec"]["template"]["spec"])
 

@@ -113,6 +113,18 @@ def test_values_add_to_the_members_pods():
     assert pod["spec"]["serviceAccountName"] == "mine"
 
 
+@pytest.mark.parametrize("own", ["", "mine"])
+def test_only_the_backups_login_may_read_the_tree(own):
+    resources = template(ALL_APIS | {"backup": {"continuous": True, "claim": "backups", "zookeeperLoginSecret": own}})
+    name, member = own or "quorate-backup-login", member_pod(resources)["spec"]
+    assert [one["metadata"]["name"] for one in of_kind("Secret", resources)] == ([] if own else [name])
+    assert "--zookeeper-backup-users=file:/etc/quorate/backup-login/login" in member["containers"][0]["command"]
+    assert {"name": "backup-login", "secret": {"secretName": name, "optional": True}} in member["volumes"]
+    (archiver,) = of_kind("Deployment", resources)[0]["spec"]["template"]["spec"]["containers"]
+    assert {"name": "QUORATE_ZOOKEEPER_LOGIN", "valueFrom": {"secretKeyRef": {"name": name, "key": "login"}}} in archiver["env"]
+    assert "backup-login" not in json.dumps(template(ALL_APIS))
+
+
 def test_a_continuous_backup_and_its_restore_use_the_same_bucket_and_key():
     backup = {"backup": {"continuous": True, "repository": "s3://b/p", "encryptionSecret": "key", "env": [{"name": "AWS_REGION", "value": "r"}]}}
     (deployment,) = of_kind("Deployment", template(backup))

@@ -30,6 +30,13 @@
 {{- end }}
 {{- end }}
 
+{{- /* The Secret with the login that may back up the tree. Empty if none is needed. */ -}}
+{{- define "quorate.backupLoginSecret" -}}
+{{- if and .Values.zookeeper.enabled (or .Values.backup.schedule .Values.backup.continuous .Values.backup.zookeeperLoginSecret) }}
+{{- .Values.backup.zookeeperLoginSecret | default (printf "%s-backup-login" (include "quorate.name" .)) }}
+{{- end }}
+{{- end }}
+
 {{- define "quorate.backupPod" -}}
 {{- $repository := list . .Values.backup.claim -}}
 containers:
@@ -52,7 +59,7 @@ containers:
     env:
       {{- include "quorate.rootEnv" . | nindent 6 }}
       {{- include "quorate.repositoryEnv" $repository | indent 6 }}
-      {{- with .Values.backup.zookeeperLoginSecret }}
+      {{- with include "quorate.backupLoginSecret" . }}
       - {name: QUORATE_ZOOKEEPER_LOGIN, valueFrom: {secretKeyRef: {name: {{ . | quote }}, key: login}}}
       {{- end }}
     volumeMounts:

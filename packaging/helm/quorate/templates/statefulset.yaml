@@ -2,6 +2,7 @@
 {{- $scheme := include "quorate.scheme" . }}
 {{- $host := printf "$(POD_NAME).%s" (include "quorate.domain" .) }}
 {{- $tls := include "quorate.tlsSecret" . }}
+{{- $backupLogin := include "quorate.backupLoginSecret" . }}
 {{- if and .Values.tls.requireClientCertificates (not $tls) }}
 {{- fail "tls.requireClientCertificates needs tls.secret or tls.certManager.issuerRef" }}
 {{- end }}
@@ -99,6 +100,9 @@ spec:
             {{- if and .Values.zookeeper.enabled .Values.zookeeper.jaasSecret }}
             - --zookeeper-jaas-file=/etc/quorate/jaas/jaas.conf
             {{- end }}
+            {{- if $backupLogin }}
+            - --zookeeper-backup-users=file:/etc/quorate/backup-login/login
+            {{- end }}
             {{- if .Values.tikv.raw }}
             - --tikv-raw-listen=0.0.0.0:20160
             - --tikv-raw-advertise={{ $host }}:20160
@@ -153,10 +157,16 @@ spec:
             {{- if .Values.zookeeper.jaasSecret }}
             - {name: jaas, mountPath: /etc/quorate/jaas, readOnly: true}
             {{- end }}
+            {{- if $backupLogin }}
+            - {name: backup-login, mountPath: /etc/quorate/backup-login, readOnly: true}
+            {{- end }}
             {{- include "quorate.items" .Values.extraVolumeMounts | indent 12 }}
       volumes:
         - {name: members, configMap: {name: {{ $name }}-members}}
         {{- include "quorate.tlsVolume" . | indent 8 }}
+        {{- with $backupLogin }}
+        - {name: backup-login, secret: {secretName: {{ . | quote }}, optional: true}} # a member must start without it
+        {{- end }}
         {{- with .Values.zookeeper.jaasSecret }}
         - {name: jaas, secret: {secretName: {{ . | quote }}}}
         {{- end }}
