@@ -116,13 +116,14 @@ def test_zookeeper_starts_from_a_backup(tmp_path):
         check_moment(client, least)
 
 
-def test_only_those_who_may_do_everything_get_a_backup(tmp_path):
+def test_only_the_operators_users_get_a_backup(tmp_path):
+    (tmp_path / "logins").write_text("admin:secret\n")
     with Cluster(tmp_path / "cluster", size=1) as cluster:
-        tree = Tree(cluster)
+        tree = Tree(cluster, f"file:{tmp_path}/logins")
         backups = Backups(tree)
         cluster.start()
         with tree.client(auth_data=[USER]) as client:
-            client.set_acls("/", [make_digest_acl("admin", "secret", all=True), make_digest_acl("other", "one", read=True)])
+            client.set_acls("/", [make_digest_acl("other", "one", all=True)])
         for login, status in ((None, 401), ("basic admin:secret", 401), ("digest", 401), ("digest admin:wrong", 403),
                               ("digest other:one", 403), ("digest admin:secret", 200)):
             assert backups.ask(login).status == status, login

@@ -12,12 +12,14 @@ from processes import Cluster, free_ports, wait_for
 class Tree:
     """A cluster, and the port for ZooKeeper's clients on each node."""
 
-    def __init__(self, cluster):
+    def __init__(self, cluster, backup_users="everyone"):
         self.cluster = cluster
         self.ports = free_ports(len(cluster.nodes))
         self.protocol = [f"--zookeeper-consensus={cluster.consensus}"] if cluster.consensus else []
         for node, port in zip(cluster.nodes, self.ports):
             node.extra_flags = [f"--zookeeper-listen=127.0.0.1:{port}", "--zookeeper-4lw-whitelist=*", *self.protocol]
+            if backup_users:
+                node.environment["ETCD_ZOOKEEPER_BACKUP_USERS"] = backup_users  # older versions would refuse the flag
 
     @contextlib.contextmanager
     def client(self, *numbers, **options):

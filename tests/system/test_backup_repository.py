@@ -8,7 +8,7 @@ import shutil
 import subprocess
 
 import pytest
-from kazoo.security import make_digest_acl
+from kazoo.security import make_acl, make_digest_acl
 
 from backups import contents, fill, leases
 from etcd_client import Client
@@ -30,10 +30,10 @@ def repository(tmp_path):
 
 
 @contextlib.contextmanager
-def single(folder):
+def single(folder, backup_users="everyone"):
     """One node with a tree, not started."""
     with Cluster(folder, 1, ["--bcrypt-cost=4"]) as cluster:
-        yield cluster, Tree(cluster)
+        yield cluster, Tree(cluster, backup_users)
 
 
 def client_of(cluster):
@@ -222,7 +222,8 @@ def test_two_histories_are_never_mixed(tmp_path, repository):
 
 
 def test_the_right_to_one_service_is_not_the_right_to_another(tmp_path, repository):
-    with single(tmp_path / "c") as (cluster, tree):
+    (tmp_path / "logins").write_text(f"keeper:{PASSWORD}\n")
+    with single(tmp_path / "c", f"file:{tmp_path}/logins") as (cluster, tree):
         add_user(enable(cluster.start()), "keeper", "nothing")
 
         def allowed(user):
@@ -230,9 +231,6 @@ def test_the_right_to_one_service_is_not_the_right_to_another(tmp_path, reposito
             assert all("created backup" in text or "permission denied" in text for text in outputs.values()), outputs
             return [name for name, text in outputs.items() if "created backup" in text]
 
-        assert (allowed("root"), allowed("keeper")) == (["etcd", "zookeeper"], [])
-        with tree.client() as client:
-            client.set_acls("/", [make_digest_acl("keeper", PASSWORD, all=True)])
         assert (allowed("root"), allowed("keeper")) == (["etcd"], ["zookeeper"])
         before = set(repository.location.rglob("*"))
         repository.run("create", ROOT_USER, "--keep=1", at=cluster, code=1)
@@ -242,6 +240,36 @@ def test_the_right_to_one_service_is_not_the_right_to_another(tmp_path, reposito
         assert "ago (overdue)" in output_of(cluster, "status", ROOT_USER)
         assert "the last restorable point of zookeeper is" in output_of(cluster, "doctor", ROOT_USER)
         assert cluster.nodes[0].metric('quorate_backup_restorable_timestamp_seconds{service="etcd"}') > 0
+
+
+def test_undo_leaves_working_queues(tmp_path, repository):
+    with single(tmp_path / "c") as (cluster, tree), contextlib.ExitStack() as stack:
+        cluster.start()
+        znodes = stack.enter_context(tree.client())
+
+        def push(queue):
+            return int(znodes.create(f"/app/{queue}/job-", sequence=True, makepath=True)[-10:])
+
+        def undo(*flags, code=0):
+            return repository.run("undo", "--path=/app", f"--zookeeper=127.0.0.1:{tree.ports[0]}", "--apply", *flags, at=cluster, code=code)
+
+        jobs = {"deleted": range(3, 10), "recreated": range(3, 10), "empty": []}
+        for queue, kept in jobs.items():
+            for number in {push(queue) for _ in range(12)} - set(kept):
+                znodes.delete(f"/app/{queue}/job-{number:010}")
+        znodes.create("/app/at-1798000000")  # not a sequential name
+        repository.create(cluster)
+        znodes.delete("/app", recursive=True)
+        znodes.create("/app/recreated", makepath=True, acl=[make_acl("world", "anyone", read=True, create=True, admin=True)])
+
+        assert "raise --max-counter-steps" in undo("--max-counter-steps=11", code=1)
+        assert "counter of /app/recreated was not restored: an ACL forbids it" in undo(code=1)
+        assert znodes.get_children("/app/recreated") == []
+        undo("--overwrite")
+        assert "0 undone" in undo() and znodes.exists("/app/at-1798000000")
+        for queue, kept in jobs.items():
+            assert sorted(znodes.get_children(f"/app/{queue}")) == [f"job-{number:010}" for number in kept]
+            assert push(queue) == 12 + len(kept)
 
 
 def test_undo_spares_later_changes_and_locks(tmp_path, repository):

@@ -25,7 +25,7 @@ QUOTA_EXCEEDED = -125
 
 @pytest.fixture(scope="module")
 def node(tmp_path_factory):
-    flags = [f"--max-client-memory-bytes={1 << 30}", "--warning-apply-duration=1us"]
+    flags = [f"--max-client-memory-bytes={1 << 30}", "--warning-apply-duration=1us", "--zookeeper-backup-users=everyone"]
     with RangeCluster(tmp_path_factory.mktemp("fair") / "cluster", 1, flags, node_type=NodeWithTree) as cluster:
         client = Client(cluster.start().nodes[0].endpoint)
         for i in range(40):
@@ -65,7 +65,7 @@ def test_a_session_keeps_its_order_in_the_queue(node):
         assert set(link.set_at_once("/order", range(5000))) == {0}
 
 
-def test_top_shows_each_service_to_root_only(node):
+def test_top_shows_each_service_to_those_who_may_back_it_up(node):
     client, link, raw = Client(node.endpoint), Link(node.tree_port, 40_000), RawClient(node.cluster)
     link.ask(100, bytes(4) + text("digest") + data(b"alice:secret"), "")
     requests = queue.SimpleQueue()
@@ -90,7 +90,7 @@ def test_top_shows_each_service_to_root_only(node):
 
     for words in "user add root:pw", "user grant-role root root", "user add guest:pw", "auth enable":
         assert run(node, *words.split(), program="etcdctl").returncode == 0
-    assert "permission denied" in run(node, "top", "--user=guest:pw").stderr
+    assert {service for service, _ in top_rows(node, "--user=guest:pw")} <= {"zookeeper"}
 
     def is_named():
         run(node, "get", "--prefix", "/list/", "--user=root:pw", program="etcdctl")

@@ -40,7 +40,8 @@ class SecureNode(RawAndTxnNode):
         return f"127.0.0.1:{self.metrics_port}"
 
     def arguments(self):
-        return [*super().arguments(), f"--listen-metrics-urls=http://{self.http_endpoint}", f"--zookeeper-secure-listen=127.0.0.1:{self.tree_port}"]
+        return [*super().arguments(), f"--listen-metrics-urls=http://{self.http_endpoint}", f"--zookeeper-secure-listen=127.0.0.1:{self.tree_port}",
+                "--zookeeper-backup-users=etcd:root"]
 
 
 class NodeWithoutRanges(SecureNode):
@@ -95,7 +96,7 @@ class Deployment(Field):
         self.cluster.mixes_client_threads = True
         self.survivor = self.nodes[0]
         self.repository = Repository(directory / "backups")
-        self.archiver = self.repository.archiver(self.cluster, "--snapshot-interval=1m", "--keep=2", f"--zookeeper-login={USER}:{PASSWORD}")
+        self.archiver = self.repository.archiver(self.cluster, "--snapshot-interval=1m", "--keep=2")
         self._find_tracer()
 
     def tls_files(self, user):
