@@ -18,7 +18,7 @@ namespace quorate::service {
 inline constexpr std::string_view kInspectMethod = "/quorate.v1.Operator/Inspect";
 inline constexpr std::string_view kCommandMethod = "/quorate.v1.Operator/Command";
 
-/// What the client port has verified about the sender of a call. Valid only during the call.
+/// The sender of a call, as the client port has verified it. Valid only during the call.
 struct OperatorCaller {
   bool is_root = false;        ///< checked after a ReadIndex, so only with kCommandMethod
   bool is_local_root = false;  ///< root in this member's current state, so it may see data up to that state

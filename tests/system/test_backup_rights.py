@@ -1,4 +1,4 @@
-"""Who may read the whole tree, and how the data is saved when the quorum is lost."""
+"""The right to read the whole tree, and backups without a quorum."""
 
 import json
 import os
@@ -95,7 +95,7 @@ def test_a_survivor_is_found_and_saved_with_its_password(tmp_path):
         add_user(enable(old.start()), "guest", "guest")
         stale, newest, *lost = old.nodes
         stale.stop()
-        old.wait_for_leader()
+        old.leader(60)
         login(newest.endpoint).put(b"last", b"write")
         for node in lost:
             node.kill()
