@@ -32,7 +32,9 @@ void Responder::send_away(rpc::Call& call) {
   // after a refused stream.
   const std::string_view agent = call.metadata("user-agent");
   const bool needs_refused_stream = is_explained ? agent.contains("grpc-java") : agent.contains("grpc-");
-  call.send_client_away();
+  if (call.metadata("quorate-stays").empty()) {  // an operator's command goes on to inspect this very member
+    call.send_client_away();
+  }
   if (!is_explained && !call.metadata("client-api-version").empty()) {
     finish(call, kRetriedByGoClient);
   } else if (needs_refused_stream) {

@@ -183,6 +183,7 @@ Status RpcClient::call_with(std::string_view token, std::string_view path, std::
   if (wait == QuorumWait::brief) {
     headers.push_back(field("hasleader", "true"));
     headers.push_back(field("grpc-timeout", "2S"));
+    headers.push_back(field("quorate-stays", "true"));  // a member that is behind would close the connection
   }
   if (login_ != nullptr && login_->is_forwarded()) {
     // Mark the request as etcd's gateway does, so that the node does not use our client certificate as the user's
